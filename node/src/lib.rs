@@ -8,6 +8,7 @@ pub mod cli;
 mod cluster;
 mod components;
 pub mod config;
+mod decision_points;
 mod dev;
 mod directory;
 mod duties;

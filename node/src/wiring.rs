@@ -32,6 +32,7 @@ use crate::{
     cluster::{Duties, Member, Others, Outside, QuotaLinks, Router, RuntimeLinks, Witness},
     components,
     config::Engine,
+    decision_points,
     directory::{RuntimeQuota, ViewDirectory},
     duties,
     end::End,
@@ -184,6 +185,11 @@ pub(crate) async fn assemble(
         store: store.clone(),
         calls_in_flight: config.limits.calls_in_flight as usize,
         may_act: Arc::new(move || acting.is_held()),
+        decision_points: decision_points::prepare(
+            &config.decision_points,
+            &sinks::secrets(&config.keys)?,
+            &registry,
+        )?,
     });
     late.connect(calls.clone());
 

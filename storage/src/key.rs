@@ -20,6 +20,7 @@
 // | JOIN_TOKEN           | 000C | token (16); PLATFORM                    |
 // | KEY_ROTATION         | 000D | tenant (16); PLATFORM                   |
 // | KEY_REWRAP           | 000E | none; PLATFORM                          |
+// | ROW_CHANGE           | 000F | none: the count; place in the ring (8)  |
 // | TENANT …             | 0010 | tenants and their configuration         |
 // | CONTRACT …           | 0020 | the catalogue                           |
 // | PRINCIPAL …          | 0030 | identity, roles by group                |
@@ -91,6 +92,8 @@ kinds! {
     KEY_ROTATION = 0x000D;
     /// How far the tenants' keys are wrapped under the newest master key.
     KEY_REWRAP = 0x000E;
+    /// Which of a tenant's tracked rows were written last.
+    ROW_CHANGE = 0x000F;
     /// A tenant.
     TENANT = 0x0010;
     /// A tenant by its name.
@@ -141,6 +144,8 @@ kinds! {
     POLICY_NAME = 0x0046;
     /// A policy of the platform that holds in every tenant.
     GUARD_RAIL = 0x0047;
+    /// How many roles and policies a tenant has.
+    POLICY_TALLY = 0x0048;
     /// A session.
     SESSION = 0x0050;
     /// The outcome of a call.

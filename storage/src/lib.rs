@@ -30,6 +30,7 @@ mod runner;
 mod seal;
 mod store;
 mod tenant_keys;
+mod tracking;
 mod transaction;
 
 pub use audit_keys::{
@@ -61,4 +62,5 @@ pub use row::{Found, Row, Scan};
 pub use runner::Borrowing;
 pub use store::Store;
 pub use tenant_keys::{DataKeyVersion, TenantKeys};
+pub use tracking::{Changes, Mark};
 pub use transaction::Transaction;

@@ -73,6 +73,7 @@ impl Transaction {
     /// That of [`get_raw`](Self::get_raw).
     pub async fn bump_revision(&self, tenant: TenantId) -> Result<Revision, Error> {
         self.log_rights(tenant).await?;
+        self.track(tenant, &revision_key(tenant)).await?;
         self.count_up(&revision_key(tenant)).await.map(Revision)
     }
 
@@ -156,7 +157,7 @@ impl Transaction {
         number.map_err(|_| Error::damaged_row("a number has the wrong length"))
     }
 
-    async fn count_up(&self, key: &[u8]) -> Result<u64, Error> {
+    pub(crate) async fn count_up(&self, key: &[u8]) -> Result<u64, Error> {
         let next = self.number(key).await? + 1;
         self.set_raw(key, &next.to_be_bytes())?;
         Ok(next)

@@ -41,7 +41,7 @@ const STEP_ROWS: usize = 500;
 const STEP_BYTES: usize = 500_000;
 
 /// What lies under a tenant and is never sealed under its data key.
-const NEVER_SEALED: [Kind; 15] = [
+const NEVER_SEALED: [Kind; 16] = [
     Kind::REQUEST,
     Kind::SHARD,
     Kind::TENANT_KEYS,
@@ -50,6 +50,7 @@ const NEVER_SEALED: [Kind; 15] = [
     Kind::CANARY,
     Kind::CHUNK,
     Kind::RIGHTS_CHANGE,
+    Kind::ROW_CHANGE,
     Kind::AUDIT_EVENT,
     Kind::AUDIT_BATCH,
     Kind::AUDIT_COMMIT,

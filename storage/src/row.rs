@@ -18,6 +18,9 @@ pub trait Row: Serialize + DeserializeOwned + Send + Sync {
     const KIND: Kind;
     /// Whether it is sealed. Only rows without any secret or personal data may say no.
     const SEALED: bool = true;
+    /// Whether each write is noted, so that a copy in memory can follow by [`Transaction::changes_since`]. Such writes within one
+    /// tenant conflict with each other.
+    const TRACKED: bool = false;
     /// Where it is within the tenant and kind.
     type Key: RowKey + Sync;
 }
@@ -103,6 +106,9 @@ impl Transaction {
 
     async fn put_at<R: Row>(&self, key: Vec<u8>, tenant: TenantId, row: &R) -> Result<(), Error> {
         let value = self.value_of(&key, tenant, row).await?;
+        if R::TRACKED {
+            self.track(tenant, &key).await?;
+        }
         self.write_row(key, value)
     }
 
@@ -116,6 +122,7 @@ impl Transaction {
         key: &R::Key,
         row: &R,
     ) -> Result<(Vec<u8>, Vec<u8>), Error> {
+        const { assert!(!R::TRACKED, "tracked rows are written one by one, by put and delete") };
         let key = key::typed(tenant, R::KIND, key)?;
         let value = self.value_of(&key, tenant, row).await?;
         limits::check("value", value.len(), MAX_VALUE_BYTES)?;
@@ -137,6 +144,11 @@ impl Transaction {
     /// That of [`clear_raw`](Self::clear_raw).
     pub async fn delete<R: Row>(&self, tenant: TenantId, key: &R::Key) -> Result<(), Error> {
         let key = key::typed(tenant, R::KIND, key)?;
+        if R::TRACKED {
+            // What makes room is possible on a full store, although its note is a write.
+            self.use_reserve();
+            self.track(tenant, &key).await?;
+        }
         self.clear_raw(&key)?;
         self.clear_chunks(&key)
     }
@@ -146,6 +158,7 @@ impl Transaction {
     /// # Errors
     /// That of [`clear_raw`](Self::clear_raw).
     pub fn delete_all<R: Row>(&self, tenant: TenantId, prefix: &[u8]) -> Result<(), Error> {
+        const { assert!(!R::TRACKED, "tracked rows are written one by one, by put and delete") };
         let rows = row_key(tenant, R::KIND, prefix);
         for prefix in [chunk_prefix(&rows), rows] {
             self.clear_range_raw(&prefix, &after_prefix(&prefix))?;
@@ -158,6 +171,7 @@ impl Transaction {
     /// # Errors
     /// That of [`clear_raw`](Self::clear_raw).
     pub fn delete_before<R: Row>(&self, tenant: TenantId, end: &[u8]) -> Result<(), Error> {
+        const { assert!(!R::TRACKED, "tracked rows are written one by one, by put and delete") };
         let (first, end) = (row_key(tenant, R::KIND, &[]), row_key(tenant, R::KIND, end));
         self.clear_range_raw(&chunk_prefix(&first), &chunk_prefix(&end))?;
         self.clear_range_raw(&first, &end)

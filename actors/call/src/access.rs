@@ -372,6 +372,7 @@ fn name_of(resource: &Resource<'_>) -> String {
     match resource {
         Resource::Tenant(tenant) => format!("tenant:{tenant}"),
         Resource::Session { id, .. } => format!("session:{id}"),
+        Resource::Data { data, .. } => format!("data:{}", data.classification),
         Resource::Tool { name, version, .. } => format!("tool:{name}@{version}"),
     }
 }

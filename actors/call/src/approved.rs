@@ -77,7 +77,7 @@ impl Calls {
         if validated.admitted.view.policy.looks_back() {
             validated = Box::pin(self.look_back(validated)).await?;
         }
-        let refused = match validated.permit(self) {
+        let refused = match validated.permit(self).await {
             Ok(permitted) if permitted.permit.emergency().is_none() => return Ok(permitted),
             Ok(permitted) => return Box::pin(self.in_emergency(permitted)).await,
             Err(refused) => refused,
@@ -90,7 +90,7 @@ impl Calls {
             Ok(approved) => validated.approved = Some(approved),
             Err(error) => return Err(Box::new((validated.admitted, error))),
         }
-        validated.permit(self).map_err(|refused| {
+        Box::pin(validated.permit(self)).await.map_err(|refused| {
             let (validated, refused) = *refused;
             Box::new((validated.admitted, refused.into()))
         })

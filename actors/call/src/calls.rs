@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use tokio_util::task::TaskTracker;
 
 use crate::{
-    Access, Caller, Views, access::event_of, admitted::Admitted, drift::Drift, room::Room,
+    Access, Ask, Caller, Views, access::event_of, admitted::Admitted, drift::Drift, room::Room,
     validated::Standing,
 };
 
@@ -41,6 +41,8 @@ pub struct Parts {
     pub calls_in_flight: usize,
     /// Tells whether this node may act at this moment: a node whose lease is over may not, however it came to be here.
     pub may_act: MayAct,
+    /// Asks the remote decision points that policies name.
+    pub decision_points: Ask,
 }
 
 /// Tells whether the node may act at this moment.
@@ -101,6 +103,10 @@ impl Calls {
 
     pub(crate) fn access(&self) -> &Access {
         &self.0.parts.access
+    }
+
+    pub(crate) fn decision_points(&self) -> &Ask {
+        &self.0.parts.decision_points
     }
 
     pub(crate) fn views(&self) -> &Views {

@@ -26,6 +26,9 @@ pub enum Error {
     /// The emergency overrides could not be read.
     #[error("overrides not loaded")]
     Governance(#[from] aesp_governance::Error),
+    /// The view was not made of what was read: the node stops, or its maker panicked.
+    #[error("view not made")]
+    Interrupted(#[from] tokio::task::JoinError),
     /// The registrations of Runtimes could not be read.
     #[error("registrations not loaded")]
     Runtime(#[from] aesp_runtime::Error),

@@ -1,7 +1,7 @@
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use aesp_catalog::{Compiled, Contract, Kind, Traits};
-use aesp_policy::{Context, Decision, History};
+use aesp_policy::{Context, Decision, Inquiries, Remote};
 use aesp_proto::{Error, SessionId, v1::ToolSummary};
 use aesp_tenant::RuntimeMode;
 
@@ -65,8 +65,12 @@ impl Calls {
         let view = self.views().get(caller.tenant()).await?;
         let offered: HashSet<_> = self.runtimes().fulfilled(caller.tenant()).into_iter().collect();
         let past = self.past_of(&view.policy, caller.tenant(), session).await?;
-        let may_call =
-            |contract: &Compiled| self.may_call(&view, caller, (session, past.as_deref()), contract);
+        let inquiries = Inquiries::default();
+        let context = Context {
+            history: past.as_deref(),
+            remote: Remote::Asked(&inquiries),
+            ..self.access().context(caller, Some(session))
+        };
         let all: Vec<_> = view.catalog.all_for(session).collect();
         // What proposes values is called where these are wanted, and by no model.
         let helpers: HashSet<_> = all
@@ -74,34 +78,27 @@ impl Calls {
             .filter_map(|one| one.contract().traits().map(|traits| traits.completed_by.as_str()))
             .collect();
         let wanted = |contract: &Contract| contract.kind() == kind && !helpers.contains(contract.name());
-        let callable = all.iter().filter(|compiled| wanted(compiled.contract()) && may_call(compiled));
-        let mut tools: Vec<_> = callable.map(|contract| summary(contract, &offered)).collect();
+        let mut tools: Vec<Arc<Compiled>> = all.iter().map(|&compiled| Arc::clone(compiled)).collect();
         if view.tenant.config().runtime_mode() == RuntimeMode::Development {
             for draft in self.runtimes().development_tools(caller.tenant(), session) {
                 let compiled =
                     Contract::development(&draft).and_then(|own| self.views().compiler().compile(&own));
                 let Ok(compiled) = compiled else { continue };
-                let shadowed = view.catalog.find(&draft.name, None).is_some();
-                let wanted = wanted(compiled.contract()) && !shadowed;
-                if wanted && may_call(&compiled) {
-                    // It is there because a Runtime registered it a moment ago.
-                    tools.push(ToolSummary { available: true, ..summary(&compiled, &offered) });
+                if view.catalog.find(&draft.name, None).is_none() {
+                    tools.push(compiled);
                 }
             }
         }
-        Ok(tools)
+        tools.retain(|compiled| wanted(compiled.contract()));
+        let callable =
+            || tools.iter().filter(|compiled| self.may_call(&view, caller, context.clone(), compiled));
+        self.consult(&view.policy, &inquiries, || callable().for_each(drop)).await;
+        Ok(callable().map(|compiled| summary(compiled, &offered)).collect())
     }
 
     /// Asks what [`Calls::invoke`] would ask, but for the arguments.
-    fn may_call(
-        &self,
-        view: &View,
-        caller: &Caller,
-        (session, history): (SessionId, Option<&History>),
-        compiled: &Compiled,
-    ) -> bool {
+    fn may_call(&self, view: &View, caller: &Caller, context: Context<'_>, compiled: &Compiled) -> bool {
         let resource = compiled.resource(caller.tenant());
-        let context = Context { history, ..self.access().context(caller, Some(session)) };
         let decision = self.access().decision_in(view, caller, "tool.invoke", &resource, context);
         // What somebody must approve can be called: then it is asked for.
         matches!(decision, Ok(Decision::Permit(_) | Decision::Pending(_)))
@@ -121,7 +118,8 @@ fn summary(compiled: &Compiled, offered: &HashSet<String>) -> ToolSummary {
         risk: contract.risk().as_str().to_owned(),
         classification: contract.classification().as_str().to_owned(),
         development: contract.is_development(),
-        available: offered.contains(&format!("{}@{version}", contract.name())),
+        // One for a session is there because a Runtime registered it a moment ago.
+        available: contract.is_development() || offered.contains(&format!("{}@{version}", contract.name())),
         version,
         traits: contract.traits().map(Traits::to_wire),
     }

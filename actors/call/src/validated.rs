@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use aesp_catalog::{Compiled, Contract};
-use aesp_policy::{CallName, Context, Decision, Demand, History, Permit, PolicyArguments};
+use aesp_policy::{CallName, Context, Decision, Demand, History, Inquiries, Permit, PolicyArguments, Remote};
 use aesp_proto::{Error, ErrorCode, SessionId, v1::InvokeRequest};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -39,7 +39,7 @@ pub(crate) struct Permitted {
 }
 
 /// What the right to a call depends on: enough to decide it anew, wherever the call is at that moment.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(crate) struct Standing {
     pub(crate) caller: Caller,
     /// The caller for whom a Runtime acts.
@@ -53,6 +53,8 @@ pub(crate) struct Standing {
     approved: Vec<Demand>,
     /// What the session did before.
     before: Option<Arc<History>>,
+    /// What remote decision points have said of it.
+    inquiries: Inquiries,
 }
 
 /// Why there is no permit.
@@ -91,16 +93,17 @@ impl From<Refused> for Error {
 
 impl Validated {
     /// Asks for the permit: for the caller and, when a Runtime acts on somebody's behalf, for both.
-    pub(crate) fn permit(self, calls: &Calls) -> Result<Box<Permitted>, Box<(Self, Refused)>> {
-        let decided = self.standing().map_err(Refused::Denied).and_then(|standing| {
-            let permit = standing.decide(calls, &self.admitted.view, standing.before.as_deref())?;
-            Ok((standing, permit))
-        });
+    pub(crate) async fn permit(self, calls: &Calls) -> Result<Box<Permitted>, Box<(Self, Refused)>> {
+        let decided = match self.standing().map(Arc::new) {
+            Ok(standing) => {
+                let permit = standing.decide(calls, &self.admitted.view, standing.before.as_deref()).await;
+                permit.map(|permit| (standing, permit))
+            }
+            Err(error) => Err(error.into()),
+        };
         match decided {
             // In a box: it goes through every stage that waits.
-            Ok((standing, permit)) => {
-                Ok(Box::new(Permitted { validated: self, permit, standing: Arc::new(standing) }))
-            }
+            Ok((standing, permit)) => Ok(Box::new(Permitted { validated: self, permit, standing })),
             Err(refused) => Err(Box::new((self, refused))),
         }
     }
@@ -116,6 +119,7 @@ impl Validated {
             visible: self.contract.policy_arguments(&self.arguments)?,
             approved: self.approved.as_ref().map(|approved| approved.demands.clone()).unwrap_or_default(),
             before: self.before.as_ref().map(|before| Arc::clone(&before.history)),
+            inquiries: Inquiries::default(),
         })
     }
 }
@@ -186,9 +190,17 @@ impl Calls {
             visible: contract.policy_arguments(&arguments)?,
             approved: Vec::new(),
             before,
+            inquiries: Inquiries::default(),
         };
-        match standing.decide(self, &view, standing.before.as_deref()) {
-            Ok(_) => Ok(()),
+        match standing.decide(self, &view, standing.before.as_deref()).await {
+            // INVARIANT R1: a decision point may have taken its time.
+            Ok(_)
+                if view.policy.asks_others()
+                    && !self.views().get(caller.tenant()).await?.same_rights(&view) =>
+            {
+                Err(unknown())
+            }
+            Ok(_) => self.check_lease(),
             // What was approved of it, the other node knows.
             Err(Refused::Pending(_)) => Err(unknown()),
             Err(Refused::Denied(error)) => Err(error),
@@ -203,18 +215,21 @@ impl Standing {
         calls: &Calls,
         view: &View,
     ) -> Result<Option<(Permit, Arc<View>)>, Error> {
-        // INVARIANT S1, R1: a node without a lease neither knows whose the session is nor which rights are in force.
-        calls.check_lease()?;
-        // INVARIANT R1: nothing of a session goes out when its end has returned.
-        if !calls.sessions().lives(self.caller.tenant(), self.session).await? {
-            return Err(session_invalid());
+        let mut renewed: Option<(Permit, Arc<View>)> = None;
+        // Until nothing has changed while it was decided: that may wait for the store, and for decision points.
+        loop {
+            // INVARIANT S1, R1: a node without a lease neither knows whose the session is nor which rights are in force.
+            calls.check_lease()?;
+            // INVARIANT R1: nothing of a session goes out when its end has returned.
+            if !calls.sessions().lives(self.caller.tenant(), self.session).await? {
+                return Err(session_invalid());
+            }
+            let current = calls.views().get(self.caller.tenant()).await?;
+            if current.same_rights(renewed.as_ref().map_or(view, |(_, by)| by)) {
+                return Ok(renewed);
+            }
+            renewed = Some((Box::pin(self.renew(calls, &current)).await?, current));
         }
-        let current = calls.views().get(self.caller.tenant()).await?;
-        if current.same_rights(view) {
-            return Ok(None);
-        }
-        let permit = Box::pin(self.renew(calls, &current)).await?;
-        Ok(Some((permit, current)))
     }
 
     /// Decides by `view`, of which nothing is known to be as it was.
@@ -238,11 +253,17 @@ impl Standing {
         // When it began, no policy may have looked at what the session did.
         let now =
             if self.before.is_none() { calls.past_of(&view.policy, tenant, session).await? } else { None };
-        Ok(self.decide(calls, view, self.before.as_deref().or(now.as_deref()))?)
+        Ok(self.decide(calls, view, self.before.as_deref().or(now.as_deref())).await?)
     }
 
     /// Decides `tool.invoke` by `view`.
-    fn decide(&self, calls: &Calls, view: &View, before: Option<&History>) -> Result<Permit, Refused> {
+    async fn decide(&self, calls: &Calls, view: &View, before: Option<&History>) -> Result<Permit, Refused> {
+        calls.consult(&view.policy, &self.inquiries, || drop(self.decide_now(calls, view, before))).await;
+        self.decide_now(calls, view, before)
+    }
+
+    /// Decides by what remote decision points have said so far.
+    fn decide_now(&self, calls: &Calls, view: &View, before: Option<&History>) -> Result<Permit, Refused> {
         let resource = self.contract.resource(self.caller.tenant());
         let ask = |caller: &Caller| {
             let context = Context {
@@ -250,6 +271,7 @@ impl Standing {
                 history: before,
                 depth: self.depth,
                 approved: &self.approved,
+                remote: Remote::Asked(&self.inquiries),
                 ..calls.access().context(caller, Some(self.session))
             };
             match calls.access().decision_in(view, caller, "tool.invoke", &resource, context)? {

@@ -5,7 +5,7 @@ use aesp_identity::Principal;
 use aesp_policy::Subject;
 use aesp_proto::{Revision, TenantId};
 use aesp_runtime::Rights;
-use aesp_storage::Transaction;
+use aesp_storage::{Changes, Mark, Transaction};
 
 use crate::Error;
 
@@ -26,6 +26,20 @@ pub struct View {
     pub policy: Arc<aesp_policy::Snapshot>,
     /// Its emergency overrides.
     pub overrides: Arc<aesp_governance::Overrides>,
+    /// How far `identity` and `policy` have followed their rows.
+    mark: Mark,
+}
+
+/// What the store says of a view at one read version, so that its parts agree with each other: of principals, roles and policies,
+/// of which there may be very many, only what has changed.
+pub(crate) struct Read {
+    rights: Rights,
+    changes: Changes,
+    tenant: aesp_tenant::Snapshot,
+    catalog: aesp_catalog::Snapshot,
+    identity: aesp_identity::Update,
+    policy: aesp_policy::Update,
+    overrides: aesp_governance::Overrides,
 }
 
 /// Returns what other systems say of a principal, as policies may ask for it. Where two say different things, the first counts.
@@ -38,17 +52,16 @@ pub fn subject(principal: &Principal) -> Subject {
     Subject { groups: principal.groups().collect(), attributes }
 }
 
-impl View {
-    /// Loads the view at the transaction's read version, so that its parts agree with each other. What has not changed since
-    /// `last` is not compiled again.
+impl Read {
+    /// Reads what leads from `last` to the view of now.
     ///
     /// # Errors
     /// Those of the parts; a tenant without a row is [`Error::UnknownTenant`].
-    pub(crate) async fn load(
+    pub(crate) async fn since(
         tx: &Transaction,
         tenant: TenantId,
         compiler: &Compiler,
-        last: Option<&Self>,
+        last: Option<&View>,
     ) -> Result<Self, Error> {
         let own = match aesp_tenant::Snapshot::load(tx, tenant).await {
             Err(aesp_tenant::Error::NotFound) => return Err(Error::UnknownTenant),
@@ -58,24 +71,49 @@ impl View {
         if own.row().status == aesp_tenant::Status::Deleted {
             return Err(Error::UnknownTenant);
         }
-        let identity = aesp_identity::Snapshot::load(tx, tenant).await?;
-        let known = identity.principals().filter(|principal| !principal.persons.is_empty());
-        let subjects = known.map(|principal| (principal.id, subject(principal))).collect();
-        let policy = match last {
-            Some(last) => last.policy.reload(tx, subjects).await?,
-            None => aesp_policy::Snapshot::load(tx, tenant, subjects).await?,
-        };
+        let changes = tx.changes_since(tenant, last.map(|last| last.mark)).await?;
         Ok(Self {
-            revision: tx.revision(tenant).await?,
-            platform_revision: tx.revision(TenantId::PLATFORM).await?,
-            tenant: Arc::new(own),
-            catalog: Arc::new(aesp_catalog::Snapshot::load(tx, tenant, compiler).await?),
-            identity: Arc::new(identity),
-            policy: Arc::new(policy),
-            overrides: Arc::new(aesp_governance::Overrides::load(tx, tenant).await?),
+            rights: Rights {
+                tenant: tx.revision(tenant).await?,
+                platform: tx.revision(TenantId::PLATFORM).await?,
+            },
+            tenant: own,
+            catalog: aesp_catalog::Snapshot::load(tx, tenant, compiler).await?,
+            identity: aesp_identity::Update::read(tx, &changes).await?,
+            policy: aesp_policy::Update::read(tx, &changes).await?,
+            overrides: aesp_governance::Overrides::load(tx, tenant).await?,
+            changes,
         })
     }
 
+    /// Makes the view, from the same `last`. Computes, for seconds if a large tenant was read whole.
+    ///
+    /// # Errors
+    /// [`Error::Policy`].
+    pub(crate) fn into_view(self, last: Option<&View>) -> Result<View, Error> {
+        let tenant = self.changes.tenant();
+        let (identity, policy) = match last.filter(|_| !self.changes.is_everything()) {
+            Some(last) => ((*last.identity).clone(), (*last.policy).clone()),
+            None => (aesp_identity::Snapshot::empty(tenant), aesp_policy::Snapshot::empty(tenant)),
+        };
+        let is_known = |principal: &&Principal| !principal.persons.is_empty();
+        let subjects = self.identity.principals().map(|(id, now)| (id, now.filter(is_known).map(subject)));
+        let policy =
+            policy.updated(self.policy, subjects)?.in_environment(self.tenant.config().environment());
+        Ok(View {
+            revision: self.rights.tenant,
+            platform_revision: self.rights.platform,
+            tenant: Arc::new(self.tenant),
+            catalog: Arc::new(self.catalog),
+            identity: Arc::new(identity.updated(self.identity)),
+            policy: Arc::new(policy),
+            overrides: Arc::new(self.overrides),
+            mark: self.changes.mark(),
+        })
+    }
+}
+
+impl View {
     /// Returns the revisions of what it was loaded from.
     #[must_use]
     pub fn rights(&self) -> Rights {

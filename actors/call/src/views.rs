@@ -11,10 +11,13 @@ use aesp_proto::{Revision, TenantId};
 use aesp_storage::{Store, revision_key};
 use arc_swap::ArcSwap;
 use dashmap::DashMap;
-use tokio::sync::{Mutex, watch};
+use tokio::{
+    sync::{Mutex, watch},
+    task::JoinHandle,
+};
 use tracing::warn;
 
-use crate::{Error, View};
+use crate::{Error, View, view::Read};
 
 /// After what time a store that failed is asked again.
 const RETRY: Duration = Duration::from_millis(200);
@@ -27,6 +30,8 @@ struct Inner {
     store: Store,
     compiler: Arc<Compiler>,
     cells: DashMap<TenantId, Arc<Cell>>,
+    /// Held while a tenant's first view is loaded, so that many waiters cause one load.
+    arriving: DashMap<TenantId, Arc<Mutex<()>>>,
     registrations: ArcSwap<aesp_runtime::Registrations>,
     /// Held while they are loaded and put there.
     registering: Mutex<()>,
@@ -64,6 +69,7 @@ impl Views {
             store,
             compiler: Arc::new(Compiler::new()),
             cells: DashMap::new(),
+            arriving: DashMap::new(),
             registrations: ArcSwap::from_pointee(registrations),
             registering: Mutex::new(()),
             retrying: AtomicBool::new(false),
@@ -81,11 +87,31 @@ impl Views {
         if let Some(view) = self.peek(tenant) {
             return Ok(view);
         }
-        // In a box, so that the calls, which find the view there, don't carry the room that a load needs.
-        Box::pin(self.first(tenant)).await
+        self.arrive(tenant).await?
+    }
+
+    /// Loads a tenant's first view in a task of its own: a large one is there in the end, however impatient its callers are.
+    fn arrive(&self, tenant: TenantId) -> JoinHandle<Result<Arc<View>, Error>> {
+        let views = self.clone();
+        tokio::spawn(async move {
+            let turn = Arc::clone(&views.0.arriving.entry(tenant).or_default());
+            let view = match turn.try_lock() {
+                Ok(_turn) => views.first(tenant).await,
+                // If that load fails, those who waited for it try side by side, and not one after the other.
+                Err(_) => {
+                    drop(turn.lock().await);
+                    views.first(tenant).await
+                }
+            };
+            views.0.arriving.remove(&tenant);
+            view
+        })
     }
 
     async fn first(&self, tenant: TenantId) -> Result<Arc<View>, Error> {
+        if let Some(view) = self.peek(tenant) {
+            return Ok(view);
+        }
         let view = Arc::new(self.load(tenant, None).await?);
         let mut added = false;
         let cell = Arc::clone(&self.0.cells.entry(tenant).or_insert_with(|| {
@@ -244,14 +270,11 @@ impl Views {
     }
 
     async fn load(&self, tenant: TenantId, last: Option<Arc<View>>) -> Result<View, Error> {
-        let compiler = Arc::clone(&self.0.compiler);
-        self.0
-            .store
-            .run(move |tx| {
-                let (compiler, last) = (Arc::clone(&compiler), last.clone());
-                Box::pin(async move { View::load(tx, tenant, &compiler, last.as_deref()).await })
-            })
-            .await
+        let (compiler, before) = (self.compiler(), last.as_deref());
+        let read =
+            self.0.store.run_borrowing(|tx| Box::pin(Read::since(tx, tenant, compiler, before))).await?;
+        // Off the threads that renew the lease and serve other tenants.
+        tokio::task::spawn_blocking(move || read.into_view(last.as_deref())).await?
     }
 
     /// Follows changes that other processes commit.

@@ -112,6 +112,8 @@ impl Scope {
         let tool = match resource {
             Resource::Tool { name, .. } => self.tools.contains(*name),
             Resource::Tenant(_) | Resource::Session { .. } => true,
+            // An override can't say which data it is for.
+            Resource::Data { .. } => false,
         };
         tool && self.actions.contains(action)
     }

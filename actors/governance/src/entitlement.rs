@@ -101,7 +101,8 @@ fn invokes(role: &Role, tool: &str, contract: Option<&Contract>) -> bool {
 fn covers(resource: &str, tool: &str, contract: Option<&Contract>) -> bool {
     match (resource.split_once(':'), contract) {
         (None, _) => resource == "*",
-        (Some(("tool", name)), _) => name == tool,
+        // Who has any version of it has it.
+        (Some(("tool", name)), _) => name.split('@').next() == Some(tool),
         (Some(("tag", tag)), Some(contract)) => contract.tags().iter().any(|one| one == tag),
         (Some(("classification", name)), Some(contract)) => contract.classification().as_str() == name,
         _ => false,

@@ -67,7 +67,7 @@ pub use provision::{Change, OnTakenName, Provisioned, find_person, login_person,
 pub use refresh::{Refresh, Reuse, refresh};
 pub use revocation::{revoke_access_token, revoke_all, revoke_refresh_token};
 pub use secret::Secret;
-pub use snapshot::Snapshot;
+pub use snapshot::{Snapshot, Update};
 pub use sweep::{Sweep, sweep};
 pub use tokens::{AccessToken, TokenOptions, TokenStyle, Tokens};
 pub use wallet::{delete_credential, list_credentials, put_credential, use_credential};

@@ -222,6 +222,7 @@ impl<K: Admits> Row for JoinTokenRow<K> {
 
 impl Row for PrincipalRow {
     const KIND: Kind = Kind::PRINCIPAL;
+    const TRACKED: bool = true;
     type Key = PrincipalId;
 }
 
@@ -252,6 +253,7 @@ impl Row for SigningKeyRow {
 
 impl Row for RevokedTokenRow {
     const KIND: Kind = Kind::REVOKED_TOKEN;
+    const TRACKED: bool = true;
     type Key = TokenId;
 }
 

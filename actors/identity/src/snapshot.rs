@@ -1,44 +1,96 @@
-use std::{
-    collections::{HashMap, HashSet},
-    sync::Arc,
-};
+use std::sync::Arc;
 
 use aesp_proto::{PrincipalId, TenantId, TokenId};
-use aesp_storage::{Row, RowKey, Scan, Transaction, encode};
+use aesp_storage::{Changes, Transaction};
+use rpds::{HashTrieMapSync, HashTrieSetSync};
 
 use crate::{
     Claims, Error, Principal, Refusal,
     rows::{PrincipalRow, RevokedTokenRow},
 };
 
-const ROWS_A_READ: usize = 2_000;
-
-/// A tenant's principals and revoked tokens at one revision. Immutable; every change of rights makes a new one.
-///
-/// It is read in one transaction, so the store's limit of 10 MB bounds it: about 20,000 principals and revocations.
+/// A tenant's principals and revoked tokens at one revision. Immutable; every change of rights makes a new one, which shares with
+/// the last what has not changed. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Snapshot {
     tenant: TenantId,
-    principals: HashMap<PrincipalId, Arc<Principal>>,
-    names: HashMap<String, PrincipalId>,
+    principals: HashTrieMapSync<PrincipalId, Arc<Principal>>,
+    names: HashTrieMapSync<String, PrincipalId>,
     /// Ids of access tokens and of families.
-    revoked: HashSet<TokenId>,
+    revoked: HashTrieSetSync<TokenId>,
+}
+
+/// What has changed of a [`Snapshot`].
+#[derive(Debug)]
+pub struct Update {
+    principals: Vec<(PrincipalId, Option<Arc<Principal>>)>,
+    /// With whether each is still noted as revoked.
+    revoked: Vec<(TokenId, bool)>,
+}
+
+impl Update {
+    /// Reads it.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn read(tx: &Transaction, changes: &Changes) -> Result<Self, Error> {
+        let principals = tx.changed::<PrincipalRow>(changes).await?;
+        let revoked = tx.changed::<RevokedTokenRow>(changes).await?;
+        let known = |id, row| Arc::new(Principal::from_row(changes.tenant(), id, row));
+        Ok(Self {
+            principals: principals.into_iter().map(|(id, row)| (id, row.map(|row| known(id, row)))).collect(),
+            revoked: revoked.into_iter().map(|(id, row)| (id, row.is_some())).collect(),
+        })
+    }
+
+    /// Returns the principals that have changed; one that is gone is `None`.
+    pub fn principals(&self) -> impl Iterator<Item = (PrincipalId, Option<&Principal>)> {
+        self.principals.iter().map(|(id, principal)| (*id, principal.as_deref()))
+    }
 }
 
 impl Snapshot {
-    /// Loads the tenant's snapshot.
+    /// Returns the snapshot of a tenant without anybody.
+    #[must_use]
+    pub fn empty(tenant: TenantId) -> Self {
+        let (principals, names, revoked) = Default::default();
+        Self { tenant, principals, names, revoked }
+    }
+
+    /// Loads the tenant's snapshot whole.
     ///
     /// # Errors
     /// The store's.
     pub async fn load(tx: &Transaction, tenant: TenantId) -> Result<Self, Error> {
-        let mut principals = HashMap::new();
-        let mut names = HashMap::new();
-        for (id, row) in all::<PrincipalRow>(tx, tenant).await? {
-            names.insert(row.name.as_str().to_owned(), id);
-            principals.insert(id, Arc::new(Principal::from_row(tenant, id, row)));
+        let everything = tx.changes_since(tenant, None).await?;
+        Ok(Self::empty(tenant).updated(Update::read(tx, &everything).await?))
+    }
+
+    /// Returns the snapshot after what has changed since it.
+    #[must_use]
+    pub fn updated(mut self, update: Update) -> Self {
+        // All old names first: one may have gone to another principal.
+        for before in update.principals.iter().filter_map(|(id, _)| self.principals.get(id)) {
+            if self.names.get(before.name.as_str()) == Some(&before.id) {
+                self.names.remove_mut(before.name.as_str());
+            }
         }
-        let revoked = all::<RevokedTokenRow>(tx, tenant).await?.into_iter().map(|(id, _)| id).collect();
-        Ok(Self { tenant, principals, names, revoked })
+        for (id, principal) in update.principals {
+            if let Some(principal) = principal {
+                self.names.insert_mut(principal.name.as_str().to_owned(), id);
+                self.principals.insert_mut(id, principal);
+            } else {
+                self.principals.remove_mut(&id);
+            }
+        }
+        for (id, revoked) in update.revoked {
+            if revoked {
+                self.revoked.insert_mut(id);
+            } else {
+                self.revoked.remove_mut(&id);
+            }
+        }
+        self
     }
 
     /// Returns whose snapshot this is.
@@ -113,21 +165,5 @@ impl Snapshot {
             return Err(Error::Credentials(Refusal::CertificateUnbound));
         }
         Ok(principal)
-    }
-}
-
-async fn all<R: Row>(tx: &Transaction, tenant: TenantId) -> Result<Vec<(R::Key, R)>, Error>
-where
-    R::Key: RowKey,
-{
-    let mut rows = Vec::new();
-    loop {
-        let after = rows.last().map(|(key, _)| encode(key));
-        let read = tx.scan::<R>(tenant, Scan { after, limit: ROWS_A_READ, ..Scan::default() }).await?;
-        let last = read.len() < ROWS_A_READ;
-        rows.extend(read);
-        if last {
-            return Ok(rows);
-        }
     }
 }

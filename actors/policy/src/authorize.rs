@@ -1,20 +1,18 @@
 use std::{ops::BitOr, sync::Arc};
 
 use aesp_proto::{DecisionId, Entropy, ErrorCode, TenantId};
-use cedar_policy::{AuthorizationError, Authorizer, Effect, PolicyId, PolicySet};
 use sha2::{Digest, Sha256};
 
 use crate::{
     Basis, Decision, Demand, Denied, Obligation, Pending, Permit, Request, Resource, Snapshot, StepUp,
-    entities::{Fault, Scope, Slice},
-    index::{Entry, Lot, Place, Remedy},
-    needs::Needs,
+    engine::{Case, Findings},
+    entities::{Scope, Slice},
+    index::{Entry, Lot, Remedy},
     schema::{Action, Target, vocabulary},
-    snapshot::RoleName,
 };
 
 /// What is possible while a policy of the tenant can't be read.
-const REPAIRS: [&str; 4] = ["policy.list", "policy.read", "policy.activate", "policy.delete"];
+pub(crate) const REPAIRS: [&str; 4] = ["policy.list", "policy.read", "policy.activate", "policy.delete"];
 
 /// How the names of the platform's own policies begin, in what decided.
 pub(crate) const GUARD_RAIL: &str = "platform:";
@@ -88,8 +86,8 @@ fn decide(snapshot: &Snapshot, request: &Request<'_>, mut basis: Basis, lot: Lot
     let roles = snapshot.closure_for(request, action);
     basis.roles = roles.iter().map(|role| role.name.clone()).collect();
     let unreadable = |source: &String| emergency.is_none() || source.starts_with(GUARD_RAIL);
-    if snapshot.broken.iter().any(unreadable) && !REPAIRS.contains(&action.name.as_str()) {
-        basis.errors.clone_from(&snapshot.broken);
+    if snapshot.unusable().any(unreadable) && !REPAIRS.contains(&action.name.as_str()) {
+        basis.errors = snapshot.unusable().cloned().collect();
         return deny(basis, ErrorCode::PolicyEvaluationFailed, "a policy of the tenant can't be read");
     }
     if !fits(action.target, &request.resource) {
@@ -100,31 +98,38 @@ fn decide(snapshot: &Snapshot, request: &Request<'_>, mut basis: Basis, lot: Lot
             "the operation does not apply to the resource",
         );
     }
-    let member = snapshot.member(request.principal);
-    let scope = Scope::of(request, &roles, member);
-    let places = snapshot.index.candidates(index, &scope.principals, &scope.resources, lot);
-    let candidates = Candidates::of(&places);
-    basis.evaluated = candidates.count();
-    let slice = match candidates.slice(snapshot, request, action, &roles, scope) {
+    let scope = Scope::of(snapshot, request, &roles);
+    let candidates = snapshot.index.candidates(index, &scope.principals, &scope.resources, lot);
+    basis.evaluated = candidates.len();
+    // Cedar is told what its policies read, and nothing if it has none to evaluate.
+    let for_cedar = candidates.iter().filter(|entry| !entry.settled && entry.engine.is_none());
+    let needs = for_cedar.map(|entry| entry.needs).reduce(BitOr::bitor);
+    let slice = needs.map(|needs| Slice::new(snapshot, request, action, &roles, scope, needs));
+    let slice = match slice.transpose() {
         Ok(slice) => slice,
         Err(fault) => {
             basis.errors.push(fault.to_string());
             return deny(basis, ErrorCode::PolicyEvaluationFailed, "the request can't be decided");
         }
     };
+    let case = Case::new(snapshot, request, &roles, slice.as_ref());
     if let Some(emergency) = emergency {
-        within_guard_rails(snapshot, &candidates, slice.as_ref(), &mut basis)?;
+        within_guard_rails(&candidates, &case, &mut basis)?;
         basis.policies = vec![format!("override:{emergency}").into()];
         let permit = Permit::new(request.principal, request.on_behalf_of, request.action, vec![], basis);
         return Ok(permit.by(emergency));
     }
-    let permits = evaluate(snapshot, &candidates, slice.as_ref(), request, &mut basis)?;
-    if let Resource::Tool { required_roles, .. } = &request.resource
+    let permits = evaluate(&candidates, &case, &mut basis);
+    // Nobody is asked to approve, or to step up, for what would be refused then.
+    let is_denied = permits.as_ref().is_err_and(|refusal| matches!(**refusal, Decision::Denied(_)));
+    if !is_denied
+        && let Resource::Tool { required_roles, .. } = &request.resource
         && let Some(missing) =
             required_roles.iter().find(|role| !basis.roles.iter().any(|had| **had == ***role))
     {
         return deny(basis, ErrorCode::RoleRequired, format!("the tool requires the role {missing:?}"));
     }
+    let permits = permits?;
     let obligations = permits.iter().filter_map(|entry| {
         entry.obligation.clone().map(|text| Obligation { policy: entry.source.clone(), text })
     });
@@ -149,90 +154,54 @@ fn fits(target: Target, resource: &Resource<'_>) -> bool {
         Resource::Tenant(_) => target == Target::Tenant,
         Resource::Session { .. } => target == Target::Session,
         Resource::Tool { .. } => target == Target::Tool,
+        Resource::Data { .. } => target == Target::Data,
     }
 }
 
-/// The policies that can apply to a request.
-struct Candidates<'a> {
-    /// Permits that hold for it.
-    settled: Vec<&'a PolicyId>,
-    /// What Cedar has to evaluate; none of them empty.
-    sets: Vec<&'a PolicySet>,
-    /// What the conditions of these read.
-    needs: Needs,
-}
-
-impl<'a> Candidates<'a> {
-    fn of(places: &[&'a Place]) -> Self {
-        Self {
-            settled: places.iter().flat_map(|place| &place.settled).collect(),
-            sets: places.iter().map(|place| &place.set).filter(|set| !set.is_empty()).collect(),
-            needs: places.iter().map(|place| place.needs).fold(Needs::default(), BitOr::bitor),
-        }
-    }
-
-    fn count(&self) -> usize {
-        self.settled.len() + self.sets.iter().map(|set| set.num_of_policies()).sum::<usize>()
-    }
-
-    /// Returns what they are evaluated against; nothing if none has to be.
-    fn slice(
-        &self,
-        snapshot: &Snapshot,
-        request: &Request<'_>,
-        action: &Action,
-        roles: &[&RoleName],
-        scope: Scope,
-    ) -> Result<Option<Slice>, Fault> {
-        if self.sets.is_empty() {
-            return Ok(None);
-        }
-        Slice::new(snapshot, request, action, roles, scope, self.needs).map(Some)
-    }
-}
-
-/// Evaluates the policies that can apply, and returns the permits that were satisfied.
+/// Evaluates the policies that can apply, deny-overrides, and returns those that permit or oblige.
 fn evaluate<'a>(
-    snapshot: &'a Snapshot,
-    candidates: &Candidates<'_>,
-    slice: Option<&Slice>,
-    request: &Request<'_>,
+    candidates: &[&'a Entry],
+    case: &Case<'_>,
     basis: &mut Basis,
 ) -> Result<Vec<&'a Entry>, Refusal> {
-    let mut verdict = slice.map(|slice| run(snapshot, &candidates.sets, slice)).unwrap_or_default();
-    verdict.permits.extend(candidates.settled.iter().map(|id| entry(snapshot, id)));
-    if !verdict.errors.is_empty() {
-        basis.errors = verdict.errors;
-        basis.policies = sources(&verdict.failed);
+    let of = |remote| candidates.iter().copied().filter(move |entry| entry.is_remote() == remote);
+    let mut found = Findings::default();
+    found.evaluate(of(false), case);
+    // Nobody else hears of what is refused anyway.
+    if found.failed.is_none() && !found.permits.is_empty() && remedies(&found.forbids).is_some() {
+        found.evaluate(of(true), case);
+    }
+    let Findings { mut permits, mut forbids, notes, failed } = found;
+    if let Some((entry, why)) = failed {
+        basis.errors = vec![why];
+        basis.policies = vec![entry.source.clone()];
         return deny(
             basis.clone(),
             ErrorCode::PolicyEvaluationFailed,
             "a policy of the tenant could not be evaluated",
         );
     }
-    if verdict.forbids.is_empty() || is_approved(&verdict.forbids, request) {
-        basis.policies = sources(verdict.permits.iter().chain(&verdict.forbids));
-        if verdict.permits.is_empty() {
-            let reason = format!("nothing grants {} here", request.action);
+    // The first one gives the reason or the remedy: the same one on every node, in whatever order it heard of them.
+    forbids.sort_unstable_by_key(|entry| entry.policy.id());
+    if forbids.is_empty() || is_approved(&forbids, case.request) {
+        basis.policies = sources(permits.iter().chain(&forbids));
+        if permits.is_empty() {
+            let reason = format!("nothing grants {} here", case.request.action);
             return deny(basis.clone(), ErrorCode::InsufficientPermissions, reason);
         }
-        return Ok(verdict.permits);
+        permits.extend(notes);
+        return Ok(permits);
     }
-    basis.policies = sources(&verdict.forbids);
-    let liftable = remedies(&verdict.forbids).filter(|_| would_permit(snapshot, candidates, slice));
-    Err(forbidden(&verdict.forbids, liftable, || demand(&verdict.forbids), basis.clone()))
+    basis.policies = sources(&forbids);
+    let liftable = remedies(&forbids).filter(|_| !permits.is_empty());
+    Err(forbidden(&forbids, liftable, || demand(&forbids), basis.clone()))
 }
 
 /// Checks what the platform forbids its tenants: that holds in an emergency, too.
-fn within_guard_rails(
-    snapshot: &Snapshot,
-    candidates: &Candidates<'_>,
-    slice: Option<&Slice>,
-    basis: &mut Basis,
-) -> Result<(), Refusal> {
-    let verdict = slice.map(|slice| run(snapshot, &candidates.sets, slice)).unwrap_or_default();
-    let against = verdict.forbids.into_iter().chain(verdict.failed);
-    let against: Vec<_> = against.filter(|entry| entry.source.starts_with(GUARD_RAIL)).collect();
+fn within_guard_rails(candidates: &[&Entry], case: &Case<'_>, basis: &mut Basis) -> Result<(), Refusal> {
+    let mut found = Findings::default();
+    found.evaluate(candidates.iter().copied().filter(|entry| entry.source.starts_with(GUARD_RAIL)), case);
+    let against: Vec<_> = found.forbids.into_iter().chain(found.failed.map(|(entry, _)| entry)).collect();
     if against.is_empty() {
         return Ok(());
     }
@@ -296,50 +265,6 @@ fn forbidden(
         None => "a policy of the tenant forbids it".to_owned(),
     };
     Box::new(Decision::Denied(Denied { code: ErrorCode::PolicyViolation, reason, basis }))
-}
-
-/// Tells whether the request would be permitted if no policy forbade it.
-fn would_permit(snapshot: &Snapshot, candidates: &Candidates<'_>, slice: Option<&Slice>) -> bool {
-    let evaluated = slice.is_some_and(|slice| {
-        candidates.sets.iter().any(|set| {
-            let permits = set.policies().filter(|policy| policy.effect() == Effect::Permit).cloned();
-            let permits = PolicySet::from_policies(permits).expect("a part of a set has no duplicates");
-            !run(snapshot, &[&permits], slice).permits.is_empty()
-        })
-    });
-    evaluated || !candidates.settled.is_empty()
-}
-
-#[derive(Default)]
-struct Verdict<'a> {
-    permits: Vec<&'a Entry>,
-    forbids: Vec<&'a Entry>,
-    failed: Vec<&'a Entry>,
-    errors: Vec<String>,
-}
-
-fn run<'a>(snapshot: &'a Snapshot, sets: &[&PolicySet], slice: &Slice) -> Verdict<'a> {
-    let authorizer = Authorizer::new();
-    let mut verdict = Verdict::default();
-    for set in sets {
-        let response = authorizer.is_authorized(&slice.request, set, &slice.entities);
-        for error in response.diagnostics().errors() {
-            verdict.errors.push(error.to_string());
-            let AuthorizationError::PolicyEvaluationError(failure) = error;
-            verdict.failed.push(entry(snapshot, failure.policy_id()));
-        }
-        for determining in response.diagnostics().reason().map(|id| entry(snapshot, id)) {
-            match determining.policy.effect() {
-                Effect::Permit => verdict.permits.push(determining),
-                Effect::Forbid => verdict.forbids.push(determining),
-            }
-        }
-    }
-    verdict
-}
-
-fn entry<'a>(snapshot: &'a Snapshot, id: &PolicyId) -> &'a Entry {
-    snapshot.index.entry(id).expect("every candidate is in the index")
 }
 
 /// Returns where the policies come from, in order, each once.

@@ -4,7 +4,7 @@ use aesp_proto::TenantId;
 
 use crate::{
     role::{Grant, Role},
-    schema::{PLATFORM_ONLY, vocabulary},
+    schema::{PLATFORM_ONLY, Target, vocabulary},
 };
 
 /// Returns the roles that the Host makes in `tenant`. They are never stored, and can't be changed.
@@ -132,9 +132,13 @@ fn of_every_tenant() -> Vec<Role> {
     ]
 }
 
-/// Returns every action but calling tools, and overriding the rules, which is for those who are named.
+/// Returns every action but calling tools, handling data, and overriding the rules, which is for those who are named.
 fn administration(platform: bool) -> Vec<String> {
-    let names = vocabulary().actions.iter().map(|action| action.name.as_str());
+    let names = vocabulary()
+        .actions
+        .iter()
+        .filter(|action| action.target != Target::Data)
+        .map(|action| action.name.as_str());
     names
         .filter(|name| {
             !["tool.invoke", "override.begin"].contains(name) && (platform || !PLATFORM_ONLY.contains(name))

@@ -12,7 +12,7 @@ use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use toml::Value;
 
 use crate::{
-    Act, Assignment, CallName, Decision, Error, Full, History, OwnedResource, Parts, PolicyArguments,
+    Act, Assignment, CallName, Data, Decision, Error, Full, History, OwnedResource, Parts, PolicyArguments,
     PolicyValue, Question, Role, Snapshot, StoredPolicy, Tool, authorize,
     schema::{Target, vocabulary},
 };
@@ -70,6 +70,11 @@ struct Case {
     /// What the session did before.
     #[serde(default)]
     history: Vec<Earlier>,
+    #[serde(default)]
+    environment: Option<String>,
+    /// What is to become of the data of a question about them.
+    #[serde(default)]
+    data: Data,
 }
 
 /// Calls that a session made before the one that a test asks about.
@@ -148,6 +153,8 @@ pub fn run_tests(text: &str, table: &str) -> Result<Vec<String>, Error> {
     let entropy = Entropy::from_seed(0);
     let mut failed = Vec::new();
     for (case, question) in table.test.iter().zip(&questions) {
+        let environment = case.environment.as_deref().unwrap_or(snapshot.environment());
+        let snapshot = snapshot.clone().in_environment(environment);
         let decision = authorize(&snapshot, &entropy, &question.as_request());
         if let Some(error) = decision.basis().errors.first() {
             failed.push(format!("{}: it could not be evaluated: {error}", case.name));
@@ -243,6 +250,10 @@ impl Case {
         };
         let resource = match action.target {
             Target::Tenant => OwnedResource::Tenant(TENANT),
+            Target::Data => OwnedResource::Data(
+                TENANT,
+                Data { classification: self.classification.clone(), ..self.data.clone() },
+            ),
             Target::Session => {
                 let owner = if self.own_session { principal } else { PrincipalId::from_bytes([3; 16]) };
                 OwnedResource::Session { id: SessionId::from_bytes([4; 16]), owner, tenant: TENANT }

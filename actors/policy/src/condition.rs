@@ -51,7 +51,7 @@ impl Condition {
         action: &Action,
         roles: &[&RoleName],
     ) -> bool {
-        let scope = Scope::of(request, roles, snapshot.member(request.principal));
+        let scope = Scope::of(snapshot, request, roles);
         let Ok(slice) = Slice::new(snapshot, request, action, roles, scope, self.needs) else { return false };
         let answer = Authorizer::new().is_authorized(&slice.request, &self.set, &slice.entities);
         answer.decision() == Decision::Allow

@@ -11,8 +11,7 @@ use cedar_policy_core::{
 use time::OffsetDateTime;
 
 use crate::{
-    History, PolicyValue, Request, Resource, Snapshot, Window,
-    groups::Member,
+    History, PolicyValue, Request, Resource, Snapshot, Subject, Window,
     needs::Needs,
     schema::{Action, Target, Vocabulary, uid, vocabulary},
     snapshot::RoleName,
@@ -31,7 +30,7 @@ pub(crate) struct Scope {
 }
 
 impl Scope {
-    pub(crate) fn of(request: &Request<'_>, roles: &[&RoleName], member: Option<&Member>) -> Self {
+    pub(crate) fn of(snapshot: &Snapshot, request: &Request<'_>, roles: &[&RoleName]) -> Self {
         let names = vocabulary();
         let of_tenant = |tenant: &TenantId| uid(&names.tenant, tenant.to_string());
         let principal = uid(&names.principal, request.principal.to_string());
@@ -39,6 +38,9 @@ impl Scope {
             Resource::Tenant(tenant) => (of_tenant(tenant), HashSet::new()),
             Resource::Session { id, tenant, .. } => {
                 (uid(&names.session, id.to_string()), HashSet::from([of_tenant(tenant)]))
+            }
+            Resource::Data { tenant, data } => {
+                (uid(&names.data, &data.classification), HashSet::from([of_tenant(tenant)]))
             }
             Resource::Tool { tenant, name, classification, tags, .. } => {
                 let mut parents: HashSet<_> = tags.iter().map(|tag| uid(&names.tag, tag)).collect();
@@ -48,7 +50,7 @@ impl Scope {
             }
         };
         let mut principals: Vec<_> = roles.iter().map(|role| Some(role.uid.clone())).collect();
-        principals.extend(member.into_iter().flat_map(|member| &member.groups).cloned().map(Some));
+        principals.extend(snapshot.groups_of(request.principal).map(Some));
         principals.extend([None, Some(principal.clone())]);
         let mut resources: Vec<_> = parents.iter().cloned().map(Some).collect();
         resources.extend([None, Some(resource.clone())]);
@@ -75,12 +77,18 @@ impl Slice {
         needs: Needs,
     ) -> Result<Self, Fault> {
         let names = vocabulary();
-        let member = snapshot.member(request.principal);
+        let ancestors = ancestors(snapshot, request.principal, roles);
         let mut slice = Vec::with_capacity(8);
         slice.push(action.entity.clone());
         if needs.attributes {
             let tenant = uid(&names.tenant, request.tenant.to_string());
-            slice.push(person(scope.principal.clone(), request.principal_kind, &tenant, roles, member)?);
+            slice.push(person(
+                scope.principal.clone(),
+                request.principal_kind,
+                &tenant,
+                ancestors,
+                snapshot.subject(request.principal),
+            )?);
             slice.push(Entity::new(
                 scope.resource.clone(),
                 attributes(&request.resource, names),
@@ -90,10 +98,10 @@ impl Slice {
                 slice.push(other(snapshot, stranger, tenant, request.context.now, names)?);
             }
         } else {
-            slice.push(Entity::new_no_attrs(scope.principal.clone(), ancestors(roles, member)));
+            slice.push(Entity::new_no_attrs(scope.principal.clone(), ancestors));
             slice.push(Entity::new_no_attrs(scope.resource.clone(), scope.parents));
         }
-        let context = context(request, action.target, needs, names, &mut slice)?;
+        let context = context(snapshot, request, action.target, needs, names, &mut slice)?;
         let (principal, resource) = (scope.principal, scope.resource);
         let request = cedar_policy::Request::new(principal, action.uid.clone(), resource, context, None)?;
         Ok(Self { request, entities: closed(slice)? })
@@ -127,25 +135,24 @@ fn strangers(request: &Request<'_>) -> HashSet<(PrincipalId, TenantId)> {
 }
 
 /// Returns the roles and groups of a principal.
-fn ancestors(roles: &[&RoleName], member: Option<&Member>) -> HashSet<EntityUid> {
-    let groups = member.into_iter().flat_map(|member| &member.groups);
-    roles.iter().map(|role| &role.uid).chain(groups).cloned().collect()
+fn ancestors(snapshot: &Snapshot, who: PrincipalId, roles: &[&RoleName]) -> HashSet<EntityUid> {
+    roles.iter().map(|role| role.uid.clone()).chain(snapshot.groups_of(who)).collect()
 }
 
 fn person(
     who: EntityUid,
     kind: &str,
     tenant: &EntityUid,
-    roles: &[&RoleName],
-    member: Option<&Member>,
+    ancestors: HashSet<EntityUid>,
+    subject: Option<&Subject>,
 ) -> Result<Entity, Fault> {
     let attributes = HashMap::from([
         ("kind".to_owned(), Value::new_string(kind.to_owned())),
         ("tenant".to_owned(), Value::new_entity_uid(tenant.clone())),
     ]);
-    let told = member.into_iter().flat_map(|member| &member.attributes);
+    let told = subject.into_iter().flat_map(|subject| &subject.attributes);
     let tags = told.map(|(name, value)| (name.clone(), Value::new_string(value.clone())));
-    Ok(Entity::new_with_tags(who, attributes, ancestors(roles, member), tags)?)
+    Ok(Entity::new_with_tags(who, attributes, ancestors, tags)?)
 }
 
 /// Returns a principal that the request names but that does not ask. Its roles and groups are known only if it is of the same tenant.
@@ -157,10 +164,11 @@ fn other(
     names: &Vocabulary,
 ) -> Result<Entity, Fault> {
     let home = tenant == snapshot.tenant();
-    let roles = if home { snapshot.closure_of(who, now) } else { vec![] };
-    let member = snapshot.member(who).filter(|_| home);
+    let ancestors =
+        if home { ancestors(snapshot, who, &snapshot.closure_of(who, now)) } else { HashSet::new() };
+    let subject = snapshot.subject(who).filter(|_| home);
     let tenant = uid(&names.tenant, tenant.to_string());
-    person(uid(&names.principal, who.to_string()), "UNSPECIFIED", &tenant, &roles, member)
+    person(uid(&names.principal, who.to_string()), "UNSPECIFIED", &tenant, ancestors, subject)
 }
 
 fn attributes(resource: &Resource<'_>, names: &Vocabulary) -> HashMap<String, Value> {
@@ -170,6 +178,18 @@ fn attributes(resource: &Resource<'_>, names: &Vocabulary) -> HashMap<String, Va
         Resource::Session { owner, .. } => {
             let owner = uid(&names.principal, owner.to_string());
             HashMap::from([("owner".to_owned(), Value::new_entity_uid(owner))])
+        }
+        Resource::Data { data, .. } => {
+            let said = [
+                ("toTenant", &data.to_tenant),
+                ("region", &data.region),
+                ("tool", &data.tool),
+                ("recipient", &data.recipient),
+            ];
+            let said = said.into_iter().filter_map(|(name, value)| Some((name, text(value.as_ref()?))));
+            let days = data.days.map(|days| ("days", Value::new_long(days.into())));
+            let all = said.chain(days).chain([("classification", text(&data.classification))]);
+            all.map(|(name, value)| (name.to_owned(), value)).collect()
         }
         Resource::Tool { name, version, effects, risk, classification, tags, development, .. } => {
             HashMap::from([
@@ -186,6 +206,7 @@ fn attributes(resource: &Resource<'_>, names: &Vocabulary) -> HashMap<String, Va
 }
 
 fn context(
+    snapshot: &Snapshot,
     request: &Request<'_>,
     target: Target,
     needs: Needs,
@@ -198,6 +219,9 @@ fn context(
         pairs.push(("now".to_owned(), Value::new_datetime(rfc3339(given.now))));
     }
     pairs.push(("depth".to_owned(), Value::new_long(given.depth.into())));
+    if needs.environment {
+        pairs.push(("environment".to_owned(), Value::new_string(snapshot.environment().to_owned())));
+    }
     if let Some(ip) = given.source_ip.filter(|_| needs.source_ip) {
         pairs.push(("sourceIp".to_owned(), Value::new_ip(ip.to_string())));
     }

@@ -1,19 +1,13 @@
 //! Roles that the members of a group have, as long as an identity provider or directory says that they are in it. Every change bumps
 //! the revision.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
-use aesp_proto::{PrincipalId, TenantId, Timestamp};
+use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Blind, Kind, Row, Transaction};
-use cedar_policy::EntityUid;
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    Error, Terms,
-    roles::key_of,
-    rows::existing_role,
-    schema::{uid, vocabulary},
-};
+use crate::{Error, Terms, roles::key_of, rows::existing_role};
 
 /// How many roles groups may have in a tenant.
 const MAX_ASSIGNMENTS: usize = 1_000;
@@ -53,41 +47,6 @@ pub struct Subject {
     pub groups: Vec<String>,
     /// What policies may ask of it: its tags in Cedar.
     pub attributes: BTreeMap<String, String>,
-}
-
-/// What a snapshot knows of a principal that other systems know.
-#[derive(Debug)]
-pub(crate) struct Member {
-    /// Those of its groups that have roles.
-    pub(crate) with_roles: Vec<String>,
-    /// All of its groups, if any policy of the tenant asks for groups.
-    pub(crate) groups: Vec<EntityUid>,
-    pub(crate) attributes: BTreeMap<String, String>,
-}
-
-impl Member {
-    /// Keeps of the subjects what the tenant's roles and policies can ask for.
-    pub(crate) fn of(
-        subjects: &HashMap<PrincipalId, Subject>,
-        assignments: &HashMap<String, Vec<GroupAssignment>>,
-        policies_ask: bool,
-    ) -> HashMap<PrincipalId, Self> {
-        let names = vocabulary();
-        let member = |subject: &Subject| {
-            let asked = subject.groups.iter().filter(|_| policies_ask);
-            Self {
-                groups: asked.map(|group| uid(&names.group, group)).collect(),
-                with_roles: subject
-                    .groups
-                    .iter()
-                    .filter(|group| assignments.contains_key(*group))
-                    .cloned()
-                    .collect(),
-                attributes: subject.attributes.clone(),
-            }
-        };
-        subjects.iter().map(|(id, subject)| (*id, member(subject))).collect()
-    }
 }
 
 /// Gives a role to the members of a group, on these terms. A repeat replaces them. That nobody is in the group

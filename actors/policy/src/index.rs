@@ -1,12 +1,12 @@
-use std::{collections::HashMap, sync::Arc};
+use std::{hash::Hash, sync::Arc};
 
 use aesp_proto::{PrincipalId, SessionId, TokenId};
-use cedar_policy::{
-    ActionConstraint, Effect, EntityUid, Policy, PolicyId, PolicySet, PrincipalConstraint, ResourceConstraint,
-};
+use cedar_policy::{ActionConstraint, Effect, EntityUid, Policy, PrincipalConstraint, ResourceConstraint};
+use rpds::HashTrieMapSync;
 
 use crate::{
     Canary,
+    engine::Engine,
     needs::{Needs, Reads},
     schema::{ActionIndex, vocabulary},
 };
@@ -25,7 +25,18 @@ pub(crate) struct Entry {
     pub(crate) needs: Needs,
     /// Whether it has no condition: its scope decides alone.
     pub(crate) unconditional: bool,
+    /// Whether it applies to every request that the index leads to it, so that nothing is left to evaluate.
+    pub(crate) settled: bool,
+    /// Whether it may name a group.
+    pub(crate) names_groups: bool,
+    /// What evaluates its condition, if not Cedar; `policy` is its scope and effect then.
+    pub(crate) engine: Option<Arc<dyn Engine>>,
+    /// Whether it permits nothing, and only adds its obligation to what others permit.
+    pub(crate) only_obliges: bool,
 }
+
+/// The policies of one role or text.
+pub(crate) type Entries = Arc<[Arc<Entry>]>;
 
 /// What would lift a forbid.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,17 +62,30 @@ impl Entry {
             }
         };
         let reason = note("reason").filter(|_| policy.effect() == Effect::Forbid);
-        Self { obligation, reason, remedy, needs, unconditional, policy, source }
+        let entry = Self {
+            settled: false,
+            obligation,
+            reason,
+            remedy,
+            needs,
+            unconditional,
+            policy,
+            source,
+            names_groups: false,
+            engine: None,
+            only_obliges: false,
+        };
+        Self { settled: entry.scope_decides(), ..entry }
     }
 
-    /// Tells whether every request that the index leads to it is permitted by it, so that nothing is left to evaluate.
-    fn is_settled(&self) -> bool {
-        self.policy.effect() == Effect::Permit && self.scope_decides()
+    /// Tells whether somebody else is asked about it.
+    pub(crate) fn is_remote(&self) -> bool {
+        self.engine.as_ref().is_some_and(|engine| engine.is_remote())
     }
 
     /// Tells whether it applies to every request that the index leads to it: it has no condition, and its scope asks of principal and
     /// resource no more than the look-up does.
-    pub(crate) fn scope_decides(&self) -> bool {
+    fn scope_decides(&self) -> bool {
         let names = vocabulary();
         let principal = match self.policy.principal_constraint() {
             PrincipalConstraint::Any | PrincipalConstraint::In(_) => true,
@@ -82,35 +106,54 @@ impl Entry {
 pub(crate) type Scope = (Option<ActionIndex>, Option<EntityUid>, Option<EntityUid>);
 
 /// The policies of one scope.
-#[derive(Debug, Default)]
-pub(crate) struct Place {
-    /// Permits that hold for every request that leads here.
-    pub(crate) settled: Vec<PolicyId>,
-    /// The others, which Cedar evaluates.
-    pub(crate) set: PolicySet,
-    /// What the conditions of these read.
-    pub(crate) needs: Needs,
-}
+type Place = Vec<Arc<Entry>>;
 
 /// The policies of an action's scope, by what their scopes ask of the principal, then of the resource.
-type ByPrincipal = HashMap<Option<EntityUid>, HashMap<Option<EntityUid>, Place>>;
+type ByPrincipal = HashTrieMapSync<Option<EntityUid>, HashTrieMapSync<Option<EntityUid>, Place>>;
 
 /// The policies by what their scopes ask of the action, then of the others.
-#[derive(Debug, Default)]
-struct Places(HashMap<Option<ActionIndex>, ByPrincipal>);
+#[derive(Clone, Debug, Default)]
+struct Places(HashTrieMapSync<Option<ActionIndex>, ByPrincipal>);
+
+/// Changes the value of a key, which is there only while `change` says that it holds something.
+fn change<K: Eq + Hash + Clone, V: Clone + Default>(
+    map: &mut HashTrieMapSync<K, V>,
+    key: K,
+    change: impl FnOnce(&mut V) -> bool,
+) -> bool {
+    if let Some(value) = map.get_mut(&key) {
+        if !change(value) {
+            map.remove_mut(&key);
+        }
+    } else {
+        let mut value = V::default();
+        if change(&mut value) {
+            map.insert_mut(key, value);
+        }
+    }
+    !map.is_empty()
+}
 
 impl Places {
-    fn add(&mut self, entry: &Entry) {
-        for (action, principal, resource) in scopes(&entry.policy) {
-            let by_resource = self.0.entry(action).or_default().entry(principal).or_default();
-            let place = by_resource.entry(resource).or_default();
-            if entry.is_settled() {
-                place.settled.push(entry.policy.id().clone());
-            } else {
-                place.set.add(entry.policy.clone()).expect("ids are unique: source and number");
-                place.needs = place.needs | entry.needs;
-            }
+    /// Changes every place that a policy belongs to.
+    fn each(&mut self, policy: &Policy, then: impl Fn(&mut Place)) {
+        let then = |place: &mut Place| {
+            then(place);
+            !place.is_empty()
+        };
+        for (action, principal, resource) in scopes(policy) {
+            change(&mut self.0, action, |by_principal| {
+                change(by_principal, principal, |by_resource| change(by_resource, resource, then))
+            });
         }
+    }
+
+    fn add(&mut self, entry: &Arc<Entry>) {
+        self.each(&entry.policy, |place| place.push(Arc::clone(entry)));
+    }
+
+    fn remove(&mut self, entry: &Arc<Entry>) {
+        self.each(&entry.policy, |place| place.retain(|other| !Arc::ptr_eq(other, entry)));
     }
 
     fn find<'a, 'k>(
@@ -118,12 +161,14 @@ impl Places {
         action: ActionIndex,
         principals: &'k [Option<EntityUid>],
         resources: &'k [Option<EntityUid>],
-    ) -> impl Iterator<Item = &'a Place> + use<'a, 'k> {
+    ) -> impl Iterator<Item = &'a Entry> + use<'a, 'k> {
         [None, Some(action)]
             .into_iter()
             .filter_map(|key| self.0.get(&key))
             .flat_map(move |by_principal| principals.iter().filter_map(|key| by_principal.get(key)))
             .flat_map(move |by_resource| resources.iter().filter_map(|key| by_resource.get(key)))
+            .flatten()
+            .map(Arc::as_ref)
     }
 }
 
@@ -134,14 +179,27 @@ struct Trial {
     canary: Canary,
     usual: Places,
     tried: Places,
+    /// Of both versions.
+    entries: Vec<Arc<Entry>>,
 }
 
-/// What a trial needs to be made of: the entries of the version in force, and those of the one that is tried.
-pub(crate) struct Tried {
-    pub(crate) policy: TokenId,
-    pub(crate) canary: Canary,
-    pub(crate) usual: Vec<Entry>,
-    pub(crate) entries: Vec<Entry>,
+/// How many policies there are for which something has to be found out.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Counts {
+    /// What sessions did.
+    pub(crate) history: isize,
+    /// Which groups principals are in.
+    pub(crate) groups: isize,
+    /// What remote decision points say.
+    pub(crate) remote: isize,
+}
+
+impl Counts {
+    fn count(&mut self, entry: &Entry, times: isize) {
+        self.history += times * isize::from(entry.needs.history);
+        self.groups += times * isize::from(entry.names_groups);
+        self.remote += times * isize::from(entry.is_remote());
+    }
 }
 
 /// Who asks, as far as it says which version of a policy decides.
@@ -157,46 +215,63 @@ pub(crate) struct Lot {
 ///
 /// A scope names at most one entity for principal and resource. A request is within it only if that entity is the principal
 /// (the resource) itself or one of its ancestors, all of which the request knows; so looking up each of them finds every
-/// policy that can apply. Policies in different places are disjoint, which makes evaluating place by place the same as
-/// evaluating all at once: any forbid denies, any permit permits otherwise.
-#[derive(Debug, Default)]
+/// policy that can apply.
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Index {
     places: Places,
-    trials: Vec<Trial>,
-    entries: HashMap<PolicyId, Entry>,
-    /// Whether any policy looks at what sessions did.
-    pub(crate) looks_back: bool,
+    /// What lies in the places, by where it comes from.
+    sources: HashTrieMapSync<Arc<str>, Entries>,
+    trials: Vec<Arc<Trial>>,
+    pub(crate) counts: Counts,
 }
 
 impl Index {
-    pub(crate) fn build(
-        entries: impl IntoIterator<Item = Entry>,
-        tried: impl IntoIterator<Item = Tried>,
-    ) -> Self {
-        let mut index = Self::default();
-        for entry in entries {
-            index.places.add(&entry);
-            index.entries.insert(entry.policy.id().clone(), entry);
+    /// Lets the policies of a source, of which none are here, decide for everybody.
+    pub(crate) fn enforce(&mut self, entries: Entries) {
+        for entry in &*entries {
+            self.places.add(entry);
+            self.counts.count(entry, 1);
         }
-        for Tried { policy, canary, usual, entries } in tried {
-            let mut trial = Trial { policy, canary, usual: Places::default(), tried: Places::default() };
-            usual.iter().for_each(|entry| trial.usual.add(entry));
-            entries.iter().for_each(|entry| trial.tried.add(entry));
-            index.trials.push(trial);
-            index.entries.extend(usual.into_iter().chain(entries).map(|e| (e.policy.id().clone(), e)));
+        if let Some(source) = entries.first().map(|entry| Arc::clone(&entry.source)) {
+            self.sources.insert_mut(source, entries);
         }
-        index.looks_back = index.entries.values().any(|entry| entry.needs.history);
-        index
     }
 
-    /// Returns the policies that can apply, in disjoint sets.
+    /// Takes back what [`enforce`](Self::enforce) did, if it did.
+    pub(crate) fn withdraw(&mut self, source: &str) {
+        let Some(entries) = self.sources.get(source).cloned() else { return };
+        self.sources.remove_mut(source);
+        for entry in &*entries {
+            self.places.remove(entry);
+            self.counts.count(entry, -1);
+        }
+    }
+
+    /// Lets two versions of a policy, of which none is here, decide, each for its part.
+    pub(crate) fn begin_trial(&mut self, policy: TokenId, canary: Canary, usual: &Entries, tried: &Entries) {
+        let entries = [&**usual, &**tried].concat();
+        entries.iter().for_each(|entry| self.counts.count(entry, 1));
+        let mut trial = Trial { policy, canary, usual: Places::default(), tried: Places::default(), entries };
+        usual.iter().for_each(|entry| trial.usual.add(entry));
+        tried.iter().for_each(|entry| trial.tried.add(entry));
+        self.trials.push(Arc::new(trial));
+    }
+
+    /// Takes back what [`begin_trial`](Self::begin_trial) did, if it did.
+    pub(crate) fn end_trial(&mut self, policy: TokenId) {
+        if let Some(at) = self.trials.iter().position(|trial| trial.policy == policy) {
+            self.trials.swap_remove(at).entries.iter().for_each(|entry| self.counts.count(entry, -1));
+        }
+    }
+
+    /// Returns the policies that can apply, each once.
     pub(crate) fn candidates<'a>(
         &'a self,
         action: ActionIndex,
         principals: &[Option<EntityUid>],
         resources: &[Option<EntityUid>],
         lot: Lot,
-    ) -> Vec<&'a Place> {
+    ) -> Vec<&'a Entry> {
         let mut found: Vec<_> = self.places.find(action, principals, resources).collect();
         for trial in &self.trials {
             let decides = trial.takes(lot) && (lot.shadows || !trial.canary.shadow);
@@ -211,17 +286,14 @@ impl Index {
         self.trials.iter().any(|trial| trial.canary.shadow && trial.takes(lot))
     }
 
-    pub(crate) fn entry(&self, id: &PolicyId) -> Option<&Entry> {
-        self.entries.get(id)
-    }
-
     /// Returns the policies of which two versions decide.
     pub(crate) fn tried(&self) -> impl Iterator<Item = TokenId> {
         self.trials.iter().map(|trial| trial.policy)
     }
 
     pub(crate) fn entries(&self) -> impl Iterator<Item = &Entry> {
-        self.entries.values()
+        let tried = self.trials.iter().flat_map(|trial| &trial.entries);
+        self.sources.values().flat_map(|entries| &**entries).chain(tried).map(Arc::as_ref)
     }
 }
 

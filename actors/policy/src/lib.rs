@@ -2,6 +2,7 @@
 //!
 //! A [`Snapshot`] holds all rights of a tenant at one revision. Roles' grants become Cedar permits, policies stand beside
 //! them, and an index by scope gives the evaluator only those that can apply. The vocabulary of policies is [`SCHEMA`].
+//! Conditions are evaluated by engines: Cedar, CEL, or a remote decision point ([`Inquiries`]).
 
 mod assignments;
 mod authorize;
@@ -11,6 +12,8 @@ mod cases;
 mod complexity;
 mod condition;
 mod decision;
+mod definition;
+mod engine;
 mod entities;
 mod error;
 mod groups;
@@ -28,6 +31,8 @@ mod rows;
 mod schema;
 mod separation;
 mod snapshot;
+mod tally;
+mod template;
 mod text;
 mod wire;
 
@@ -41,6 +46,8 @@ pub use authorize::{authorize, authorize_both};
 pub use canary::Canary;
 pub use cases::run_tests;
 pub use decision::{Basis, Decision, Demand, Denied, Obligation, Pending, Permit, StepUp, Verdict};
+pub use definition::is_definition;
+pub use engine::{Inquiries, Inquiry, Remote};
 pub use error::Error;
 pub use groups::{GroupAssignment, Subject, assign_group_role, list_group_assignments, revoke_group_role};
 pub use history::{Act, CallName, Full, History, Window};
@@ -51,12 +58,12 @@ pub use lifecycle::{
 pub use lint::{Finding, Flaw, Known};
 pub use managed::{Change, Policy, PolicyVersion, Stage, Step};
 pub use question::{OwnedAuthentication, OwnedResource, Question, Tool};
-pub use request::{Authentication, Context, PolicyArguments, PolicyValue, Request, Resource};
+pub use request::{Authentication, Context, Data, PolicyArguments, PolicyValue, Request, Resource};
 pub use role::{Grant, Role};
 pub use roles::{create_role, delete_role, list_roles};
 pub use rows::{Assignment, Origin, StoredCanary, StoredPolicy};
 pub use schema::SCHEMA;
 pub use semver::Version;
 pub use separation::{Conflict, Separation, check_separation, delete_separation, put_separation};
-pub use snapshot::{Parts, Snapshot};
+pub use snapshot::{Parts, Snapshot, Update};
 pub use text::validate as validate_policy;

@@ -12,12 +12,9 @@ use crate::{
     Canary, Change, Error, Policy, PolicyVersion, Stage,
     managed::PolicyName,
     rows::{GuardRail, StoredCanary, StoredPolicy, first_version, schema_fingerprint},
-    run_tests, text,
+    run_tests, tally, text,
 };
 
-/// How many policy texts a tenant may have in force, and how long they may be together, so that one transaction can read them.
-const MAX_POLICIES: usize = 10_000;
-const MAX_TOTAL_BYTES: usize = 4 << 20;
 /// How many versions of a policy are kept.
 const MAX_VERSIONS: usize = 100;
 
@@ -277,11 +274,10 @@ async fn put_in_force(
         version: chosen.version.clone(),
         schema: chosen.schema,
     };
+    tally::policy(tx, tenant, &policy.text, &row.text).await?;
     if policy.guard_rail {
-        check_room(tx.scan_all::<GuardRail>(tenant, vec![]).await?.iter().map(|rail| &rail.0), &row)?;
         tx.put(tenant, &policy.id, &GuardRail(row)).await?;
     } else {
-        check_room(tx.scan_all::<StoredPolicy>(tenant, vec![]).await?.iter(), &row)?;
         tx.put(tenant, &policy.id, &row).await?;
     }
     if let Some(canary) = policy.canary.take() {
@@ -297,20 +293,6 @@ async fn put_in_force(
     chosen.step(Stage::Active, change);
     tx.put(tenant, &PolicyVersion::key(policy.id, &chosen.version), chosen).await?;
     Ok(last)
-}
-
-fn check_room<'a>(held: impl Iterator<Item = &'a StoredPolicy>, added: &StoredPolicy) -> Result<(), Error> {
-    let (mut count, mut bytes) = (1, added.text.len());
-    for other in held.filter(|other| other.id != added.id) {
-        (count, bytes) = (count + 1, bytes + other.text.len());
-    }
-    if count > MAX_POLICIES {
-        return Err(Error::TooMany { what: "policies", limit: MAX_POLICIES });
-    }
-    if bytes > MAX_TOTAL_BYTES {
-        return Err(Error::TooMany { what: "bytes of policies", limit: MAX_TOTAL_BYTES });
-    }
-    Ok(())
 }
 
 /// Goes a step back: ends a canary, or puts what was in force before in force again.
@@ -394,6 +376,7 @@ pub async fn delete_policy(tx: &Transaction, tenant: TenantId, named: &str) -> R
     if tx.get::<PolicyName>(tenant, &key).await?.is_some_and(|name| name.id == policy.id) {
         tx.delete::<PolicyName>(tenant, &key).await?;
     }
+    tally::policy(tx, tenant, &policy.text, "").await?;
     tx.delete::<Policy>(tenant, &policy.id).await?;
     tx.delete::<StoredCanary>(tenant, &policy.id).await?;
     tx.delete::<GuardRail>(tenant, &policy.id).await?;
@@ -423,14 +406,8 @@ async fn by_id(tx: &Transaction, tenant: TenantId, id: TokenId) -> Result<Option
 
 async fn by_name(tx: &Transaction, tenant: TenantId, name: &str) -> Result<Option<Policy>, Error> {
     let key = tx.blind(tenant, Kind::POLICY_NAME, name).await?;
-    if let Some(PolicyName { id }) = tx.get::<PolicyName>(tenant, &key).await? {
-        return by_id(tx, tenant, id).await;
-    }
-    // From before there were versions; then a name could be that of many, and the first is meant.
-    let old = tx.scan_all::<StoredPolicy>(tenant, vec![]).await?;
-    let old = old.into_iter().find(|old| old.name == name);
-    match old {
-        Some(old) => by_id(tx, tenant, old.id).await,
+    match tx.get::<PolicyName>(tenant, &key).await? {
+        Some(PolicyName { id }) => by_id(tx, tenant, id).await,
         None => Ok(None),
     }
 }

@@ -115,9 +115,9 @@ impl Snapshot {
 
 /// Returns the scopes in which everything is forbidden, whatever the circumstances, each with the policy that does it.
 fn forbidden(entries: &[&Entry]) -> HashMap<Scope, Arc<str>> {
-    let absolute = entries.iter().filter(|entry| {
-        entry.policy.effect() == Effect::Forbid && entry.remedy.is_none() && entry.scope_decides()
-    });
+    let absolute = entries
+        .iter()
+        .filter(|entry| entry.policy.effect() == Effect::Forbid && entry.remedy.is_none() && entry.settled);
     absolute
         .flat_map(|entry| scopes(&entry.policy).into_iter().map(|scope| (scope, Arc::clone(&entry.source))))
         .collect()

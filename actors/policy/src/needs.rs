@@ -19,6 +19,8 @@ pub(crate) struct Needs {
     pub(crate) attributes: bool,
     /// `context.history`.
     pub(crate) history: bool,
+    /// `context.environment`.
+    pub(crate) environment: bool,
 }
 
 /// What a policy reads, and whether it has any condition at all.
@@ -50,6 +52,7 @@ impl Needs {
         authentication: true,
         attributes: true,
         history: true,
+        environment: true,
     };
 
     /// Reads Cedar's JSON policy format. Source: <https://docs.cedarpolicy.com/policies/json-format.html>.
@@ -79,6 +82,7 @@ impl Needs {
             "arguments" => Self { arguments: true, ..Self::default() },
             "authentication" => Self { authentication: true, ..Self::default() },
             "history" => Self { history: true, ..Self::default() },
+            "environment" => Self { environment: true, ..Self::default() },
             "depth" | "session" => Self::default(),
             "onBehalfOf" => Self { attributes: true, ..Self::default() },
             _ => Self::ALL,
@@ -103,6 +107,7 @@ impl BitOr for Needs {
             authentication: self.authentication | other.authentication,
             attributes: self.attributes | other.attributes,
             history: self.history | other.history,
+            environment: self.environment | other.environment,
         }
     }
 }

@@ -3,7 +3,7 @@ use std::net::IpAddr;
 use aesp_proto::{PrincipalId, SessionId, TenantId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::{Authentication, Context, History, PolicyArguments, Request, Resource};
+use crate::{Authentication, Context, Data, History, PolicyArguments, Remote, Request, Resource};
 
 /// A [`Request`] that owns what it is about: read from a record, or from a table of tests.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,6 +64,8 @@ pub enum OwnedResource {
     },
     /// A tool.
     Tool(Tool),
+    /// Data of a tenant.
+    Data(TenantId, Data),
 }
 
 /// A tool as policies see it.
@@ -93,7 +95,7 @@ pub struct Tool {
 }
 
 impl Question {
-    /// Returns the question as the authoriser takes it.
+    /// Returns the question as the authoriser takes it. Nothing is done under its answer, so no remote decision point is asked.
     #[must_use]
     pub fn as_request(&self) -> Request<'_> {
         Request {
@@ -112,6 +114,7 @@ impl Question {
                 depth: self.depth,
                 approved: &[],
                 emergency: None,
+                remote: Remote::Presumed,
                 authentication: self.authentication.as_ref().map(|proof| Authentication {
                     at: proof.at,
                     acr: proof.acr.as_deref(),
@@ -129,6 +132,7 @@ impl OwnedResource {
             Self::Session { id, owner, tenant } => {
                 Resource::Session { id: *id, owner: *owner, tenant: *tenant }
             }
+            Self::Data(tenant, data) => Resource::Data { tenant: *tenant, data },
             Self::Tool(tool) => Resource::Tool {
                 tenant: tool.tenant,
                 name: &tool.name,
@@ -147,6 +151,7 @@ impl OwnedResource {
 impl From<&Resource<'_>> for OwnedResource {
     fn from(resource: &Resource<'_>) -> Self {
         match *resource {
+            Resource::Data { tenant, data } => Self::Data(tenant, data.clone()),
             Resource::Tenant(tenant) => Self::Tenant(tenant),
             Resource::Session { id, owner, tenant } => Self::Session { id, owner, tenant },
             Resource::Tool {

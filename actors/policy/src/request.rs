@@ -6,7 +6,7 @@ use std::{
 use aesp_proto::{OverrideId, PrincipalId, SessionId, TenantId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::{Demand, History};
+use crate::{Demand, History, Remote};
 
 /// What the authoriser is asked: may `principal` do `action` to `resource`?
 #[derive(Clone, Debug)]
@@ -63,6 +63,31 @@ pub enum Resource<'a> {
         /// Registered by a Runtime itself, for one session.
         development: bool,
     },
+    /// Data of a classification.
+    Data {
+        /// Whose they are.
+        tenant: TenantId,
+        /// What they are, and what is to become of them.
+        data: &'a Data,
+    },
+}
+
+/// Data as policies see them: what `data.access`, `data.retain` and `data.share` are about.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+pub struct Data {
+    /// Their label, such as `RESTRICTED`.
+    pub classification: String,
+    /// How long they are to be kept.
+    pub days: Option<u32>,
+    /// The tenant that they go to.
+    pub to_tenant: Option<String>,
+    /// The region that they go to.
+    pub region: Option<String>,
+    /// The tool that gets them.
+    pub tool: Option<String>,
+    /// Who gets them.
+    pub recipient: Option<String>,
 }
 
 impl Resource<'_> {
@@ -70,7 +95,10 @@ impl Resource<'_> {
     #[must_use]
     pub fn tenant(&self) -> TenantId {
         match self {
-            Self::Tenant(tenant) | Self::Session { tenant, .. } | Self::Tool { tenant, .. } => *tenant,
+            Self::Tenant(tenant)
+            | Self::Session { tenant, .. }
+            | Self::Tool { tenant, .. }
+            | Self::Data { tenant, .. } => *tenant,
         }
     }
 }
@@ -97,6 +125,8 @@ pub struct Context<'a> {
     pub approved: &'a [Demand],
     /// The emergency override that allows this very request, whatever roles and policies say.
     pub emergency: Option<OverrideId>,
+    /// What remote decision points say.
+    pub remote: Remote<'a>,
 }
 
 /// How and when a principal proved who it is.
@@ -126,6 +156,7 @@ impl Context<'_> {
             authentication: None,
             approved: &[],
             emergency: None,
+            remote: Remote::Unasked,
         }
     }
 }

@@ -36,15 +36,18 @@ pub struct Role {
 pub struct Grant {
     /// Action ids, groups (`session.*`, `*.read`) or `*`.
     pub actions: Vec<String>,
-    /// `tool:NAME`, `tag:TAG`, `classification:NAME`, `session:own` or `*`.
+    /// `tool:NAME`, `tool:NAME@VERSION` (`1.2.0`, `1.2.*`, `1.*`), `tag:TAG`, `classification:NAME`, `data:CLASSIFICATION`, `session:own` or `*`.
     pub resources: Vec<String>,
 }
 
 /// A resource of a grant, read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Extent {
+pub(crate) enum Extent {
     All,
     Tool(String),
+    /// Those versions of a tool that are like a pattern.
+    Versions(String, String),
+    Data(String),
     Tag(String),
     Classification(String),
     OwnSessions,
@@ -59,11 +62,17 @@ impl FromStr for Extent {
             _ if text.len() > 200 => refused("longer than 200 bytes"),
             None if text == "*" => Ok(Self::All),
             Some((_, "")) => refused("has no name"),
-            Some(("tool", name)) => Ok(Self::Tool(name.to_owned())),
+            Some(("tool", name)) => match name.split_once('@') {
+                Some((name, versions)) => Ok(Self::Versions(name.to_owned(), versions.to_owned())),
+                None => Ok(Self::Tool(name.to_owned())),
+            },
+            Some(("data", name)) => Ok(Self::Data(name.to_owned())),
             Some(("tag", name)) => Ok(Self::Tag(name.to_owned())),
             Some(("classification", name)) => Ok(Self::Classification(name.to_owned())),
             Some(("session", "own")) => Ok(Self::OwnSessions),
-            _ => refused("expected tool:NAME, tag:TAG, classification:NAME, session:own or *"),
+            _ => refused(
+                "expected tool:NAME[@VERSION], tag:TAG, classification:NAME, data:CLASS, session:own or *",
+            ),
         }
     }
 }
@@ -72,22 +81,47 @@ impl Extent {
     fn covers(&self, target: Target) -> bool {
         match self {
             Self::All => true,
-            Self::Tool(_) | Self::Tag(_) | Self::Classification(_) => target == Target::Tool,
+            Self::Data(_) => target == Target::Data,
+            Self::Tool(_) | Self::Versions(..) | Self::Tag(_) | Self::Classification(_) => {
+                target == Target::Tool
+            }
             Self::OwnSessions => target == Target::Session,
         }
     }
 
-    /// Returns the Cedar scope and condition.
-    fn scope(&self, names: &Vocabulary) -> (String, &'static str) {
+    /// Returns the entity that it lies within, unless that is everything.
+    pub(crate) fn entity(&self) -> Option<EntityUid> {
+        let names = vocabulary();
         match self {
-            Self::All => ("resource".into(), ""),
-            Self::Tool(name) => (format!("resource == {}", uid(&names.tool, name)), ""),
-            Self::Tag(name) => (format!("resource in {}", uid(&names.tag, name)), ""),
-            Self::Classification(name) => (format!("resource in {}", uid(&names.classification, name)), ""),
-            Self::OwnSessions => {
-                (format!("resource is {}", names.session), " when { resource.owner == principal }")
-            }
+            Self::All | Self::OwnSessions => None,
+            Self::Tool(name) | Self::Versions(name, _) => Some(uid(&names.tool, name)),
+            Self::Tag(name) => Some(uid(&names.tag, name)),
+            Self::Classification(name) => Some(uid(&names.classification, name)),
+            Self::Data(name) => Some(uid(&names.data, name)),
         }
+    }
+
+    /// Returns what Cedar must find true beside the scope.
+    pub(crate) fn condition(&self) -> Option<String> {
+        match self {
+            Self::OwnSessions => Some("resource.owner == principal".into()),
+            Self::Versions(_, like) => Some(format!("resource.version like \"{}\"", like.escape_default())),
+            _ => None,
+        }
+    }
+
+    /// Returns action and resource of the Cedar scope that is about these actions on it.
+    pub(crate) fn scope(&self, actions: &[String]) -> Result<String, Error> {
+        let names = vocabulary();
+        let actions = covered(actions, self, names)?;
+        let uids: Vec<_> = actions.iter().map(|i| names.actions[usize::from(i.0)].uid.to_string()).collect();
+        let action = match uids.as_slice() {
+            all if all.len() == names.actions.len() => "action".to_owned(),
+            [one] => format!("action == {one}"),
+            some => format!("action in [{}]", some.join(", ")),
+        };
+        let within = self.entity().map(|entity| format!(" in {entity}")).unwrap_or_default();
+        Ok(format!("{action}, resource{within}"))
     }
 }
 
@@ -134,7 +168,7 @@ impl Role {
                 )));
             }
             for resource in &grant.resources {
-                covered(grant, &resource.parse()?, vocabulary())?;
+                covered(&grant.actions, &resource.parse()?, vocabulary())?;
             }
         }
         Ok(())
@@ -149,12 +183,12 @@ impl Role {
         for grant in &self.grants {
             for resource in &grant.resources {
                 let extent: Extent = resource.parse()?;
-                let actions = covered(grant, &extent, names)?;
                 let id = PolicyId::new(format!("{source}#{}", entries.len()));
-                let text = permit(&role, &actions, &extent, names);
+                let when = extent.condition().map(|it| format!(" when {{ {it} }}")).unwrap_or_default();
+                let text = format!("permit(principal in {role}, {}){when};", extent.scope(&grant.actions)?);
                 let policy = Policy::parse(Some(id), text).map_err(|e| Error::Invalid(e.to_string()))?;
-                // The only condition that a grant may have compares the session's owner.
-                let conditional = extent == Extent::OwnSessions;
+                // The conditions of grants read attributes of the resource, and nothing else.
+                let conditional = !when.is_empty();
                 let needs = Needs { attributes: conditional, ..Needs::default() };
                 let reads = Reads { needs, unconditional: !conditional };
                 entries.push(Entry::reading(reads, policy, source.clone()));
@@ -170,8 +204,10 @@ impl Role {
         let mut found = Vec::new();
         for grant in &self.grants {
             for resource in &grant.resources {
-                let actions =
-                    resource.parse().and_then(|extent| covered(grant, &extent, names)).unwrap_or_default();
+                let actions = resource
+                    .parse()
+                    .and_then(|extent| covered(&grant.actions, &extent, names))
+                    .unwrap_or_default();
                 found.extend(actions.into_iter().map(|index| v1::EffectivePermission {
                     action: names.actions[usize::from(index.0)].name.clone(),
                     resource: resource.clone(),
@@ -186,9 +222,9 @@ impl Role {
 }
 
 /// Returns the actions of the grant that can be done to the resource.
-fn covered(grant: &Grant, extent: &Extent, names: &Vocabulary) -> Result<BTreeSet<ActionIndex>, Error> {
+fn covered(named: &[String], extent: &Extent, names: &Vocabulary) -> Result<BTreeSet<ActionIndex>, Error> {
     let mut actions = BTreeSet::new();
-    for action in &grant.actions {
+    for action in named {
         let members: Vec<_> = if action == "*" { names.all().collect() } else { names.members(action) };
         if members.is_empty() {
             return Err(Error::Invalid(format!("grant action {action:?}: there is no such action or group")));
@@ -203,17 +239,6 @@ fn covered(grant: &Grant, extent: &Extent, names: &Vocabulary) -> Result<BTreeSe
         actions.extend(applying);
     }
     Ok(actions)
-}
-
-fn permit(role: &EntityUid, actions: &BTreeSet<ActionIndex>, extent: &Extent, names: &Vocabulary) -> String {
-    let uids: Vec<_> = actions.iter().map(|i| names.actions[usize::from(i.0)].uid.to_string()).collect();
-    let action = match uids.as_slice() {
-        all if all.len() == names.actions.len() => "action".to_owned(),
-        [one] => format!("action == {one}"),
-        some => format!("action in [{}]", some.join(", ")),
-    };
-    let (resource, condition) = extent.scope(names);
-    format!("permit(principal in {role}, {action}, {resource}){condition};")
 }
 
 impl From<v1::Role> for Role {

@@ -1,14 +1,11 @@
 //! What changes roles, inside a transaction of the caller's. Every change bumps the revision of the tenant's rights.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::BTreeSet;
 
 use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Blind, Kind, Transaction};
 
-use crate::{Error, GroupAssignment, Role, builtin, rows::Assignment, separation};
-
-/// How many roles of its own a tenant may have.
-const MAX_ROLES: usize = 10_000;
+use crate::{Error, GroupAssignment, Role, builtin, rows::Assignment, separation, tally};
 
 /// Creates a role.
 ///
@@ -24,13 +21,14 @@ pub async fn create_role(tx: &Transaction, tenant: TenantId, role: &Role) -> Res
     if tx.get::<Role>(tenant, &key).await?.is_some() {
         return Err(Error::RoleExists(role.name.clone()));
     }
-    let mut roles = tx.scan_all::<Role>(tenant, vec![]).await?;
-    if roles.len() >= MAX_ROLES {
-        return Err(Error::TooMany { what: "roles", limit: MAX_ROLES });
+    // Nothing inherits from a role that is not there yet, so that no other circle can close.
+    if role.inherits.contains(&role.name) {
+        return Err(Error::Cycle(role.name.clone()));
     }
-    roles.push(role.clone());
-    check_inheritance(tenant, &roles)?;
-    separation::check_role(tx, tenant, &roles, role).await?;
+    let mut brought = with_inherited(tx, tenant, role.inherits.clone()).await?;
+    brought.insert(role.name.clone());
+    separation::check_role(tx, tenant, &brought).await?;
+    tally::roles(tx, tenant, 0, 1).await?;
     tx.put(tenant, &key, role).await?;
     tx.bump_revision(tenant).await?;
     Ok(())
@@ -74,6 +72,7 @@ pub async fn delete_role(
         let group = tx.blind(tenant, Kind::GROUP_ASSIGNMENT, &assignment.group).await?;
         tx.delete::<GroupAssignment>(tenant, &(group, key)).await?;
     }
+    tally::roles(tx, tenant, 1, 0).await?;
     tx.delete::<Role>(tenant, &key).await?;
     tx.bump_revision(tenant).await?;
     Ok(())
@@ -93,38 +92,19 @@ pub(crate) async fn key_of(tx: &Transaction, tenant: TenantId, name: &str) -> Re
     Ok(tx.blind(tenant, Kind::ROLE, name).await?)
 }
 
-/// Returns the roles of these names, with all that they inherit from.
-pub(crate) fn with_inherited<'a>(
-    roles: &[&'a Role],
-    names: impl IntoIterator<Item = &'a String>,
-) -> BTreeSet<&'a str> {
-    let by_name: HashMap<&str, &Role> = roles.iter().map(|role| (role.name.as_str(), *role)).collect();
-    let mut open: Vec<&str> = names.into_iter().map(String::as_str).collect();
+/// Returns these names of roles, with those of all that they inherit from; each must exist.
+pub(crate) async fn with_inherited(
+    tx: &Transaction,
+    tenant: TenantId,
+    mut open: Vec<String>,
+) -> Result<BTreeSet<String>, Error> {
     let mut found = BTreeSet::new();
     while let Some(name) = open.pop() {
-        if found.insert(name) {
-            open.extend(by_name.get(name).into_iter().flat_map(|role| &role.inherits).map(String::as_str));
+        // Built-in roles inherit nothing.
+        if found.insert(name.clone()) && builtin::find(tenant, &name).is_none() {
+            let role = tx.get::<Role>(tenant, &key_of(tx, tenant, &name).await?).await?;
+            open.extend(role.ok_or(Error::NoSuchRole(name))?.inherits);
         }
     }
-    found
-}
-
-/// Checks that every parent exists and that no role inherits from itself.
-pub(crate) fn check_inheritance(tenant: TenantId, own: &[Role]) -> Result<(), Error> {
-    let built_in = builtin::built_in(tenant).iter();
-    let by_name: HashMap<&str, &Role> = built_in.chain(own).map(|role| (role.name.as_str(), role)).collect();
-    for role in own {
-        let mut seen = HashSet::new();
-        let mut open: Vec<&str> = role.inherits.iter().map(String::as_str).collect();
-        while let Some(name) = open.pop() {
-            if name == role.name {
-                return Err(Error::Cycle(role.name.clone()));
-            }
-            let parent = by_name.get(name).ok_or_else(|| Error::NoSuchRole(name.to_owned()))?;
-            if seen.insert(name) {
-                open.extend(parent.inherits.iter().map(String::as_str));
-            }
-        }
-    }
-    Ok(())
+    Ok(found)
 }

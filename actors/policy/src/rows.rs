@@ -13,6 +13,7 @@ use crate::{Canary, Error, Role, SCHEMA, builtin, role::check_name, roles::key_o
 /// Roles lie under the blind index of their names.
 impl Row for Role {
     const KIND: Kind = Kind::ROLE;
+    const TRACKED: bool = true;
     type Key = Blind;
 }
 
@@ -55,6 +56,7 @@ impl Assignment {
 
 impl Row for Assignment {
     const KIND: Kind = Kind::ASSIGNMENT;
+    const TRACKED: bool = true;
     type Key = (PrincipalId, Blind);
 }
 
@@ -86,6 +88,7 @@ pub(crate) fn first_version() -> Version {
 
 impl Row for StoredPolicy {
     const KIND: Kind = Kind::POLICY;
+    const TRACKED: bool = true;
     type Key = TokenId;
 }
 
@@ -110,6 +113,7 @@ pub struct StoredCanary {
 
 impl Row for StoredCanary {
     const KIND: Kind = Kind::POLICY_CANARY;
+    const TRACKED: bool = true;
     type Key = TokenId;
 }
 

@@ -51,6 +51,7 @@ pub(crate) enum Target {
     Tenant,
     Session,
     Tool,
+    Data,
 }
 
 /// One action of the schema.
@@ -78,6 +79,7 @@ pub(crate) struct Vocabulary {
     pub(crate) tenant: EntityTypeName,
     pub(crate) session: EntityTypeName,
     pub(crate) tool: EntityTypeName,
+    pub(crate) data: EntityTypeName,
     pub(crate) tag: EntityTypeName,
     pub(crate) classification: EntityTypeName,
     pub(crate) counts: EntityTypeName,
@@ -99,7 +101,7 @@ impl Vocabulary {
     fn read() -> Self {
         let (schema, _) = Schema::from_cedarschema_str(SCHEMA).expect("the published schema is tested");
         let named = |name: &str| -> EntityTypeName { name.parse().expect("a literal of the schema") };
-        let (session, tool) = (named("AESP::Session"), named("AESP::Tool"));
+        let (session, tool, data) = (named("AESP::Session"), named("AESP::Tool"), named("AESP::Data"));
         let entities = schema.action_entities().expect("the published schema is tested");
         let groups: HashSet<EntityUid> = schema.action_groups().cloned().collect();
 
@@ -112,12 +114,13 @@ impl Vocabulary {
                 let target = match resources[..] {
                     [kind] if *kind == tool => Target::Tool,
                     [kind] if *kind == session => Target::Session,
+                    [kind] if *kind == data => Target::Data,
                     _ => Target::Tenant,
                 };
                 let ancestors = entities.ancestors(uid).into_iter().flatten().cloned().collect();
                 Action {
                     platform_only: PLATFORM_ONLY.contains(&name.as_str()),
-                    home_only: HOME_ONLY.contains(&name.as_str()),
+                    home_only: target == Target::Data || HOME_ONLY.contains(&name.as_str()),
                     entity: Entity::new_no_attrs(uid.clone(), ancestors),
                     uid: uid.clone(),
                     name,
@@ -148,6 +151,7 @@ impl Vocabulary {
             tenant: named("AESP::Tenant"),
             session,
             tool,
+            data,
             tag: named("AESP::Tag"),
             classification: named("AESP::Classification"),
             counts: named("AESP::Counts"),
@@ -193,7 +197,8 @@ mod tests {
             .filter(|(_, operation)| operation.access != Access::Peer)
             .map(|(_, operation)| operation.action.as_str())
             .collect();
-        let published: BTreeSet<_> = vocabulary().actions.iter().map(|a| a.name.as_str()).collect();
+        let served = vocabulary().actions.iter().filter(|action| action.target != Target::Data);
+        let published: BTreeSet<_> = served.map(|a| a.name.as_str()).collect();
         assert_eq!(declared, published);
     }
 

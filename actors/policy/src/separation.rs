@@ -10,7 +10,7 @@ use aesp_storage::{Blind, Kind, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Error, GroupAssignment, Role, builtin,
+    Error, GroupAssignment,
     role::check_name,
     roles::with_inherited,
     rows::{assignments_of, existing_role},
@@ -139,30 +139,25 @@ pub async fn check_separation(
     if separations.is_empty() {
         return Ok(());
     }
-    let own = tx.scan_all::<Role>(tenant, vec![]).await?;
-    let given = assignments_of(tx, tenant, principal).await?;
+    let own = assignments_of(tx, tenant, principal).await?;
     let by_group = tx.scan_all::<GroupAssignment>(tenant, vec![]).await?;
-    let by_group = by_group.iter().filter(|given| groups.contains(&given.group)).map(|given| &given.role);
-    let roles: Vec<&Role> = builtin::built_in(tenant).iter().chain(&own).collect();
-    let held = with_inherited(&roles, given.iter().map(|given| &given.role).chain(by_group));
-    let broken = separations.iter().find_map(|separation| separation.broken(principal, &held));
-    broken.map_or(Ok(()), |conflict| Err(conflict.into()))
+    let mut given: Vec<_> = own.into_iter().map(|given| given.role).collect();
+    given.extend(by_group.into_iter().filter(|given| groups.contains(&given.group)).map(|given| given.role));
+    check(&separations, principal, &with_inherited(tx, tenant, given).await?)
 }
 
-/// Checks that a role does not bring two that are separated: nobody could have it.
+/// Checks that no two of the roles that one role brings are separated: nobody could have it.
 pub(crate) async fn check_role(
     tx: &Transaction,
     tenant: TenantId,
-    roles: &[Role],
-    role: &Role,
+    brought: &BTreeSet<String>,
 ) -> Result<(), Error> {
-    let separations = tx.scan_all::<Separation>(tenant, vec![]).await?;
-    if separations.is_empty() {
-        return Ok(());
-    }
-    let roles: Vec<&Role> = builtin::built_in(tenant).iter().chain(roles).collect();
-    let held = with_inherited(&roles, [&role.name]);
     let nobody = PrincipalId::from_bytes([0; 16]);
-    let broken = separations.iter().find_map(|separation| separation.broken(nobody, &held));
+    check(&tx.scan_all::<Separation>(tenant, vec![]).await?, nobody, brought)
+}
+
+fn check(separations: &[Separation], principal: PrincipalId, held: &BTreeSet<String>) -> Result<(), Error> {
+    let held = held.iter().map(String::as_str).collect();
+    let broken = separations.iter().find_map(|separation| separation.broken(principal, &held));
     broken.map_or(Ok(()), |conflict| Err(conflict.into()))
 }

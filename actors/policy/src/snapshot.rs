@@ -1,46 +1,47 @@
-mod compiled;
+mod roles;
+mod texts;
+mod update;
 
 use std::{
     collections::{BTreeSet, HashMap, HashSet},
     sync::Arc,
 };
 
-pub(crate) use self::compiled::RoleName;
-use self::compiled::{CompiledPolicy, CompiledRole, Texts, compile_roles};
-use crate::{
-    Conflict, Error, GroupAssignment, Request, Role, Separation, Subject,
-    authorize::GUARD_RAIL,
-    builtin,
-    condition::Condition,
-    groups::Member,
-    index::{Entry, Index},
-    rows::{Assignment, GuardRail, StoredCanary, StoredPolicy},
-    schema::Action,
-};
-use aesp_proto::{PrincipalId, Revision, TenantId, Timestamp, TokenId, v1};
-use aesp_storage::Transaction;
+use aesp_proto::{PrincipalId, Revision, TenantId, Timestamp, v1};
+use aesp_storage::Blind;
+use cedar_policy::EntityUid;
+use rpds::HashTrieMapSync;
 
-/// All rights within a tenant at one revision, ready to decide. Immutable; shared by everyone on the node.
-#[derive(Debug)]
+pub(crate) use self::roles::RoleName;
+pub use self::update::Update;
+use self::{roles::CompiledRole, texts::Texts};
+use crate::{
+    Conflict, GroupAssignment, Request, Role, Separation, Subject,
+    condition::Condition,
+    index::Index,
+    rows::{Assignment, StoredCanary, StoredPolicy},
+    schema::{Action, uid, vocabulary},
+};
+
+/// All rights within a tenant at one revision, ready to decide. Immutable; shared by everyone on the node. The next one shares with
+/// it what has not changed.
+#[derive(Clone, Debug)]
 pub struct Snapshot {
     tenant: TenantId,
     revision: Revision,
-    roles: HashMap<String, CompiledRole>,
-    assignments: HashMap<PrincipalId, Vec<Assignment>>,
+    environment: Arc<str>,
+    roles: HashTrieMapSync<String, CompiledRole>,
+    /// The names of roles by their keys, which is all that the store says of a deleted one.
+    role_names: HashTrieMapSync<Blind, String>,
+    assignments: HashTrieMapSync<PrincipalId, Vec<Assignment>>,
     /// By the group.
-    by_group: HashMap<String, Vec<GroupAssignment>>,
-    members: HashMap<PrincipalId, Member>,
-    /// By their texts; without those that this build can't read, which never hold.
-    conditions: HashMap<String, Condition>,
-    separations: Vec<Separation>,
-    /// By where they come from.
-    policies: HashMap<Arc<str>, Arc<CompiledPolicy>>,
+    by_group: Arc<HashMap<String, Vec<GroupAssignment>>>,
+    subjects: HashTrieMapSync<PrincipalId, Subject>,
+    /// By their texts, of assignments that are or were; without those that this build can't read, which never hold.
+    conditions: HashTrieMapSync<String, Condition>,
+    separations: Arc<[Separation]>,
+    texts: Texts,
     pub(crate) index: Index,
-    /// Stored policies that this build can't read or no longer accepts. While there are any, nothing but looking after
-    /// policies is permitted: one of them may be the forbid that matters.
-    pub(crate) broken: Vec<String>,
-    /// What it was made of, without roles and assignments, which it has.
-    parts: Parts,
 }
 
 /// What a snapshot is made of.
@@ -72,111 +73,22 @@ struct Given<'a> {
 }
 
 impl Snapshot {
-    /// Reads the rights of a tenant. What other systems say of its principals comes from the caller, read in the same transaction.
-    ///
-    /// # Errors
-    /// [`Error::Store`], or [`Error::Invalid`] if a stored role is not what this build writes.
-    pub async fn load(
-        tx: &Transaction,
-        tenant: TenantId,
-        subjects: HashMap<PrincipalId, Subject>,
-    ) -> Result<Self, Error> {
-        let parts = Parts::read(tx, tenant, subjects).await?;
-        Self::assemble(tenant, tx.revision(tenant).await?, parts, None)
+    /// Returns these rights in an environment: `context.environment` of policies.
+    #[must_use]
+    pub fn in_environment(self, environment: &str) -> Self {
+        Self { environment: environment.into(), ..self }
     }
 
-    /// Reads the rights of the tenant anew. Policies that have not changed are not compiled again.
-    ///
-    /// # Errors
-    /// As [`load`](Self::load).
-    pub async fn reload(
-        &self,
-        tx: &Transaction,
-        subjects: HashMap<PrincipalId, Subject>,
-    ) -> Result<Self, Error> {
-        let parts = Parts::read(tx, self.tenant, subjects).await?;
-        Self::assemble(self.tenant, tx.revision(self.tenant).await?, parts, Some(self))
+    /// Returns what the tenant is used for: `PRODUCTION` unless it says otherwise.
+    #[must_use]
+    pub fn environment(&self) -> &str {
+        &self.environment
     }
 
-    /// Makes a snapshot without a store.
-    ///
-    /// # Errors
-    /// [`Error::Invalid`], [`Error::NoSuchRole`] or [`Error::Cycle`] for roles that could not have been created.
-    pub fn from_parts(tenant: TenantId, revision: Revision, parts: Parts) -> Result<Self, Error> {
-        Self::assemble(tenant, revision, parts, None)
-    }
-
-    fn assemble(
-        tenant: TenantId,
-        revision: Revision,
-        mut parts: Parts,
-        last: Option<&Self>,
-    ) -> Result<Self, Error> {
-        let own = builtin::built_in(tenant).iter().cloned().chain(std::mem::take(&mut parts.roles));
-        let roles = compile_roles(own, last)?;
-        let mut by_group: HashMap<_, Vec<_>> = HashMap::new();
-        for assignment in &parts.by_group {
-            by_group.entry(assignment.group.clone()).or_default().push(assignment.clone());
-        }
-        let members = Member::of(&parts.subjects, &by_group, parts.ask_for_groups());
-        let mut texts = Texts { last, compiled: HashMap::new(), broken: Vec::new() };
-        let mut entries: Vec<Entry> = roles.values().flat_map(|role| &role.own).cloned().collect();
-        for rail in &parts.guard_rails {
-            entries.extend(texts.entries(&format!("{GUARD_RAIL}{}", rail.id), &rail.text, rail.schema));
-        }
-        let mut canaries: HashMap<TokenId, StoredCanary> =
-            parts.canaries.iter().map(|canary| (canary.policy, canary.clone())).collect();
-        let mut tried = Vec::new();
-        for stored in &parts.policies {
-            let usual = texts.entries(&stored.id.to_string(), &stored.text, stored.schema);
-            match canaries.remove(&stored.id) {
-                Some(canary) => tried.push(texts.tried(canary, usual)),
-                None => entries.extend(usual),
-            }
-        }
-        // Of these no version is in force yet.
-        tried.extend(canaries.into_values().map(|canary| texts.tried(canary, Vec::new())));
-        let Texts { compiled: policies, broken, .. } = texts;
-        let mut assignments: HashMap<_, Vec<_>> = HashMap::new();
-        for assignment in std::mem::take(&mut parts.assignments) {
-            assignments.entry(assignment.principal).or_default().push(assignment);
-        }
-        let index = Index::build(entries, tried);
-        let own = assignments.values().flatten().filter_map(|given: &Assignment| given.condition.as_ref());
-        let all = own.chain(parts.by_group.iter().filter_map(|given| given.condition.as_ref()));
-        let conditions =
-            all.filter_map(|text| Some((text.clone(), Condition::compile(text).ok()?))).collect();
-        let separations = std::mem::take(&mut parts.separations);
-        Ok(Self {
-            tenant,
-            revision,
-            roles,
-            assignments,
-            by_group,
-            members,
-            conditions,
-            separations,
-            policies,
-            index,
-            broken,
-            parts,
-        })
-    }
-
-    /// Returns these rights as they would be with another version of a policy, or another policy, in force for everybody.
-    ///
-    /// # Errors
-    /// As [`from_parts`](Self::from_parts).
-    pub fn with_policy(&self, policy: StoredPolicy) -> Result<Self, Error> {
-        let mut parts = self.parts.clone();
-        parts.policies.retain(|other| other.id != policy.id);
-        parts.canaries.retain(|canary| canary.policy != policy.id);
-        parts.policies.push(policy);
-        parts.roles =
-            self.roles.values().map(|role| &role.role).filter(|role| !role.built_in).cloned().collect();
-        parts.assignments = self.assignments.values().flatten().cloned().collect();
-        parts.separations.clone_from(&self.separations);
-        Self::assemble(self.tenant, self.revision, parts, Some(self))
+    /// Tells whether any policy leaves something to a remote decision point. Otherwise nobody has to be asked.
+    #[must_use]
+    pub fn asks_others(&self) -> bool {
+        self.index.counts.remote > 0
     }
 
     /// Returns whose rights these are.
@@ -194,7 +106,7 @@ impl Snapshot {
     /// Tells whether any policy looks at what sessions did. Otherwise nobody needs to know.
     #[must_use]
     pub fn looks_back(&self) -> bool {
-        self.index.looks_back
+        self.index.counts.history > 0
     }
 
     /// Returns the separations of duty.
@@ -310,9 +222,8 @@ impl Snapshot {
 
     /// Returns which stored policies this build can't read or no longer accepts, and why; for the log. While there are any,
     /// everything is denied but listing, reading and deleting policies.
-    #[must_use]
-    pub fn unusable(&self) -> &[String] {
-        &self.broken
+    pub fn unusable(&self) -> impl Iterator<Item = &String> {
+        self.texts.broken.values()
     }
 
     /// Returns every role that a principal has at `now`, wherever it asks from, inherited ones included, each once.
@@ -340,8 +251,15 @@ impl Snapshot {
     }
 
     /// Returns what other systems say of a principal.
-    pub(crate) fn member(&self, principal: PrincipalId) -> Option<&Member> {
-        self.members.get(&principal)
+    pub(crate) fn subject(&self, principal: PrincipalId) -> Option<&Subject> {
+        self.subjects.get(&principal)
+    }
+
+    /// Returns the groups of a principal as Cedar names them, if any policy or condition may ask for groups.
+    pub(crate) fn groups_of(&self, principal: PrincipalId) -> impl Iterator<Item = EntityUid> {
+        let asked = self.index.counts.groups > 0 || !self.conditions.is_empty();
+        let subject = if asked { self.subject(principal) } else { None };
+        subject.into_iter().flat_map(|subject| &subject.groups).map(|group| uid(&vocabulary().group, group))
     }
 
     /// Returns the roles that a principal has wherever it asks from, with the group that one comes from.
@@ -370,7 +288,7 @@ impl Snapshot {
         let own = self.assignments.get(&principal).into_iter().flatten();
         let own = own.filter(move |given| given.holds(now));
         let own = own.map(|given| (&given.role, None, given.condition.as_ref()));
-        let groups = self.members.get(&principal).into_iter().flat_map(|member| &member.with_roles);
+        let groups = self.subject(principal).into_iter().flat_map(|subject| &subject.groups);
         let by_group = groups.filter_map(|group| self.by_group.get(group)).flatten();
         let by_group = by_group.filter(move |given| given.holds(now));
         let by_group =
@@ -378,37 +296,6 @@ impl Snapshot {
         let all = own.chain(by_group);
         all.filter_map(|(role, group, condition)| {
             Some(Given { role: self.roles.get(role)?, group, condition })
-        })
-    }
-}
-
-impl Parts {
-    /// Tells whether any policy asks for groups: a type's name has one spelling in Cedar.
-    fn ask_for_groups(&self) -> bool {
-        let in_force = self.policies.iter().chain(&self.guard_rails).map(|policy| &policy.text);
-        in_force.chain(self.canaries.iter().map(|canary| &canary.text)).any(|text| text.contains("Group"))
-    }
-
-    async fn read(
-        tx: &Transaction,
-        tenant: TenantId,
-        subjects: HashMap<PrincipalId, Subject>,
-    ) -> Result<Self, Error> {
-        Ok(Self {
-            roles: tx.scan_all(tenant, vec![]).await?,
-            assignments: tx.scan_all(tenant, vec![]).await?,
-            by_group: tx.scan_all(tenant, vec![]).await?,
-            subjects,
-            policies: tx.scan_all(tenant, vec![]).await?,
-            canaries: tx.scan_all(tenant, vec![]).await?,
-            separations: tx.scan_all(tenant, vec![]).await?,
-            // The platform's own rights are not within them, so that a wrong one can be mended.
-            guard_rails: if tenant == TenantId::PLATFORM {
-                Vec::new()
-            } else {
-                let rails = tx.scan_all::<GuardRail>(TenantId::PLATFORM, vec![]).await?;
-                rails.into_iter().map(|GuardRail(rail)| rail).collect()
-            },
         })
     }
 }

@@ -8,8 +8,8 @@ use crate::{
     Error, RuntimeMode, TokenClaims,
     config_row::ConfigRow,
     key::{
-        DISABLE_UNUSED_DAYS, Key, RUNTIME_MODE, SECOND_PERSON, SESSION_LIFETIME, SESSION_TTL, TOKEN_CLAIMS,
-        TOKEN_ISSUER, TOKEN_LIFETIME, UNUSED_DAYS, WEBHOOK_SECRET,
+        DISABLE_UNUSED_DAYS, ENVIRONMENT, Key, RUNTIME_MODE, SECOND_PERSON, SESSION_LIFETIME, SESSION_TTL,
+        TOKEN_CLAIMS, TOKEN_ISSUER, TOKEN_LIFETIME, UNUSED_DAYS, WEBHOOK_SECRET,
     },
 };
 
@@ -18,6 +18,7 @@ use crate::{
 pub struct Config {
     session_ttl: Option<Duration>,
     session_lifetime: Option<Duration>,
+    environment: Option<String>,
     runtime_mode: RuntimeMode,
     webhook_secret: Option<SecretString>,
     alone_in_emergencies: bool,
@@ -46,6 +47,7 @@ impl Config {
         Self {
             session_ttl: seconds(SESSION_TTL),
             session_lifetime: seconds(SESSION_LIFETIME),
+            environment: value(ENVIRONMENT).map(str::to_owned),
             runtime_mode: match value(RUNTIME_MODE) {
                 Some("DEVELOPMENT") => RuntimeMode::Development,
                 _ => RuntimeMode::Strict,
@@ -74,6 +76,12 @@ impl Config {
     #[must_use]
     pub fn session_lifetime(&self) -> Duration {
         self.session_lifetime.unwrap_or(Duration::from_secs(2_592_000))
+    }
+
+    /// Returns what the tenant is used for, as policies see it.
+    #[must_use]
+    pub fn environment(&self) -> &str {
+        self.environment.as_deref().unwrap_or("PRODUCTION")
     }
 
     /// Returns whether Runtimes may register their own tools.

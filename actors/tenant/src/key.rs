@@ -28,6 +28,8 @@ pub(crate) const UNUSED_DAYS: &str = "accounts.unused_days";
 pub(crate) const SESSION_TTL: &str = "sessions.default_ttl_seconds";
 /// How long a session lives at most, however often it is renewed, in seconds.
 pub(crate) const SESSION_LIFETIME: &str = "sessions.max_lifetime_seconds";
+/// What the tenant is used for, as policies see it.
+pub(crate) const ENVIRONMENT: &str = "policy.environment";
 /// Whether Runtimes may register their own tools.
 pub(crate) const RUNTIME_MODE: &str = "runtime.mode";
 /// Whether a second person must approve an emergency override.
@@ -66,6 +68,12 @@ pub const KEYS: &[Key] = &[
         description: "The secret that notifications to the tenant's webhooks are signed with. Never read back.",
         default: "",
         form: Form::Secret { max_bytes: 256 },
+    },
+    Key {
+        name: ENVIRONMENT,
+        description: "What policies read as context.environment: PRODUCTION, STAGING, TEST or DEVELOPMENT.",
+        default: "PRODUCTION",
+        form: Form::Choice(&["PRODUCTION", "STAGING", "TEST", "DEVELOPMENT"]),
     },
     Key {
         name: RUNTIME_MODE,

@@ -20,7 +20,7 @@ use super::{context::Context, failure::Failure, file, page::Page};
 const COLUMNS: &[&str] = &["name", "active_version", "version", "guard_rail", "canary", "updated_at"];
 const VERSIONS: &[&str] = &["version", "stage", "created_at_ms", "comment", "failed_tests"];
 
-/// Policies in Cedar, as files for review: NAME.cedar, with its tests beside it in NAME.tests.toml.
+/// Policies as files for review: NAME.cedar (NAME.json for CEL and decision points), with its tests beside it in NAME.tests.toml.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Policy {
     /// Create a policy of one file that is in force at once.

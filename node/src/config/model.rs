@@ -8,7 +8,7 @@ use aesp_cluster::Locality;
 use aesp_pki::WhenUnknown;
 use serde::{Deserialize, Serialize};
 
-use super::{Approvals, Audit, Backup, Cluster, Fdb, Keys, Mcp};
+use super::{Approvals, Audit, Backup, Cluster, DecisionPoint, Fdb, Keys, Mcp};
 use crate::tls::NamedBy;
 
 /// The validated configuration of a node. Paths are absolute or relative to the working directory.
@@ -36,6 +36,9 @@ pub struct Config {
     /// What becomes of audit events beside the log.
     #[serde(skip_serializing_if = "Audit::is_empty")]
     pub audit: Audit,
+    /// Whom policies may leave decisions to.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub decision_points: Vec<DecisionPoint>,
     /// Who is told of alerts.
     #[serde(skip_serializing_if = "aesp_alerts::Config::is_empty")]
     pub alerts: aesp_alerts::Config,

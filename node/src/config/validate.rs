@@ -67,6 +67,7 @@ pub(super) fn validate(mut config: Config, loaded: &Loaded) -> Result<Config, Er
     }
     config.audit = check.audit(config.audit)?;
     config.alerts = check.alerts(config.alerts)?;
+    check.decision_points(&mut config.decision_points)?;
     check.approvals(&config)?;
     check.mcp(&config.mcp)?;
     Ok(config)

@@ -209,7 +209,11 @@ fn may_call(
         on_behalf_of: None,
         action: ACTION,
         resource: compiled.resource(tenant),
-        context: Circumstances::at(now),
+        context: Circumstances {
+            history: Some(&aesp_policy::History::default()),
+            remote: aesp_policy::Remote::Presumed,
+            ..Circumstances::at(now)
+        },
     };
     authorize(&view.policy, &context.entropy, &question).into_permit().is_ok()
 }

@@ -3,8 +3,8 @@ use std::collections::HashMap;
 use aesp_call::{Granted, View};
 use aesp_identity::{Group, Principal};
 use aesp_policy::{
-    Context as Circumstances, Decision, History, Parts, Request as Question, Resource, Role, Snapshot,
-    StoredPolicy, Terms,
+    Context as Circumstances, Data, Decision, History, Inquiries, Parts, Remote, Request as Question,
+    Resource, Role, Snapshot, StoredPolicy, Terms,
 };
 use aesp_proto::{
     Error, ErrorCode, SessionId, TenantId, Timestamp, TokenId,
@@ -38,13 +38,14 @@ impl Authorization {
         let tool = resource.strip_prefix("tool:").map(|named| named.split_once('@').unwrap_or((named, "")));
         let contract = tool
             .and_then(|(name, version)| view.catalog.find(name, (!version.is_empty()).then_some(version)));
-        let arguments = match (contract, asked.args_json.is_empty()) {
+        let data = resource.strip_prefix("data:").map(|class| data(class, &asked.args_json)).transpose()?;
+        let arguments = match (contract, asked.args_json.is_empty() || data.is_some()) {
             (_, true) => None,
             (Some(compiled), false) => {
                 let arguments = compiled.check_arguments(&asked.args_json)?;
                 Some(compiled.policy_arguments(&arguments)?)
             }
-            (None, false) => return Err(Error::invalid("args_json goes with a tool only")),
+            (None, false) => return Err(Error::invalid("args_json goes with a tool or data only")),
         };
         let circumstances = circumstances(&asked.context, self.0.clock.now())?;
         let resource = match (resource.split_once(':'), contract) {
@@ -57,14 +58,18 @@ impl Authorization {
                 let info = self.0.sessions.find(tenant, id).await?.ok_or(aesp_session::Error::Invalid)?;
                 Resource::Session { id, owner: info.principal, tenant }
             }
+            _ if let Some(data) = &data => Resource::Data { tenant, data },
             (Some(("tenant", id)), _) => Resource::Tenant(super::parse(id)?),
             _ if resource.is_empty() => Resource::Tenant(tenant),
-            _ => return Err(Error::invalid("resource must be tool:NAME, session:ID or tenant:ID")),
+            _ => {
+                return Err(Error::invalid("resource must be tool:NAME, data:CLASS, session:ID or tenant:ID"));
+            }
         };
         let past = match circumstances.session.filter(|_| policy.looks_back()) {
             Some(session) => self.past(tenant, session).await?,
             None => History::default(),
         };
+        let inquiries = Inquiries::default();
         let question = Question {
             principal: principal.id,
             principal_kind: principal.kind.as_str_name(),
@@ -72,9 +77,16 @@ impl Authorization {
             on_behalf_of: None,
             action,
             resource,
-            context: Circumstances { arguments: arguments.as_ref(), history: Some(&past), ..circumstances },
+            context: Circumstances {
+                arguments: arguments.as_ref(),
+                history: Some(&past),
+                remote: Remote::Asked(&inquiries),
+                ..circumstances
+            },
         };
-        Ok(aesp_policy::authorize(policy, &self.0.entropy, &question))
+        let decide = || aesp_policy::authorize(policy, &self.0.entropy, &question);
+        self.0.calls.consult(policy, &inquiries, || drop(decide())).await;
+        Ok(decide())
     }
 
     /// Reads what a session did, as far as it is stored.
@@ -105,6 +117,15 @@ impl Authorization {
         self.0.access.still(granted).await?;
         Ok(describe(decision))
     }
+}
+
+/// Reads what is to become of data of a classification.
+fn data(classification: &str, json: &[u8]) -> Result<Data, Error> {
+    let said = if json.is_empty() { Ok(Data::default()) } else { serde_json::from_slice(json) };
+    let said = said.map_err(|_| {
+        Error::invalid("the arguments of data are days, toTenant, region, tool and recipient")
+    })?;
+    Ok(Data { classification: classification.to_owned(), ..said })
 }
 
 fn terms(expires_at_ms: i64, condition: &str) -> Terms {
@@ -215,6 +236,7 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         let subjects = HashMap::from([(principal.id, aesp_call::subject(&principal))]);
         let parts = Parts { policies, subjects, ..Parts::default() };
         let policy = Snapshot::from_parts(principal.tenant, view.revision, parts).map_err(Error::from)?;
+        let policy = policy.in_environment(view.policy.environment());
         let decision = self.decide(&policy, &view, &principal, &asked).await?;
         self.0.access.still(&granted).await?;
         Ok(Response::new(describe(decision)))

@@ -58,7 +58,7 @@ impl Policies {
                 amr: proof.amr.clone(),
             }),
         };
-        let after = view.policy.with_policy(stored)?;
+        let after = view.policy.with_policy(&stored);
         let decision = aesp_policy::authorize(&after, &self.0.entropy, &question.as_request());
         if decision.verdict() == Verdict::Permit {
             return Ok(());
@@ -196,7 +196,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let tried = StoredPolicy::new(id, "", text, change.by, change.at).map_err(Error::from);
         let tried = self.0.checked(&granted, &resource, tried).await?;
         let view = self.0.views.get(tenant).await.map_err(Error::from)?;
-        let then = view.policy.with_policy(tried).map_err(Error::from)?;
+        let then = view.policy.with_policy(&tried);
         let replayed = simulation::replay(&self.0, &view, &then, &asked).await;
         let answer = self.0.checked(&granted, &resource, replayed).await?;
         let noted = self.0.read(&granted, resource, move |tx| {

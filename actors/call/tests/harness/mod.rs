@@ -153,6 +153,7 @@ impl Pipeline {
             shards: shards.clone(),
             store: store.clone(),
             calls_in_flight: 20_000,
+            decision_points: Arc::new(|_, _| Box::pin(async { Err("there is none".into()) })),
             may_act: Arc::new(|| true),
         };
         let runtimes = parts.runtimes.clone();

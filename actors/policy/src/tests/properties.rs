@@ -139,7 +139,7 @@ fn by_all_policies(snapshot: &Snapshot, asked: &Asked) -> (bool, bool) {
         let action = vocabulary().action(request.action).expect("exists").1;
         let roles = snapshot.closure_of(request.principal, NOW);
         let slice =
-            Slice::new(snapshot, request, action, &roles, Scope::of(request, &roles, None), Needs::ALL)
+            Slice::new(snapshot, request, action, &roles, Scope::of(snapshot, request, &roles), Needs::ALL)
                 .expect("can be said");
         let response = Authorizer::new().is_authorized(&slice.request, &all, &slice.entities);
         let failed = response.diagnostics().errors().next().is_some();

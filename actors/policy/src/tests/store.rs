@@ -1,12 +1,12 @@
-use std::{collections::HashMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use aesp_proto::ErrorCode;
-use aesp_storage::Store;
+use aesp_storage::{Mark, Store};
 
 use super::*;
 use crate::{
-    Error, Policy, Proposal, Terms, assign_role, create_policy, create_role, delete_policy, delete_role,
-    list_assignments, list_policies, list_roles, revoke_role, set_roles,
+    Error, Policy, Proposal, Terms, Update, assign_role, create_policy, create_role, delete_policy,
+    delete_role, list_assignments, list_policies, list_roles, revoke_role, set_roles,
 };
 
 /// Runs a transaction whose body is an expression over `tx` and clones of what is named in brackets.
@@ -42,12 +42,33 @@ async fn create(store: &Store, number: u8, text: &str) -> Result<Policy, Error> 
     in_tx!(store, [proposal], |tx| create_policy(tx, tenant(), id, &proposal, principal(9), NOW).await)
 }
 
-pub(super) async fn load(store: &Store) -> Arc<Snapshot> {
-    Arc::new(in_tx!(store, |tx| Snapshot::load(tx, tenant(), HashMap::new()).await).expect("loads"))
+/// A snapshot, and how far it has followed the store.
+pub(super) struct Loaded(Snapshot, Mark);
+
+impl std::ops::Deref for Loaded {
+    type Target = Snapshot;
+
+    fn deref(&self) -> &Snapshot {
+        &self.0
+    }
 }
 
-async fn reload(store: &Store, last: &Arc<Snapshot>) -> Arc<Snapshot> {
-    Arc::new(in_tx!(store, [last], |tx| last.reload(tx, HashMap::new()).await).expect("reloads"))
+pub(super) async fn load(store: &Store) -> Arc<Loaded> {
+    follow(store, Snapshot::empty(tenant()), None).await
+}
+
+pub(super) async fn reload(store: &Store, last: &Loaded) -> Arc<Loaded> {
+    follow(store, last.0.clone(), Some(last.1)).await
+}
+
+async fn follow(store: &Store, last: Snapshot, mark: Option<Mark>) -> Arc<Loaded> {
+    let read = in_tx!(store, |tx| {
+        let changes = tx.changes_since(tenant(), mark).await?;
+        assert_eq!(changes.is_everything(), mark.is_none());
+        Ok((Update::read(tx, &changes).await?, changes.mark()))
+    });
+    let (update, mark) = read.expect("is read");
+    Arc::new(Loaded(last.updated(update, []).expect("is compiled"), mark))
 }
 
 #[tokio::test]

@@ -8,6 +8,7 @@ use similar::TextDiff;
 use super::{super::file, Failure};
 
 const POLICY: &str = "cedar";
+const DEFINITION: &str = "json";
 const TESTS: &str = "tests.toml";
 /// How a file says which version it is; without it, each change is the next minor one.
 const VERSION: &str = "// version:";
@@ -23,6 +24,9 @@ pub(super) struct File {
 impl File {
     /// Returns the version that the text says it is; empty if it says nothing.
     pub(super) fn version(&self) -> String {
+        if let Ok(definition) = serde_json::from_str::<serde_json::Value>(&self.text) {
+            return definition["version"].as_str().unwrap_or_default().to_owned();
+        }
         let said = self.text.lines().find_map(|line| line.strip_prefix(VERSION));
         said.unwrap_or_default().trim().to_owned()
     }
@@ -33,7 +37,7 @@ impl File {
             fs::write(&path, text).map_err(|error| failed("write", &path, &error))
         };
         fs::create_dir_all(folder).map_err(|error| failed("make", folder, &error))?;
-        write(POLICY, &self.text)?;
+        write(extension(&self.text), &self.text)?;
         if self.tests.is_empty() { Ok(()) } else { write(TESTS, &self.tests) }
     }
 }
@@ -48,7 +52,7 @@ pub(super) fn read(paths: &[PathBuf]) -> Result<Vec<File>, Failure> {
         }
         for entry in fs::read_dir(path).map_err(|error| failed("read", path, &error))? {
             let file = entry.map_err(|error| failed("read", path, &error))?.path();
-            if file.extension().is_some_and(|kind| kind == POLICY) {
+            if file.extension().is_some_and(|kind| kind == POLICY || kind == DEFINITION) {
                 found.push(file);
             }
         }
@@ -56,6 +60,10 @@ pub(super) fn read(paths: &[PathBuf]) -> Result<Vec<File>, Failure> {
     found.sort();
     found.dedup();
     found.iter().map(|path| one(path)).collect()
+}
+
+fn extension(text: &str) -> &'static str {
+    if aesp_policy::is_definition(text) { DEFINITION } else { POLICY }
 }
 
 fn one(path: &Path) -> Result<File, Failure> {
@@ -71,7 +79,9 @@ pub(super) fn changes(name: &str, in_force: &str, file: &str) -> String {
         return String::new();
     }
     let diff = TextDiff::from_lines(in_force, file);
-    diff.unified_diff().header(&format!("{name} in force"), &format!("{name}.{POLICY}")).to_string()
+    diff.unified_diff()
+        .header(&format!("{name} in force"), &format!("{name}.{}", extension(file)))
+        .to_string()
 }
 
 fn failed(what: &str, path: &Path, error: &io::Error) -> Failure {

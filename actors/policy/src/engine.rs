@@ -1,0 +1,121 @@
+//! Engines evaluate the conditions of policies. What they find is combined in one place, deny-overrides: `authorize.rs`. One that
+//! fails, or takes too long, denies.
+
+mod cedar;
+mod cel;
+mod facts;
+mod remote;
+
+use std::{cell::OnceCell, fmt::Debug, time::Duration};
+
+use cedar_policy::Effect;
+use cedar_policy_core::evaluator::Evaluator;
+use rustix::time::{ClockId, clock_gettime};
+use serde_json::Value;
+
+pub use self::remote::{Inquiries, Inquiry, Remote};
+pub(crate) use self::{cedar::Cedar, cel::Cel, remote::DecisionPoint};
+use crate::{Request, Snapshot, authorize::REPAIRS, entities::Slice, index::Entry, snapshot::RoleName};
+
+/// The processor time that the conditions of one decision may take. Not the wall clock's: a busy machine must not deny.
+const TIME_LIMIT: Duration = Duration::from_millis(100);
+
+/// A language of conditions, or somebody who is asked.
+pub(crate) trait Engine: Debug + Send + Sync {
+    /// Tells whether the condition of a policy holds in a case that is within its scope; or why that can't be said.
+    fn holds(&self, entry: &Entry, case: &Case<'_>) -> Result<bool, String>;
+
+    /// Tells whether somebody else is asked: then only about what all other engines let pass.
+    fn is_remote(&self) -> bool {
+        false
+    }
+}
+
+/// A request, with what engines need to know about it.
+pub(crate) struct Case<'a> {
+    snapshot: &'a Snapshot,
+    pub(crate) request: &'a Request<'a>,
+    roles: &'a [&'a RoleName],
+    /// In Cedar's terms, if Cedar has something to evaluate.
+    cedar: Option<Evaluator<'a>>,
+    /// In JSON, once somebody has asked.
+    facts: OnceCell<Result<Value, String>>,
+    /// From the first look at the clock, which costs a system call: few and plain policies do without.
+    deadline: OnceCell<Deadline>,
+}
+
+impl<'a> Case<'a> {
+    pub(crate) fn new(
+        snapshot: &'a Snapshot,
+        request: &'a Request<'a>,
+        roles: &'a [&'a RoleName],
+        slice: Option<&'a Slice>,
+    ) -> Self {
+        Self {
+            snapshot,
+            request,
+            roles,
+            cedar: slice.map(cedar::evaluator),
+            facts: OnceCell::new(),
+            deadline: OnceCell::new(),
+        }
+    }
+
+    fn facts(&self) -> Result<&Value, String> {
+        self.facts.get_or_init(|| facts::of(self)).as_ref().map_err(Clone::clone)
+    }
+
+    fn deadline(&self) -> Deadline {
+        *self.deadline.get_or_init(|| Deadline(thread_time().saturating_add(TIME_LIMIT)))
+    }
+}
+
+/// When the time of a decision is over, by the processor time of the thread that makes it.
+#[derive(Clone, Copy)]
+struct Deadline(Duration);
+
+impl Deadline {
+    fn check(self) -> Result<(), String> {
+        if thread_time() < self.0 {
+            return Ok(());
+        }
+        Err(format!("the policies took more than {} ms", TIME_LIMIT.as_millis()))
+    }
+}
+
+fn thread_time() -> Duration {
+    clock_gettime(ClockId::ThreadCPUTime).try_into().unwrap_or(Duration::MAX)
+}
+
+/// The policies whose conditions hold, and the first of which that could not be said.
+#[derive(Default)]
+pub(crate) struct Findings<'a> {
+    pub(crate) permits: Vec<&'a Entry>,
+    pub(crate) forbids: Vec<&'a Entry>,
+    /// Those that only oblige.
+    pub(crate) notes: Vec<&'a Entry>,
+    pub(crate) failed: Option<(&'a Entry, String)>,
+}
+
+impl<'a> Findings<'a> {
+    /// Has each of the policies evaluated by its engine, until one fails.
+    pub(crate) fn evaluate(&mut self, entries: impl Iterator<Item = &'a Entry>, case: &Case<'_>) {
+        /// After so many policies the clock is looked at. Cedar has no loops, and a policy's size is bounded.
+        const STRETCH: usize = 32;
+        // However many policies there are, they can be taken back.
+        let timed = || !REPAIRS.contains(&case.request.action);
+        for (number, entry) in (1..).zip(entries) {
+            let in_time = if number % STRETCH == 0 && timed() { case.deadline().check() } else { Ok(()) };
+            match in_time.and_then(|()| entry.engine.as_deref().unwrap_or(&Cedar).holds(entry, case)) {
+                Ok(false) => {}
+                Ok(true) if entry.only_obliges => self.notes.push(entry),
+                Ok(true) if entry.policy.effect() == Effect::Permit => self.permits.push(entry),
+                Ok(true) => self.forbids.push(entry),
+                Err(why) => {
+                    self.failed = Some((entry, format!("policy `{}`: {why}", entry.policy.id())));
+                    return;
+                }
+            }
+        }
+    }
+}

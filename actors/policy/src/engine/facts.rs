@@ -1,0 +1,118 @@
+//! A request as JSON, for CEL and for remote decision points: by the names of the Cedar schema, as far as JSON can.
+
+use serde_json::{Map, Value, json};
+use time::OffsetDateTime;
+
+use super::Case;
+use crate::{History, PolicyValue, Resource, Window};
+
+/// The longest arguments. Everything but a loop costs CEL time and memory in proportion to them.
+const MAX_ARGUMENT_BYTES: usize = 64 * 1024;
+
+/// The variables with their members; all that a condition may name.
+pub(super) const MEMBERS: [(&str, &str); 5] = [
+    ("action", ""),
+    ("principal", "id kind tenant roles groups attributes"),
+    (
+        "resource",
+        "type id tenant owner name version effects risk classification tags development \
+         days toTenant region tool recipient",
+    ),
+    ("context", "now hour weekday environment depth sourceIp session onBehalfOf authentication arguments"),
+    ("history", "tools tags classifications total lastMinute lastHour lastDay last"),
+];
+
+/// Returns the variables. What is not known is absent.
+pub(super) fn of(case: &Case<'_>) -> Result<Value, String> {
+    let (request, given) = (case.request, &case.request.context);
+    let arguments =
+        given.arguments.into_iter().flatten().map(|(path, value)| (path.clone(), argument(value)));
+    let arguments = Value::Object(arguments.collect());
+    if arguments.to_string().len() > MAX_ARGUMENT_BYTES {
+        return Err(format!(
+            "the arguments that policies may read have more than {MAX_ARGUMENT_BYTES} bytes"
+        ));
+    }
+    let subject = case.snapshot.subject(request.principal).cloned().unwrap_or_default();
+    let now = OffsetDateTime::from_unix_timestamp(given.now.0.div_euclid(1_000))
+        .map_err(|error| error.to_string())?;
+    let proof =
+        given.authentication.map(|proof| json!({ "at": proof.at.0, "acr": proof.acr, "amr": proof.amr }));
+    Ok(known(json!({
+        "action": request.action,
+        "principal": {
+            "id": request.principal.to_string(),
+            "kind": request.principal_kind,
+            "tenant": request.tenant.to_string(),
+            "roles": case.roles.iter().map(|role| &*role.name).collect::<Vec<_>>(),
+            "groups": subject.groups,
+            "attributes": subject.attributes,
+        },
+        "resource": resource(&request.resource),
+        "context": {
+            "now": given.now.0,
+            "hour": now.hour(),
+            "weekday": now.weekday().number_from_monday(),
+            "environment": case.snapshot.environment(),
+            "depth": given.depth,
+            "sourceIp": given.source_ip,
+            "session": given.session.map(|id| id.to_string()),
+            "onBehalfOf": request.on_behalf_of.map(|id| id.to_string()),
+            "authentication": proof,
+            "arguments": arguments,
+        },
+        "history": given.history.map(|past| history(past, case)),
+    })))
+}
+
+fn resource(resource: &Resource<'_>) -> Value {
+    let (kind, id, mut told) = match *resource {
+        Resource::Tenant(id) => ("tenant", id.to_string(), json!({})),
+        Resource::Session { id, owner, .. } => {
+            ("session", id.to_string(), json!({ "owner": owner.to_string() }))
+        }
+        Resource::Data { data, .. } => ("data", data.classification.clone(), json!(data)),
+        Resource::Tool { name, version, effects, risk, classification, tags, development, .. } => {
+            let told = json!({
+                "name": name, "version": version, "effects": effects, "risk": risk,
+                "classification": classification, "tags": tags, "development": development,
+            });
+            ("tool", name.to_owned(), told)
+        }
+    };
+    told["type"] = kind.into();
+    told["id"] = id.into();
+    told["tenant"] = resource.tenant().to_string().into();
+    told
+}
+
+fn history(past: &History, case: &Case<'_>) -> Value {
+    let within = |window| past.counts(Some((window, case.request.context.now)));
+    json!({
+        "tools": past.tools().collect::<Vec<_>>(),
+        "tags": past.tags(),
+        "classifications": past.classifications(),
+        "total": past.counts(None),
+        "lastMinute": within(Window::Minute),
+        "lastHour": within(Window::Hour),
+        "lastDay": within(Window::Day),
+        "last": past.last().map(|(tool, at)| json!({ "tool": tool, "at": at.0 })),
+    })
+}
+
+fn argument(value: &PolicyValue) -> Value {
+    match value {
+        PolicyValue::String(text) => json!(text),
+        PolicyValue::Long(number) => json!(number),
+        PolicyValue::Bool(truth) => json!(truth),
+        PolicyValue::Decimal(units) => json!(*units as f64 / 10_000.0),
+        PolicyValue::Set(texts) => json!(texts),
+    }
+}
+
+/// Leaves out the members that are null.
+fn known(value: Value) -> Value {
+    let Value::Object(members) = value else { return value };
+    let members = members.into_iter().filter(|(_, member)| !member.is_null());
+    members.map(|(name, member)| (name, known(member))).collect::<Map<_, _>>().into()
+}

@@ -1,0 +1,88 @@
+//! Roles made ready to decide.
+
+use std::{
+    collections::{BTreeSet, HashMap, HashSet},
+    sync::Arc,
+};
+
+use cedar_policy::EntityUid;
+
+use super::Snapshot;
+use crate::{
+    Error, Role,
+    schema::{uid, vocabulary},
+};
+
+#[derive(Debug)]
+pub(super) struct CompiledRole {
+    pub(super) role: Role,
+    /// The role itself and all that it inherits from, in the order of their names.
+    pub(super) closure: Vec<RoleName>,
+}
+
+/// A role's name, as text and as Cedar entity.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct RoleName {
+    pub(crate) name: Arc<str>,
+    pub(crate) uid: EntityUid,
+}
+
+impl CompiledRole {
+    /// Adds the role and all that it inherits from, each once.
+    pub(super) fn join<'a>(&'a self, found: &mut Vec<&'a RoleName>) {
+        for member in &self.closure {
+            if !found.iter().any(|other| other.name == member.name) {
+                found.push(member);
+            }
+        }
+    }
+}
+
+impl Snapshot {
+    /// Puts roles in the place of those of their names, and takes others out.
+    pub(super) fn change_roles(&mut self, put: Vec<Role>, gone: &[String]) -> Result<(), Error> {
+        let mut replaced = HashSet::new();
+        for name in put.iter().map(|role| &role.name).chain(gone) {
+            if self.roles.remove_mut(name) {
+                self.index.withdraw(&format!("role:{name}"));
+                replaced.insert(name.clone());
+            }
+        }
+        let mut changed: HashMap<_, _> = put.into_iter().map(|role| (role.name.clone(), role)).collect();
+        for role in changed.values() {
+            self.index.enforce(role.compile()?.into_iter().map(Arc::new).collect());
+        }
+        if !replaced.is_empty() {
+            let inherits =
+                |heir: &&CompiledRole| heir.closure.iter().any(|role| replaced.contains(&*role.name));
+            changed.extend(
+                self.roles.values().filter(inherits).map(|heir| (heir.role.name.clone(), heir.role.clone())),
+            );
+        }
+        for (name, role) in &changed {
+            let closure =
+                closure(role, |name| changed.get(name).or_else(|| Some(&self.roles.get(name)?.role)))?;
+            self.roles.insert_mut(name.clone(), CompiledRole { role: role.clone(), closure });
+        }
+        Ok(())
+    }
+}
+
+/// Returns the role's name and the names of all that it inherits from.
+fn closure<'a>(role: &'a Role, find: impl Fn(&str) -> Option<&'a Role>) -> Result<Vec<RoleName>, Error> {
+    let mut found = BTreeSet::from([role.name.as_str()]);
+    let mut open: Vec<&str> = role.inherits.iter().map(String::as_str).collect();
+    while let Some(name) = open.pop() {
+        let parent = find(name).ok_or_else(|| Error::NoSuchRole(name.to_owned()))?;
+        if name == role.name {
+            return Err(Error::Cycle(name.to_owned()));
+        }
+        if found.insert(name) {
+            open.extend(parent.inherits.iter().map(String::as_str));
+        }
+    }
+    Ok(found
+        .into_iter()
+        .map(|name| RoleName { name: name.into(), uid: uid(&vocabulary().role, name) })
+        .collect())
+}

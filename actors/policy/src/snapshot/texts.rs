@@ -1,0 +1,91 @@
+//! Policy texts made ready to decide.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use aesp_proto::TokenId;
+use rpds::HashTrieMapSync;
+
+use super::Snapshot;
+use crate::{
+    Canary, StoredCanary, StoredPolicy, authorize::GUARD_RAIL, index::Entries, rows::schema_fingerprint, text,
+};
+
+/// The policies of a tenant, compiled.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Texts {
+    in_force: HashTrieMapSync<TokenId, Entries>,
+    tried: HashTrieMapSync<TokenId, (Canary, Entries)>,
+    guard_rails: Arc<[StoredPolicy]>,
+    /// Those that this build can't read or no longer accepts, by where they come from, and why. While there are any, nothing but
+    /// looking after policies is permitted: one of them may be the forbid that matters.
+    pub(super) broken: BTreeMap<String, String>,
+}
+
+impl Texts {
+    /// Returns the policies of a text; none of one that can't be read, which is remembered.
+    fn compile(&mut self, source: String, text: &str, schema: u64) -> Entries {
+        let compile = if schema == schema_fingerprint() { text::recompile } else { text::compile };
+        match compile(&source.as_str().into(), text) {
+            Ok(entries) => entries.into_iter().map(Arc::new).collect(),
+            Err(faults) => {
+                let why = format!("{source}: {}", faults.join("; "));
+                self.broken.insert(source, why);
+                Entries::default()
+            }
+        }
+    }
+}
+
+impl Snapshot {
+    /// Says which version of a policy is in force, if any.
+    pub(super) fn set_policy(&mut self, id: TokenId, stored: Option<&StoredPolicy>) {
+        self.texts.broken.remove(&id.to_string());
+        self.texts.in_force.remove_mut(&id);
+        if let Some(stored) = stored {
+            let entries = self.texts.compile(id.to_string(), &stored.text, stored.schema);
+            self.texts.in_force.insert_mut(id, entries);
+        }
+        self.place(id);
+    }
+
+    /// Says which version of a policy is tried, if any.
+    pub(super) fn set_canary(&mut self, id: TokenId, stored: Option<StoredCanary>) {
+        let source = |canary: &Canary| format!("{id}@{}", canary.version);
+        if let Some((before, _)) = self.texts.tried.get(&id) {
+            self.texts.broken.remove(&source(before));
+        }
+        self.texts.tried.remove_mut(&id);
+        if let Some(stored) = stored {
+            let entries = self.texts.compile(source(&stored.canary), &stored.text, stored.schema);
+            self.texts.tried.insert_mut(id, (stored.canary, entries));
+        }
+        self.place(id);
+    }
+
+    /// Has the index lead to those versions of a policy that decide.
+    fn place(&mut self, id: TokenId) {
+        self.index.withdraw(&id.to_string());
+        self.index.end_trial(id);
+        let usual = self.texts.in_force.get(&id).cloned().unwrap_or_default();
+        match self.texts.tried.get(&id) {
+            Some((canary, tried)) => self.index.begin_trial(id, canary.clone(), &usual, tried),
+            None => self.index.enforce(usual),
+        }
+    }
+
+    /// Says what the platform forbids.
+    pub(super) fn set_guard_rails(&mut self, rails: Vec<StoredPolicy>) {
+        if *self.texts.guard_rails == *rails {
+            return;
+        }
+        let source = |rail: &StoredPolicy| format!("{GUARD_RAIL}{}", rail.id);
+        for before in self.texts.guard_rails.iter().map(source) {
+            self.index.withdraw(&before);
+            self.texts.broken.remove(&before);
+        }
+        for rail in &rails {
+            self.index.enforce(self.texts.compile(source(rail), &rail.text, rail.schema));
+        }
+        self.texts.guard_rails = rails.into();
+    }
+}

@@ -1,0 +1,207 @@
+//! From one snapshot to the next, at the cost of what has changed. The first comes from the empty one in the same way.
+
+use std::{
+    collections::HashMap,
+    sync::{Arc, OnceLock},
+};
+
+use aesp_proto::{PrincipalId, Revision, TenantId, TokenId};
+use aesp_storage::{Blind, Changes, Transaction};
+use rpds::HashTrieMapSync;
+
+use super::{Parts, Snapshot, texts::Texts};
+use crate::{
+    Assignment, Error, GroupAssignment, Role, Separation, StoredCanary, StoredPolicy, Subject, builtin,
+    condition::Condition,
+    index::Index,
+    rows::{GuardRail, assignments_of},
+};
+
+/// What a tenant is used for unless it says otherwise.
+const PRODUCTION: &str = "PRODUCTION";
+
+/// What has changed of a [`Snapshot`], as it is stored. What was deleted is `None`.
+#[derive(Debug)]
+pub struct Update {
+    revision: Revision,
+    roles: Vec<(Blind, Option<Role>)>,
+    /// All that each of these principals has now.
+    assignments: HashMap<PrincipalId, Vec<Assignment>>,
+    policies: Vec<(TokenId, Option<StoredPolicy>)>,
+    canaries: Vec<(TokenId, Option<StoredCanary>)>,
+    // Of the following there are few: they are read whole.
+    by_group: Vec<GroupAssignment>,
+    guard_rails: Vec<StoredPolicy>,
+    separations: Vec<Separation>,
+}
+
+impl Update {
+    /// Reads it. Nothing is compiled yet, so that the transaction is short.
+    ///
+    /// # Errors
+    /// [`Error::Store`].
+    pub async fn read(tx: &Transaction, changes: &Changes) -> Result<Self, Error> {
+        let tenant = changes.tenant();
+        let mut assignments: HashMap<_, Vec<_>> = HashMap::new();
+        for ((principal, _), row) in tx.changed::<Assignment>(changes).await? {
+            assignments.entry(principal).or_default().extend(row);
+        }
+        if !changes.is_everything() {
+            for (principal, held) in &mut assignments {
+                *held = assignments_of(tx, tenant, *principal).await?;
+            }
+        }
+        // The platform's own rights are not within them, so that a wrong one can be mended.
+        let rails = if tenant == TenantId::PLATFORM {
+            Vec::new()
+        } else {
+            tx.scan_all(TenantId::PLATFORM, vec![]).await?
+        };
+        Ok(Self {
+            revision: tx.revision(tenant).await?,
+            roles: tx.changed(changes).await?,
+            assignments,
+            policies: tx.changed(changes).await?,
+            canaries: tx.changed(changes).await?,
+            by_group: tx.scan_all(tenant, vec![]).await?,
+            separations: tx.scan_all(tenant, vec![]).await?,
+            guard_rails: rails.into_iter().map(|GuardRail(rail)| rail).collect(),
+        })
+    }
+}
+
+impl Snapshot {
+    /// Returns the rights of a tenant that has nothing but the built-in roles.
+    ///
+    /// # Panics
+    /// Never: the built-in roles are tested.
+    #[must_use]
+    pub fn empty(tenant: TenantId) -> Self {
+        static OF_PLATFORM: OnceLock<Snapshot> = OnceLock::new();
+        static OF_TENANTS: OnceLock<Snapshot> = OnceLock::new();
+        let shared = if tenant == TenantId::PLATFORM { &OF_PLATFORM } else { &OF_TENANTS };
+        let shared = shared.get_or_init(|| {
+            let mut empty = Self {
+                tenant,
+                revision: Revision(0),
+                environment: PRODUCTION.into(),
+                roles: HashTrieMapSync::default(),
+                role_names: HashTrieMapSync::default(),
+                assignments: HashTrieMapSync::default(),
+                by_group: Arc::default(),
+                subjects: HashTrieMapSync::default(),
+                conditions: HashTrieMapSync::default(),
+                separations: Arc::default(),
+                texts: Texts::default(),
+                index: Index::default(),
+            };
+            empty
+                .change_roles(builtin::built_in(tenant).to_vec(), &[])
+                .expect("the built-in roles are tested");
+            empty
+        });
+        Self { tenant, ..shared.clone() }
+    }
+
+    /// Returns the rights after what has changed since. What other systems say anew of principals comes from the caller, read in the
+    /// same transaction; `None` where they say nothing any more.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`], [`Error::NoSuchRole`] or [`Error::Cycle`] for roles that could not have been created.
+    pub fn updated(
+        mut self,
+        update: Update,
+        subjects: impl IntoIterator<Item = (PrincipalId, Option<Subject>)>,
+    ) -> Result<Self, Error> {
+        self.revision = update.revision;
+        self.set_roles(update.roles)?;
+        self.set_assignments(update.assignments, update.by_group);
+        for (id, policy) in update.policies {
+            self.set_policy(id, policy.as_ref());
+        }
+        for (id, canary) in update.canaries {
+            self.set_canary(id, canary);
+        }
+        self.set_guard_rails(update.guard_rails);
+        self.separations = update.separations.into();
+        for (principal, subject) in subjects {
+            if let Some(subject) = subject {
+                self.subjects.insert_mut(principal, subject);
+            } else {
+                self.subjects.remove_mut(&principal);
+            }
+        }
+        Ok(self)
+    }
+
+    /// Makes a snapshot without a store.
+    ///
+    /// # Errors
+    /// As [`updated`](Self::updated).
+    pub fn from_parts(tenant: TenantId, revision: Revision, parts: Parts) -> Result<Self, Error> {
+        let mut assignments: HashMap<_, Vec<_>> = HashMap::new();
+        for assignment in parts.assignments {
+            assignments.entry(assignment.principal).or_default().push(assignment);
+        }
+        let update = Update {
+            revision,
+            roles: Vec::new(),
+            assignments,
+            policies: parts.policies.into_iter().map(|policy| (policy.id, Some(policy))).collect(),
+            canaries: parts.canaries.into_iter().map(|canary| (canary.policy, Some(canary))).collect(),
+            by_group: parts.by_group,
+            guard_rails: parts.guard_rails,
+            separations: parts.separations,
+        };
+        let mut snapshot = Self::empty(tenant);
+        snapshot.change_roles(parts.roles, &[])?;
+        snapshot.updated(update, parts.subjects.into_iter().map(|(id, subject)| (id, Some(subject))))
+    }
+
+    /// Returns these rights as they would be with another version of a policy, or another policy, in force for everybody.
+    #[must_use]
+    pub fn with_policy(&self, policy: &StoredPolicy) -> Self {
+        let mut then = self.clone();
+        then.set_policy(policy.id, Some(policy));
+        then.set_canary(policy.id, None);
+        then
+    }
+
+    fn set_roles(&mut self, rows: Vec<(Blind, Option<Role>)>) -> Result<(), Error> {
+        let (mut put, mut gone) = (Vec::new(), Vec::new());
+        for (key, role) in rows {
+            if let Some(role) = role {
+                self.role_names.insert_mut(key, role.name.clone());
+                put.push(role);
+            } else {
+                gone.extend(self.role_names.get(&key).cloned());
+                self.role_names.remove_mut(&key);
+            }
+        }
+        self.change_roles(put, &gone)
+    }
+
+    fn set_assignments(
+        &mut self,
+        own: HashMap<PrincipalId, Vec<Assignment>>,
+        by_group: Vec<GroupAssignment>,
+    ) {
+        let conditions = own.values().flatten().map(|given| &given.condition);
+        for text in conditions.chain(by_group.iter().map(|given| &given.condition)).flatten() {
+            if !self.conditions.contains_key(text)
+                && let Ok(condition) = Condition::compile(text)
+            {
+                self.conditions.insert_mut(text.clone(), condition);
+            }
+        }
+        for (principal, mut held) in own {
+            held.shrink_to_fit();
+            self.assignments.insert_mut(principal, held);
+        }
+        let mut groups: HashMap<_, Vec<_>> = HashMap::new();
+        for given in by_group {
+            groups.entry(given.group.clone()).or_default().push(given);
+        }
+        self.by_group = Arc::new(groups);
+    }
+}

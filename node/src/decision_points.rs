@@ -1,0 +1,99 @@
+//! Asks the remote policy decision points that the operator has configured. Tenants name them, and never an address.
+//!
+//! Source: OpenID AuthZEN Authorization API 1.0, HTTPS binding.
+
+use std::{collections::HashMap, sync::Arc, time::Duration};
+
+use aesp_keys::Secrets;
+use aesp_outbound::{Cause, Endpoint, Failure, Http, LateSecret, credential};
+use aesp_policy::Inquiry;
+use aesp_proto::TenantId;
+use anyhow::anyhow;
+use http::{HeaderMap, HeaderValue, header};
+use prometheus::{HistogramOpts, HistogramVec, Registry};
+use serde::Deserialize;
+use tokio::time::{Instant, timeout};
+
+use crate::config::DecisionPoint;
+
+const ANSWER_BYTES: usize = 64 * 1024;
+
+struct Point {
+    endpoint: Endpoint,
+    tenants: Vec<String>,
+    http: Http,
+    secret: LateSecret,
+    seconds: HistogramVec,
+}
+
+#[derive(Deserialize)]
+struct Answer {
+    decision: bool,
+}
+
+/// Returns what asks them. Nobody is spoken to yet.
+pub(crate) fn prepare(
+    configured: &[DecisionPoint],
+    secrets: &Secrets,
+    registry: &Registry,
+) -> anyhow::Result<aesp_call::Ask> {
+    let about =
+        HistogramOpts::new("aesp_decision_point_seconds", "Questions to remote policy decision points.");
+    let seconds = HistogramVec::new(about, &["point", "answer"])?;
+    registry.register(Box::new(seconds.clone()))?;
+    let mut points = HashMap::new();
+    for point in configured {
+        let DecisionPoint { name, target, tenants, secret, ca, certificate, certificate_key, timeout_ms } =
+            point.clone();
+        let timeout = Duration::from_millis(timeout_ms.into());
+        let endpoint = Endpoint { name: name.clone(), target, ca, certificate, certificate_key, timeout };
+        let http = Http::new(&endpoint).map_err(|why| anyhow!("decision point {name}: {why}"))?;
+        let (http, secret) = (http.bounded(ANSWER_BYTES), LateSecret::new(secrets.clone(), secret));
+        points.insert(name, Arc::new(Point { endpoint, tenants, http, secret, seconds: seconds.clone() }));
+    }
+    Ok(Arc::new(move |tenant, inquiry: Inquiry| {
+        // INVARIANT T1: another tenant's is as unknown as one that is not there.
+        let point =
+            points.get(&*inquiry.point).filter(|point| inquiry.by_platform || point.serves(tenant)).cloned();
+        Box::pin(async move {
+            let point = point.ok_or("the operator has configured none of this name for the tenant")?;
+            point.ask(inquiry.body).await
+        })
+    }))
+}
+
+impl Point {
+    fn serves(&self, tenant: TenantId) -> bool {
+        self.tenants.iter().any(|named| named == "*" || named.parse().ok() == Some(tenant))
+    }
+
+    async fn ask(&self, question: String) -> Result<bool, String> {
+        let begun = Instant::now();
+        let answer = timeout(self.endpoint.timeout, self.post(question)).await;
+        let answer = answer.unwrap_or_else(|_| Err(Failure::new(Cause::Slow, "no answer in time")));
+        let label = match &answer {
+            Ok(true) => "permit",
+            Ok(false) => "deny",
+            Err(failure) => {
+                tracing::warn!(point = self.endpoint.name, %failure, "a decision point did not decide");
+                failure.cause.name()
+            }
+        };
+        self.seconds.with_label_values(&[&self.endpoint.name, label]).observe(begun.elapsed().as_secs_f64());
+        // The tenant's record has the cause; the details are the operator's.
+        answer.map_err(|_| label.to_owned())
+    }
+
+    async fn post(&self, question: String) -> Result<bool, Failure> {
+        let mut headers = HeaderMap::new();
+        headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        if let Some(secret) = self.secret.newest().await? {
+            headers.insert(header::AUTHORIZATION, credential("Bearer", secret.expose())?);
+        }
+        let url = aesp_outbound::url(&self.endpoint.target)
+            .ok_or_else(|| Failure::new(Cause::Refused, "its address may not be used"))?;
+        let body = self.http.post(url, headers, question.into()).await?.success()?;
+        let answer = serde_json::from_slice::<Answer>(&body);
+        Ok(answer.map_err(|_| Failure::new(Cause::Garbled, "its answer has no decision"))?.decision)
+    }
+}
