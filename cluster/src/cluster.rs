@@ -40,12 +40,15 @@ impl Drop for Guarded {
 
 /// What comes from the machine, so that a simulation can be another one.
 #[derive(Clone)]
-pub(crate) struct Seams {
-    pub(crate) steady: Arc<dyn Steady>,
-    pub(crate) spawn: Spawn,
+pub struct Seams {
+    /// Measures leases.
+    pub steady: Arc<dyn Steady>,
+    /// Runs the cluster's tasks.
+    pub spawn: Spawn,
 }
 
-pub(crate) type Spawn = Arc<dyn Fn(BoxFuture<'static, ()>) + Send + Sync>;
+/// Runs a task to its end.
+pub type Spawn = Arc<dyn Fn(BoxFuture<'static, ()>) + Send + Sync>;
 
 impl Default for Seams {
     fn default() -> Self {
@@ -195,7 +198,8 @@ impl Cluster {
         self.serve_over(duties, links.map(|links| Arc::new(links) as Arc<dyn Wire>));
     }
 
-    pub(crate) fn serve_over(&self, duties: Arc<dyn Duties>, wire: Option<Arc<dyn Wire>>) {
+    /// As [`Cluster::serve`], over any network.
+    pub fn serve_over(&self, duties: Arc<dyn Duties>, wire: Option<Arc<dyn Wire>>) {
         let inner = self.inner();
         if inner.service.set(Service { duties, wire }).is_err() {
             return;

@@ -63,11 +63,11 @@ impl Obstacle {
 }
 
 impl Cluster {
-    pub(crate) async fn join_on(
-        context: Context,
-        mut options: Options,
-        seams: Seams,
-    ) -> Result<Self, JoinError> {
+    /// As [`Cluster::join`], on any machine.
+    ///
+    /// # Errors
+    /// [`JoinError`].
+    pub async fn join_on(context: Context, mut options: Options, seams: Seams) -> Result<Self, JoinError> {
         options.lease = options.lease.clamp(Duration::from_millis(100), LONGEST_LEASE);
         let store = &context.store;
         let own = store.run(|tx| Box::pin(async move { tx.next_incarnation().await }));

@@ -9,7 +9,7 @@
 //! [`barrier`](Cluster::barrier) returns when everybody who has a row has come past the end that it saw. A node that can't apply
 //! a change does not renew its lease, and ends.
 //!
-//! Decisions are pure (`placement`, `observer`, `clocks`, `holdings`), commits are in `moves` and `renew`, and `simulation` runs
+//! Decisions are pure (`placement`, `observer`, `clocks`, `holdings`), commits are in `moves` and `renew`, and `tests/simulation` runs
 //! whole clusters against all of it.
 
 mod barrier;
@@ -38,8 +38,6 @@ mod refusal;
 mod renew;
 mod rights;
 mod rows;
-#[cfg(test)]
-mod simulation;
 mod skew;
 mod state;
 mod status;
@@ -47,7 +45,7 @@ mod steady;
 mod steer;
 mod wire;
 
-pub use cluster::Cluster;
+pub use cluster::{Cluster, Seams, Spawn};
 pub use context::{Context, Links, Options};
 pub use duties::{Changed, Duties};
 pub use error::{BarrierError, Error, JoinError, RemoveError};
@@ -61,3 +59,5 @@ pub use refusal::{ObserveRefusals, Refusal, Surface};
 pub use rows::stored_id;
 pub use state::{Load, MemberState};
 pub use status::NodeStatus;
+pub use steady::Steady;
+pub use wire::Wire;

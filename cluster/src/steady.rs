@@ -2,7 +2,7 @@ use std::{fmt, time::Duration};
 
 /// Tells how long the machine runs, sleep included. Measures leases: it never steps, and a process or machine that was
 /// suspended notices.
-pub(crate) trait Steady: Send + Sync + fmt::Debug + 'static {
+pub trait Steady: Send + Sync + fmt::Debug + 'static {
     /// Returns the time since some moment that never changes.
     fn now(&self) -> Duration;
 }

@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// What the core needs of the links: a seam, so that a simulation can lose and delay what travels.
-pub(crate) trait Wire: Send + Sync + 'static {
+pub trait Wire: Send + Sync + 'static {
     /// Asks a node for one answer.
     fn ask(
         &self,
