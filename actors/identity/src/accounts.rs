@@ -127,12 +127,40 @@ pub async fn last_use(
     tenant: TenantId,
     principal: PrincipalId,
 ) -> Result<Option<Timestamp>, Error> {
-    let Some(row) = tx.get::<PrincipalRow>(tenant, &principal).await? else { return Ok(None) };
-    let mut last = None;
+    Ok(key_rows(tx, tenant, principal).await?.iter().filter_map(|key| key.last_used_at).max())
+}
+
+/// Tells of the principal's API keys that hold at `now`, the newest first.
+///
+/// # Errors
+/// The store's.
+pub async fn api_keys(
+    tx: &Transaction,
+    tenant: TenantId,
+    principal: PrincipalId,
+    now: Timestamp,
+) -> Result<Vec<v1::ApiKeyDates>, Error> {
+    let keys = key_rows(tx, tenant, principal).await?;
+    let holding = keys.iter().filter(|key| key.expires_at.is_none_or(|end| now < end));
+    let dates = holding.map(|key| v1::ApiKeyDates {
+        created_at_ms: key.created_at.0,
+        expires_at_ms: key.expires_at.map_or(0, |at| at.0),
+        last_used_at_ms: key.last_used_at.map_or(0, |at| at.0),
+    });
+    Ok(dates.collect())
+}
+
+async fn key_rows(
+    tx: &Transaction,
+    tenant: TenantId,
+    principal: PrincipalId,
+) -> Result<Vec<ApiKeyRow>, Error> {
+    let Some(row) = tx.get::<PrincipalRow>(tenant, &principal).await? else { return Ok(Vec::new()) };
+    let mut keys = Vec::new();
     for key in [row.api_key, row.previous_key].into_iter().flatten() {
-        last = last.max(tx.get::<ApiKeyRow>(tenant, &key).await?.and_then(|key| key.last_used_at));
+        keys.extend(tx.get::<ApiKeyRow>(tenant, &key).await?);
     }
-    Ok(last)
+    Ok(keys)
 }
 
 /// Gives a principal a new API key, its first too.

@@ -26,6 +26,8 @@ pub struct Care {
     pub exempt: Option<Exemption>,
     /// When it was let in again after nobody had used it.
     pub enabled_at: Option<Timestamp>,
+    /// When it last logged in, in whichever way, give or take an hour.
+    pub seen_at: Option<Timestamp>,
 }
 
 /// That an account may stay unused.

@@ -144,6 +144,11 @@ pub(crate) async fn begin_family(
         key: lifetime.key,
     };
     tx.put(tenant, &token.id(), &row).await?;
+    let mut care = crate::care_of(tx, tenant, principal.id).await?;
+    if care.seen_at.is_none_or(|last| now.since(last) >= REMEMBERED) {
+        care.seen_at = Some(now);
+        tx.put(tenant, &principal.id, &care).await?;
+    }
     Ok(Grant {
         principal,
         family: token.id(),

@@ -118,7 +118,7 @@ impl From<&Principal> for v1::Principal {
             persons: principal.persons.iter().map(Into::into).collect(),
             owner_principal_id: principal.owner.map(|id| id.to_string()).unwrap_or_default(),
             expires_at_ms: principal.expires_at.map_or(0, |end| end.0),
-            last_used_at_ms: 0,
+            ..Self::default()
         }
     }
 }

@@ -62,7 +62,9 @@ impl Authorization {
             (Some(("tenant", id)), _) => Resource::Tenant(super::parse(id)?),
             _ if resource.is_empty() => Resource::Tenant(tenant),
             _ => {
-                return Err(Error::invalid("resource must be tool:NAME, data:CLASS, session:ID or tenant:ID"));
+                return Err(Error::invalid(
+                    "resource must be tool:NAME, data:CLASS, session:ID or tenant:ID",
+                ));
             }
         };
         let past = match circumstances.session.filter(|_| policy.looks_back()) {

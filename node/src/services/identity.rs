@@ -4,7 +4,7 @@ use aesp_audit::{Filter, Query};
 use aesp_call::Caller;
 use aesp_identity::{CertificateIdentity, Principal, PrincipalName};
 use aesp_proto::{
-    Error, ErrorCode, TenantId, Timestamp,
+    Error, ErrorCode, PrincipalId, TenantId, Timestamp,
     v1::{
         self, BindCertificateRequest, CreateServiceAccountRequest, CreateServiceAccountResponse, EventType,
         GetPrincipalAuditTrailRequest, GetPrincipalDetailsRequest, ListPrincipalsRequest,
@@ -16,7 +16,7 @@ use aesp_proto::{
 use aesp_storage::Transaction;
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter, governed};
+use super::{Context, agent::shows, enter, governed, logins::SESSIONS_SHOWN};
 
 /// How long two API keys of one account may hold.
 const LONGEST_OVERLAP: Duration = Duration::from_secs(30 * 24 * 3_600);
@@ -45,6 +45,23 @@ impl Identity {
             self.0.access.permit_tenant(caller, "role.assign", tenant).await?;
         }
         Ok(())
+    }
+
+    /// Returns the living sessions of a principal that `ListSessions` would show the caller.
+    async fn sessions_of(
+        &self,
+        caller: &Caller,
+        tenant: TenantId,
+        id: PrincipalId,
+    ) -> Result<Vec<String>, Error> {
+        let resource = aesp_policy::Resource::Tenant(tenant);
+        if self.0.access.would_permit(caller, "session.list", tenant, resource).await.is_err() {
+            return Ok(Vec::new());
+        }
+        let (sessions, _) = self.0.sessions.list(tenant, Some(id), None, usize::MAX).await?;
+        let living =
+            sessions.iter().filter(|one| one.status == v1::SessionStatus::Active && shows(caller, one));
+        Ok(living.take(SESSIONS_SHOWN).map(|one| one.id.to_string()).collect())
     }
 
     async fn list(
@@ -293,14 +310,23 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, named) = (granted.tenant(), entry.message.principal_id);
+        let now = self.0.clock.now();
         let read = self.0.read(&granted, format!("principal:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move {
                 let principal = aesp_identity::find(tx, tenant, &named).await?;
-                wire(tx, tenant, &principal).await
+                let mut shown = wire(tx, tenant, &principal).await?;
+                let seen_at = aesp_identity::care_of(tx, tenant, principal.id).await?.seen_at;
+                shown.last_seen_at_ms = seen_at.map_or(0, |at| at.0).max(shown.last_used_at_ms);
+                shown.api_keys = aesp_identity::api_keys(tx, tenant, principal.id, now).await?;
+                Ok((principal.id, shown))
             })
         });
-        Ok(Response::new(read.await?))
+        let (id, mut shown) = read.await?;
+        shown.role_origins = self.0.views.get(tenant).await.map_err(Error::from)?.policy.origins(id, now);
+        shown.session_ids = self.sessions_of(&entry.caller, tenant, id).await?;
+        self.0.access.still(&granted).await?;
+        Ok(Response::new(shown))
     }
 
     async fn update_principal_roles(

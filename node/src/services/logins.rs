@@ -23,8 +23,8 @@ use tonic::Request;
 use super::{Context, Entry, authentication::Authentication, context::source};
 use crate::{guard::bearer, tls::PeerInfo};
 
-/// How many of their own sessions somebody is shown.
-const SESSIONS_SHOWN: usize = 100;
+/// How many sessions are shown with a principal.
+pub(super) const SESSIONS_SHOWN: usize = 100;
 
 impl Context {
     /// Makes what another system said of a tenant's people hold everywhere, and ends the sessions of those whom it does not let in.
