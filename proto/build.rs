@@ -31,5 +31,32 @@ fn main() -> Result<(), Box<dyn Error>> {
         .bytes(".aesp.v1.ForwardedPart.data")
         .bytes(".aesp.v1.RemoteDispatch.args_json")
         .compile_fds(compiler.file_descriptor_set())?;
+    let generated = out.join("aesp.v1.rs");
+    fs::write(&generated, share_transport(&fs::read_to_string(&generated)?)?)?;
     Ok(())
+}
+
+/// Has all unary methods use one codec and one type of handler; `src/unary.rs` says why. tonic's generator has no hook for it.
+fn share_transport(generated: &str) -> Result<String, Box<dyn Error>> {
+    const TYPED: &str = "tonic_prost::ProstCodec::default()";
+    const CALLS: [(&str, &str); 2] = [
+        ("grpc.unary(method, req)", "grpc.unary(crate::unary::Handler::new(method), req)"),
+        (
+            "self.inner.unary(req, path, codec).await",
+            "crate::unary::decoded(self.inner.unary(req.map(crate::unary::Outgoing::new), path, codec).await?)",
+        ),
+    ];
+    if !generated.contains(TYPED) || CALLS.iter().any(|(call, _)| !generated.contains(call)) {
+        return Err("tonic generates other code now: adapt share_transport".into());
+    }
+    // Each method makes its codec, and then its one call.
+    let mut methods = generated.split(TYPED);
+    let mut shared = methods.next().unwrap_or_default().to_owned();
+    for method in methods {
+        match CALLS.iter().find(|(call, _)| method.contains(call)) {
+            Some((call, instead)) => shared.extend(["crate::unary::Codec", &method.replace(call, instead)]),
+            None => shared.extend([TYPED, method]),
+        }
+    }
+    Ok(shared)
 }

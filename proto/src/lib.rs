@@ -8,6 +8,7 @@ mod error;
 mod id;
 mod operation;
 mod position;
+mod unary;
 pub mod v1;
 
 pub use chain::chain;
