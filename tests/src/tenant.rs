@@ -1,8 +1,9 @@
 use aesp_sdk::{
     Client, Credentials, Error,
     v1::{
-        ActivateContractRequest, CreateContractRequest, CreateRoleRequest, CreateServiceAccountRequest,
-        ExportAuditLogsRequest, Grant, Principal, QueryEventsRequest, RevokeRoleRequest, Role,
+        ActivateContractRequest, CreateContractRequest, CreatePolicyRequest, CreateRoleRequest,
+        CreateServiceAccountRequest, ExportAuditLogsRequest, Grant, Principal, QueryEventsRequest,
+        RevokeRoleRequest, Role,
     },
 };
 
@@ -99,6 +100,17 @@ impl Tenant {
         };
         let request = CreateRoleRequest { tenant_id: self.id.clone(), role: Some(role) };
         self.administrator.authorization().create_role(request).await.map_err(refusal)?;
+        Ok(())
+    }
+
+    /// Creates a policy that is in force at once.
+    ///
+    /// # Errors
+    /// The Host's refusal.
+    pub async fn policy(&self, name: &str, text: &str) -> anyhow::Result<()> {
+        let (tenant_id, name, text) = (self.id.clone(), name.into(), text.into());
+        let request = CreatePolicyRequest { tenant_id, name, text, ..Default::default() };
+        self.administrator.policies().create_policy(request).await.map_err(refusal)?;
         Ok(())
     }
 

@@ -1,6 +1,9 @@
 //! Decisions, as users of the crate notice them.
 
 mod decisions;
+mod engines;
+mod following;
+mod grants;
 mod groups;
 mod hostile;
 mod lifecycle;

@@ -5,6 +5,7 @@ mod governed;
 mod load;
 mod many;
 mod report;
+mod rights;
 mod rival;
 mod side;
 
@@ -38,6 +39,8 @@ struct Arguments {
 
 #[derive(Subcommand, Debug)]
 enum Command {
+    /// Measure a tenant with 10,000 roles, 10,000 policies and 100,000 principals, and write rights.json.
+    Rights,
     /// Be the bare relay. The bench starts this itself.
     #[command(hide = true)]
     Relay {
@@ -67,6 +70,12 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
     let length = if arguments.quick { 1 } else { arguments.seconds.max(1) };
     let length = Duration::from_secs(length);
     let scale = if arguments.quick { 10 } else { 1 };
+    if let Some(Command::Rights) = arguments.command {
+        let rights = rights::measure(10_000 / scale).await?;
+        rights.show();
+        std::fs::create_dir_all(&arguments.out)?;
+        return Ok(std::fs::write(arguments.out.join("rights.json"), serde_json::to_vec_pretty(&rights)?)?);
+    }
     let mut report = Report::default();
 
     let rounds = if arguments.quick { 1 } else { arguments.rounds.max(1) };
