@@ -76,9 +76,19 @@ impl Cluster {
     /// The store's.
     pub async fn rebalance(&self) -> Result<usize, Error> {
         let inner = self.inner();
-        let view = View::take(&inner.context.store).await?;
+        let misplaced = self.misplaced().await?;
         inner.context.store.run(|tx| Box::pin(async move { tx.tell_cluster() })).await?;
         inner.wakes.look.notify_one();
+        Ok(misplaced)
+    }
+
+    /// Returns how many shards are not where they should be, and wakes nobody.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn misplaced(&self) -> Result<usize, Error> {
+        let inner = self.inner();
+        let view = View::take(&inner.context.store).await?;
         let members = view.members(&inner.eyes().observer, inner.now());
         Ok(misplaced(&members, &view.placed()))
     }
