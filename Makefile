@@ -19,7 +19,10 @@ SECONDS ?= 60
 DURATION ?= 540
 NODES ?= 1,3
 
-.PHONY: help setup peers build check lint unit test demo bench bench-mcp fuzz coverage chaos chaos-short advisories clean sdks
+# How many seeds `make simulate` runs.
+SEEDS ?= 300
+
+.PHONY: help setup peers build check lint unit test demo bench bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks
 
 help: ## Lists the commands.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -85,6 +88,9 @@ chaos: ## Breaks real nodes and Runtimes and checks the invariants. DURATION=540
 chaos-short: ## The same in three minutes: part of `make test`.
 	$(BUILD)
 	$(CARGO_TARGET_DIR)/debug/aesp-chaos run --short --nodes $(NODES) --within 150 --out $(OUT)
+
+simulate: setup ## Shakes clusters on a simulated network and checks the invariants. SEEDS=300; AESP_SEED=17 runs one.
+	AESP_SEEDS=$(SEEDS) cargo test --workspace --locked --test simulation invariants_hold
 
 fuzz: ## Fuzzes everything that parses strangers' bytes. SECONDS=60 each, TARGETS="row_key schema" chooses.
 	@scripts/setup fuzz

@@ -11,7 +11,7 @@ use aesp_storage::{
     Commit, Engine, Error, KeyProvider, KeyVersion, MemoryEngine, Snapshot, Versionstamp, Watch,
 };
 use async_trait::async_trait;
-use tokio::{sync::watch, time::sleep};
+use tokio::{runtime::Handle, sync::watch, time::sleep};
 
 /// How a node's way to the store is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,11 +33,20 @@ pub(super) struct SimEngine {
     pub(super) rough: watch::Sender<bool>,
     /// How many snapshots were asked for.
     pub(super) snapshots: Arc<AtomicUsize>,
+    /// Where commits land: on the script's machine, which never crashes.
+    server: Handle,
 }
 
 impl SimEngine {
     pub(super) fn new(base: Arc<MemoryEngine>, entropy: Entropy, rough: watch::Sender<bool>) -> Self {
-        Self { base, entropy, way: watch::Sender::new(Way::Open), rough, snapshots: Arc::default() }
+        Self {
+            base,
+            entropy,
+            way: watch::Sender::new(Way::Open),
+            rough,
+            snapshots: Arc::default(),
+            server: Handle::current(),
+        }
     }
 
     async fn pass(&self) -> Result<(), Error> {
@@ -82,7 +91,7 @@ impl Engine for SimEngine {
             self.micros(8_000) + if self.one_in(60) { self.micros(3_000_000) } else { Duration::ZERO };
         let base = Arc::clone(&self.base);
         // On its way it lands, whatever becomes of the node.
-        let landing = tokio::spawn(async move {
+        let landing = self.server.spawn(async move {
             sleep(delay).await;
             base.commit(commit).await
         });
@@ -104,7 +113,7 @@ impl Engine for SimEngine {
     }
 }
 
-/// Wraps nothing: the cluster's rows are not sealed.
+/// Wraps nothing: there are no secrets here.
 pub(super) struct NoKeys;
 
 #[async_trait]

@@ -5,10 +5,11 @@ use std::{
     task::{Poll, Waker},
 };
 
+use aesp_cluster::Spawn;
 use futures::future::BoxFuture;
-use tokio::task::AbortHandle;
+use tokio::sync::mpsc;
 
-use crate::cluster::Spawn;
+use super::machines::Machines;
 
 /// What tasks of simulated processes have panicked with: a runtime would only keep it to itself.
 pub(super) type Panics = Arc<Mutex<Vec<String>>>;
@@ -17,6 +18,7 @@ pub(super) type Panics = Arc<Mutex<Vec<String>>>;
 #[derive(Clone)]
 pub(super) struct Gate {
     state: Arc<Mutex<State>>,
+    tasks: mpsc::UnboundedSender<BoxFuture<'static, ()>>,
     panics: Panics,
 }
 
@@ -25,20 +27,28 @@ struct State {
     frozen: bool,
     killed: bool,
     wakers: Vec<Waker>,
-    tasks: Vec<AbortHandle>,
 }
 
 impl Gate {
-    pub(super) fn new(panics: &Panics) -> Self {
-        Self { state: Arc::default(), panics: Arc::clone(panics) }
+    /// Boots the machine of this name with a process that has no task yet.
+    pub(super) fn boot(machines: &Machines, name: &str, panics: &Panics) -> Self {
+        let (tasks, mut spawned) = mpsc::unbounded_channel();
+        let program = async move {
+            while let Some(task) = spawned.recv().await {
+                tokio::spawn(task);
+            }
+        };
+        machines.boot(name, Box::pin(program));
+        Self { state: Arc::default(), tasks, panics: Arc::clone(panics) }
     }
 
+    /// Runs a task on the process's machine, whoever asks.
     pub(super) fn spawn(&self, mut task: BoxFuture<'static, ()>) {
         let gate = self.clone();
         let gated = poll_fn(move |context| {
             {
                 let mut state = gate.state.lock().unwrap();
-                if state.frozen {
+                if state.frozen || state.killed {
                     state.wakers.push(context.waker().clone());
                     return Poll::Pending;
                 }
@@ -50,10 +60,8 @@ impl Gate {
                 Poll::Ready(())
             })
         });
-        let mut state = self.state.lock().unwrap();
-        if !state.killed {
-            state.tasks.push(tokio::spawn(gated).abort_handle());
-        }
+        // A machine that has crashed runs nothing.
+        self.tasks.send(Box::pin(gated)).ok();
     }
 
     pub(super) fn spawner(&self) -> Spawn {
@@ -71,10 +79,8 @@ impl Gate {
         state.wakers.drain(..).for_each(Waker::wake);
     }
 
+    /// Lets nothing of it run between now and the crash of its machine.
     pub(super) fn kill(&self) {
-        let mut state = self.state.lock().unwrap();
-        // Nothing of it runs between now and the moment at which its tasks are dropped.
-        (state.frozen, state.killed) = (true, true);
-        state.tasks.drain(..).for_each(|task| task.abort());
+        self.state.lock().unwrap().killed = true;
     }
 }

@@ -57,7 +57,12 @@ impl Model {
     }
 
     pub(super) fn number(&self, key: &[u8]) -> u64 {
-        self.read(key).map_or(0, |value| u64::from_be_bytes(value.try_into().unwrap()))
+        number(self.read(key))
+    }
+
+    /// Tells whether a node is not declared dead.
+    pub(super) fn lives(&self, node: Incarnation) -> bool {
+        self.read(&row_key(TenantId::PLATFORM, Kind::NODE, &node.0.to_be_bytes())).is_some()
     }
 
     /// A node acts as the owner of a shard, now.
@@ -130,6 +135,11 @@ impl Model {
         }
         state.tally.clone()
     }
+}
+
+/// Reads a counter's row.
+pub(super) fn number(row: Option<impl AsRef<[u8]>>) -> u64 {
+    row.map_or(0, |row| u64::from_be_bytes(row.as_ref().try_into().unwrap()))
 }
 
 /// A tenant's id.

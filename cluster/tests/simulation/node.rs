@@ -7,50 +7,49 @@ use std::{
     time::Duration,
 };
 
+use aesp_cluster::{
+    Changed, Cluster, Context, Duties, Fence, Held, Load, Metrics, Notice, ObserveNotices, Options,
+    Ownership, Seams, Steady, Wire,
+};
 use aesp_proto::{Clock, Entropy, Error, ShardId, Timestamp};
 use aesp_storage::Store;
 use async_trait::async_trait;
 use prometheus::Registry;
-use tokio::{
-    sync::watch,
-    time::{Instant, sleep},
-};
+use tokio::{sync::watch, time::sleep};
 
 use super::{
+    crowd::{self, Crowd},
     engine::{NoKeys, SimEngine},
     gate::{Gate, Panics},
-    model::{Model, TENANTS, counter, right, tenant},
-    net::{Net, SimWire},
-};
-use crate::{
-    Changed, Cluster, Context, Duties, Held, Load, Metrics, Notice, ObserveNotices, Options, Ownership,
-    cluster::Seams, steady::Steady,
+    limits::Limits,
+    machines::{Machines, now},
+    model::{Model, TENANTS, counter, number, right, tenant},
+    net::Net,
+    wire::SimWire,
 };
 
 /// A clock that runs a little fast or slow, as quartz does, only more.
 #[derive(Debug)]
 struct Quartz {
-    origin: Instant,
     permille: u32,
 }
 
 impl Steady for Quartz {
     fn now(&self) -> Duration {
-        Duration::from_secs(1_000) + self.origin.elapsed() * self.permille / 1_000
+        Duration::from_secs(1_000) + now() * self.permille / 1_000
     }
 }
 
 /// A wall clock that can be set wrong.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Wall {
-    pub(super) origin: Instant,
     pub(super) off_ms: AtomicI64,
 }
 
 impl Clock for Wall {
     fn now(&self) -> Timestamp {
         let off = Timestamp(1_800_000_000_000 + self.off_ms.load(Ordering::SeqCst));
-        off.plus(self.origin.elapsed())
+        off.plus(now())
     }
 }
 
@@ -61,7 +60,11 @@ pub(super) struct Common {
     pub(super) model: Model,
     pub(super) net: Net,
     pub(super) entities: Arc<[[u8; 16]]>,
-    pub(super) origin: Instant,
+    pub(super) machines: Machines,
+    /// Whether the store and the network misbehave a little all the time.
+    pub(super) rough: watch::Sender<bool>,
+    /// The tenant that presses against its limits, if there is one.
+    pub(super) limits: Option<Arc<Limits>>,
     pub(super) panics: Panics,
 }
 
@@ -94,7 +97,7 @@ impl Process {
         wall: Arc<Wall>,
         options: Options,
     ) -> Self {
-        let gate = Gate::new(&common.panics);
+        let gate = Gate::boot(&common.machines, name, &common.panics);
         let clock: Arc<dyn Clock> = Arc::clone(&wall) as Arc<dyn Clock>;
         let store = Store::new(
             Arc::new(engine.clone()),
@@ -124,8 +127,7 @@ impl Process {
             notices: Arc::new(Notices(common.model.clone())),
         };
         let permille = 930 + u32::try_from(common.entropy.below(140)).unwrap();
-        let seams =
-            Seams { steady: Arc::new(Quartz { origin: common.origin, permille }), spawn: gate.spawner() };
+        let seams = Seams { steady: Arc::new(Quartz { permille }), spawn: gate.spawner() };
         let (common, inner) = (common.clone(), gate.clone());
         gate.spawn(Box::pin(async move {
             if let Err(error) = live(common, context, options, seams, &inner, &duties, &slot).await {
@@ -158,20 +160,28 @@ async fn live(
     let (name, alone) = (options.name.clone(), options.endpoint.is_empty());
     let cluster = Cluster::join_on(context, options, seams).await.map_err(|error| format!("{error:?}"))?;
     let own = cluster.own();
-    common.net.listen(&name, &cluster, gate);
+    let tenants = crowd::tenants(&duties.store, cluster.clone()).await;
+    let wire = SimWire::open(&common, name, gate, cluster.clone(), tenants.clone());
+    tenants.join(Arc::new(wire.clone()));
     duties.load_rights().await.map_err(|error| error.to_string())?;
     // Rights change between their load and the first act, too.
-    let rough = *common.net.rough.borrow();
+    let rough = *common.rough.borrow();
     if rough && common.entropy.below(2) == 0 {
         sleep(Duration::from_millis(common.entropy.below(1_000))).await;
     }
     duties.dawdling.subscribe().wait_for(|dawdling| !dawdling).await.ok();
-    let wire = SimWire { net: common.net.clone(), name, own };
     duties.ownership.lock().unwrap().replace(cluster.ownership());
-    let wire = (!alone).then(|| Arc::new(wire) as Arc<dyn crate::wire::Wire>);
+    let wire = (!alone).then(|| Arc::new(wire) as Arc<dyn Wire>);
     cluster.serve_over(Arc::clone(duties) as Arc<dyn Duties>, wire);
     *slot.lock().unwrap() = Some(cluster.clone());
     let lease = cluster.lease();
+    let crowd = common.limits.map(|limits| Crowd {
+        cluster: cluster.clone(),
+        tenants,
+        duties: Arc::clone(duties),
+        limits,
+        entropy: common.entropy.clone(),
+    });
     loop {
         tokio::select! {
             biased;
@@ -186,6 +196,9 @@ async fn live(
                     let (store, model) = (duties.store.clone(), common.model.clone());
                     gate.spawn(Box::pin(write(store, model, fence)));
                 }
+                if let Some(crowd) = crowd.as_ref().filter(|_| common.entropy.below(2) == 0) {
+                    gate.spawn(Box::pin(crowd.clone().push(fence)));
+                }
             }
         }
         if lease.is_held() || duties.hasty.load(Ordering::SeqCst) {
@@ -198,21 +211,10 @@ async fn live(
 }
 
 /// Counts one up in a shard, as its owner.
-async fn write(store: Store, model: Model, fence: crate::Fence) {
+async fn write(store: Store, model: Model, fence: Fence) {
     let shard = fence.shard;
     model.begin_write(shard);
-    let written = store
-        .run(move |tx| {
-            Box::pin(async move {
-                fence.check(tx).await?;
-                let key = counter(shard);
-                let count = tx.get_raw(&key).await?;
-                let count = count.map_or(0, |count| u64::from_be_bytes(count.as_ref().try_into().unwrap()));
-                tx.set_raw(&key, &(count + 1).to_be_bytes())
-            })
-        })
-        .await;
-    match written {
+    match add(&store, fence, &counter(shard), 1).await {
         Ok(()) => model.end_write(shard, true),
         // It may have landed.
         Err(aesp_storage::Error::CommitUnknown) => {}
@@ -220,12 +222,24 @@ async fn write(store: Store, model: Model, fence: crate::Fence) {
     }
 }
 
+/// Changes a counter under a fence, not below zero.
+pub(super) async fn add(store: &Store, fence: Fence, key: &[u8], by: i64) -> Result<(), aesp_storage::Error> {
+    let added = store.run_borrowing(|tx| {
+        Box::pin(async move {
+            fence.check(tx).await?;
+            let count = number(tx.get_raw(key).await?);
+            tx.set_raw(key, &count.saturating_add_signed(by).to_be_bytes())
+        })
+    });
+    added.await
+}
+
 /// A panic that is meant.
 const BROKEN: &str = "broken on purpose";
 
 /// What a node does for its cluster, with the contract of [`Duties`] checked.
 pub(super) struct SimDuties {
-    store: Store,
+    pub(super) store: Store,
     entropy: Entropy,
     pub(super) rights: Mutex<BTreeMap<u8, u64>>,
     ownership: Mutex<Option<Ownership>>,
@@ -243,6 +257,8 @@ pub(super) struct SimDuties {
     pub(super) broken: AtomicBool,
     /// A planted fault: the node acts on its rights as soon as it has them, whether it is admitted yet or not.
     pub(super) hasty: AtomicBool,
+    /// A planted fault: the node gives the place of a call back before the call has ended.
+    pub(super) careless: AtomicBool,
 }
 
 impl SimDuties {
@@ -260,6 +276,7 @@ impl SimDuties {
             dawdling: watch::Sender::new(false),
             stuck: AtomicBool::new(false),
             broken: AtomicBool::new(false),
+            careless: AtomicBool::new(false),
             hasty: AtomicBool::new(false),
         }
     }
@@ -274,9 +291,7 @@ impl SimDuties {
             Box::pin(async move {
                 let mut out = BTreeMap::new();
                 for tenant in tenants {
-                    let row = tx.get_raw(&right(*tenant)).await?;
-                    let version = row.map_or(0, |row| u64::from_be_bytes(row.as_ref().try_into().unwrap()));
-                    out.insert(*tenant, version);
+                    out.insert(*tenant, number(tx.get_raw(&right(*tenant)).await?));
                 }
                 Ok::<_, aesp_storage::Error>(out)
             })

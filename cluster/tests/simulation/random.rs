@@ -1,14 +1,20 @@
-use std::time::Duration;
+use std::{sync::atomic::Ordering, time::Duration};
 
 use aesp_proto::Entropy;
 
-use super::{engine::Way, world::World};
+use super::{
+    engine::Way,
+    machines::{Machines, now},
+    world::World,
+};
 
 /// How long a run is shaken.
 const SHAKEN: Duration = Duration::from_secs(20);
+/// Coarser than that of the scenarios, which measure milliseconds: a run costs by its ticks.
+const TICK: Duration = Duration::from_millis(4);
 
 /// Shakes a cluster of three or four nodes for a while, and lets it come to rest.
-async fn shake(seed: u64) {
+async fn shake(machines: Machines, seed: u64) {
     let entropy = Entropy::from_seed(seed);
     let below = |n: u64| entropy.below(n);
     let ms = |n: u64| Duration::from_millis(below(n));
@@ -16,14 +22,14 @@ async fn shake(seed: u64) {
     if below(2) == 0 {
         names.push("d");
     }
-    let mut world = World::new(seed, &names, true).await;
-    let end = world.elapsed() + SHAKEN;
-    while world.elapsed() < end {
+    let mut world = World::new(machines, seed, &names, true).await;
+    let end = now() + SHAKEN;
+    while now() < end {
         tokio::time::sleep(Duration::from_millis(50 + below(700))).await;
         world.check();
         world.restart_ended(|| below(2) == 0);
         let (one, other) = (names[pick(below(8), names.len())], names[pick(below(8), names.len())]);
-        match below(20) {
+        match below(22) {
             0 | 1 => world.kill(one),
             2 | 3 => world.freeze(one, Duration::from_millis(200) + ms(6_000)),
             4 => world.net.cut(one, other),
@@ -39,10 +45,14 @@ async fn shake(seed: u64) {
             10 => world.step_clock(one, i64::try_from(below(8_000)).unwrap() - 4_000),
             11 => world.step_clock(one, 0),
             12 => world.leave(one),
+            13 | 14 => world.net.slow(one, other, ms(3_000)),
             _ => world.revoke(one, u8::try_from(below(3)).unwrap()),
         }
     }
     world.come_to_rest().await;
+    let limits = world.common.limits.clone().unwrap();
+    limits.forget_peaks();
+    world.until("no place of a quota stays lost", async |_| limits.were_reached()).await;
     let tally = world.finish();
     assert!(!tally.notices.contains_key("task_panicked"), "{tally:?}");
     assert!(tally.acts > 100 && tally.uses > 100 && tally.writes > 10, "too little happened: {tally:?}");
@@ -55,30 +65,36 @@ fn pick(random: u64, length: usize) -> usize {
     usize::try_from(random).unwrap() % length
 }
 
-/// Runs `AESP_SEED` alone, or `AESP_SEEDS` seeds (a few by default).
-fn seeds(first: u64, usual: u64) -> std::ops::Range<u64> {
+/// Runs every other one of `AESP_SEEDS` seeds (a few by default), or `AESP_SEED` alone: two tests keep two cores busy.
+fn run(parity: u64) {
     let number = |name: &str| std::env::var(name).ok().map(|text| text.parse::<u64>().unwrap());
-    match (number("AESP_SEED"), number("AESP_SEEDS")) {
-        (Some(seed), _) => seed..seed + 1,
-        (None, many) => first..first + many.unwrap_or(usual),
-    }
-}
-
-fn run(seeds: std::ops::Range<u64>) {
-    for seed in seeds {
+    let seeds = number("AESP_SEED").map_or(1..=number("AESP_SEEDS").unwrap_or(10), |seed| seed..=seed);
+    for seed in seeds.filter(|seed| seed % 2 == parity) {
         println!("AESP_SEED={seed}");
-        let runtime =
-            tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
-        runtime.block_on(shake(seed));
+        Machines::run(seed, TICK, async move |machines| shake(machines, seed).await);
     }
 }
 
 #[test]
-fn invariants_hold_whatever_happens() {
-    run(seeds(1, 5));
+fn invariants_hold_for_even_seeds() {
+    run(0);
 }
 
 #[test]
-fn invariants_hold_whatever_else_happens() {
-    run(seeds(1_000_001, 5));
+fn invariants_hold_for_odd_seeds() {
+    run(1);
+}
+
+#[test]
+fn a_node_that_runs_more_calls_than_it_has_places_is_found() {
+    Machines::run(1, TICK, async |machines| {
+        let world = World::new(machines, 1, &["a", "b"], true).await;
+        world.process("b").duties.careless.store(true, Ordering::SeqCst);
+        tokio::time::sleep(SHAKEN).await;
+        let found = world.common.panics.lock().unwrap();
+        assert!(
+            found.iter().any(|what| what.starts_with("Q1:")),
+            "the planted fault is not found: {found:?}"
+        );
+    });
 }

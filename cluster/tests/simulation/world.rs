@@ -4,21 +4,23 @@ use std::{
     time::Duration,
 };
 
+use aesp_cluster::{Cluster, Held, Options};
 use aesp_proto::{Entropy, Incarnation};
-use aesp_storage::{MemoryEngine, MemoryOptions, Store};
+use aesp_storage::{MemoryEngine, MemoryOptions, SHARDS, Store};
 use tokio::{
     sync::watch,
-    time::{Instant, sleep, timeout},
+    time::{sleep, timeout},
 };
 
 use super::{
     engine::{NoKeys, SimEngine, Way},
     gate::Panics,
+    limits::Limits,
+    machines::{Machines, now},
     model::{Model, Tally, entities, right, tenant},
     net::Net,
     node::{Common, Process, Wall},
 };
-use crate::{Cluster, Held, Options, look::View, placement::misplaced};
 
 pub(super) const LEASE: Duration = Duration::from_secs(2);
 /// Until when a healed cluster must have come to rest.
@@ -30,46 +32,39 @@ pub(super) struct World {
     pub(super) net: Net,
     /// The store without any fault.
     pub(super) truth: Store,
-    rough: watch::Sender<bool>,
     names: Vec<String>,
     pub(super) processes: BTreeMap<String, Process>,
     walls: BTreeMap<String, Arc<Wall>>,
 }
 
 impl World {
-    /// Starts a process for each name. In a rough world the store and the network misbehave a little all the time.
-    pub(super) async fn new(seed: u64, names: &[&str], rough: bool) -> Self {
-        let mut world = Self::empty(seed, names, rough).await;
-        for name in names {
-            world.start(name);
-        }
-        world
-    }
-
-    pub(super) async fn empty(seed: u64, names: &[&str], rough: bool) -> Self {
+    /// Starts a process for each name. In a rough world the store and the network misbehave a little all the time, and a tenant
+    /// presses against its limits.
+    pub(super) async fn new(machines: Machines, seed: u64, names: &[&str], rough: bool) -> Self {
         let entropy = Entropy::from_seed(seed);
-        let rough = watch::Sender::new(rough);
         let base = Arc::new(MemoryEngine::new(MemoryOptions::default()));
-        let net = Net::new(entropy.clone(), rough.clone());
-        let origin = Instant::now();
-        let model = Model::new(Arc::clone(&base));
+        let (net, model) = (Net::new(machines.clone()), Model::new(Arc::clone(&base)));
+        let truth = Store::new(base, Arc::new(NoKeys), Arc::new(Wall::default()), entropy.clone());
+        truth.initialise().await.unwrap();
+        let limits = match rough {
+            true => Some(Arc::new(Limits::create(&truth, model.clone(), &entropy).await)),
+            false => None,
+        };
         let common = Common {
-            entropy: entropy.clone(),
+            entropy,
             model,
             net: net.clone(),
             entities: entities().into(),
-            origin,
+            machines,
+            rough: watch::Sender::new(rough),
+            limits,
             panics: Panics::default(),
         };
-        let clock = Arc::new(Wall { origin, off_ms: 0.into() });
-        let truth = Store::new(base, Arc::new(NoKeys), clock, entropy);
-        truth.initialise().await.unwrap();
         let names = names.iter().map(|name| (*name).to_owned()).collect();
-        Self { common, net, truth, rough, names, processes: BTreeMap::new(), walls: BTreeMap::new() }
-    }
-
-    pub(super) fn elapsed(&self) -> Duration {
-        self.common.origin.elapsed()
+        let mut world =
+            Self { common, net, truth, names, processes: BTreeMap::new(), walls: BTreeMap::new() };
+        world.restart_ended(|| true);
+        world
     }
 
     pub(super) fn options(name: &str) -> Options {
@@ -86,7 +81,7 @@ impl World {
         let engine = SimEngine::new(
             Arc::clone(&self.common.model.base),
             self.common.entropy.clone(),
-            self.rough.clone(),
+            self.common.rough.clone(),
         );
         let wall = self.wall(key);
         self.processes.insert(key.to_owned(), Process::start(&self.common, key, engine, wall, options));
@@ -96,14 +91,15 @@ impl World {
         if let Some(process) = self.processes.remove(name) {
             self.net.close(name);
             process.gate.kill();
+            self.common.machines.crash(name);
         }
     }
 
     /// Starts again what has ended or was killed, as a supervisor does.
-    pub(super) fn restart_ended(&mut self, now: impl Fn() -> bool) {
+    pub(super) fn restart_ended(&mut self, at_once: impl Fn() -> bool) {
         for name in self.names.clone() {
             let runs = self.processes.get(&name).is_some_and(|process| !process.has_ended());
-            if !runs && now() {
+            if !runs && at_once() {
                 self.kill(&name);
                 self.start(&name);
             }
@@ -147,9 +143,7 @@ impl World {
     }
 
     fn wall(&mut self, name: &str) -> Arc<Wall> {
-        let origin = self.common.origin;
-        let wall = self.walls.entry(name.to_owned());
-        Arc::clone(wall.or_insert_with(|| Arc::new(Wall { origin, off_ms: 0.into() })))
+        Arc::clone(self.walls.entry(name.to_owned()).or_default())
     }
 
     /// Lets a node drain, leave and end.
@@ -191,18 +185,17 @@ impl World {
 
     /// Waits for something that must come about.
     pub(super) async fn until(&self, what: &str, holds: impl AsyncFn(&Self) -> bool) {
-        let begun = self.elapsed();
+        let begun = now();
         while !holds(self).await {
-            let waited = self.elapsed() - begun;
+            let waited = now() - begun;
             self.check();
-            assert!(waited < REST, "{what}: not within {waited:?}; {}", self.describe().await);
+            assert!(waited < REST, "{what}: not within {waited:?}; {}", self.describe());
             sleep(Duration::from_millis(20)).await;
         }
     }
 
     /// Tells whether these nodes, and no others, live, serve, and have exactly what they should have in their hands.
     pub(super) async fn rests(&self, names: &[&str]) -> bool {
-        let view = View::take(&self.truth).await.unwrap();
         let clusters: Vec<_> = names.iter().filter_map(|name| self.processes.get(*name)?.cluster()).collect();
         let owned: BTreeMap<Incarnation, usize> = clusters
             .iter()
@@ -211,17 +204,19 @@ impl World {
                 (cluster.own(), shards.iter().filter(|shard| shard.held == Held::Yes).count())
             })
             .collect();
-        let members = view.members(&crate::observer::Observer::default(), Duration::ZERO);
         clusters.len() == names.len()
-            && view.nodes.keys().eq(owned.keys())
             && clusters.iter().all(|cluster| cluster.ready().is_ok())
-            && misplaced(&members, &view.placed()) == 0
-            && owned.values().sum::<usize>() == view.shards.len()
+            && owned.values().sum::<usize>() == usize::from(SHARDS)
+            && clusters[0].misplaced().await.is_ok_and(|misplaced| misplaced == 0)
+            && clusters[0]
+                .status()
+                .await
+                .is_ok_and(|nodes| nodes.iter().map(|node| (node.incarnation, node.shards)).eq(owned))
     }
 
     /// Ends all faults, and waits for the cluster to be as if nothing had been.
     pub(super) async fn come_to_rest(&mut self) {
-        self.rough.send_replace(false);
+        self.common.rough.send_replace(false);
         self.net.heal();
         for process in self.processes.values() {
             process.gate.thaw();
@@ -232,11 +227,11 @@ impl World {
         }
         let names = self.names.clone();
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        let begun = self.elapsed();
+        let begun = now();
         while !self.rests(&names).await {
             self.restart_ended(|| true);
             self.check();
-            assert!(self.elapsed() - begun < REST, "no rest: {}", self.describe().await);
+            assert!(now() - begun < REST, "no rest: {}", self.describe());
             sleep(Duration::from_millis(200)).await;
         }
         for name in names {
@@ -245,7 +240,7 @@ impl World {
         }
     }
 
-    /// Kills everything, waits for what is on its way to the store, and checks what was written.
+    /// Kills everything, and checks what was written.
     pub(super) fn finish(mut self) -> Tally {
         for name in self.processes.keys().cloned().collect::<Vec<_>>() {
             self.kill(&name);
@@ -260,9 +255,7 @@ impl World {
         assert!(panics.is_empty(), "{:#?}", panics.first());
     }
 
-    pub(super) async fn describe(&self) -> String {
-        let view = View::take(&self.truth).await.unwrap();
-        let rows: Vec<_> = view.nodes.iter().map(|(node, seen)| format!("{node}: {:?}", seen.row)).collect();
+    pub(super) fn describe(&self) -> String {
         let processes: Vec<_> = self
             .processes
             .values()
@@ -277,6 +270,6 @@ impl World {
                 format!("{}: held {held:?}, ready {ready:?}, failed {failure:?}", process.name)
             })
             .collect();
-        format!("{rows:#?} {processes:#?}")
+        format!("{processes:#?}")
     }
 }
