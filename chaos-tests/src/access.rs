@@ -38,7 +38,12 @@ impl Access {
 
     /// Returns a client of the platform's administrator.
     pub(crate) fn administrator(&self) -> anyhow::Result<Client> {
-        self.client(Credentials::ApiKey(self.api_key.as_str().into()), 0)
+        self.administrator_at(0)
+    }
+
+    /// Returns a client of the platform's administrator that prefers this node.
+    pub(crate) fn administrator_at(&self, node: usize) -> anyhow::Result<Client> {
+        self.client(Credentials::ApiKey(self.api_key.as_str().into()), node)
     }
 
     /// Returns the command `aesp`, told where the cluster is, as its administrator, with JSON output.

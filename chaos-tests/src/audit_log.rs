@@ -6,6 +6,7 @@ use std::{
     path::Path,
 };
 
+use aesp_merkle::{Hash, leaf_hash};
 use aesp_proto::{WriterId, v1::AuditLeaf};
 use anyhow::Context;
 use data_encoding::BASE64;
@@ -65,28 +66,30 @@ struct View {
     reason: String,
 }
 
-/// Reads the records of calls in an export, in the order of their commits.
+/// Reads the records of calls in an export and the hashes of all its leaves, in the order of their commits.
 ///
 /// # Errors
 /// When the file is no export.
-pub(crate) fn read(export: &Path) -> anyhow::Result<Vec<Record>> {
-    let mut records = Vec::new();
+pub(crate) fn read(export: &Path) -> anyhow::Result<(Vec<Record>, Vec<Hash>)> {
+    let (mut records, mut leaves) = (Vec::new(), Vec::new());
     for (number, line) in BufReader::new(File::open(export)?).lines().enumerate() {
         let at = || format!("line {} of {}", number + 1, export.display());
         let line: Line = serde_json::from_str(&line?).with_context(at)?;
         if line.line == "event" {
-            records.extend(record(line).with_context(at)?);
+            let leaf = BASE64.decode(line.leaf.as_bytes()).with_context(at)?;
+            leaves.push(leaf_hash(&leaf));
+            records.extend(record(line, &leaf).with_context(at)?);
         }
     }
-    Ok(records)
+    Ok((records, leaves))
 }
 
-fn record(line: Line) -> anyhow::Result<Option<Record>> {
+fn record(line: Line, leaf: &[u8]) -> anyhow::Result<Option<Record>> {
     let view = line.view.context("an event without its view")?;
     if !view.action.starts_with("tool.") || view.session_id.is_empty() || view.invocation_id.is_empty() {
         return Ok(None);
     }
-    let leaf = AuditLeaf::decode(BASE64.decode(line.leaf.as_bytes())?.as_slice())?;
+    let leaf = AuditLeaf::decode(leaf)?;
     Ok(Some(Record {
         event: view.event_id,
         action: view.action,

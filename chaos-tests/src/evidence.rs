@@ -9,6 +9,7 @@ use std::{
     time::Duration,
 };
 
+use aesp_merkle::Hash;
 use aesp_proto::{Entropy, Error};
 use aesp_sdk::{
     Client,
@@ -110,6 +111,8 @@ pub(crate) struct Evidence {
     pub(crate) history: History,
     pub(crate) effects: Vec<Effect>,
     pub(crate) records: Vec<Record>,
+    /// The hashes of all leaves of the tenant's log.
+    pub(crate) leaves: Vec<Hash>,
     pub(crate) verified: Verified,
     pub(crate) repeats: Vec<Repeat>,
     /// The tenant's roles now; none if nobody looked.
@@ -139,10 +142,12 @@ pub(crate) async fn gather(
     let export = folder.join("audit.jsonl");
     patiently("the export", async || download(&administrator, tenant, &export).await).await?;
     let verified = verify(access, &export).await?;
+    let (records, leaves) = audit_log::read(&export)?;
     Ok(Evidence {
         history,
         effects: effects::read(effects)?,
-        records: audit_log::read(&export)?,
+        records,
+        leaves,
         verified,
         repeats,
         roles: Some(roles),

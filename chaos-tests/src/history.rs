@@ -1,5 +1,5 @@
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fmt, mem,
     sync::{
         Arc, Mutex, PoisonError,
@@ -113,6 +113,8 @@ pub(crate) struct History {
     pub(crate) changes: Vec<Change>,
     pub(crate) revocations: Vec<Revocation>,
     pub(crate) sightings: Vec<Sighting>,
+    /// The size and root of each checkpoint of the tenant's log that any node showed.
+    pub(crate) checkpoints: BTreeSet<(u64, Vec<u8>)>,
     /// When no node could write, in milliseconds: from, to.
     pub(crate) closed: Vec<(u64, u64)>,
     /// Sessions whose calls count for availability, with the times of their answers.
@@ -188,6 +190,24 @@ impl Recorder {
 
     pub(crate) fn sightings(&self, sightings: Vec<Sighting>) {
         self.edit(|history| history.sightings.extend(sightings));
+    }
+
+    pub(crate) fn checkpoint(&self, size: u64, root: Vec<u8>) {
+        self.edit(|history| history.checkpoints.insert((size, root)));
+    }
+
+    /// Returns the size of the largest checkpoint that was seen.
+    pub(crate) fn sealed(&self) -> u64 {
+        self.edit(|history| history.checkpoints.last().map_or(0, |(size, _)| *size))
+    }
+
+    /// Returns the audit events that the answers since `since_ms` named.
+    pub(crate) fn events_since(&self, since_ms: u64) -> Vec<String> {
+        let event = |call: &Call| match &call.end {
+            End::Answered { event, .. } if call.ended_ms >= since_ms => Some(event.clone()),
+            _ => None,
+        };
+        self.edit(|history| history.calls.iter().filter_map(event).collect())
     }
 
     /// Notes a call of the tenant at its limits.

@@ -75,6 +75,7 @@ async fn on(topology: &mut Topology, scenario: &Scenario, plan: Plan, row: &mut 
     let progress = Progress::start(scenario.name, plan.length, workload.recorder().clone());
     let mut field = Field {
         topology,
+        tenant_id: ground.tenant.id(),
         random: Entropy::from_seed(plan.seed),
         recorder: workload.recorder().clone(),
         until: Instant::now() + plan.length,
@@ -140,6 +141,7 @@ async fn finish(
     let evidence = evidence::gather(access, ground, history, traces).await;
     let evidence = evidence.context("the evidence can't be gathered")?;
     anyhow::ensure!(!evidence.visits.is_empty(), "no call of the tenant at its limits came to a tool");
+    anyhow::ensure!(!evidence.history.checkpoints.is_empty(), "no node showed a checkpoint");
     row.checked = counted(&evidence);
     row.violations = check::all(&evidence);
     Ok(())
@@ -158,6 +160,7 @@ fn counted(evidence: &Evidence) -> BTreeMap<String, u64> {
         ("calls asked again", evidence.repeats.len()),
         ("administrative changes", history.changes.len()),
         ("revocations", history.revocations.len()),
+        ("checkpoints", history.checkpoints.len()),
         ("cluster states", history.sightings.len()),
         ("calls at limits", history.crowding.attempts.len()),
         ("sessions at limits", history.crowding.stays.len()),

@@ -3,6 +3,7 @@
 mod answers;
 mod closed;
 mod effects;
+mod forks;
 mod limits;
 mod loss;
 mod owners;
@@ -38,6 +39,10 @@ pub(crate) enum Invariant {
     S1,
     /// An answer belongs to the call that it answers.
     T1,
+    /// A log has one history: never two different checkpoints of one size.
+    Fork,
+    /// A blocked sink delays itself only, and misses nothing.
+    Sinks,
     /// A node whose clock is off by more than a second is not ready.
     Clock,
     /// Actors crash and start again as declared: a node ends when one crashes beyond that, and only then.
@@ -72,6 +77,7 @@ pub(crate) fn all(evidence: &Evidence) -> Vec<Violation> {
         answers::check,
         closed::check,
         effects::check,
+        forks::check,
         loss::check,
         revocation::check,
         owners::check,

@@ -76,6 +76,7 @@ pub(super) fn faultless() -> Evidence {
             record("evt_3", "tool.invoke", "c3", "wri_2"),
             record("evt_a", "tool.answer", "c3", "wri_1"),
         ],
+        leaves: Vec::new(),
         verified: Verified::Good { events: 5 },
         repeats: vec![repeat("c1", "evt_1"), repeat("c2", "evt_2"), repeat("c3", "evt_3")],
         roles: Some(["chaos-1".to_owned()].into()),

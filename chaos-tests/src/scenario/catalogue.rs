@@ -27,6 +27,8 @@ pub(crate) enum Kind {
     KillGateway,
     KillRuntimesNode,
     KillTwo,
+    KillSealer,
+    SinkBlocked,
     PartitionOne,
     PartitionAll,
     PartitionOneWay,
@@ -57,7 +59,7 @@ const fn scenario(
 }
 
 /// All of them, in the order in which they are played.
-pub(crate) const ALL: [Scenario; 23] = [
+pub(crate) const ALL: [Scenario; 25] = [
     scenario("kill-node", "kill -9 of a node under load, and its restart", Kind::KillNode, Nodes::Any, true),
     scenario(
         "kill-runtime",
@@ -147,6 +149,20 @@ pub(crate) const ALL: [Scenario; 23] = [
         false,
     ),
     scenario("kill-two", "kill -9 of two nodes of three at once", Kind::KillTwo, Nodes::Three, false),
+    scenario(
+        "kill-sealer",
+        "kill -9 of the node that seals the tenant's log: another one goes on, without a fork",
+        Kind::KillSealer,
+        Nodes::Three,
+        false,
+    ),
+    scenario(
+        "sink-blocked",
+        "one of two audit sinks stops answering: calls and the other sink go on, and it misses nothing",
+        Kind::SinkBlocked,
+        Nodes::Three,
+        false,
+    ),
     scenario(
         "partition-one",
         "one node can't reach its peers, nor they it; clients and store still can",

@@ -17,6 +17,8 @@ pub(crate) struct Fault {
 /// Where a scenario plays.
 pub(crate) struct Field<'a> {
     pub(crate) topology: &'a mut Topology,
+    /// Whose agents call.
+    pub(crate) tenant_id: &'a str,
     pub(crate) random: Entropy,
     pub(crate) recorder: Recorder,
     pub(crate) until: Instant,

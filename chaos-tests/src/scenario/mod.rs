@@ -1,5 +1,6 @@
 //! What is broken, when, and on which topology.
 
+mod audit;
 mod catalogue;
 mod field;
 mod inside;
@@ -79,6 +80,7 @@ impl Scenario {
                 || mixed && own_store && topology::no_failing_syncs().is_none(),
             network,
             filters: network && (self.kind == Kind::BadLinks || mixed && topology::no_filters().is_none()),
+            sinks: self.kind == Kind::SinkBlocked,
             lease: LEASE,
         }
     }

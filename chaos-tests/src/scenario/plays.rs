@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Context;
 use tokio::{task::block_in_place, time::Instant};
 
-use super::{Kind, LEASE, field::Field, inside};
+use super::{Kind, LEASE, audit, field::Field, inside};
 use crate::{
     check::{Invariant, Violation},
     topology::Weather,
@@ -48,6 +48,8 @@ async fn once(kind: Kind, field: &mut Field<'_>, round: usize) -> anyhow::Result
         Kind::KillOwner | Kind::KillGateway | Kind::KillRuntimesNode => kill_node(field, victim).await,
         Kind::KillNode => kill_node(field, anybody).await,
         Kind::KillTwo => kill_two(field).await,
+        Kind::KillSealer => audit::kill_sealer(field).await,
+        Kind::SinkBlocked => audit::block_sink(field).await,
         Kind::KillRuntime => kill_runtime(field).await,
         Kind::FreezeNode => freeze_node(field).await,
         Kind::FreezeRuntime => freeze_runtime(field).await,
@@ -80,7 +82,7 @@ async fn kill_node(field: &mut Field<'_>, victim: usize) -> anyhow::Result<()> {
 }
 
 /// Starts a node that is down, and notes how long that took.
-async fn up_again(field: &mut Field<'_>, node: usize) -> anyhow::Result<()> {
+pub(super) async fn up_again(field: &mut Field<'_>, node: usize) -> anyhow::Result<()> {
     if field.topology.nodes[node].is_down() {
         let begun = Instant::now();
         field.topology.raise(node).await?;

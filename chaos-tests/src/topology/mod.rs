@@ -6,6 +6,7 @@ mod network;
 mod node;
 pub(crate) mod preload;
 mod setup;
+mod sink;
 mod worker;
 
 use std::{
@@ -30,6 +31,7 @@ use self::{disk::Disk, network::Network, preload::FakeClock};
 pub(crate) use self::{
     network::{Weather, no_filters, no_namespaces},
     node::Node,
+    sink::Sink,
     worker::Worker,
 };
 use crate::{access::Access, evidence::Traces, workload::Ground};
@@ -59,6 +61,8 @@ pub(crate) struct Shape {
     pub(crate) network: bool,
     /// Whether packets can be lost and delayed there.
     pub(crate) filters: bool,
+    /// Whether the nodes send their audit events to two sinks.
+    pub(crate) sinks: bool,
     pub(crate) lease: Duration,
 }
 
@@ -67,6 +71,7 @@ pub(crate) struct Topology {
     // Dropped in this order: processes first, what they stand on last.
     pub(crate) nodes: Vec<Node>,
     pub(crate) workers: Vec<Worker>,
+    pub(crate) sinks: Vec<Sink>,
     pub(crate) clocks: Vec<FakeClock>,
     pub(crate) network: Option<Network>,
     pub(crate) disk: Option<Disk>,
@@ -98,6 +103,7 @@ impl Topology {
         let mut topology = Self {
             nodes: made.nodes,
             workers: Vec::new(),
+            sinks: made.sinks,
             clocks: made.clocks,
             network,
             disk: made.disk,

@@ -14,7 +14,7 @@ use anyhow::{Context, ensure};
 use tokio::{process::Command, task::block_in_place};
 
 use super::{
-    Shape, clock_library,
+    Shape, Sink, clock_library,
     config::{Base, Listens, Membership},
     disk::Disk,
     network::Network,
@@ -30,6 +30,7 @@ const DRAIN_SECONDS: i64 = 5;
 /// A data directory and the nodes that will share it.
 pub(super) struct Made {
     pub(super) nodes: Vec<Node>,
+    pub(super) sinks: Vec<Sink>,
     pub(super) clocks: Vec<FakeClock>,
     pub(super) disk: Option<Disk>,
     pub(super) ca: PathBuf,
@@ -63,6 +64,13 @@ pub(super) async fn initialise(
     let mut base = Base::read(&data)?;
     base.set("log", "level", "warn,aesp_node=info");
     base.set("limits", "drain_seconds", DRAIN_SECONDS);
+    let mut sinks = Vec::new();
+    if shape.sinks {
+        let entries: Vec<_>;
+        (sinks, entries) =
+            [Sink::start("siem", folder).await?, Sink::start("soc", folder).await?].into_iter().unzip();
+        base.set("audit", "sinks", entries);
+    }
     let disk = match shape.disk_mib {
         Some(mib) => Some(block_in_place(|| small_disk(folder, mib, &mut base))?),
         None => None,
@@ -102,7 +110,7 @@ pub(super) async fn initialise(
         });
     }
     let api_key = text(&made, "administrator_api_key")?;
-    Ok(Made { nodes, clocks, disk, ca: data.join("pki/ca.pem"), api_key })
+    Ok(Made { nodes, sinks, clocks, disk, ca: data.join("pki/ca.pem"), api_key })
 }
 
 /// Writes a configuration file for each node; returns them with where the nodes are to listen.

@@ -3,6 +3,7 @@
 mod administrator;
 mod agent;
 mod ask;
+mod checkpoints;
 mod crowd;
 mod persist;
 mod status;
@@ -18,6 +19,7 @@ use aesp_proto::Entropy;
 use aesp_sdk::{Client, Credentials, v1::CreateSessionRequest};
 use aesp_tests::{Account, Tenant, platform};
 use anyhow::Context;
+use futures::FutureExt;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
@@ -140,6 +142,11 @@ impl Workload {
             recorder.clone(),
             stop.clone(),
         ));
+        for node in 0..access.endpoints.len() {
+            let collecting =
+                checkpoints::collect(access.administrator_at(node)?, tenant_id.clone(), recorder.clone());
+            tasks.spawn(stop.clone().run_until_cancelled_owned(collecting).map(drop));
+        }
         let visitors = Visitors {
             access: access.clone(),
             administrator,
