@@ -5,6 +5,7 @@ use std::{
     time::Duration,
 };
 
+use aesp_audit::TraceId;
 use aesp_call::{Authenticator, Caller, Source};
 use aesp_cluster::Lease;
 use aesp_identity::Tokens;
@@ -26,6 +27,7 @@ use crate::{
 const NO_PLACE: Duration = Duration::from_millis(500);
 
 pub(crate) const CORRELATION_HEADER: &str = "x-correlation-id";
+pub(crate) const TRACE_HEADER: &str = "traceparent";
 
 /// Stands before every RPC: finds the operation that its descriptor declares, authenticates, and hands both to the
 /// service in the request's extensions. An RPC without an operation is not served.
@@ -184,8 +186,14 @@ impl Guard {
             correlation_id: text(CORRELATION_HEADER, 64)
                 .unwrap_or_else(|| Id::<kind::Request>::random(&self.entropy).to_string()),
             shown: peer.shown,
+            trace: traceparent(headers).and_then(TraceId::of_traceparent),
         }
     }
+}
+
+/// Returns what a request says of the trace that it is part of.
+pub(crate) fn traceparent(headers: &HeaderMap) -> Option<&str> {
+    headers.get(TRACE_HEADER)?.to_str().ok()
 }
 
 /// Returns the token that a request brings, if it does.

@@ -4,6 +4,8 @@ use aesp_proto::{
 };
 use bytes::Bytes;
 
+use crate::TraceId;
+
 /// Something that happened, before it is written. Ids stay readable for ever; everything in [`Details`] is sealed under an
 /// erasable key of the tenant.
 #[derive(Clone, Debug)]
@@ -52,6 +54,8 @@ pub struct Details {
     pub reason: String,
     /// Joins the client's report with the Host's records.
     pub correlation_id: String,
+    /// The trace that the request is part of; written as the last of the fields.
+    pub trace: Option<TraceId>,
     /// The client's own name for the call.
     pub invocation_id: String,
     /// Whatever else belongs to the record, as names and values.

@@ -5,7 +5,7 @@ use aesp_proto::{
     v1::{AuditEvent, AuditLeaf, EventType, Outcome},
 };
 
-use crate::view;
+use crate::{fields, view};
 
 /// The most words of one event that can be found.
 const WORDS: usize = 128;
@@ -37,7 +37,9 @@ pub struct Filter {
     pub correlation_ids: Vec<String>,
     /// The client's own name for the call.
     pub invocation_ids: Vec<String>,
-    /// The policy that was violated.
+    /// The trace that the request was part of.
+    pub trace_ids: Vec<String>,
+    /// A policy that decided; see [`policies_of`].
     pub policies: Vec<String>,
     /// At least this risk, above 0 and up to 1.
     pub min_risk: Option<f64>,
@@ -63,6 +65,7 @@ impl Filter {
             &self.source_ips,
             &self.correlation_ids,
             &self.invocation_ids,
+            &self.trace_ids,
             &self.policies,
         ];
         lists.iter().any(|list| !list.is_empty()) || self.min_risk.is_some() || !self.words.is_empty()
@@ -108,10 +111,19 @@ impl Filter {
             && one_of(&self.source_ips, &event.source_ip)
             && one_of(&self.correlation_ids, &event.correlation_id)
             && one_of(&self.invocation_ids, &event.invocation_id)
-            && (self.policies.is_empty() || event.policy_violations.iter().any(|p| self.policies.contains(p)))
+            && (self.trace_ids.is_empty()
+                || event.metadata.get(fields::TRACE_ID).is_some_and(|id| self.trace_ids.contains(id)))
+            && (self.policies.is_empty() || policies_of(event).any(|policy| one_of(&self.policies, policy)))
             && self.min_risk.is_none_or(|least| event.risk_score >= least)
             && (self.words.is_empty() || self.words.is_subset(&words_of(event)))
     }
+}
+
+/// Returns what decided: the policies that were violated, and the roles and policies that permitted it.
+pub fn policies_of(event: &AuditEvent) -> impl Iterator<Item = &str> {
+    let permitting =
+        event.metadata.get(fields::PERMITTED_BY).into_iter().flat_map(|list| list.split(fields::BETWEEN));
+    event.policy_violations.iter().map(String::as_str).chain(permitting)
 }
 
 /// Returns the tool that a resource names: `tool:NAME@VERSION`, or `tool:NAME` of a call that did not find it.

@@ -39,6 +39,7 @@ fn event() -> Event {
         reason: "role".into(),
         correlation_id: "c".into(),
         invocation_id: "i".into(),
+        trace: None,
         fields: vec![("k".into(), "v".into())],
         policy_violations: vec!["p".into()],
         risk_score: 0.5,

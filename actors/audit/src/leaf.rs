@@ -7,7 +7,7 @@ use aesp_proto::{
 use aesp_storage::{AuditKey, TenantKeys};
 use prost::Message;
 
-use crate::{Details, Error, Event};
+use crate::{Details, Error, Event, fields};
 
 /// The format that this version writes.
 pub(crate) const FORMAT: u32 = 1;
@@ -87,11 +87,12 @@ pub(crate) fn leaf(event: &Event, place: Place, sealed: Vec<u8>, sealed_key_id: 
 pub(crate) fn plaintext(details: &Details, digest: impl Fn(&[u8]) -> Vec<u8>) -> AuditSealed {
     let field =
         |(key, value): &(String, String)| Field { key: cut(key, TEXT_BYTES), value: cut(value, VALUE_BYTES) };
+    let trace = details.trace.map(|trace| Field { key: fields::TRACE_ID.into(), value: trace.to_string() });
     AuditSealed {
         resource: cut(&details.resource, TEXT_BYTES),
         source_ip: cut(&details.source_ip, TEXT_BYTES),
         user_agent: cut(&details.user_agent, TEXT_BYTES),
-        fields: details.fields.iter().take(ENTRIES).map(field).collect(),
+        fields: details.fields.iter().take(ENTRIES).map(field).chain(trace).collect(),
         reason: cut(&details.reason, TEXT_BYTES),
         correlation_id: cut(&details.correlation_id, TEXT_BYTES),
         invocation_id: cut(&details.invocation_id, TEXT_BYTES),

@@ -341,9 +341,7 @@ pub(crate) fn event_of(
     let mut event = Event::new(entropy, tenant, kind, action, outcome);
     event.principal = Some(caller.principal.id);
     event.on_behalf_of = caller.on_behalf_of();
-    event.details.source_ip = caller.source.ip.map(|ip| ip.to_string()).unwrap_or_default();
-    event.details.user_agent.clone_from(&caller.source.user_agent);
-    event.details.correlation_id.clone_from(&caller.source.correlation_id);
+    caller.source.tell(&mut event.details);
     event
 }
 

@@ -1,5 +1,6 @@
 use std::{net::IpAddr, sync::Arc};
 
+use aesp_audit::{Details, TraceId};
 use aesp_identity::{Claims, ClientKey, Principal, Proof};
 use aesp_proto::{PrincipalId, TenantId};
 
@@ -34,6 +35,18 @@ pub struct Source {
     pub correlation_id: String,
     /// The key that its sender has, if it shows one.
     pub shown: Shown,
+    /// The trace that it says it is part of.
+    pub trace: Option<TraceId>,
+}
+
+impl Source {
+    /// Says in a record where its request came from.
+    pub fn tell(&self, details: &mut Details) {
+        details.source_ip = self.ip.map(|ip| ip.to_string()).unwrap_or_default();
+        details.user_agent.clone_from(&self.user_agent);
+        details.correlation_id.clone_from(&self.correlation_id);
+        details.trace = self.trace;
+    }
 }
 
 /// Proof that a request comes from `principal`. Only [`crate::Authenticator`] makes one.

@@ -2,7 +2,7 @@
 
 use std::{collections::HashMap, fmt::Write as _};
 
-use aesp_audit::{Filter, tool, words_of};
+use aesp_audit::{Filter, fields, policies_of, tool, words_of};
 use aesp_proto::v1::{AuditEvent, AuditLeaf};
 use aesp_storage::TenantKeys;
 use data_encoding::HEXLOWER;
@@ -47,7 +47,8 @@ impl Terms {
         put('i', &event.source_ip);
         put('c', &event.correlation_id);
         put('v', &event.invocation_id);
-        event.policy_violations.iter().for_each(|policy| put('x', policy));
+        put('g', event.metadata.get(fields::TRACE_ID).map_or("", String::as_str));
+        policies_of(event).for_each(|policy| put('x', policy));
         if let Some(band) = band(event.risk_score) {
             put('k', &band.to_string());
         }
@@ -93,6 +94,7 @@ pub(crate) fn wanted(keys: &TenantKeys, filter: &Filter) -> Vec<Vec<Term>> {
     any_of('d', &mut filter.decisions.iter().map(|id| HEXLOWER.encode(id.as_bytes())));
     let mut texts = |sort: char, values: &[String]| any_of(sort, &mut values.iter().cloned());
     texts('v', &filter.invocation_ids);
+    texts('g', &filter.trace_ids);
     texts('c', &filter.correlation_ids);
     any_of('s', &mut filter.sessions.iter().map(|id| HEXLOWER.encode(id.as_bytes())));
     let mut texts = |sort: char, values: &[String]| any_of(sort, &mut values.iter().cloned());

@@ -1,4 +1,4 @@
-use aesp_audit::Event;
+use aesp_audit::{Event, TraceId};
 use aesp_proto::{
     DecisionId, Entropy, PrincipalId, Revision, SessionId, TenantId,
     v1::{EventType, Outcome},
@@ -19,6 +19,8 @@ pub struct Origin {
     pub user_agent: String,
     /// Names the request.
     pub correlation_id: String,
+    /// The trace that the request is part of.
+    pub trace: Option<TraceId>,
 }
 
 impl Origin {
@@ -40,6 +42,7 @@ impl Origin {
         event.details.source_ip.clone_from(&self.source_ip);
         event.details.user_agent.clone_from(&self.user_agent);
         event.details.correlation_id.clone_from(&self.correlation_id);
+        event.details.trace = self.trace;
         event
     }
 }

@@ -30,7 +30,11 @@ use super::{
     place::{Ground, Place, place},
     wire,
 };
-use crate::{guard::bearer, services::Context, tls::PeerInfo};
+use crate::{
+    guard::{bearer, traceparent},
+    services::Context,
+    tls::PeerInfo,
+};
 
 /// How long a request waits for an owner: longer than a dead node's shards need to find one.
 const PATIENCE: Duration = Duration::from_secs(25);
@@ -287,6 +291,7 @@ where
             remote_ip: source.ip.map(|ip| ip.to_string()).unwrap_or_default(),
             user_agent: source.user_agent,
             correlation_id: source.correlation_id,
+            traceparent: source.trace.and(traceparent(&self.parts.headers)).unwrap_or_default().to_owned(),
             body: self.body.clone(),
             // 0 would stand for no limit.
             timeout_ms: left.map_or(0, |left| u64::try_from(left.as_millis()).unwrap_or(u64::MAX).max(1)),

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use aesp_audit::TraceId;
 use aesp_call::Shown;
 use aesp_proto::{
     Error, ErrorCode, Incarnation, Revision,
@@ -35,7 +36,11 @@ use super::{
     place::{Ground, Place, place},
     wire,
 };
-use crate::{guard::CORRELATION_HEADER, services::Context, tls::PeerInfo};
+use crate::{
+    guard::{CORRELATION_HEADER, TRACE_HEADER},
+    services::Context,
+    tls::PeerInfo,
+};
 
 /// The longest that a client may give a request.
 const LONGEST: Duration = Duration::from_secs(24 * 3_600);
@@ -166,6 +171,7 @@ impl Owner {
             source_ip: ask.source_ip,
             user_agent: ask.user_agent,
             correlation_id: ask.correlation_id,
+            trace: TraceId::read(&ask.trace_id),
         };
         Ok(self.0.context.sessions.end_all(scope, &ask.reason, origin).await?)
     }
@@ -206,6 +212,7 @@ fn as_received(from: Incarnation, request: ForwardedRequest) -> Result<Request<B
     let texts = [
         (header::USER_AGENT, request.user_agent),
         (header::HeaderName::from_static(CORRELATION_HEADER), request.correlation_id),
+        (header::HeaderName::from_static(TRACE_HEADER), request.traceparent),
     ];
     for (name, text) in texts {
         if let Ok(value) = HeaderValue::try_from(text) {

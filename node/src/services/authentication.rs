@@ -47,9 +47,7 @@ impl Authentication {
         outcome: Outcome,
     ) -> Event {
         let mut event = Event::new(&self.0.entropy, tenant, kind, action, outcome);
-        event.details.source_ip = source.ip.map(|ip| ip.to_string()).unwrap_or_default();
-        event.details.user_agent.clone_from(&source.user_agent);
-        event.details.correlation_id.clone_from(&source.correlation_id);
+        source.tell(&mut event.details);
         event
     }
 

@@ -341,9 +341,7 @@ impl Certificates {
         let kind = EventType::Authentication;
         let mut event = Event::new(&self.0.entropy, TenantId::PLATFORM, kind, action, Outcome::Success);
         event.details.resource = format!("runtime:{runtime_id}");
-        event.details.source_ip = source.ip.map(|ip| ip.to_string()).unwrap_or_default();
-        event.details.user_agent.clone_from(&source.user_agent);
-        event.details.correlation_id.clone_from(&source.correlation_id);
+        source.tell(&mut event.details);
         event.details.fields = vec![("serial".into(), issued.certificate.serial.clone())];
         event
     }

@@ -124,6 +124,7 @@ impl Context {
             source_ip: origin.source_ip.clone(),
             user_agent: origin.user_agent.clone(),
             correlation_id: origin.correlation_id.clone(),
+            trace_id: origin.trace.map(|trace| trace.to_string()).unwrap_or_default(),
         };
         let payload = Bytes::from(PeerAsk { ask: Some(Ask::EndSessions(ask)) }.encode_to_vec());
         let nodes = peers.connected().borrow().clone();

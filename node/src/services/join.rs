@@ -205,9 +205,7 @@ impl Nodes {
         let kind = EventType::Authentication;
         let mut event = Event::new(&self.0.entropy, TenantId::PLATFORM, kind, ACTION, Outcome::Success);
         event.details.resource = format!("node:{node}");
-        event.details.source_ip = source.ip.map(|ip: IpAddr| ip.to_string()).unwrap_or_default();
-        event.details.user_agent.clone_from(&source.user_agent);
-        event.details.correlation_id.clone_from(&source.correlation_id);
+        source.tell(&mut event.details);
         event.details.fields =
             vec![("token".into(), token.id().to_string()), ("serial".into(), serial.clone())];
         let used = self.0.recorder.record(move |tx| {

@@ -8,7 +8,10 @@ use futures::future::BoxFuture;
 use http::{HeaderMap, Request, Version, header};
 use tower::Service;
 
-use crate::{guard::CORRELATION_HEADER, tls::PeerInfo};
+use crate::{
+    guard::{CORRELATION_HEADER, TRACE_HEADER},
+    tls::PeerInfo,
+};
 
 /// The Host's own gRPC services as a door calls them for a client: over no network, but through the same guard, as if the client had
 /// called itself. Cheap to clone. The generated clients take it as their transport:
@@ -45,7 +48,12 @@ impl Inside {
 /// Returns the headers that say who sent a request.
 pub(super) fn identifying(headers: &HeaderMap) -> HeaderMap {
     let correlation = header::HeaderName::from_static(CORRELATION_HEADER);
-    let kept = [header::AUTHORIZATION, header::USER_AGENT, correlation];
+    let kept = [
+        header::AUTHORIZATION,
+        header::USER_AGENT,
+        correlation,
+        header::HeaderName::from_static(TRACE_HEADER),
+    ];
     kept.into_iter().filter_map(|name| Some((name.clone(), headers.get(name)?.clone()))).collect()
 }
 

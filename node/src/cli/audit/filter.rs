@@ -38,7 +38,10 @@ pub(crate) struct Filter {
     /// The client's own name for the call.
     #[arg(long, value_name = "ID")]
     invocation: Vec<String>,
-    /// A policy that was violated.
+    /// The trace (W3C Trace Context), 32 hexadecimal digits.
+    #[arg(long, value_name = "ID")]
+    trace: Vec<String>,
+    /// A role or policy that permitted it, or a policy that it violated.
     #[arg(long)]
     policy: Vec<String>,
     /// At least this risk, 0 to 1.
@@ -120,6 +123,7 @@ impl From<Filter> for v1::AuditFilter {
             source_ips: filter.source_ip,
             correlation_ids: filter.correlation,
             invocation_ids: filter.invocation,
+            trace_ids: filter.trace,
             policies: filter.policy,
             min_risk: filter.min_risk,
             text: filter.text,

@@ -39,6 +39,7 @@ pub(super) fn filter(asked: Option<&AuditFilter>) -> Result<Filter, Error> {
         source_ips: texts(&asked.source_ips)?,
         correlation_ids: texts(&asked.correlation_ids)?,
         invocation_ids: texts(&asked.invocation_ids)?,
+        trace_ids: texts(&asked.trace_ids)?,
         policies: texts(&asked.policies)?,
         min_risk: Some(asked.min_risk).filter(|risk| *risk > 0.0),
         external: asked.external,
