@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use aesp_proto::TenantId;
 
 use crate::{
-    Blind, Error, KeyHealth, KeyVersion, Kind, Row, Store, TenantKeys, Transaction,
+    Blind, Error, KeyHealth, KeyProvider, KeyVersion, Kind, Row, Store, TenantKeys, Transaction,
     key::row_key,
     keys_row::{KeysRow, keys_key},
     tenant_keys::PlainKeys,
@@ -60,6 +60,12 @@ impl Transaction {
         let keys = keyring.unwrapped(tenant, row).await?;
         self.state().keys.insert(tenant, Arc::clone(&keys));
         Ok(keys)
+    }
+
+    /// Returns the key provider, for what it signs.
+    #[must_use]
+    pub fn key_provider(&self) -> Arc<dyn KeyProvider> {
+        Arc::clone(&self.shared.keyring.provider)
     }
 
     pub(crate) async fn keys_row(&self, tenant: TenantId) -> Result<Option<KeysRow>, Error> {

@@ -50,6 +50,16 @@ pub trait KeyProvider: Send + Sync + 'static {
 
     /// Returns the name of the master key, for operators and for what a backup says that it needs. No secret.
     fn describe(&self) -> String;
+
+    /// Returns the public half of the newest Ed25519 key that it holds for the audit log; nothing if it is to hold none.
+    async fn log_key(&self) -> Result<Option<[u8; 32]>, Error> {
+        Ok(None)
+    }
+
+    /// Signs with the log key that has this public half, be it the newest or not.
+    async fn sign(&self, _public: &[u8; 32], _text: &[u8]) -> Result<Vec<u8>, Error> {
+        Err(Error::KeyProvider(format!("{} holds no log key", self.describe())))
+    }
 }
 
 /// A master key that is gone when the process ends. For tests.

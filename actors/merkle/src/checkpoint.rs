@@ -32,6 +32,14 @@ impl Checkpoint {
         note::sign(&self.text(), &self.origin, pair, public)
     }
 
+    /// As [`sign`](Self::sign), with a signature over its [`text`](Self::text) that was made elsewhere.
+    ///
+    /// # Errors
+    /// [`NoteError::Name`] if the origin can't name a key.
+    pub fn signed(&self, public: [u8; 32], signature: &[u8]) -> Result<String, NoteError> {
+        note::signed(&self.text(), &self.origin, public, signature)
+    }
+
     /// Reads a note that this key signed under the name of the note's own origin.
     ///
     /// # Errors

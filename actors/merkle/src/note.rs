@@ -152,11 +152,16 @@ pub(crate) fn read_key(text: &str, kind: u8) -> Result<(&str, [u8; 32]), Error> 
 /// # Errors
 /// [`Error::Form`] or [`Error::Name`] if the text or the name can't be in a note.
 pub(crate) fn sign(text: &str, name: &str, pair: &Ed25519KeyPair, public: [u8; 32]) -> Result<String, Error> {
+    signed(text, name, public, pair.sign(text.as_bytes()).as_ref())
+}
+
+/// As [`sign`], with a signature that was made already.
+pub(crate) fn signed(text: &str, name: &str, public: [u8; 32], signature: &[u8]) -> Result<String, Error> {
     if !is_text(text) {
         return Err(Error::Form);
     }
     let verifier = Verifier::new(name, public)?;
-    let signature = [&verifier.id()[..], pair.sign(text.as_bytes()).as_ref()].concat();
+    let signature = [&verifier.id()[..], signature].concat();
     Ok(format!("{text}\n{MARK}{name} {}\n", BASE64.encode(&signature)))
 }
 

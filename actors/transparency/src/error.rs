@@ -23,7 +23,7 @@ pub enum Error {
         /// What was asked for.
         asked: u64,
     },
-    /// Ask for another: there is no such proof, whatever the log has.
+    /// Ask for another: there is no such proof or key, whatever the log has.
     #[error("{0}")]
     Impossible(String),
     /// There is no such event, or it is not sealed yet.

@@ -6,7 +6,7 @@ use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Kind, Row, Scan, Store, Transaction};
 use aws_lc_rs::{
     encoding::AsBigEndian,
-    signature::{Ed25519KeyPair, KeyPair},
+    signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey},
 };
 use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
@@ -15,12 +15,14 @@ use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 use crate::Error;
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
+const DAMAGED: Error = Error::Key("its row is damaged");
 
 /// The keys of a store.
 #[derive(Clone, Copy, Debug)]
 pub struct LogKeys;
 
-/// A key at rest, sealed under the platform's data key. Of an old one only the public half is left.
+/// A key at rest, sealed under the platform's data key. Of an old one, and of one that the key provider holds, there is only the
+/// public half.
 #[derive(Serialize, Deserialize, Zeroize, ZeroizeOnDrop)]
 #[serde(deny_unknown_fields)]
 struct KeyRow {
@@ -49,7 +51,7 @@ impl LogKeys {
                     if newest(tx).await?.is_some() {
                         return Ok(());
                     }
-                    let row = row(&generate()?, now, None)?;
+                    let row = KeyRow::next(tx, now).await?;
                     Ok(tx.put(PLATFORM, &1, &row).await?)
                 })
             })
@@ -65,19 +67,23 @@ impl LogKeys {
         rows.into_iter().map(|(number, row)| row.public(number)).collect()
     }
 
-    /// Makes the next key, handed over by the last, which signs nothing more: its private half is removed. Returns the new one.
+    /// Has the last key hand over to the next, which it returns: the key provider's newest, or one that is made here if that holds none.
+    /// The last signs nothing more; if the store has its private half, that is removed.
     ///
     /// # Errors
-    /// The store's, or [`Error::Key`].
+    /// [`Error::Impossible`] if the key provider has no new one; the store's, or [`Error::Key`].
     pub async fn rotate(tx: &Transaction, now: Timestamp) -> Result<LogKey, Error> {
-        let (number, mut old) = newest(tx).await?.ok_or(Error::Key("there is none yet"))?;
-        let pair = generate()?;
-        let next = number + 1;
-        let before = old.pair()?;
-        let text = handover_text(next, &public_of(&before)?, &public_of(&pair)?);
-        let sign = |pair: &Ed25519KeyPair| pair.sign(&text).as_ref().to_vec();
-        let handover = Handover { by_previous: sign(&before), by_next: sign(&pair) };
-        let new = row(&pair, now, Some(handover))?;
+        let (number, mut old) = signing(tx).await?;
+        let (next, mut new) = (number + 1, KeyRow::next(tx, now).await?);
+        let public = new.public_half()?;
+        if Self::all(tx).await?.iter().any(|key| key.public == public) {
+            return Err(Error::Impossible(
+                "the key manager's newest log key has signed already: make a new version there first".into(),
+            ));
+        }
+        let text = handover_text(next, &old.public_half()?, &public);
+        let (by_previous, by_next) = (old.sign(tx, &text).await?, new.sign(tx, &text).await?);
+        new.handover = Some((BASE64.encode(&by_previous), BASE64.encode(&by_next)));
         old.seed.zeroize();
         old.seed = None;
         tx.put(PLATFORM, &number, &old).await?;
@@ -94,9 +100,10 @@ impl LogKeys {
         if log_keys.is_empty() {
             return Ok(None);
         }
-        let pair = Self::signing(tx).await?;
-        let certify = |key: PublicKey| (key, pair.sign(&node_key_text(&key)).as_ref().to_vec());
-        let certificates = aesp_audit::batch_keys(tx).await?.into_iter().map(certify).collect();
+        let ((_, signer), mut certificates) = (signing(tx).await?, Vec::new());
+        for key in aesp_audit::batch_keys(tx).await? {
+            certificates.push((key, signer.sign(tx, &node_key_text(&key)).await?));
+        }
         Ok(Some(Seals { log_keys, certificates }))
     }
 
@@ -116,10 +123,16 @@ impl LogKeys {
         head.ok_or_else(|| Error::Damaged("the last checkpoint is not signed by a log key".into()))
     }
 
-    /// Returns the pair that signs now.
-    pub(crate) async fn signing(tx: &Transaction) -> Result<Ed25519KeyPair, Error> {
-        newest(tx).await?.ok_or(Error::Key("there is none yet"))?.1.pair()
+    /// Signs a checkpoint with the key of now.
+    pub(crate) async fn note(tx: &Transaction, head: &Checkpoint) -> Result<String, Error> {
+        let (_, key) = signing(tx).await?;
+        let signature = key.sign(tx, head.text().as_bytes()).await?;
+        head.signed(key.public_half()?.0, &signature).map_err(|_| Error::Key("it can't sign"))
     }
+}
+
+async fn signing(tx: &Transaction) -> Result<(u32, KeyRow), Error> {
+    newest(tx).await?.ok_or(Error::Key("there is none yet"))
 }
 
 async fn newest(tx: &Transaction) -> Result<Option<(u32, KeyRow)>, Error> {
@@ -127,44 +140,47 @@ async fn newest(tx: &Transaction) -> Result<Option<(u32, KeyRow)>, Error> {
     Ok(tx.scan::<KeyRow>(PLATFORM, newest).await?.into_iter().next())
 }
 
-fn generate() -> Result<Ed25519KeyPair, Error> {
-    Ed25519KeyPair::generate().map_err(|_| Error::Key("it can't be generated"))
-}
-
-fn public_of(pair: &Ed25519KeyPair) -> Result<PublicKey, Error> {
-    let public = pair.public_key().as_ref().try_into();
-    public.map(PublicKey).map_err(|_| Error::Key("its public half is not one"))
-}
-
-fn row(pair: &Ed25519KeyPair, since: Timestamp, handover: Option<Handover>) -> Result<KeyRow, Error> {
-    const UNREADABLE: Error = Error::Key("its seed can't be read");
-    let seed = pair.seed().map_err(|_| UNREADABLE)?;
-    let seed = seed.as_be_bytes().map_err(|_| UNREADABLE)?;
-    Ok(KeyRow {
-        public: BASE64.encode(&public_of(pair)?.0),
-        seed: Some(BASE64.encode(seed.as_ref())),
-        since,
-        handover: handover.map(|both| (BASE64.encode(&both.by_previous), BASE64.encode(&both.by_next))),
-    })
-}
-
 impl KeyRow {
-    fn pair(&self) -> Result<Ed25519KeyPair, Error> {
-        const DAMAGED: Error = Error::Key("its row is damaged");
-        let seed = self.seed.as_ref().ok_or(DAMAGED)?;
+    /// Returns the key provider's newest key, or makes one if that is to hold none.
+    async fn next(tx: &Transaction, since: Timestamp) -> Result<Self, Error> {
+        const UNREADABLE: Error = Error::Key("its seed can't be read");
+        if let Some(public) = tx.key_provider().log_key().await? {
+            return Ok(Self { public: BASE64.encode(&public), seed: None, since, handover: None });
+        }
+        let pair = Ed25519KeyPair::generate().map_err(|_| Error::Key("it can't be generated"))?;
+        let seed = pair.seed().map_err(|_| UNREADABLE)?;
+        let seed = seed.as_be_bytes().map_err(|_| UNREADABLE)?;
+        let (public, seed) = (BASE64.encode(pair.public_key().as_ref()), Some(BASE64.encode(seed.as_ref())));
+        Ok(Self { public, seed, since, handover: None })
+    }
+
+    async fn sign(&self, tx: &Transaction, text: &[u8]) -> Result<Vec<u8>, Error> {
+        let PublicKey(public) = self.public_half()?;
+        let Some(seed) = &self.seed else {
+            let signature = tx.key_provider().sign(&public, text).await?;
+            // A checkpoint that does not verify would end its log for good.
+            let checked = UnparsedPublicKey::new(&ED25519, public).verify(text, &signature);
+            return checked
+                .map(|()| signature)
+                .map_err(|_| Error::Key("the key provider signed with another"));
+        };
         let seed = BASE64.decode(seed.as_bytes()).map(Zeroizing::new).map_err(|_| DAMAGED)?;
-        let pair = Ed25519KeyPair::from_seed_unchecked(&seed).map_err(|_| DAMAGED)?;
-        if BASE64.encode(&public_of(&pair)?.0) == self.public { Ok(pair) } else { Err(DAMAGED) }
+        let pair = Ed25519KeyPair::from_seed_and_public_key(&seed, &public).map_err(|_| DAMAGED)?;
+        Ok(pair.sign(text).as_ref().to_vec())
+    }
+
+    fn public_half(&self) -> Result<PublicKey, Error> {
+        let bytes = BASE64.decode(self.public.as_bytes()).map_err(|_| DAMAGED)?;
+        bytes.try_into().map(PublicKey).map_err(|_| DAMAGED)
     }
 
     fn public(&self, number: u32) -> Result<LogKey, Error> {
-        const DAMAGED: Error = Error::Key("its row is damaged");
         let read = |text: &str| BASE64.decode(text.as_bytes()).map_err(|_| DAMAGED);
         let handover = match &self.handover {
             None => None,
             Some((previous, next)) => Some(Handover { by_previous: read(previous)?, by_next: read(next)? }),
         };
-        let public = read(&self.public)?.try_into().map(PublicKey).map_err(|_| DAMAGED)?;
+        let public = self.public_half()?;
         Ok(LogKey { number, public, handover })
     }
 }

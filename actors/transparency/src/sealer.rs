@@ -223,7 +223,7 @@ impl Step {
         }
         let log_id = before.as_ref().map_or_else(|| self.new_log.clone(), |state| state.log_id.clone());
         let head = Checkpoint { origin: rows::origin(&log_id), size: edge.size(), root: edge.root() };
-        let note = head.sign(&LogKeys::signing(tx).await?).map_err(|_| Error::Key("it can't sign"))?;
+        let note = LogKeys::note(tx, &head).await?;
         if let Some(state) = before.filter(|state| self.replaces(state)) {
             checkpoints::drop(tx, self.tenant, Head { log_epoch, size: state.size })?;
         }

@@ -34,6 +34,7 @@ impl Check<'_> {
                 "address" => vault.address,
                 "mount" => vault.mount,
                 "key" => vault.key,
+                "log_key" => vault.log_key.unwrap_or_default(),
                 "namespace" => vault.namespace,
                 "login_mount" => vault.login_mount,
                 "role" => vault.role,

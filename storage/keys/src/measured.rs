@@ -99,6 +99,14 @@ impl KeyProvider for Measured {
         self.metrics.measure("rotate", self.provider.rotate()).await
     }
 
+    async fn log_key(&self) -> Result<Option<[u8; 32]>, Error> {
+        self.provider.log_key().await
+    }
+
+    async fn sign(&self, public: &[u8; 32], text: &[u8]) -> Result<Vec<u8>, Error> {
+        self.metrics.measure("sign", self.provider.sign(public, text)).await
+    }
+
     fn describe(&self) -> String {
         self.provider.describe()
     }

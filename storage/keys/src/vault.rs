@@ -6,6 +6,7 @@ mod config;
 mod engine;
 mod failure;
 mod kv;
+mod log_key;
 mod login;
 mod token;
 mod transit;

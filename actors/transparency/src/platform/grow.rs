@@ -147,7 +147,7 @@ async fn grow(
         tree.put(tx, &tile)?;
     }
     let head = Checkpoint { origin: rows::origin(&state.log_id), size: edge.size(), root: edge.root() };
-    let note = head.sign(&LogKeys::signing(tx).await?).map_err(|_| Error::Key("it can't sign"))?;
+    let note = LogKeys::note(tx, &head).await?;
     let quorate = size_of(Cosigned::of(tx, log_epoch).await?.quorate.as_ref());
     if quorate != state.quorate || state.size == 0 {
         (state.quorate, state.quorate_since) = (quorate, now);

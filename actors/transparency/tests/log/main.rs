@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking, also outside of its function")]
 
 mod forks;
+mod key_provider;
 mod platform;
 mod ranges;
 mod sealing;

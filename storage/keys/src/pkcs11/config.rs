@@ -14,6 +14,9 @@ pub struct Pkcs11Config {
     pub token: String,
     /// The label of the AES key; its versions differ in `CKA_ID`, a number.
     pub key: String,
+    /// The label of the Ed25519 key pair that signs the audit log, with versions likewise; absent for a key in the store.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log_key: Option<String>,
     /// The user's PIN, as a reference (`file:…` or `env:…`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pin: Option<SecretRef>,
@@ -21,7 +24,7 @@ pub struct Pkcs11Config {
 
 impl Default for Pkcs11Config {
     fn default() -> Self {
-        Self { module: PathBuf::new(), token: String::new(), key: "aesp".into(), pin: None }
+        Self { module: PathBuf::new(), token: String::new(), key: "aesp".into(), log_key: None, pin: None }
     }
 }
 

@@ -42,6 +42,7 @@ impl Pkcs11 {
     pub async fn open(config: Pkcs11Config) -> Result<Self, Error> {
         let provider = Self { config, open: Arc::default(), turn: Arc::new(Semaphore::new(1)) };
         provider.ask(Token::check).await?;
+        provider.log_key().await?;
         Ok(provider)
     }
 
@@ -107,6 +108,18 @@ impl KeyProvider for Pkcs11 {
 
     async fn rotate(&self) -> Result<KeyVersion, Error> {
         self.ask(Token::rotate).await.map(KeyVersion::from)
+    }
+
+    async fn log_key(&self) -> Result<Option<[u8; 32]>, Error> {
+        let Some(label) = self.config.log_key.clone() else { return Ok(None) };
+        self.ask(move |token| token.log_key(&label)).await.map(Some)
+    }
+
+    async fn sign(&self, public: &[u8; 32], text: &[u8]) -> Result<Vec<u8>, Error> {
+        let unnamed = || Error::KeyProvider("keys.pkcs11.log_key does not name the log key".into());
+        let (label, public, text) =
+            (self.config.log_key.clone().ok_or_else(unnamed)?, *public, text.to_vec());
+        self.ask(move |token| token.sign(&label, &public, &text)).await
     }
 
     fn describe(&self) -> String {

@@ -1,3 +1,5 @@
+mod log_key;
+
 use std::{
     collections::HashMap,
     path::{Path, PathBuf},
@@ -89,11 +91,20 @@ impl Token {
 
     /// Returns the versions of the key, the newest first.
     fn versions(&self) -> Result<Vec<(u64, ObjectHandle)>, Error> {
+        self.versions_of(ObjectClass::SECRET_KEY, KeyType::AES, &self.key)
+    }
+
+    fn versions_of(
+        &self,
+        class: ObjectClass,
+        kind: KeyType,
+        label: &str,
+    ) -> Result<Vec<(u64, ObjectHandle)>, Error> {
         let wanted = [
-            Attribute::Class(ObjectClass::SECRET_KEY),
-            Attribute::KeyType(KeyType::AES),
+            Attribute::Class(class),
+            Attribute::KeyType(kind),
             Attribute::Token(true),
-            Attribute::Label(self.key.as_bytes().to_vec()),
+            Attribute::Label(label.as_bytes().to_vec()),
         ];
         let found = self.session.find_objects(&wanted).map_err(|error| told(error, "keys can't be found"))?;
         let mut versions = Vec::new();
@@ -127,14 +138,16 @@ impl Token {
 
     /// Makes sure that the newest key can't leave the token.
     pub(super) fn check(&self) -> Result<(), Error> {
-        let (version, handle) = self.newest()?;
+        self.stays(&self.key, self.newest()?)
+    }
+
+    fn stays(&self, label: &str, (version, handle): (u64, ObjectHandle)) -> Result<(), Error> {
         let asked = [AttributeType::Sensitive, AttributeType::Extractable];
         let attributes = self.session.get_attributes(handle, &asked);
         for attribute in attributes.map_err(|error| told(error, "a key can't be read"))? {
             if matches!(attribute, Attribute::Sensitive(false) | Attribute::Extractable(true)) {
                 return Err(Error::KeyProvider(format!(
-                    "version {version} of the key {} can leave the token; make one that is sensitive and not extractable",
-                    self.key
+                    "version {version} of the key {label} can leave the token; make one that is sensitive and not extractable"
                 )));
             }
         }

@@ -16,6 +16,9 @@ pub struct VaultConfig {
     pub mount: String,
     /// The name of the transit key.
     pub key: String,
+    /// The name of the Ed25519 transit key that signs the audit log; absent for a key in the store.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log_key: Option<String>,
     /// The authorities that its certificate must come from, PEM; absent for those of the system.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca: Option<PathBuf>,
@@ -63,6 +66,7 @@ impl Default for VaultConfig {
             namespace: String::new(),
             mount: "transit".into(),
             key: "aesp".into(),
+            log_key: None,
             ca: None,
             login: Login::Token,
             login_mount: String::new(),
@@ -95,8 +99,10 @@ impl VaultConfig {
         if self.mount.is_empty() || !plain(&self.mount) {
             return Err(("mount", word));
         }
-        if self.key.is_empty() || !plain(&self.key) || self.key.contains('/') {
-            return Err(("key", "letters, digits, `-`, `_` and `.`"));
+        for (which, name) in [("key", Some(&self.key)), ("log_key", self.log_key.as_ref())] {
+            if name.is_some_and(|name| name.is_empty() || !plain(name) || name.contains('/')) {
+                return Err((which, "letters, digits, `-`, `_` and `.`"));
+            }
         }
         if !plain(&self.namespace) {
             return Err(("namespace", word));
@@ -148,6 +154,7 @@ mod tests {
         assert_eq!(wrong(|config| config.address = String::new()), "address");
         assert_eq!(wrong(|config| config.mount = "a/../sys".into()), "mount");
         assert_eq!(wrong(|config| config.key = "a?b".into()), "key");
+        assert_eq!(wrong(|config| config.log_key = Some("../a".into())), "log_key");
         assert_eq!(wrong(|config| config.namespace = "a b".into()), "namespace");
         assert_eq!(wrong(|config| config.token = None), "token");
         assert_eq!(wrong(|config| config.token = Some("vault:secret/a#b".parse().unwrap())), "token");

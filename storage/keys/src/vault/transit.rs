@@ -5,13 +5,14 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
-use super::{VaultConfig, client::Client, failure::Failure};
+use super::{VaultConfig, client::Client, failure::Failure, log_key::LogKey};
 
 /// A key of the transit engine of Vault or OpenBao as master key: it never leaves the engine.
 ///
 /// Source: OpenBao and Vault API documentation, "Transit secrets engine"; `associated_data` binds what is wrapped to its place.
 pub struct Vault {
     client: Client,
+    log_key: Option<LogKey>,
 }
 
 /// What wraps with associated data.
@@ -23,7 +24,7 @@ impl Vault {
     /// # Errors
     /// [`Error::KeyProviderAway`], [`Error::KeyProviderDenied`], or [`Error::KeyProvider`] for what is wrong in the configuration.
     pub async fn open(config: VaultConfig) -> Result<Self, Error> {
-        let vault = Self { client: Client::new(config)? };
+        let vault = Self { log_key: config.log_key.clone().map(LogKey::new), client: Client::new(config)? };
         let key = vault.key().await?;
         let kind = key["type"].as_str().unwrap_or_default();
         if !KINDS.contains(&kind) || key["derived"] == true {
@@ -34,6 +35,7 @@ impl Vault {
                 vault.path("keys"),
             )));
         }
+        vault.log_key().await?;
         Ok(vault)
     }
 
@@ -119,6 +121,16 @@ impl KeyProvider for Vault {
             Value::Null => self.current().await,
             answer => Self::latest(&answer["data"]),
         }
+    }
+
+    async fn log_key(&self) -> Result<Option<[u8; 32]>, Error> {
+        let Some(key) = &self.log_key else { return Ok(None) };
+        key.newest(&self.client).await.map(Some)
+    }
+
+    async fn sign(&self, public: &[u8; 32], text: &[u8]) -> Result<Vec<u8>, Error> {
+        let unnamed = || Error::KeyProvider("keys.vault.log_key does not name the log key".into());
+        self.log_key.as_ref().ok_or_else(unnamed)?.sign(&self.client, public, text).await
     }
 
     fn describe(&self) -> String {

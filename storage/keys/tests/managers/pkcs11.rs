@@ -119,3 +119,21 @@ async fn what_is_wrong_is_told_and_a_pin_is_tried_once() {
     let error = Pkcs11::open(hsm.config()).await.unwrap_err();
     assert!(matches!(&error, Error::KeyProvider(why) if why.contains("can leave the token")), "{error}");
 }
+
+#[tokio::test]
+async fn the_log_key_signs_on_the_token_in_the_version_that_is_asked_for() {
+    let Some(hsm) = Hsm::new() else { return };
+    hsm.key("01", &GENERATE);
+    let config = Pkcs11Config { log_key: Some("log".into()), ..hsm.config() };
+    let error = Pkcs11::open(config.clone()).await.unwrap_err();
+    assert!(error.to_string().contains("--keypairgen"), "{error}");
+    let pair = ["--keypairgen", "--key-type", "EC:edwards25519", "--label", "log"];
+    hsm.key("01", &pair);
+    let token = Pkcs11::open(config).await.unwrap();
+    let first = token.log_key().await.unwrap().unwrap();
+    hsm.key("02", &pair);
+    crate::signs_with_both(&token, first).await;
+    hsm.key("03", &[&pair[..], &["--extractable"]].concat());
+    let error = token.log_key().await.unwrap_err();
+    assert!(error.to_string().contains("can leave the token"), "{error}");
+}

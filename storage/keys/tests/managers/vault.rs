@@ -230,3 +230,24 @@ async fn secrets_of_the_key_value_store_are_followed() {
     assert!(error.away, "{error}");
     assert_eq!(secret.newest().expose(), "canary-two", "what was read goes on");
 }
+
+#[tokio::test]
+async fn the_log_key_signs_in_the_engine_in_the_version_that_is_asked_for() {
+    const KEY: &str = "transit/keys/aesp-log";
+    let Some(bao) = bao().await else { return };
+    assert_eq!(open(&bao).await.log_key().await.unwrap(), None);
+    let plain = config(&bao, bao.token("signing", &["-ttl=1h"]).await.unwrap());
+    let with = |name: &str| Vault::open(VaultConfig { log_key: Some(name.into()), ..plain.clone() });
+    for (name, why) in [("aesp-log", "is not there"), ("aesp", "no plain Ed25519 key")] {
+        let error = with(name).await.unwrap_err();
+        assert!(error.to_string().contains(why), "{error}");
+    }
+    bao.run(&["write", KEY, "type=ed25519"]).await.unwrap();
+    let vault = with("aesp-log").await.unwrap();
+    let first = vault.log_key().await.unwrap().unwrap();
+    bao.run(&["write", "-f", &format!("{KEY}/rotate")]).await.unwrap();
+    crate::signs_with_both(&vault, first).await;
+    bao.run(&["write", &format!("{KEY}/config"), "exportable=true"]).await.unwrap();
+    let error = with("aesp-log").await.unwrap_err();
+    assert!(error.to_string().contains("can leave the engine"), "{error}");
+}
