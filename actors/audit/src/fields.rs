@@ -6,3 +6,17 @@ pub const TRACE_ID: &str = "trace_id";
 pub const PERMITTED_BY: &str = "permitted_by";
 /// What stands between the entries of a list.
 pub const BETWEEN: &str = "; ";
+/// The arguments of a call, where its tenant chose to keep them.
+pub const ARGUMENTS_CONTENT: &str = "arguments_content";
+/// Its result, likewise.
+pub const RESULT_CONTENT: &str = "result_content";
+/// The parts of its stream, likewise, each followed by a line feed.
+pub const STREAM_CONTENT: &str = "stream_content";
+/// Bytes of a field's value that are kept; one that was cut ends in "…".
+pub const VALUE_BYTES: usize = 4096;
+
+/// Tells whether the words of a field can be searched for: not of those that are asked for by themselves, nor of content, which
+/// would crowd out all others.
+pub(crate) fn has_words(name: &str) -> bool {
+    !matches!(name, TRACE_ID | PERMITTED_BY | ARGUMENTS_CONTENT | RESULT_CONTENT | STREAM_CONTENT)
+}

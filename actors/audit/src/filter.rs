@@ -149,7 +149,11 @@ pub fn words_of(event: &AuditEvent) -> BTreeSet<String> {
     collect(&event.resource, &mut found);
     collect(&event.reason, &mut found);
     // In the order of their names, so that the same event has the same words each time.
-    let mut fields: Vec<_> = event.metadata.iter().filter(|(name, _)| !view::made_by_view(name)).collect();
+    let mut fields: Vec<_> = event
+        .metadata
+        .iter()
+        .filter(|(name, _)| fields::has_words(name) && !view::made_by_view(name))
+        .collect();
     fields.sort();
     for (_, value) in fields {
         collect(value, &mut found);

@@ -7,14 +7,15 @@ use aesp_proto::{
 use aesp_storage::{AuditKey, TenantKeys};
 use prost::Message;
 
-use crate::{Details, Error, Event, fields};
+use crate::{
+    Details, Error, Event,
+    fields::{TRACE_ID, VALUE_BYTES},
+};
 
 /// The format that this version writes.
 pub(crate) const FORMAT: u32 = 1;
 /// Bytes of a text that are kept; what a stranger sends longer is cut, for a record must not fail on it.
 const TEXT_BYTES: usize = 1024;
-/// Bytes of the value of one of [`Details::fields`] that are kept.
-const VALUE_BYTES: usize = 4096;
 /// Fields and policy violations that are kept.
 const ENTRIES: usize = 64;
 /// Bytes of an encoded leaf: what a bundle of entries can say of its length (C2SP tlog-tiles), and below what the store takes as a value.
@@ -87,7 +88,7 @@ pub(crate) fn leaf(event: &Event, place: Place, sealed: Vec<u8>, sealed_key_id: 
 pub(crate) fn plaintext(details: &Details, digest: impl Fn(&[u8]) -> Vec<u8>) -> AuditSealed {
     let field =
         |(key, value): &(String, String)| Field { key: cut(key, TEXT_BYTES), value: cut(value, VALUE_BYTES) };
-    let trace = details.trace.map(|trace| Field { key: fields::TRACE_ID.into(), value: trace.to_string() });
+    let trace = details.trace.map(|trace| Field { key: TRACE_ID.into(), value: trace.to_string() });
     AuditSealed {
         resource: cut(&details.resource, TEXT_BYTES),
         source_ip: cut(&details.source_ip, TEXT_BYTES),

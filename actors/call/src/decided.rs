@@ -2,7 +2,10 @@
 
 use std::error::Error as _;
 
-use aesp_audit::Event;
+use aesp_audit::{
+    Event,
+    fields::{BETWEEN, PERMITTED_BY},
+};
 use aesp_catalog::Contract;
 use aesp_policy::{Basis, Denied, Permit, PolicyArguments};
 use aesp_proto::Error;
@@ -24,6 +27,9 @@ pub(crate) fn on_arguments(event: &mut Event, contract: &Contract, visible: &Pol
 pub(crate) fn by_permit(event: &mut Event, permit: &Permit) {
     event.decision = Some(permit.decision());
     event.revision = permit.revision();
+    if !permit.policies().is_empty() {
+        event.details.fields.push((PERMITTED_BY.into(), permit.policies().join(BETWEEN)));
+    }
     let obligations: Vec<&str> = permit.obligations().iter().map(|obligation| &*obligation.text).collect();
     if !obligations.is_empty() {
         event.details.fields.push(("obligations".into(), obligations.join("; ")));

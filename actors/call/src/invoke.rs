@@ -10,7 +10,7 @@ use crate::{
     Caller, Calls,
     access::event_of,
     admitted::Admitted,
-    decided,
+    captured, decided,
     dispatched::Running,
     ending::{Ending, Reply, is_denial},
     request::CallRequest,
@@ -188,6 +188,9 @@ impl Calls {
         let request = &admitted.request;
         let tool =
             admitted.view.catalog.find_for(admitted.session.id, &request.tool, request.version.as_deref());
+        if let Some(tool) = &tool {
+            captured::classify(&mut event, tool.contract());
+        }
         // Most tools show policies nothing: their arguments are not read again.
         if let Some(tool) = tool.filter(|tool| !tool.contract().policy_visible().is_empty())
             && let Ok(arguments) = tool.check_arguments(&request.arguments)
@@ -196,7 +199,7 @@ impl Calls {
             decided::on_arguments(&mut event, tool.contract(), &visible);
         }
         event.details.reason = format!("{}: {}", error.code().as_str_name(), error.message());
-        event.details.arguments = Some(admitted.request.arguments.clone());
+        captured::arguments(&mut event, admitted);
         match self.recorder().append(vec![event]).await {
             Ok(()) => error,
             Err(unrecorded) => unrecorded.into(),

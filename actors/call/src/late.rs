@@ -12,7 +12,7 @@ use bytes::Bytes;
 use prost::Message;
 use tracing::warn;
 
-use crate::{Calls, calls::DispatchRow};
+use crate::{Calls, calls::DispatchRow, captured};
 
 /// Settles calls whose outcome is unknown from what Runtimes tell after the fact. Made before the pipeline, which needs the
 /// Runtimes, which need this.
@@ -102,6 +102,7 @@ impl Calls {
         };
         let mut event = self.settlement(&belongs, &row, EventOutcome::Success, reason);
         event.details.result = digest;
+        captured::reported(&mut event, &*self.views().get(tenant).await?, &row.tool, &row.version);
         let outcome = Outcome { settled, payload, event: Some(event.id) };
         let now = self.access().clock.now();
         self.recorder()

@@ -16,6 +16,7 @@ use crate::{
     Caller, Calls,
     access::event_of,
     approved::APPROVAL_ID,
+    captured,
     request::{CallRequest, InvocationId, session_id},
     reserved::Reserved,
     validated::Permitted,
@@ -191,6 +192,7 @@ impl Calls {
             }
         };
         event.details.resource = format!("tool:{}@{}", row.tool, row.version);
+        captured::reported(&mut event, &*self.views().get(tenant).await?, &row.tool, &row.version);
         let settled = if result.error.is_none() { Settled::Succeeded } else { Settled::Failed };
         if settled == Settled::Failed {
             event.outcome = EventOutcome::Failure;

@@ -14,7 +14,7 @@ use prost::Message;
 use crate::{
     Calls,
     calls::DispatchRow,
-    decided,
+    captured, decided,
     dispatched::Running,
     ending::{Ending, Reply},
     validated::Permitted,
@@ -45,6 +45,10 @@ impl Running<'_> {
         event.details.fields.push(("attempts".into(), attempts.to_string()));
         if streamed.count() > 0 {
             event.details.fields.push(("chunks".into(), streamed.count().to_string()));
+            captured::stream(&mut event, admitted.capture(), streamed.beginning());
+        }
+        if let Ending::Answered(result) = &ending {
+            captured::result(&mut event, admitted.capture(), &result.content_json);
         }
         let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
         let id = event.id;
@@ -233,8 +237,8 @@ impl Calls {
         decided::by_permit(&mut event, &permitted.permit);
         decided::on_arguments(&mut event, contract, &permitted.standing.visible);
         event.details.resource = format!("tool:{}@{}", contract.name(), contract.version());
-        event.details.arguments = Some(validated.admitted.request.arguments.clone());
-        event.classification = Some(contract.classification().as_str());
+        captured::classify(&mut event, contract);
+        captured::arguments(&mut event, &validated.admitted);
         if validated.contract.is_development() {
             event.details.fields.push(("development".into(), "true".into()));
         }

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use sha2::{Digest, Sha256};
 use tokio::sync::mpsc;
 
-use crate::{View, dispatched::Running, validated::Standing};
+use crate::{View, captured::CONTENT_BYTES, dispatched::Running, validated::Standing};
 
 /// A checked part of a stream on its way to the reader, with the rights that it was permitted by.
 #[derive(Debug)]
@@ -26,6 +26,7 @@ pub(crate) type Parts = mpsc::Sender<Part>;
 pub(crate) struct Streamed {
     count: u64,
     hash: Sha256,
+    beginning: Vec<u8>,
     opened: bool,
     last: Option<StreamChunk>,
 }
@@ -36,6 +37,13 @@ impl Streamed {
         self.count += 1;
         self.hash.update((chunk.payload.len() as u64).to_be_bytes());
         self.hash.update(&chunk.payload);
+        let room = CONTENT_BYTES - self.beginning.len();
+        self.beginning.extend(chunk.payload.iter().chain(b"\n").take(room));
+    }
+
+    /// Returns as much of the parts as a record may keep.
+    pub(crate) fn beginning(&self) -> &[u8] {
+        &self.beginning
     }
 
     /// Counts the last part, which waits for the record.

@@ -1,4 +1,9 @@
-use aesp_audit::{Event, TraceId};
+use std::sync::Arc;
+
+use aesp_audit::{
+    Event, TraceId,
+    fields::{BETWEEN, PERMITTED_BY},
+};
 use aesp_proto::{
     DecisionId, Entropy, PrincipalId, Revision, SessionId, TenantId,
     v1::{EventType, Outcome},
@@ -13,6 +18,8 @@ pub struct Origin {
     pub decision: Option<DecisionId>,
     /// The tenant's revision that it was made at.
     pub revision: Revision,
+    /// The roles and policies that permit it.
+    pub policies: Vec<Arc<str>>,
     /// The client's address.
     pub source_ip: String,
     /// The client's program.
@@ -43,6 +50,9 @@ impl Origin {
         event.details.user_agent.clone_from(&self.user_agent);
         event.details.correlation_id.clone_from(&self.correlation_id);
         event.details.trace = self.trace;
+        if !self.policies.is_empty() {
+            event.details.fields.push((PERMITTED_BY.into(), self.policies.join(BETWEEN)));
+        }
         event
     }
 }

@@ -6,16 +6,18 @@ use secrecy::SecretString;
 
 use crate::{
     Error, RuntimeMode, TokenClaims,
+    capture::{Capture, Captures},
     config_row::ConfigRow,
     key::{
-        DISABLE_UNUSED_DAYS, ENVIRONMENT, Key, RUNTIME_MODE, SECOND_PERSON, SESSION_LIFETIME, SESSION_TTL,
-        TOKEN_CLAIMS, TOKEN_ISSUER, TOKEN_LIFETIME, UNUSED_DAYS, WEBHOOK_SECRET,
+        CAPTURE, DISABLE_UNUSED_DAYS, ENVIRONMENT, Key, RUNTIME_MODE, SECOND_PERSON, SESSION_LIFETIME,
+        SESSION_TTL, TOKEN_CLAIMS, TOKEN_ISSUER, TOKEN_LIFETIME, UNUSED_DAYS, WEBHOOK_SECRET,
     },
 };
 
 /// A tenant's configuration at one revision; every value has its type.
 #[derive(Default)]
 pub struct Config {
+    captures: Captures,
     session_ttl: Option<Duration>,
     session_lifetime: Option<Duration>,
     environment: Option<String>,
@@ -45,6 +47,7 @@ impl Config {
         };
         let seconds = |name: &str| value(name)?.parse().ok().map(Duration::from_secs);
         Self {
+            captures: value(CAPTURE).and_then(Captures::read).unwrap_or_default(),
             session_ttl: seconds(SESSION_TTL),
             session_lifetime: seconds(SESSION_LIFETIME),
             environment: value(ENVIRONMENT).map(str::to_owned),
@@ -64,6 +67,12 @@ impl Config {
             token_issuer: value(TOKEN_ISSUER) == Some("TENANT"),
             token_lifetime: seconds(TOKEN_LIFETIME).filter(|lifetime| !lifetime.is_zero()),
         }
+    }
+
+    /// Returns how much of this tool's arguments and results the audit log keeps.
+    #[must_use]
+    pub fn capture(&self, tool: &str) -> Capture {
+        self.captures.of(tool)
     }
 
     /// Returns how long a session lives when its creator names no time.

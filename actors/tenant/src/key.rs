@@ -1,4 +1,4 @@
-use crate::{Error, TokenClaims};
+use crate::{Error, TokenClaims, capture::Captures};
 
 /// A configuration key: what it is called and which texts are its values.
 #[derive(Debug, PartialEq, Eq)]
@@ -18,12 +18,15 @@ pub(crate) enum Form {
     Choice(&'static [&'static str]),
     Secret { max_bytes: usize },
     Claims,
+    Captures,
 }
 
 /// After how many days without use a service account is disabled; 0 for never.
 pub const DISABLE_UNUSED_DAYS: &str = "accounts.disable_unused_days";
 /// After how many days without use a service account is called unused.
 pub(crate) const UNUSED_DAYS: &str = "accounts.unused_days";
+/// How much of arguments and results the audit log keeps.
+pub(crate) const CAPTURE: &str = "audit.capture";
 /// How long a session lives when its creator names no time, in seconds.
 pub(crate) const SESSION_TTL: &str = "sessions.default_ttl_seconds";
 /// How long a session lives at most, however often it is renewed, in seconds.
@@ -56,6 +59,12 @@ pub const KEYS: &[Key] = &[
         description: "After how many days without use a service account is listed as unused.",
         default: "90",
         form: Form::Integer { min: 1, max: 3_650 },
+    },
+    Key {
+        name: CAPTURE,
+        description: "What the audit log keeps of arguments and results, by tool: a JSON object such as {\"*\": \"DIGEST\", \"pay\": \"CONTENT\"}; SUMMARY for the rest.",
+        default: "{}",
+        form: Form::Captures,
     },
     Key {
         name: SECOND_PERSON,
@@ -147,7 +156,7 @@ impl Key {
             Form::Integer { .. } => "integer",
             Form::Choice(_) => "string",
             Form::Secret { .. } => "secret",
-            Form::Claims => "json",
+            Form::Claims | Form::Captures => "json",
         }
     }
 
@@ -168,6 +177,7 @@ impl Key {
                 let fits = (1..=max_bytes).contains(&text.len()) && !text.chars().any(char::is_control);
                 (fits, format!("must have 1 to {max_bytes} bytes without control characters"))
             }
+            Form::Captures => (Captures::read(text).is_some(), Captures::EXPECTED.to_owned()),
             Form::Claims => match TokenClaims::read(text) {
                 Ok(_) => (true, String::new()),
                 Err(expected) => (false, format!("must be {expected}")),

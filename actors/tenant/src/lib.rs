@@ -37,6 +37,7 @@
 
 mod book;
 mod bucket;
+mod capture;
 mod ceilings;
 mod change;
 mod config;
@@ -73,6 +74,7 @@ mod usage;
 mod wire;
 mod wiring;
 
+pub use capture::Capture;
 pub use change::{
     NewTenant, create, create_platform, delete, get, list, pack, resolve, resume, suspend, unpack,
     update_quotas,

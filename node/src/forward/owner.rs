@@ -168,6 +168,8 @@ impl Owner {
             principal: ask.by_principal_id.parse().ok(),
             decision: ask.decision_id.parse().ok(),
             revision: Revision(ask.revision),
+            // They are in the record of the node that asks, under the same decision.
+            policies: Vec::new(),
             source_ip: ask.source_ip,
             user_agent: ask.user_agent,
             correlation_id: ask.correlation_id,

@@ -87,6 +87,7 @@ pub(crate) fn origin(granted: &Granted) -> Origin {
         principal: Some(caller.principal_id()),
         decision: Some(granted.permit().decision()),
         revision: granted.permit().revision(),
+        policies: granted.permit().policies().to_vec(),
         source_ip: caller.source().ip.map(|ip| ip.to_string()).unwrap_or_default(),
         user_agent: caller.source().user_agent.clone(),
         correlation_id: caller.source().correlation_id.clone(),
