@@ -1,4 +1,4 @@
-use std::collections::BTreeSet;
+use std::{borrow::Cow, collections::BTreeSet};
 
 use aesp_proto::{
     DecisionId, PrincipalId, SessionId,
@@ -115,7 +115,12 @@ impl Filter {
                 || event.metadata.get(fields::TRACE_ID).is_some_and(|id| self.trace_ids.contains(id)))
             && (self.policies.is_empty() || policies_of(event).any(|policy| one_of(&self.policies, policy)))
             && self.min_risk.is_none_or(|least| event.risk_score >= least)
-            && (self.words.is_empty() || self.words.is_subset(&words_of(event)))
+            && (self.words.is_empty() || self.has_words(event))
+    }
+
+    fn has_words(&self, event: &AuditEvent) -> bool {
+        let found = words_of(event);
+        self.words.iter().all(|word| found.contains(word.as_str()))
     }
 }
 
@@ -138,13 +143,13 @@ pub fn tool(resource: &str) -> Option<&str> {
 pub fn words(text: &str) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     collect(text, &mut found);
-    found
+    found.into_iter().map(Cow::into_owned).collect()
 }
 
 /// Returns the words by which an event can be found: those of its resource, its reason and the values of its fields, at most
 /// 128 in all.
 #[must_use]
-pub fn words_of(event: &AuditEvent) -> BTreeSet<String> {
+pub fn words_of(event: &AuditEvent) -> BTreeSet<Cow<'_, str>> {
     let mut found = BTreeSet::new();
     collect(&event.resource, &mut found);
     collect(&event.reason, &mut found);
@@ -161,13 +166,18 @@ pub fn words_of(event: &AuditEvent) -> BTreeSet<String> {
     found
 }
 
-fn collect(text: &str, found: &mut BTreeSet<String>) {
+fn collect<'t>(text: &'t str, found: &mut BTreeSet<Cow<'t, str>>) {
     for word in text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()) {
         if found.len() >= WORDS {
             return;
         }
-        let word = word.to_lowercase();
-        found.insert(word[..word.floor_char_boundary(WORD_BYTES)].to_owned());
+        if word.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit()) {
+            found.insert(word[..word.len().min(WORD_BYTES)].into());
+            continue;
+        }
+        let mut word = word.to_lowercase();
+        word.truncate(word.floor_char_boundary(WORD_BYTES));
+        found.insert(word.into());
     }
 }
 
@@ -185,7 +195,7 @@ mod tests {
         let mut event = AuditEvent { reason: "too MANY".into(), ..AuditEvent::default() };
         event.metadata.insert("name".into(), "value".into());
         event.metadata.insert("arguments_digest".into(), "00ff".into());
-        assert_eq!(words_of(&event), set(&["too", "many", "value"]));
+        assert_eq!(Vec::from_iter(words_of(&event)), ["many", "too", "value"]);
         event.reason = (0..1_000).map(|n| format!("w{n} ")).collect();
         assert_eq!(words_of(&event).len(), WORDS);
         assert!(words(&"ü".repeat(1_000)).iter().all(|word| word.len() <= WORD_BYTES));

@@ -75,8 +75,8 @@ impl Query {
         if !in_time || !self.filter.admits_leaf(leaf) {
             return None;
         }
-        let event = view::event(leaf, keys);
-        self.filter.admits_inside(&event).then_some(event)
+        let inside = view::inside(leaf, keys);
+        self.filter.admits_inside(&inside).then(|| view::whole(leaf, inside))
     }
 
     /// Returns how many events a page has.

@@ -62,6 +62,12 @@ impl Opener {
         view::event(leaf, &self.0)
     }
 
+    /// As [`event`](Self::event), with nothing of what the leaf says in the open.
+    #[must_use]
+    pub fn inside(&self, leaf: &AuditLeaf) -> AuditEvent {
+        view::inside(leaf, &self.0)
+    }
+
     /// Returns the readable event if the query asks for it.
     #[must_use]
     pub fn admit(&self, query: &Query, leaf: &AuditLeaf) -> Option<AuditEvent> {

@@ -88,7 +88,12 @@ enum Shut {
 
 /// Returns the readable event of a leaf.
 pub(crate) fn event(leaf: &AuditLeaf, keys: &Keys) -> AuditEvent {
-    let mut event = AuditEvent {
+    whole(leaf, inside(leaf, keys))
+}
+
+/// Adds the open part of a leaf to what was [`inside`].
+pub(crate) fn whole(leaf: &AuditLeaf, inside: AuditEvent) -> AuditEvent {
+    AuditEvent {
         event_id: text::<_>(EventId::from_slice(&leaf.event_id)),
         timestamp_ms: leaf.timestamp_ms,
         event_type: leaf.event_type,
@@ -102,8 +107,13 @@ pub(crate) fn event(leaf: &AuditLeaf, keys: &Keys) -> AuditEvent {
         external: leaf.external,
         count: leaf.count,
         on_behalf_of: text(PrincipalId::from_slice(&leaf.on_behalf_of)),
-        ..AuditEvent::default()
-    };
+        ..inside
+    }
+}
+
+/// Returns the sealed part alone: to spell out the ids is wasted on an event that nobody is shown.
+pub(crate) fn inside(leaf: &AuditLeaf, keys: &Keys) -> AuditEvent {
+    let mut event = AuditEvent::default();
     if leaf.sealed.is_empty() {
         return event;
     }

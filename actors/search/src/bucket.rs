@@ -1,8 +1,6 @@
 //! Which events of a segment have which term. A segment's terms are spread over [`BUCKETS`] rows by the first byte of their
 //! blind, so that a search reads of each segment only what may have its terms, and those lie side by side.
 
-use std::collections::BTreeMap;
-
 use aesp_storage::{Kind, TenantKeys};
 
 use crate::{
@@ -38,7 +36,8 @@ impl Term {
 }
 
 /// Packs the terms of one segment into its rows; also those without any, so that one that is gone is missed.
-pub(crate) fn pack(terms: BTreeMap<Term, Vec<u16>>) -> Vec<Vec<u8>> {
+pub(crate) fn pack(mut terms: Vec<(Term, Vec<u16>)>) -> Vec<Vec<u8>> {
+    terms.sort_unstable();
     let mut rows = vec![Vec::new(); BUCKETS];
     for (term, events) in terms {
         let row = &mut rows[usize::from(term.bucket())];
@@ -51,8 +50,13 @@ pub(crate) fn pack(terms: BTreeMap<Term, Vec<u16>>) -> Vec<Vec<u8>> {
 /// Adds the events with one of the terms to `found`; the terms are those of this row.
 pub(crate) fn look_up(row: &[u8], terms: &[Term], found: &mut Ordinals) -> Result<(), Malformed> {
     let mut reader = Reader(row);
+    let last = terms.iter().map(Term::rest).max();
     while !reader.is_empty() {
         let hash = reader.take(HASH_BYTES)?;
+        // A row is in the order of its terms.
+        if Some(hash) > last {
+            break;
+        }
         let wanted = terms.iter().any(|term| term.rest() == hash);
         ordinals::unpack(&mut reader, wanted.then_some(&mut *found))?;
     }
@@ -66,11 +70,8 @@ mod tests {
     #[test]
     fn terms_are_found_in_their_rows() {
         let term = |first: u8, last: u8| Term([first, 0, 0, 0, 0, 0, 0, last]);
-        let terms = BTreeMap::from([
-            (term(0, 1), vec![0, 1, 2, 4_095]),
-            (term(0, 2), vec![7]),
-            (term(255, 1), vec![8]),
-        ]);
+        let terms =
+            Vec::from([(term(0, 1), vec![0, 1, 2, 4_095]), (term(0, 2), vec![7]), (term(255, 1), vec![8])]);
         let rows = pack(terms);
         assert_eq!(rows.len(), BUCKETS);
         let look = |bucket: usize, terms: &[Term]| {

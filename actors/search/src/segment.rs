@@ -1,14 +1,11 @@
 //! A segment: made of events, written, read again.
 
-use std::collections::BTreeMap;
-
 use aesp_audit::{Opener, Position, Stored};
 use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Error as StoreError, Row, Transaction};
 
 use crate::{
-    Error,
-    bucket::{self, Term},
+    Error, bucket,
     cells::{Cells, Counter},
     places,
     rows::{CountsRow, Packed, Place, PlacesRow, SegmentRow, TermsKey, TermsRow},
@@ -32,22 +29,16 @@ pub(crate) async fn write(
     let keys = tx.tenant_keys(tenant).await?;
     let mut opener = Opener::load(tx, tenant).await?;
     opener.learn(tx, events.iter().map(|stored| &stored.leaf)).await?;
-    let (mut terms, mut known, mut counter) =
-        (BTreeMap::<Term, Vec<u16>>::new(), Terms::default(), Counter::default());
+    let (mut terms, mut counter) = (Terms::default(), Counter::default());
     for (ordinal, stored) in (0_u16..).zip(events) {
-        let event = opener.event(&stored.leaf);
+        let event = opener.inside(&stored.leaf);
         counter.add(stored, &event);
-        known.of(&keys, &stored.leaf, &event, |term| {
-            let ordinals = terms.entry(term).or_default();
-            if ordinals.last() != Some(&ordinal) {
-                ordinals.push(ordinal);
-            }
-        });
+        terms.add(&keys, ordinal, &stored.leaf, &event);
         if usize::from(ordinal) % TURN_EVENTS == TURN_EVENTS - 1 {
             tokio::task::yield_now().await;
         }
     }
-    for (bucket, row) in (0_u8..=u8::MAX).zip(bucket::pack(terms)) {
+    for (bucket, row) in (0_u8..=u8::MAX).zip(bucket::pack(terms.finish())) {
         tx.put(tenant, &TermsKey { bucket, segment: number }, &TermsRow(Packed(row))).await?;
     }
     let positions: Vec<Position> = events.iter().map(|stored| stored.position).collect();

@@ -11,25 +11,19 @@ use crate::bucket::Term;
 
 const RISK_BANDS: f64 = 10.0;
 
-/// Makes the terms of events, and remembers those of a segment: the same ones come again and again.
+/// Gathers which events of a segment have which term. Each term is blinded once: the same ones come again and again.
 #[derive(Default)]
 pub(crate) struct Terms {
-    known: HashMap<String, Term>,
+    events: HashMap<String, (Term, Vec<u16>)>,
     text: String,
 }
 
 impl Terms {
-    /// Calls `each` with every term of the event; with some of them twice.
-    pub(crate) fn of(
-        &mut self,
-        keys: &TenantKeys,
-        leaf: &AuditLeaf,
-        event: &AuditEvent,
-        mut each: impl FnMut(Term),
-    ) {
+    /// Adds the next event, of which only the sealed part need be given beside its leaf.
+    pub(crate) fn add(&mut self, keys: &TenantKeys, ordinal: u16, leaf: &AuditLeaf, event: &AuditEvent) {
         let mut put = |sort: char, value: &str| {
             if !value.is_empty() {
-                each(self.term(keys, sort, value));
+                self.put(keys, ordinal, sort, value);
             }
         };
         put('t', &leaf.event_type.to_string());
@@ -55,16 +49,22 @@ impl Terms {
         words_of(event).iter().for_each(|word| put('w', word));
     }
 
-    fn term(&mut self, keys: &TenantKeys, sort: char, value: &str) -> Term {
+    fn put(&mut self, keys: &TenantKeys, ordinal: u16, sort: char, value: &str) {
         self.text.clear();
         self.text.push(sort);
         self.text.push_str(value);
-        if let Some(term) = self.known.get(&self.text) {
-            return *term;
+        match self.events.get_mut(&self.text) {
+            Some((_, events)) if events.last() == Some(&ordinal) => {}
+            Some((_, events)) => events.push(ordinal),
+            None => {
+                self.events.insert(self.text.clone(), (Term::new(keys, &self.text), vec![ordinal]));
+            }
         }
-        let term = Term::new(keys, &self.text);
-        self.known.insert(self.text.clone(), term);
-        term
+    }
+
+    /// Returns each term with its events; two that are blinded alike stay two.
+    pub(crate) fn finish(self) -> Vec<(Term, Vec<u16>)> {
+        self.events.into_values().collect()
     }
 }
 

@@ -43,6 +43,11 @@ impl<'a> Reader<'a> {
 
     /// Takes a number that fits in `T`.
     pub(crate) fn number<T: TryFrom<u128>>(&mut self) -> Result<T, Malformed> {
+        // Nearly all have one byte.
+        if let [small @ ..0x80, rest @ ..] = self.0 {
+            self.0 = rest;
+            return T::try_from(u128::from(*small)).map_err(|_| Malformed);
+        }
         T::try_from(self.wide()?).map_err(|_| Malformed)
     }
 
