@@ -98,6 +98,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
             Box::new(move |round| Filter { words: BTreeSet::from([format!("nowhere{round}")]), ..none() }),
         ),
     ];
+    println!("goals at 10 million: p95 of a page 50 ms, a count by hour and outcome 500 ms");
     for (what, filter) in &searches {
         let (mut times, mut found) = (Vec::new(), 0);
         for round in 0..ROUNDS {
@@ -114,7 +115,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
     ];
     for (what, by) in counts {
         let (mut times, mut lines) = (Vec::new(), 0);
-        for _ in 0..10 {
+        // That by principals takes seconds.
+        for _ in 0..if by == [GroupBy::Principal] { 1 } else { 10 } {
             let begun = Instant::now();
             let mut cursor = String::new();
             loop {
