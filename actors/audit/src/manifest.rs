@@ -47,6 +47,9 @@ pub struct Part {
     pub events: u64,
     /// When it was read.
     pub exported_at_ms: Timestamp,
+    /// The tree head of the tenant's log then, a signed note; nothing if none was sealed yet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checkpoint: Option<String>,
     /// The SHA-256 of the part's bytes.
     digest: Base64,
 }
@@ -69,6 +72,7 @@ impl Part {
             events_before: 0,
             events: 0,
             exported_at_ms: Timestamp(0),
+            checkpoint: None,
             digest: Base64(sha256(&[bytes]).to_vec()),
         }
     }
@@ -176,6 +180,8 @@ pub struct ManifestReport {
     pub bytes: u64,
     /// Whether the export came to its end. If not, it broke off after the last part.
     pub complete: bool,
+    /// The tree head that the last part names; its own signature was not looked at.
+    pub checkpoint: Option<String>,
     /// The keys that signed.
     pub keys: Vec<PublicKey>,
     /// Whether they were compared with keys that the verifier brought. If not, anybody may have made file and manifest.
@@ -216,6 +222,7 @@ pub fn verify_manifest(
         events: checked.last.events_before + checked.last.events,
         bytes: checked.last.offset + checked.last.bytes,
         complete: checked.last.upto.is_empty(),
+        checkpoint: checked.last.checkpoint,
         keys: checked.keys,
         trusted: !trusted.is_empty(),
     })

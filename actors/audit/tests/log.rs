@@ -416,3 +416,46 @@ async fn a_restored_store_goes_on_in_a_new_origin_that_verifies_with_the_old() {
     assert_eq!(data_encoding::BASE64.encode(&named), head, "the head that the last trailer before names");
     assert!(told["last_commit"].starts_with("00000001"), "of the old epoch");
 }
+
+#[tokio::test]
+async fn an_event_that_is_too_large_fails_alone() {
+    let world = World::new();
+    let tenant = world.tenant().await;
+    let (recorder, _duty) = world.recorder().await;
+    let mut large = world.event(tenant, "large");
+    large.details.fields = (0..20).map(|number| (number.to_string(), "x".repeat(4_000))).collect();
+    let (refused, beside) =
+        tokio::join!(recorder.append(vec![large]), recorder.append(vec![world.event(tenant, "beside")]));
+    assert!(matches!(refused, Err(Error::EventTooLarge { limit_bytes: 65_535, .. })), "{refused:?}");
+    beside.unwrap();
+    assert_eq!(world.actions(tenant).await, ["beside"]);
+    assert_eq!(world.verified(tenant).await.events, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn nothing_piles_up_while_the_store_stalls_for_a_minute() {
+    let world = World::new();
+    let tenant = world.tenant().await;
+    let (store, _engine, faults) = world.store.with_faults();
+    let options = Options { tenant_units: 100, batch_units: 10, ..Options::default() };
+    let (recorder, _duty) = world.recorder_on(store, options).await;
+    recorder.append(vec![world.event(tenant, "before")]).await.unwrap();
+    faults.stall(true);
+    // Each event that is still in memory holds it once.
+    let payload: Arc<[u8]> = Arc::from(*b"{}");
+    let mut callers = tokio::task::JoinSet::new();
+    for _ in 0..6_000 {
+        let (recorder, mut event) = (recorder.clone(), world.event(tenant, "during"));
+        event.details.arguments = Some(bytes::Bytes::from_owner(Arc::clone(&payload)));
+        callers.spawn(async move { recorder.append(vec![event]).await });
+        tokio::time::sleep(Duration::from_millis(10)).await;
+        let held = Arc::strong_count(&payload) - 1;
+        assert!(held <= 110, "{held} events are held");
+    }
+    assert!(callers.join_all().await.iter().all(Result::is_err));
+    faults.stall(false);
+    tokio::time::advance(Duration::from_secs(10)).await;
+    recorder.append(vec![world.event(tenant, "after")]).await.unwrap();
+    assert_eq!(world.actions(tenant).await, ["before", "after"]);
+    assert_eq!(world.verified(tenant).await.events, 2);
+}

@@ -2,12 +2,14 @@
 
 use std::{fs, path::Path, time::Duration};
 
+use aesp_merkle::Checkpoint;
 use aesp_sdk::{Credentials, Error, ErrorCode, Session, v1};
 use aesp_tests::{
     Bao, Contract, DEADLINE, HOUR, Host, HostOptions, Trio, Worker, World, bao, command::json_of, peers,
     scrape, soon, until,
 };
 use anyhow::ensure;
+use data_encoding::{BASE64, HEXLOWER};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
@@ -326,4 +328,48 @@ async fn a_tenant_whose_keys_are_destroyed_can_not_be_read_by_anyone() {
     let events = world.administrator.audit().query_events(query).await.unwrap().into_inner().events;
     assert!(!events.is_empty());
     assert!(DEADLINE > LIFE);
+}
+
+#[tokio::test]
+async fn the_log_is_signed_in_the_key_manager_and_verifies_across_a_rotation() {
+    const KEY: &str = "transit/keys/aesp-log";
+    if let Err(error) = bao::binary() {
+        return peers::skip(&error.to_string());
+    }
+    let bao = Bao::start().await.unwrap();
+    bao.run(&["write", KEY, "type=ed25519"]).await.unwrap();
+    let mut init = bao.settings(&bao.token("token", &["-period=1h"]).await.unwrap());
+    init.push("keys.vault.log_key=aesp-log".into());
+    let world = World::with(HostOptions { init, ..HostOptions::default() }).await.unwrap();
+    let audit = async |arguments: &[&str]| {
+        let mut command = world.host.command();
+        command.env("AESP_API_KEY", world.host.administrator_key()).arg("audit").args(arguments);
+        json_of(command).await
+    };
+    assert!(audit(&["key", "rotate"]).await.unwrap_err().to_string().contains("make a new version"));
+    bao.run(&["write", "-f", &format!("{KEY}/rotate")]).await.unwrap();
+    audit(&["key", "rotate"]).await.unwrap();
+    let versions = bao.run(&["read", KEY]).await.unwrap()["data"]["keys"].take();
+    let public = |version: &str| -> [u8; 32] {
+        BASE64
+            .decode(versions[version]["public_key"].as_str().unwrap().as_bytes())
+            .unwrap()
+            .try_into()
+            .unwrap()
+    };
+
+    let (folder, mut tries) = (world.host.folder().display().to_string(), 0);
+    until("a manifest names a tree head that the second version signed", async || {
+        tries += 1;
+        let file = format!("{folder}/{tries}.csv");
+        audit(&["export", "-t", "acme", "-f", &file, "--format", "csv"]).await?;
+        let report = audit(&["verify", &file, "--manifest", &format!("{file}.manifest")]).await?;
+        Ok(Checkpoint::open(report["checkpoint"].as_str().unwrap_or_default(), public("2"))?)
+    })
+    .await
+    .unwrap();
+    let file = format!("{folder}/log.jsonl");
+    fs::write(&file, world.acme.export().await.unwrap()).unwrap();
+    let report = audit(&["verify", &file, "--log-key", &HEXLOWER.encode(&public("1"))]).await.unwrap();
+    assert_eq!(report["checkpoints_trusted"], true, "{report}");
 }

@@ -69,6 +69,7 @@ mod start_up;
 mod streams;
 mod support;
 mod tokens;
+mod traces;
 mod tutorial;
 mod upgrade;
 mod witnesses;

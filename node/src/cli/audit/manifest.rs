@@ -29,6 +29,7 @@ pub(super) fn verify(ctx: &Context, file: &Path, manifest: &Path, keys: &[Public
         "events": report.events,
         "bytes": report.bytes,
         "parts": report.parts,
+        "checkpoint": report.checkpoint,
         "keys": keys,
         "trusted": report.trusted,
     }))?;

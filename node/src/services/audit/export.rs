@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use aesp_audit::{Asked, ManifestSigner, Part, Query, TimeRange};
+use aesp_audit::{Asked, ManifestSigner, Part, Query, TimeRange, checkpoints};
 use aesp_audit_formats::Format;
 use aesp_call::Granted;
 use aesp_proto::{
@@ -146,6 +146,9 @@ impl Exporting {
         part.events_before = self.events;
         part.events = found.page.events.len() as u64;
         part.exported_at_ms = self.context.clock.now();
+        let tenant = self.query.tenant;
+        let head = self.context.store.run(move |tx| Box::pin(checkpoints::last(tx, tenant))).await?;
+        part.checkpoint = head.map(|kept| kept.note);
         let line = self.signer.line(&part)?;
         self.offset += part.bytes;
         self.events += part.events;
