@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use aesp_identity::Subject;
 use aesp_proto::{Error, ErrorCode, v1::FunctionResult};
 use aesp_runtime::Enclosed;
 use aws_lc_rs::constant_time::verify_slices_are_equal;
@@ -20,6 +21,8 @@ use crate::{
 };
 
 const STATE: &str = "requestState";
+/// Begins the name of a credential that is not stored: the Host says who calls, to whoever the rest of it names.
+const AUDIENCE: &str = "audience:";
 
 impl Running<'_> {
     /// Returns what goes with the call beside its arguments.
@@ -108,6 +111,21 @@ impl Standing {
         let caller = self.behalf.as_ref().unwrap_or(&self.caller);
         let owner = caller.on_behalf_of().unwrap_or(caller.principal_id());
         let (tenant, now, wanted) = (caller.tenant(), calls.access().clock.now(), name.to_owned());
+        if let Some(audience) = name.strip_prefix(AUDIENCE) {
+            let actor = caller.on_behalf_of().map(|_| caller.principal_id());
+            let subject = Subject { tenant, principal: owner, actor };
+            let token = calls.access().authenticator.tokens.issue_subject(subject, audience, now).map_err(
+                |error| {
+                    Error::new(
+                        ErrorCode::ConfigurationError,
+                        "no token can be made for the audience of the tool",
+                    )
+                    .remedy("have its contract name an audience that is not the Host's own")
+                    .because(error)
+                },
+            )?;
+            return Ok(Some(token.as_str().into()));
+        }
         let found = calls.store().run(move |tx| {
             let wanted = wanted.clone();
             Box::pin(async move { aesp_identity::use_credential(tx, tenant, owner, &wanted, now).await })

@@ -23,12 +23,15 @@ pub(crate) enum Purpose {
     Access,
     /// One node's word to another about a client's certificate.
     Voucher,
+    /// Who makes a call, for another authorization server. The Host takes none.
+    Subject,
 }
 
 impl Purpose {
     fn media_type(self) -> &'static str {
         match self {
             Self::Access => "at+jwt",
+            Self::Subject => "aesp-subject+jwt",
             Self::Voucher => "aesp-voucher+jwt",
         }
     }

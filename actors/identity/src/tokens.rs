@@ -11,7 +11,7 @@ use tokio::sync::Mutex;
 use zeroize::Zeroizing;
 
 use crate::{
-    Claims, ClientKey, Error, Grant, Principal, Refusal,
+    Claims, ClientKey, Error, Grant, Principal, Refusal, Subject,
     claims::{Represented, WireClaims, issuer_of, whole_seconds},
     key_set::{KeySet, Purpose},
     keys,
@@ -278,6 +278,22 @@ impl Tokens {
         let claims = Arc::new(claims);
         self.verified.insert(hash, Verified { claims: Arc::clone(&claims), keys: Arc::clone(&keys) });
         Ok(claims)
+    }
+
+    /// Tells another authorization server who makes a call, for ten minutes at most.
+    ///
+    /// # Errors
+    /// [`Error::Token`] if the audience is none, or that of access tokens; as [`Tokens::issue`].
+    pub fn issue_subject(
+        &self,
+        subject: Subject,
+        audience: &str,
+        now: Timestamp,
+    ) -> Result<Zeroizing<String>, Error> {
+        if audience.is_empty() || audience == self.options.audience {
+            return Err(Error::Token(Refusal::Audience));
+        }
+        self.keys.load().sign(Purpose::Subject, &subject.claims(&self.options.issuer, audience, now))
     }
 
     /// Vouches to another node, for a minute, that a client connected to `gateway` showed this certificate.

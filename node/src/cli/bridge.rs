@@ -1,7 +1,8 @@
 use std::{collections::BTreeMap, path::PathBuf};
 
 use aesp_bridge::{
-    Abilities, BridgeOptions, Confinement, Files, Late, Limits, McpCommand, McpEndpoint, Selection, Upstream,
+    Abilities, BridgeOptions, Confinement, Exchange, Files, Late, Limits, McpCommand, McpEndpoint, Selection,
+    Upstream,
 };
 use aesp_keys::{SecretRef, Secrets};
 use aesp_proto::{Error, ErrorCode};
@@ -44,6 +45,7 @@ struct Server {
     #[serde(default = "yes")]
     network: bool,
     credential_in: Option<String>,
+    exchange: Option<TokenEndpoint>,
     #[serde(default)]
     may_ask: Vec<Asking>,
 }
@@ -78,6 +80,29 @@ struct Reach {
     read: Vec<PathBuf>,
     #[serde(default)]
     write: Vec<PathBuf>,
+}
+
+/// Where callers' credentials are exchanged.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct TokenEndpoint {
+    url: String,
+    ca: Option<PathBuf>,
+    #[serde(default)]
+    headers: BTreeMap<String, SecretRef>,
+    #[serde(default)]
+    parameters: BTreeMap<String, String>,
+    #[serde(default)]
+    secrets: BTreeMap<String, SecretRef>,
+}
+
+impl TokenEndpoint {
+    fn into_exchange(self) -> Result<Exchange, Error> {
+        let mut endpoint = McpEndpoint::new(&self.url)?;
+        endpoint.ca = self.ca;
+        endpoint.headers = late(self.headers);
+        Ok(Exchange { endpoint, parameters: self.parameters, secrets: late(self.secrets) })
+    }
 }
 
 fn yes() -> bool {
@@ -138,6 +163,10 @@ impl Server {
         };
         let mut options = BridgeOptions::new(upstream);
         options.selection = Selection { prefix: self.prefix, include: self.include };
+        if self.exchange.is_some() && self.credential_in.is_none() {
+            return Err(Failure::usage("the exchanged token would be shown nowhere", "add credential_in"));
+        }
+        options.exchange = self.exchange.map(TokenEndpoint::into_exchange).transpose()?;
         options.shown_in = self.credential_in;
         Ok(options)
     }
@@ -197,6 +226,7 @@ mod tests {
             "[[servers]]\nurl = \"http://elsewhere.example\"",
             "[[servers]]\ncommand = [\"a\"]\nsecrets = { TOKEN = \"s3cr3t\" }",
             "[[servers]]\ncommand = [\"a\"]\nmemory = 1",
+            "[[servers]]\ncommand = [\"a\"]\nexchange = { url = \"https://b\" }",
         ] {
             assert!(refused(wrong), "{wrong}");
         }
@@ -213,6 +243,7 @@ mod tests {
         assert!(command.confinement.no_network && command.confinement.files.is_some());
         assert!(command.may_ask.elicitation && !command.may_ask.sampling);
         assert_eq!(git.shown_in.as_deref(), Some("GIT_TOKEN"));
+        assert_eq!(tools.exchange.as_ref().unwrap().parameters["client_id"], "aesp-bridge");
         assert!(matches!(&tools.upstream, Upstream::Http(endpoint) if endpoint.ca.is_some()));
     }
 }

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use crate::{
-    Error, Upstream,
+    Error, Exchange, Upstream,
     names::Names,
     pass::tool,
     personal::Personal,
@@ -29,6 +29,8 @@ pub struct BridgeOptions {
     /// The header, or the variable of a program, in which a caller's own credential is shown: it then has a server of its own. Without it,
     /// everybody is served by the one server.
     pub shown_in: Option<String>,
+    /// Where that credential is exchanged for the one that is shown; it is shown itself without.
+    pub exchange: Option<Exchange>,
     /// The pause before a server that ended is started again; doubled each time it does not last.
     pub restart_base: Duration,
     /// The longest such pause. A server that lasted longer starts from the shortest again.
@@ -45,6 +47,7 @@ impl BridgeOptions {
             upstream: upstream.into(),
             selection: Selection::default(),
             shown_in: None,
+            exchange: None,
             restart_base: Duration::from_millis(200),
             restart_longest: Duration::from_secs(30),
             entropy: Entropy::from_system(),
@@ -127,7 +130,8 @@ impl Bridge {
             };
             let line = watch::Sender::new(server.as_ref().map(Server::end));
             let shown_in = options.shown_in.clone();
-            let personal = shown_in.map(|shown_in| Personal::new(options.upstream.clone(), shown_in));
+            let personal = shown_in
+                .map(|shown_in| Personal::new(options.upstream.clone(), shown_in, options.exchange.clone()));
             let way = Line { shared: line.subscribe(), personal: personal.clone() };
             runtime = runtime.tools(offered.iter().map(|(name, behind)| tool(name, behind, way.clone())));
             begun.push(Begun { options, server, offered, line, personal });

@@ -1,7 +1,7 @@
 use std::{collections::BTreeMap, env, ffi::OsString, path::PathBuf};
 
 use aesp_mcp::Abilities;
-use process_wrap::tokio::{CommandWrap, KillOnDrop, ProcessGroup};
+use process_wrap::tokio::{CommandWrap, KillOnDrop, ProcessSession};
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
 use secrecy::{ExposeSecret, SecretString};
 use tokio::process::Command;
@@ -74,13 +74,13 @@ impl McpCommand {
         Ok(Self { program, args: line.collect(), ..Self::default() })
     }
 
-    /// Returns the command in a process group of its own: Ctrl-C at a terminal reaches us only, and what a wrapper script
-    /// started is signalled with it.
+    /// Returns the command in a session and process group of its own: it has no terminal to read or to type into, Ctrl-C reaches us only,
+    /// and what a wrapper script started is signalled with it.
     pub(crate) fn to_group(&self, secrets: &BTreeMap<String, SecretString>) -> CommandWrap {
         let mut command = self.to_command();
         command.envs(secrets.iter().map(|(name, value)| (name, value.expose_secret())));
         let mut group = CommandWrap::from(command);
-        group.wrap(ProcessGroup::leader()).wrap(KillOnDrop);
+        group.wrap(ProcessSession).wrap(KillOnDrop);
         group
     }
 
@@ -100,6 +100,13 @@ impl McpCommand {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn a_program_leads_a_session_without_a_terminal() {
+        let leads = "read -r pid _ _ _ _ session terminal _ < /proc/$$/stat; [ $session = $pid ] && [ $terminal = 0 ]";
+        let mut group = McpCommand::new(["sh", "-c", leads]).unwrap().to_group(&BTreeMap::new());
+        assert!(group.spawn().unwrap().wait().await.unwrap().success());
+    }
 
     #[test]
     fn only_allowed_variables_pass() {

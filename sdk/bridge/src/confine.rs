@@ -12,7 +12,7 @@ use tokio::runtime::Handle;
 /// What programs need of a system to start at all.
 const SYSTEM: [&str; 9] = ["/usr", "/lib", "/lib64", "/bin", "/sbin", "/etc", "/opt", "/proc", "/dev"];
 /// What they may write to of it.
-const SINKS: [&str; 4] = ["/dev/null", "/dev/zero", "/dev/urandom", "/dev/tty"];
+const SINKS: [&str; 3] = ["/dev/null", "/dev/zero", "/dev/urandom"];
 /// What a kernel must know; what newer ones know besides is asked of them, too.
 const LEAST: ABI = ABI::V2;
 const MOST: ABI = ABI::V6;
@@ -69,7 +69,8 @@ impl Confinement {
         }
         match &self.files {
             Some(files) => files.take_on(),
-            None => Ok(()),
+            // Who writes another process's memory has its network. Any domain of landlock, also one of all files, shuts those outside it.
+            None => Files { read: Vec::new(), write: vec!["/".into()] }.take_on(),
         }
     }
 }
@@ -121,7 +122,7 @@ impl Files {
             let next = "it takes Linux 5.19 or newer with landlock: run the server in a container instead";
             io::Error::new(
                 io::ErrorKind::Unsupported,
-                format!("its files can't be limited ({error}); {next}"),
+                format!("it can't be kept from other files and processes ({error}); {next}"),
             )
         })
     }
@@ -172,6 +173,29 @@ mod tests {
         let nowhere = Files { read: vec![folder.path().join("missing")], write: vec![] };
         let nowhere = Confinement { files: Some(nowhere), no_network: false };
         assert!(nowhere.spawn(|| Command::new("true").output()).is_err());
+    }
+
+    #[tokio::test]
+    async fn a_program_without_a_network_reaches_no_other_process() {
+        let confined = Confinement { files: None, no_network: true };
+        // Of the same user and with as few privileges: nothing else stands between the two.
+        let other =
+            confined.spawn(|| tokio::process::Command::new("sleep").arg("60").kill_on_drop(true).spawn());
+        let other = other.expect("starts");
+        let opens = |process: &str, part: &str| {
+            let open = format!("exec < /proc/{process}/{part}");
+            confined
+                .spawn(|| Command::new("bash").args(["-c", &open]).output())
+                .expect("starts")
+                .status
+                .success()
+        };
+        for part in ["mem", "environ"] {
+            assert!(opens("self", part), "its own {part}");
+            assert!(!opens(&other.id().expect("runs").to_string(), part), "another's {part}");
+        }
+        let folder = tempfile::tempdir().expect("is made");
+        assert_eq!(ran(&confined, "touch", &folder.path().join("new")), Some(true), "files are not limited");
     }
 
     #[tokio::test]

@@ -26,6 +26,14 @@ pub enum Error {
         /// Why.
         reason: String,
     },
+    /// A caller's credential was not exchanged for a token.
+    #[error("`{url}` gave no token: {reason}")]
+    Exchange {
+        /// The token endpoint.
+        url: String,
+        /// Why.
+        reason: String,
+    },
     /// It runs, but does not speak MCP on its standard input and output; see what it wrote to standard error.
     #[error("`{program}` did not answer as an MCP server does")]
     Handshake {
@@ -73,7 +81,9 @@ impl Error {
             Self::NoCommand | Self::Spawn { .. } | Self::Address { .. } | Self::UnknownTool { .. } => {
                 ErrorCode::ConfigurationError
             }
-            Self::Handshake { .. } | Self::Silent { .. } | Self::List { .. } => ErrorCode::TransportError,
+            Self::Handshake { .. } | Self::Silent { .. } | Self::List { .. } | Self::Exchange { .. } => {
+                ErrorCode::TransportError
+            }
             Self::Runtime(error) => error.code(),
         }
     }
@@ -83,7 +93,7 @@ impl Error {
     pub fn is_retryable(&self) -> bool {
         match self {
             Self::Runtime(error) => error.is_retryable(),
-            Self::Handshake { .. } | Self::Silent { .. } | Self::List { .. } => true,
+            Self::Handshake { .. } | Self::Silent { .. } | Self::List { .. } | Self::Exchange { .. } => true,
             Self::NoCommand | Self::Spawn { .. } | Self::Address { .. } | Self::UnknownTool { .. } => false,
         }
     }
@@ -108,6 +118,9 @@ impl From<Error> for aesp_proto::Error {
             }
             Error::UnknownTool { .. } => {
                 "correct the include list; `aesp tool import mcp` shows what there is"
+            }
+            Error::Exchange { .. } => {
+                "have the authorization server trust the tenant's issuer and know the caller"
             }
             Error::Runtime(_) => "",
         };

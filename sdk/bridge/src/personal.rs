@@ -13,10 +13,11 @@ use tokio::{
     sync::OnceCell,
     time::{Instant, sleep_until},
 };
+use tokio_util::task::AbortOnDropHandle;
 use tracing::warn;
 
 use crate::{
-    Upstream,
+    Error, Exchange, Upstream,
     server::{End, Server},
 };
 
@@ -35,6 +36,7 @@ struct Known {
     upstream: Upstream,
     /// The header or variable that shows the credential.
     shown_in: String,
+    exchange: Option<Exchange>,
     servers: Mutex<HashMap<Key, Held>>,
 }
 
@@ -42,31 +44,37 @@ struct Held {
     /// Calls that run have it, too.
     server: Arc<OnceCell<Server>>,
     used: Instant,
+    /// From when on the token that the server was given is too old for new calls.
+    stale: Option<Instant>,
+    _retiring: AbortOnDropHandle<()>,
 }
 
 impl Held {
+    fn is_idle(&self) -> bool {
+        Arc::strong_count(&self.server) == 1
+    }
+
     /// Returns until when the server is kept; nothing if that is over.
     fn kept_until(&self, now: Instant) -> Option<Instant> {
         if self.server.get().is_some_and(|server| server.end().peer.is_transport_closed()) {
             return None;
         }
-        let used = if Arc::strong_count(&self.server) > 1 { now } else { self.used };
-        Some(used + UNUSED).filter(|until| now < *until)
+        let used = if self.is_idle() { self.used } else { now };
+        let unused = used + UNUSED;
+        Some(self.stale.map_or(unused, |stale| stale.min(unused))).filter(|until| now < *until)
     }
 }
 
 impl Personal {
-    pub(crate) fn new(upstream: Upstream, shown_in: String) -> Self {
-        Self(Arc::new(Known { upstream, shown_in, servers: Mutex::default() }))
+    pub(crate) fn new(upstream: Upstream, shown_in: String, exchange: Option<Exchange>) -> Self {
+        Self(Arc::new(Known { upstream, shown_in, exchange, servers: Mutex::default() }))
     }
 
     /// Returns our end of the line to the caller's own server.
     pub(crate) async fn end(&self, credential: &SecretString) -> Result<End, ToolFailure> {
-        let server = self.held(Sha256::digest(credential.expose_secret()).into())?;
-        let started = server.get_or_try_init(|| async {
-            Server::start(&self.0.upstream.showing(&self.0.shown_in, credential)).await
-        });
-        match started.await {
+        let key = Sha256::digest(credential.expose_secret()).into();
+        let server = self.held(key)?;
+        match server.get_or_try_init(|| self.0.start(key, credential)).await {
             Ok(started) => Ok(started.end().keeping(Arc::clone(&server))),
             Err(error) => {
                 warn!(program = self.0.upstream.name(), %error, "mcp server does not start for a caller");
@@ -81,12 +89,25 @@ impl Personal {
         let now = Instant::now();
         servers.retain(|_, held| held.kept_until(now).is_some());
         if servers.len() >= MOST && !servers.contains_key(&key) {
-            let message = format!("the MCP server serves at most {MOST} callers with their own credentials");
-            return Err(ToolFailure::of_type(ToolFailure::UNAVAILABLE, message));
+            // Anybody can make credentials up: those with which no server started go first, then the longest idle.
+            let idle = servers.iter().filter(|(_, held)| held.is_idle());
+            let Some((&least, _)) = idle.min_by_key(|(_, held)| (held.server.initialized(), held.used))
+            else {
+                let message = format!(
+                    "the MCP server serves at most {MOST} callers with their own credentials at once"
+                );
+                return Err(ToolFailure::of_type(ToolFailure::UNAVAILABLE, message));
+            };
+            servers.remove(&least);
         }
         let held = servers.entry(key).or_insert_with(|| {
-            tokio::spawn(retire(Arc::downgrade(&self.0), key, now + UNUSED));
-            Held { server: Arc::default(), used: now }
+            let retiring = tokio::spawn(retire(Arc::downgrade(&self.0), key, now + UNUSED));
+            Held {
+                server: Arc::default(),
+                used: now,
+                stale: None,
+                _retiring: AbortOnDropHandle::new(retiring),
+            }
         });
         held.used = now;
         Ok(Arc::clone(&held.server))
@@ -94,6 +115,21 @@ impl Personal {
 }
 
 impl Known {
+    /// Starts a server with the credential, or with what that is exchanged for.
+    async fn start(&self, key: Key, credential: &SecretString) -> Result<Server, Error> {
+        let shown = match &self.exchange {
+            None => credential.clone(),
+            Some(exchange) => {
+                let (token, stale) = exchange.token_for(credential).await?;
+                if let Some(held) = self.servers().get_mut(&key) {
+                    held.stale = Some(stale);
+                }
+                token
+            }
+        };
+        Server::start(&self.upstream.showing(&self.shown_in, &shown)).await
+    }
+
     fn servers(&self) -> MutexGuard<'_, HashMap<Key, Held>> {
         self.servers.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -112,5 +148,25 @@ async fn retire(known: Weak<Known>, key: Key, mut until: Instant) {
                 return;
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::McpCommand;
+
+    #[tokio::test]
+    async fn the_longest_idle_makes_room_and_none_that_is_in_use() {
+        let personal = Personal::new(McpCommand::new(["false"]).unwrap().into(), "TOKEN".into(), None);
+        let mut running: Vec<_> =
+            (0..=u8::MAX).take(MOST).map(|number| personal.held([number; 32]).unwrap()).collect();
+        let newcomer = [u8::MAX; 32];
+        assert!(personal.held(newcomer).is_err(), "all are in use");
+        running.truncate(1);
+        personal.held([1; 32]).unwrap();
+        personal.held(newcomer).unwrap();
+        let kept = [0, 1, 2, 3].map(|number| personal.0.servers().contains_key(&[number; 32]));
+        assert_eq!((kept, personal.0.servers().len()), ([true, true, false, true], MOST));
     }
 }
