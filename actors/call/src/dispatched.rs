@@ -15,6 +15,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     Calls,
     ending::{Ending, outcome_unknown},
+    screened::Said,
     streamed::{Part, Parts, Streamed},
     validated::Permitted,
 };
@@ -219,6 +220,12 @@ impl Running<'_> {
                     continue;
                 }
             };
+            let contract = self.permitted.validated.contract.contract();
+            if let Some(said) = update.as_ref().and_then(|update| Said::in_update(contract, update))
+                && let Some(ending) = Box::pin(self.screen(said)).await
+            {
+                return (Attended::Ended(ending), Some(attempt));
+            }
             match update {
                 // What has streamed has run, whatever its Runtime says.
                 Some(Update::Result(result)) if result.not_run && self.streamed.count() == 0 => {

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use prost::Message;
 use tracing::warn;
 
-use crate::{Calls, calls::DispatchRow, captured};
+use crate::{Calls, calls::DispatchRow, captured, recorded::host_failure, screened::Said};
 
 /// Settles calls whose outcome is unknown from what Runtimes tell after the fact. Made before the pipeline, which needs the
 /// Runtimes, which need this.
@@ -93,7 +93,7 @@ impl Calls {
             return Ok(LateSettled::Unwanted);
         }
         let (settled, payload, digest) = match &result {
-            Some(result) => self.checked(tenant, &row.tool, &row.version, result).await?,
+            Some(result) => self.checked(&belongs, &row, result).await?,
             None => (Settled::Cancelled, Payload::default(), None),
         };
         let reason = match &result {
@@ -126,25 +126,46 @@ impl Calls {
         outcome: EventOutcome,
         reason: &str,
     ) -> Event {
-        let (entropy, kind) = (&self.access().entropy, EventType::ToolInvocation);
-        let mut event = Event::new(entropy, belongs.tenant, kind, "tool.settle", outcome);
+        let mut event = self.late_event(belongs, row, EventType::ToolInvocation, "tool.settle", outcome);
+        reason.clone_into(&mut event.details.reason);
+        event
+    }
+
+    fn late_event(
+        &self,
+        belongs: &DispatchRow,
+        row: &OutcomeRow,
+        kind: EventType,
+        action: &str,
+        outcome: EventOutcome,
+    ) -> Event {
+        let mut event = Event::new(&self.access().entropy, belongs.tenant, kind, action, outcome);
         event.session = Some(belongs.session);
         event.details.resource = format!("tool:{}@{}", row.tool, row.version);
         event.details.invocation_id.clone_from(&belongs.invocation);
-        event.details.reason = reason.to_owned();
         event
     }
 
     /// Checks a late result as a timely one is checked; one off schema counts as a failure.
     async fn checked(
         &self,
-        tenant: TenantId,
-        tool: &str,
-        version: &str,
+        belongs: &DispatchRow,
+        row: &OutcomeRow,
         result: &FunctionResult,
     ) -> Result<(Settled, Payload, Option<Bytes>), Error> {
-        let view = self.views().get(tenant).await?;
-        let contract = view.catalog.find(tool, Some(version));
+        let (view, tool) = (self.views().get(belongs.tenant).await?, row.tool.as_str());
+        let contract = view.catalog.find(tool, Some(&row.version));
+        if let Some(contract) = contract.map(|compiled| compiled.contract())
+            && let Some(said) = Said::in_result(contract, result)
+        {
+            let screened = self.screen(contract, said, |kind, action, outcome| {
+                self.late_event(belongs, row, kind, action, outcome)
+            });
+            if let Some(withheld) = screened.await? {
+                let payload = Payload::of(host_failure(&withheld).encode_to_vec().into());
+                return Ok((Settled::Failed, payload, None));
+            }
+        }
         let succeeded = result.error.is_none()
             && contract.is_some_and(|contract| contract.check_result(&result.content_json).is_ok());
         let kept = if succeeded {

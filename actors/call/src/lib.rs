@@ -27,6 +27,7 @@ mod recorded;
 mod request;
 mod reserved;
 mod room;
+mod screened;
 mod stream;
 mod streamed;
 mod summary;

@@ -158,7 +158,7 @@ fn answer_row(
 }
 
 /// What is kept of a failure that the Host found: no tool's name, the code as type.
-fn host_failure(error: &Error) -> FunctionResult {
+pub(crate) fn host_failure(error: &Error) -> FunctionResult {
     let tool_error =
         ToolError { message: error.message().to_owned(), r#type: error.code().as_str_name().to_owned() };
     FunctionResult {

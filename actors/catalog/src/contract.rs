@@ -11,6 +11,10 @@ use crate::{Kind, Traits};
 
 /// The tag that pins a contract to a tool of an MCP server. Whoever reviews the draft may take it out.
 pub(crate) const SOURCE_TAG: &str = "mcp-tool:";
+/// The tag of a contract whose results are not passed on if they have instructions or secrets.
+pub const WITHHOLD_TAG: &str = "results:withhold";
+/// The tag of one of whose results that is only put on record.
+pub const RECORD_TAG: &str = "results:record";
 
 /// What running a tool twice would do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -27,7 +27,9 @@ mod tests;
 pub use adm::import_adm;
 pub use changes::{activate, create_draft, deprecate, introduce, retire, retire_due};
 pub use compiled::{Compiled, Compiler, MAX_ARGUMENTS_BYTES, MAX_RESULT_BYTES};
-pub use contract::{CedarType, Classification, Contract, Digest, Effects, Risk, Visible};
+pub use contract::{
+    CedarType, Classification, Contract, Digest, Effects, RECORD_TAG, Risk, Visible, WITHHOLD_TAG,
+};
 pub use error::{Error, Violation};
 pub use import::Import;
 pub use mcp::import_mcp;

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use crate::{
     Error,
-    contract::SOURCE_TAG,
+    contract::{SOURCE_TAG, WITHHOLD_TAG},
     import::{Import, MAX_TOOLS, cautious, parse},
 };
 
@@ -51,7 +51,10 @@ pub fn import_mcp(json: &[u8], version: &str, prefix: &str) -> Result<Import, Er
         let pin = format!("{SOURCE_TAG}{}", fingerprint_of(one));
         import.add(
             one.original,
-            draft.map(|draft| v1::ContractDraft { tags: vec!["mcp".into(), pin], ..draft }),
+            draft.map(|draft| v1::ContractDraft {
+                tags: vec!["mcp".into(), pin, WITHHOLD_TAG.into()],
+                ..draft
+            }),
         );
     }
     Ok(import)
