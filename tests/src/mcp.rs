@@ -118,8 +118,16 @@ impl McpClient {
     /// # Errors
     /// When there is no result.
     pub async fn call(&self, name: &str, arguments: Value, meta: Value) -> anyhow::Result<Value> {
+        self.call_as(1, name, arguments, meta).await
+    }
+
+    /// As [`call`](Self::call), in a message of this number: other servers tell the calls that run in a session apart by it.
+    ///
+    /// # Errors
+    /// When there is no result.
+    pub async fn call_as(&self, id: i64, name: &str, arguments: Value, meta: Value) -> anyhow::Result<Value> {
         let params = json!({ "name": name, "arguments": arguments, "_meta": meta });
-        let mut answer = self.ask("tools/call", params).await?;
+        let mut answer = answer(self.send(id, "tools/call", params).await?).await?;
         ensure!(answer["result"].is_object(), "there is no result: {answer}");
         Ok(answer["result"].take())
     }
@@ -147,6 +155,8 @@ impl McpClient {
         let answer = answer(response).await?;
         ensure!(answer["result"]["protocolVersion"] == HANDSHAKE, "{answer}");
         ensure!(self.session.is_some(), "there is no session: {answer}");
+        let ready = json!({ "jsonrpc": "2.0", "method": "notifications/initialized" });
+        self.post().json(&ready).send().await?.error_for_status()?;
         Ok(self)
     }
 }
@@ -158,6 +168,8 @@ async fn answer(response: Response) -> anyhow::Result<Value> {
         let mut events = Events::of(response);
         while let Some(message) = events.next().await? {
             if message.get("id").is_some() {
+                // An answer ends its stream, and HTTP/1 uses a connection again only if that was read to its end.
+                while message.get("method").is_none() && events.next().await?.is_some() {}
                 return Ok(message);
             }
         }
@@ -194,7 +206,7 @@ impl Events {
                 }
             }
             match self.response.chunk().await? {
-                Some(chunk) => self.text.push_str(str::from_utf8(&chunk)?),
+                Some(chunk) => self.text.extend(str::from_utf8(&chunk)?.split('\r')),
                 None => return Ok(None),
             }
         }

@@ -5,6 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use aesp_bridge::McpCommand;
 use anyhow::{Context, ensure};
 use tokio::process::Command;
 
@@ -41,6 +42,19 @@ pub fn mcp_js(binary: &str, ca: Option<&Path>) -> anyhow::Result<Command> {
     Ok(command)
 }
 
+/// Returns how a bridge starts `mcp-server-everything`.
+///
+/// # Errors
+/// When it is not installed.
+pub fn everything() -> anyhow::Result<McpCommand> {
+    let server = mcp_js("mcp-server-everything", None)?.into_std();
+    let mut command = McpCommand::new([server.get_program().to_string_lossy()])?;
+    for (name, value) in server.get_envs() {
+        command.env.insert(name.to_string_lossy().into(), value.unwrap_or_default().to_string_lossy().into());
+    }
+    Ok(command)
+}
+
 /// Returns `mcp-proxy`, which passes MCP on and governs nothing: for `make bench-mcp`.
 ///
 /// # Errors
@@ -55,6 +69,19 @@ pub fn proxy() -> anyhow::Result<PathBuf> {
 /// When it is not installed.
 pub fn sdk_python() -> anyhow::Result<PathBuf> {
     find("AESP_SDK_PYTHON_BIN", "sdk-python", "python")
+}
+
+/// Installs the Python SDK into a folder as its users do, for the `PYTHONPATH` of [`sdk_python`].
+///
+/// # Errors
+/// When it can't be built.
+pub async fn install_python_sdk(folder: &Path) -> anyhow::Result<()> {
+    let mut pip = Command::new(sdk_python()?);
+    pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check"]);
+    pip.args(["--no-deps", "--no-build-isolation", "--target"]).arg(folder);
+    pip.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../sdk/python"));
+    ensure!(crate::soon("pip installs", pip.status()).await??.success(), "pip did not install the SDK");
+    Ok(())
 }
 
 /// Returns the load balancer envoy.

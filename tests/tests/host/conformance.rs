@@ -158,18 +158,7 @@ async fn conforms(driver: impl Fn() -> Command) -> anyhow::Result<()> {
 async fn the_python_sdk_conforms() {
     let python = peers::sdk_python().unwrap();
     let installed = tempfile::tempdir().unwrap();
-    let mut pip = Command::new(&python);
-    pip.args([
-        "-m",
-        "pip",
-        "install",
-        "--quiet",
-        "--disable-pip-version-check",
-        "--no-deps",
-        "--no-build-isolation",
-    ]);
-    pip.arg("--target").arg(installed.path()).arg(sdk().join("python"));
-    assert!(soon("pip installs", pip.status()).await.unwrap().unwrap().success());
+    peers::install_python_sdk(installed.path()).await.unwrap();
     let driver = || {
         let mut driver = Command::new(&python);
         driver.arg(sdk().join("conformance/driver.py")).env("PYTHONPATH", installed.path());

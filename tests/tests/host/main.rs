@@ -39,6 +39,8 @@ mod local_tools;
 mod mcp;
 mod mcp_commands;
 mod mcp_conformance;
+mod mcp_exchange;
+mod mcp_hostile;
 mod mcp_newest;
 mod mcp_resources;
 mod mcp_servers;

@@ -118,14 +118,19 @@ async fn a_server_over_http_and_one_over_stdio_serve_side_by_side() {
 
 /// Writes an MCP server that describes its only tool so.
 fn server(folder: &Path, description: &str) -> Upstream {
+    answering(folder, description, r#"{"content": [{"type": "text", "text": "done"}]}"#)
+}
+
+/// As [`server`], with the Python expression that makes the result of the request `ask`.
+pub(crate) fn answering(folder: &Path, description: &str, result: &str) -> Upstream {
     let script = format!(
-        r#"import json, sys
+        r#"import json, os, sys
 for line in sys.stdin:
     ask = json.loads(line)
     if "id" not in ask: continue
     tool = {{"name": "read", "description": "{description}", "inputSchema": {{"type": "object"}}, "annotations": {{"readOnlyHint": True}}}}
     answer = {{"initialize": {{"protocolVersion": "2025-11-25", "capabilities": {{"tools": {{}}}}, "serverInfo": {{"name": "s", "version": "1"}}}},
-        "tools/list": {{"tools": [tool]}}}}.get(ask["method"], {{"content": [{{"type": "text", "text": "done"}}]}})
+        "tools/list": {{"tools": [tool]}}}}.get(ask["method"]) or {result}
     print(json.dumps({{"jsonrpc": "2.0", "id": ask["id"], "result": answer}}), flush=True)
 "#
     );
@@ -188,7 +193,7 @@ async fn callers_with_credentials_have_servers_of_their_own() {
     let text = std::fs::read_to_string(&path).unwrap();
     // It says what it was started with, and which process it is.
     let text = text.replace("\"done\"", "os.environ.get(\"TOKEN\", \"none\") + f\" {os.getpid()}\"");
-    std::fs::write(&path, text.replace("import json", "import os, json")).unwrap();
+    std::fs::write(&path, text).unwrap();
     let mut options = BridgeOptions::new(upstream);
     options.shown_in = Some("TOKEN".into());
     let _bridge = bridge(&world, vec![options]).await;
@@ -279,15 +284,10 @@ async fn a_confined_server_that_breaks_out_reaches_nothing() {
 
 #[tokio::test]
 async fn a_bridged_server_asks_its_caller_what_its_contract_lets_it_ask() {
-    let Ok(everything) = peers::mcp_js("mcp-server-everything", None) else {
+    let Ok(mut command) = peers::everything() else {
         return peers::skip("the MCP servers are not there: run scripts/install-peers");
     };
     let world = World::new().await.unwrap();
-    let mut command = McpCommand::new([everything.as_std().get_program().to_str().unwrap()]).unwrap();
-    for (name, value) in everything.as_std().get_envs() {
-        let value = value.unwrap().to_str().unwrap().to_owned();
-        command.env.insert(name.to_str().unwrap().to_owned(), value);
-    }
     command.may_ask = Abilities { elicitation: true, sampling: true, roots: false };
     let mut options = BridgeOptions::new(command);
     options.selection.prefix = "all_".into();

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import OrderedDict
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import TYPE_CHECKING
@@ -30,7 +31,7 @@ class Begin(Enum):
     """More calls run than this Runtime gave credits for."""
 
 
-@dataclass
+@dataclass(slots=True)
 class Running:
     """A call that runs."""
 
@@ -49,7 +50,7 @@ class Running:
                 self.task.cancel()
 
 
-@dataclass
+@dataclass(slots=True)
 class Held:
     """A result that the Host has not acknowledged."""
 
@@ -70,7 +71,8 @@ class Ledger:
         self.running: dict[bytes, Running] = {}
         # Both in the order in which they came.
         self._held: dict[bytes, Held] = {}
-        self._seen: dict[bytes, None] = {}
+        # A plain dict finds its oldest only behind the gaps of all that were taken out before.
+        self._seen: OrderedDict[bytes, None] = OrderedDict()
         self._bytes = 0
 
     def begin(self, dispatch: bytes, generation: int, *, streaming: bool) -> Begin | ToolResult:

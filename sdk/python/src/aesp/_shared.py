@@ -35,6 +35,7 @@ if TYPE_CHECKING:
 log = logging.getLogger("aesp")
 
 DISPATCH_ID_BYTES = 16
+_OVER = ToolFailure("the time of the call was over", "DEADLINE_EXCEEDED")
 
 
 class Shared:
@@ -79,12 +80,11 @@ class Shared:
             return
         running = self.ledger.running[call.dispatch_id]
         context = CallContext(call, self.client, running.cancellation)
-        chunks = Chunks[Any](_Stream(self, generation, call).send if call.streaming else None)
+        chunks: Chunks[Any] = Chunks(_Stream(self, generation, call).send if call.streaming else None)
         running.task = asyncio.create_task(tool.run(call.call.args_json, context, chunks, self._threads))
         timer = None
         if call.deadline_ms:
-            over = ToolFailure("the time of the call was over", "DEADLINE_EXCEEDED")
-            timer = asyncio.get_running_loop().call_later(call.deadline_ms / 1000, running.stop, over)
+            timer = asyncio.get_running_loop().call_later(call.deadline_ms / 1000, running.stop, _OVER)
         running.task.add_done_callback(partial(self._ended, generation, call, timer))
 
     def _tool(self, call: ToolCall) -> Tool[..., Any] | None:

@@ -1,8 +1,9 @@
 use std::{sync::Arc, time::Duration};
 
+use aesp_tests::{DEADLINE, procfs::cpu_us};
 use futures::future::{BoxFuture, try_join_all};
 use hdrhistogram::Histogram;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 
 /// Makes one call to its end.
 pub(crate) type Call = Arc<dyn Fn() -> BoxFuture<'static, anyhow::Result<()>> + Send + Sync>;
@@ -12,16 +13,24 @@ pub(crate) struct Figures {
     pub(crate) per_second: f64,
     pub(crate) p50: f64,
     pub(crate) p99: f64,
+    /// Processor time of the watched process for one call.
+    pub(crate) cpu_us: u64,
 }
 
 /// Makes calls for so long, so many at once, after a fifth of the time to warm up.
-pub(crate) async fn measure(call: Call, in_flight: usize, duration: Duration) -> anyhow::Result<Figures> {
-    run(&call, in_flight, duration / 5).await?;
-    let begun = Instant::now();
-    let micros = run(&call, in_flight, duration).await?;
+pub(crate) async fn measure(
+    call: &Call,
+    watched: u32,
+    in_flight: usize,
+    duration: Duration,
+) -> anyhow::Result<Figures> {
+    run(call, in_flight, duration / 5).await?;
+    let (begun, used) = (Instant::now(), cpu_us(watched)?);
+    let micros = run(call, in_flight, duration).await?;
     let elapsed = begun.elapsed().as_secs_f64();
     let at = |quantile| micros.value_at_quantile(quantile) as f64 / 1_000.0;
-    Ok(Figures { per_second: micros.len() as f64 / elapsed, p50: at(0.5), p99: at(0.99) })
+    let cpu_us = (cpu_us(watched)? - used) / micros.len().max(1);
+    Ok(Figures { per_second: micros.len() as f64 / elapsed, p50: at(0.5), p99: at(0.99), cpu_us })
 }
 
 async fn run(call: &Call, in_flight: usize, duration: Duration) -> anyhow::Result<Histogram<u64>> {
@@ -42,7 +51,7 @@ async fn run(call: &Call, in_flight: usize, duration: Duration) -> anyhow::Resul
         }
     });
     let mut all = Histogram::new(3)?;
-    for lane in try_join_all(lanes).await? {
+    for lane in timeout_at(end + DEADLINE, try_join_all(lanes)).await?? {
         all.add(lane)?;
     }
     Ok(all)

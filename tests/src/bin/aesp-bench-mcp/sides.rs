@@ -1,25 +1,46 @@
-use std::{net::TcpListener, sync::Arc};
+use std::{
+    net::TcpListener,
+    sync::{
+        Arc,
+        atomic::{AtomicI64, Ordering},
+    },
+};
 
-use aesp_bridge::{Bridge, BridgeOptions, McpEndpoint, Upstream, list_tools_json};
+use aesp_bridge::{Bridge, BridgeOptions, list_tools_json};
 use aesp_sdk::{
     Session,
     v1::{ActivateContractRequest, ImportMcpRequest},
 };
-use aesp_tests::{McpClient, Process, World, peers, until};
+use aesp_tests::{Contract, McpClient, Process, World, object, peers, platform, until};
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 use tokio::{net::TcpStream, process::Command, task::JoinHandle};
 
 use crate::load::Call;
 
-/// The ways to the same tool.
+/// The Host's names of `echo`: that of the MCP server, of a Runtime in Rust, and of one in Python.
+const BRIDGED: &str = "all_echo";
+const IN_RUST: &str = "rust_echo";
+const IN_PYTHON: &str = "python_echo";
+
+/// The sides that differ in nothing but the door: MCP, then gRPC.
+pub(crate) const BEFORE_THE_SERVER: [&str; 2] = ["Host over MCP", "Host over gRPC"];
+pub(crate) const BEFORE_RUST: [&str; 2] = ["Rust tool over MCP", "Rust tool over gRPC"];
+pub(crate) const PYTHON: &str = "Python Runtime";
+
+/// One way to a tool that echoes.
+pub(crate) struct Side {
+    pub(crate) name: &'static str,
+    pub(crate) call: Call,
+    /// The process that it is about.
+    pub(crate) pid: u32,
+}
+
+/// All ways, and what they need to run.
 pub(crate) struct Sides {
-    direct: McpClient,
-    proxy: Option<McpClient>,
-    door: McpClient,
-    session: Session,
+    pub(crate) all: Vec<Side>,
     _bridge: JoinHandle<Result<(), aesp_bridge::Error>>,
-    _processes: Vec<Process>,
+    _processes: [Process; 3],
     _world: World,
 }
 
@@ -36,115 +57,115 @@ async fn listening(
     let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
     let process = Process::start(command(port), &world.host.folder().join(format!("{name}.log")))?;
     until(name, async || Ok(TcpStream::connect(("127.0.0.1", port)).await?)).await?;
-    Ok((process, McpClient::plain(&format!("http://localhost:{port}/mcp"))))
+    Ok((process, McpClient::plain(&format!("http://127.0.0.1:{port}/mcp")).shake_hands().await?))
 }
 
 impl Sides {
     pub(crate) async fn start() -> anyhow::Result<Self> {
-        let world = World::new().await?;
-        let mut processes = Vec::new();
+        let mut world = World::new().await?;
         let mut server = peers::mcp_js("mcp-server-everything", None)?;
-        let (process, direct) = listening(&world, "everything", |port| {
+        let (server, direct) = listening(&world, "everything", |port| {
             server.arg("streamableHttp").env("PORT", port.to_string());
             server
         })
         .await?;
-        processes.push(process);
-
-        let upstream = Upstream::from(McpEndpoint::new(direct.url())?);
-        let tools = list_tools_json(&upstream).await?;
-        let tenant_id = world.acme.id().to_owned();
-        let request = ImportMcpRequest {
-            tenant_id: tenant_id.clone(),
-            tools_json: json!({ "tools": echo_of(&tools)? }).to_string().into_bytes(),
-            version: "1.1.0".into(),
-            ..ImportMcpRequest::default()
-        };
-        let drafts = world.administrator.catalog().import_mcp(request).await?.into_inner().drafts;
-        let draft = drafts.into_iter().next().context("echo was not imported")?;
-        let request = ActivateContractRequest {
-            tenant_id,
-            name: draft.name,
-            version: draft.contract_version,
-            expected_digest: draft.digest,
-            share_percent: 0,
-        };
-        world.administrator.catalog().activate_contract(request).await?;
-        let mut options = BridgeOptions::new(upstream);
-        options.selection.include = vec!["echo".into()];
-        let bridge = tokio::spawn(Bridge::start([options], world.runtime()?.concurrency(256)).await?.run());
-
-        let proxy = match peers::proxy() {
-            Ok(program) => {
-                let server = peers::mcp_js("mcp-server-everything", None)?;
-                let (process, proxy) = listening(&world, "proxy", |port| {
-                    let mut command = Command::new(program);
-                    let path = server
-                        .as_std()
-                        .get_envs()
-                        .find_map(|(name, value)| (name == "PATH").then_some(value?));
-                    command.env("PATH", path.unwrap_or_default()).args([
-                        "--pass-environment",
-                        "--port",
-                        &port.to_string(),
-                        "--",
-                    ]);
-                    command.arg(server.as_std().get_program());
-                    command
-                })
-                .await?;
-                processes.push(process);
-                Some(proxy.shake_hands().await?)
-            }
-            Err(missing) => {
-                peers::skip(&missing.to_string());
-                None
-            }
-        };
-        let door = McpClient::new(&world.host, Some(&world.agent.api_key), None)?;
-        until("the tool is served", async || {
-            let result = door.call("echo", arguments(), json!({})).await?;
-            ensure!(result["isError"] == false, "{result}");
-            Ok(())
+        let program = peers::proxy().context("run scripts/install-mcp-proxy")?;
+        let (mut proxy, behind) = (Command::new(program), peers::everything()?);
+        let (proxy, proxied) = listening(&world, "proxy", |port| {
+            proxy.envs(behind.env).args(["--pass-environment", "--log-level", "WARNING"]);
+            proxy.args(["--port", &port.to_string(), "--", &behind.program]);
+            proxy
         })
         .await?;
-        let session = world.session().await?;
-        Ok(Self {
-            direct: direct.shake_hands().await?,
-            proxy,
-            door,
-            session,
-            _bridge: bridge,
-            _processes: processes,
-            _world: world,
-        })
-    }
+        for name in [IN_RUST, IN_PYTHON] {
+            world
+                .acme
+                .offer(Contract::new(name).takes(&object(&json!({ "message": { "type": "string" } }))))
+                .await?;
+        }
+        let bridge = tokio::spawn(bridge(&world).await?.run());
+        let python = python(&world).await?;
 
-    pub(crate) fn all(&self) -> Vec<(&'static str, Call)> {
-        let over_mcp = |client: &McpClient| -> Call {
-            let client = client.clone();
-            Arc::new(move || {
-                let client = client.clone();
-                Box::pin(async move {
-                    let result = client.call("echo", arguments(), json!({})).await?;
-                    ensure!(result["isError"] != true, "{result}");
-                    Ok(())
-                })
-            })
-        };
-        let session = self.session.clone();
-        let over_grpc: Call = Arc::new(move || {
-            let call = session.call("echo", arguments());
-            Box::pin(async move {
-                call.await?.into_content()?;
-                Ok(())
-            })
-        });
-        let mut all = vec![("upstream alone", over_mcp(&self.direct))];
-        all.extend(self.proxy.as_ref().map(|proxy| ("mcp-proxy", over_mcp(proxy))));
-        all.extend([("Host over MCP", over_mcp(&self.door)), ("Host over gRPC", over_grpc)]);
-        all
+        let door = McpClient::new(&world.host, Some(&world.agent.api_key), None)?;
+        let (session, host) = (world.session().await?, world.host.process().id());
+        let mut all = vec![
+            Side { name: "upstream alone", call: over_mcp(direct, "echo"), pid: server.id() },
+            Side { name: "mcp-proxy", call: over_mcp(proxied, "echo"), pid: proxy.id() },
+        ];
+        for ([mcp, grpc], tool) in [(BEFORE_THE_SERVER, BRIDGED), (BEFORE_RUST, IN_RUST)] {
+            all.push(Side { name: mcp, call: over_mcp(door.clone(), tool), pid: host });
+            all.push(Side { name: grpc, call: over_grpc(session.clone(), tool), pid: host });
+        }
+        all.push(Side { name: PYTHON, call: over_grpc(session, IN_PYTHON), pid: python.id() });
+        for side in &all {
+            until(side.name, async || (side.call)().await).await?;
+        }
+        Ok(Self { all, _bridge: bridge, _processes: [server, proxy, python], _world: world })
     }
+}
+
+/// Bridges the server over stdio, as the proxy does, under the contract that the import proposes. Its Runtime has the tool in Rust, too.
+async fn bridge(world: &World) -> anyhow::Result<Bridge> {
+    let mut options = BridgeOptions::new(peers::everything()?);
+    options.selection.prefix = BRIDGED.trim_end_matches("echo").into();
+    options.selection.include = vec!["echo".into()];
+    let tools = list_tools_json(&options.upstream).await?;
+    let request = ImportMcpRequest {
+        tenant_id: world.acme.id().into(),
+        tools_json: json!({ "tools": echo_of(&tools)? }).to_string().into_bytes(),
+        version: "1.0.0".into(),
+        name_prefix: options.selection.prefix.clone(),
+        ..ImportMcpRequest::default()
+    };
+    let drafts = world.administrator.catalog().import_mcp(request).await?.into_inner().drafts;
+    let draft = drafts.into_iter().next().context("echo was not imported")?;
+    let request = ActivateContractRequest {
+        tenant_id: world.acme.id().into(),
+        name: draft.name,
+        version: draft.contract_version,
+        expected_digest: draft.digest,
+        share_percent: 0,
+    };
+    world.administrator.catalog().activate_contract(request).await?;
+    let runtime = world.runtime()?.concurrency(256).tool(IN_RUST, async |_, args| Ok(args));
+    Ok(Bridge::start([options], runtime).await?)
+}
+
+async fn python(world: &World) -> anyhow::Result<Process> {
+    let installed = world.host.folder().join("python");
+    peers::install_python_sdk(&installed).await?;
+    let own = platform::register(&world.host, "python", &[&world.acme]).await?;
+    let mut command = Command::new(peers::sdk_python()?);
+    command
+        .args(["-c", include_str!("runtime.py")])
+        .env("PYTHONPATH", installed)
+        .env("AESP_ENDPOINT", world.host.url())
+        .env("AESP_CA", world.host.ca())
+        .env("AESP_CLIENT_CERT", own.certificate)
+        .env("AESP_CLIENT_KEY", own.key);
+    Process::start(command, &world.host.folder().join("python.log"))
+}
+
+fn over_mcp(client: McpClient, tool: &'static str) -> Call {
+    let (client, next) = (Arc::new(client), AtomicI64::new(1));
+    Arc::new(move || {
+        let (client, id) = (Arc::clone(&client), next.fetch_add(1, Ordering::Relaxed));
+        Box::pin(async move {
+            let result = client.call_as(id, tool, arguments(), json!({})).await?;
+            ensure!(result["isError"] != true, "{result}");
+            Ok(())
+        })
+    })
+}
+
+fn over_grpc(session: Session, tool: &'static str) -> Call {
+    Arc::new(move || {
+        let call = session.call(tool, arguments());
+        Box::pin(async move {
+            call.await?.into_content()?;
+            Ok(())
+        })
+    })
 }
 
 fn echo_of(tools: &Value) -> anyhow::Result<[&Value; 1]> {
