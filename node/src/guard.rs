@@ -222,14 +222,15 @@ impl<S> Layer<S> for Guard {
     type Service = Guarded<S>;
 
     fn layer(&self, inner: S) -> Guarded<S> {
-        Guarded { guard: self.clone(), inner }
+        Guarded { guard: Arc::new(self.clone()), inner }
     }
 }
 
 /// A service behind the [`Guard`].
 #[derive(Clone)]
 pub(crate) struct Guarded<S> {
-    guard: Guard,
+    /// The router clones its service for each request.
+    guard: Arc<Guard>,
     inner: S,
 }
 
@@ -247,7 +248,7 @@ where
     }
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
-        let guard = self.guard.clone();
+        let guard = Arc::clone(&self.guard);
         // The clone takes the place of the one that was polled ready.
         let replacement = self.inner.clone();
         let inner = std::mem::replace(&mut self.inner, replacement);

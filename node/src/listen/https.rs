@@ -8,6 +8,7 @@ use hyper_util::{
 };
 use tokio_stream::{StreamExt, wrappers::ReceiverStream};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
+use tower::Layer;
 
 use crate::tls::Connection;
 
@@ -47,7 +48,8 @@ pub(crate) async fn serve(
 }
 
 async fn serve_connection(router: Router, connection: Connection, stop: CancellationToken) {
-    let router = router.layer(Extension(connection.peer().clone()));
+    // Around the router, not by `Router::layer`, which would copy every route for each connection.
+    let router = Extension(connection.peer().clone()).layer(router);
     let mut builder = Builder::new(TokioExecutor::new());
     builder.http1().timer(TokioTimer::new()).header_read_timeout(HEADER_TIMEOUT);
     builder.http2().timer(TokioTimer::new()).keep_alive_interval(Some(HEADER_TIMEOUT));

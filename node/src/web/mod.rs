@@ -66,11 +66,11 @@ pub(crate) fn router(
     let doors = doors.merge(approvals::router(front.clone()));
     Ok(doors
         .merge(mcp::router(front, config, registry)?)
-        .layer(middleware::from_fn_with_state(guard, come_in)))
+        .layer(middleware::from_fn_with_state(Arc::new(guard), come_in)))
 }
 
 /// Has a browser's certificate prove nothing: browsers show it whatever page has them send a request. Notes which key a client shows.
-async fn come_in(State(guard): State<Guard>, mut request: Request, next: Next) -> Response {
+async fn come_in(State(guard): State<Arc<Guard>>, mut request: Request, next: Next) -> Response {
     let of_a_browser = [header::ORIGIN, HeaderName::from_static("sec-fetch-site")]
         .iter()
         .any(|name| request.headers().contains_key(name));

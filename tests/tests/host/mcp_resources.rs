@@ -165,6 +165,32 @@ async fn clients_of_both_revisions_hear_that_a_resource_changed_while_they_may_r
 }
 
 #[tokio::test]
+async fn nobody_else_takes_the_subscriptions_of_a_session_away() {
+    let world = World::new().await.unwrap();
+    let changed = Arc::new(Notify::new());
+    let _worker = library(&world, Arc::clone(&changed)).await;
+    let own = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
+    let own = own.shake_hands().await.unwrap();
+    own.ask("resources/subscribe", json!({ "uri": "docs://manual" })).await.unwrap();
+
+    let globex = aesp_tests::platform::create_tenant(&world.administrator, "globex").await.unwrap();
+    let intruder = globex.account("boss", &["tenant-admin", "agent"]).await.unwrap();
+    let session = own.session().unwrap();
+    let intruder = McpClient::new(&world.host, Some(&intruder.api_key), None).unwrap().within(session);
+    let unsubscribe = intruder.send(1, "resources/unsubscribe", json!({ "uri": "docs://manual" }));
+    assert_eq!(unsubscribe.await.unwrap().status(), 404);
+    let end = intruder.request(reqwest::Method::DELETE, own.url()).header("mcp-session-id", session);
+    assert_eq!(end.send().await.unwrap().status(), 404);
+
+    let opened = own.request(reqwest::Method::GET, own.url()).header("accept", "text/event-stream");
+    let mut opened =
+        Events::of(opened.header("mcp-session-id", own.session().unwrap()).send().await.unwrap());
+    changed.notify_one();
+    let told = soon("the change is told", opened.next()).await.unwrap().unwrap().unwrap();
+    assert_eq!(told["params"]["uri"], "docs://manual");
+}
+
+#[tokio::test]
 async fn a_tool_asks_only_what_its_contract_allows_and_hears_what_it_gave() {
     let world = World::new().await.unwrap();
     world.acme.offer(Contract::new("book").may_ask(&["elicitation"])).await.unwrap();

@@ -9,7 +9,7 @@ use aesp_proto::{
     v1::{ContractKind, ListToolsRequest, ListToolsResponse, Page, ToolSummary},
 };
 use axum::{
-    body::{Body, to_bytes},
+    body::{Body, Bytes, to_bytes},
     extract::{Request, State},
     http::{HeaderMap, HeaderValue, StatusCode, header, request::Parts},
     response::{IntoResponse, Response},
@@ -88,9 +88,11 @@ pub(super) async fn delete(State(door): State<Arc<Door>>, request: Request) -> R
     let Some(session) = text(&parts.headers, SESSION_HEADER) else {
         return StatusCode::METHOD_NOT_ALLOWED.into_response();
     };
-    door.subscribed.forget(session);
     match door.sessions.end(&visitor, session).await {
-        Ok(()) => StatusCode::NO_CONTENT.into_response(),
+        Ok(()) => {
+            door.subscribed.forget(session);
+            StatusCode::NO_CONTENT.into_response()
+        }
         Err(error) if error.code() == ErrorCode::SessionInvalid => StatusCode::NOT_FOUND.into_response(),
         Err(error) => problem(&error),
     }
@@ -184,15 +186,16 @@ impl Door {
         self.serve(visit, asked).await
     }
 
-    async fn read(&self, body: Body) -> Result<Vec<u8>, Response> {
+    async fn read(&self, body: Body) -> Result<Bytes, Response> {
         let read = to_bytes(body, self.message_bytes).await;
-        read.map(Into::into).map_err(|_| {
+        read.map_err(|_| {
             let error = Error::invalid("the message broke off, or is larger than this node takes");
             (StatusCode::PAYLOAD_TOO_LARGE, problem(&error)).into_response()
         })
     }
 
     async fn serve(self: &Arc<Self>, visit: Visit, asked: Asked) -> Result<Response, Response> {
+        // What is seldom is boxed, or each call would carry and move the room that it takes.
         Ok(match asked.method {
             Method::Initialize { abilities, .. } => {
                 let created = self.sessions.create(&visit.visitor, abilities).await;
@@ -212,21 +215,21 @@ impl Door {
                 self.running.set_level(visit.named.as_deref(), level);
                 visit.reply(&empty())
             }
-            Method::Complete(completing) => self.complete(&visit, &completing).await?,
+            Method::Complete(completing) => Box::pin(self.complete(&visit, &completing)).await?,
             Method::List { of, cursor } => {
                 let page = Page { limit: PAGE, cursor };
                 let listed = self.list(&visit.visitor, visit.named.as_deref(), kind(of), page).await;
                 let listed = listed.map_err(|error| visit.failed(&error))?;
                 visit.reply(&Listing::new(visit.revision, of, &listed.tools, listed.next_cursor))
             }
-            Method::Subscribe { uri, wanted } => self.subscribe(&visit, uri, wanted).await?,
+            Method::Subscribe { uri, wanted } => Box::pin(self.subscribe(&visit, uri, wanted)).await?,
             Method::Call(call) => self.call(visit, call, asked.meta).await,
-            Method::Listen(filter) => listen::subscribe(Arc::clone(self), visit, filter).await,
+            Method::Listen(filter) => Box::pin(listen::subscribe(Arc::clone(self), visit, filter)).await,
         })
     }
 
     /// Keeps the session that a request names, if it does, and refuses one that has ended.
-    async fn look(&self, visit: &Visit) -> Result<(), Response> {
+    pub(super) async fn look(&self, visit: &Visit) -> Result<(), Response> {
         if visit.named.is_some() {
             let found = self.sessions.of(&visit.visitor, visit.named.as_deref()).await;
             found.map_err(|error| visit.failed(&error))?;

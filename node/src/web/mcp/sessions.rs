@@ -90,7 +90,10 @@ impl Sessions {
     async fn kept(&self, visitor: &Visitor, named: &str) -> Result<Kept, Error> {
         let key = (visitor.caller.principal_id(), named.to_owned());
         loop {
-            let kept = self.renewed.get_or_insert_async(&key, renew(visitor, named)).await?;
+            let kept = self
+                .renewed
+                .get_or_insert_async(&key, async { Box::pin(renew(visitor, named)).await })
+                .await?;
             if Instant::now() < kept.until {
                 return Ok(kept);
             }
@@ -101,7 +104,8 @@ impl Sessions {
     async fn standing(&self, visitor: &Visitor) -> Result<String, Error> {
         let worker = worker(visitor);
         loop {
-            let found = self.standing.get_or_insert_async(&worker, stand(visitor)).await?;
+            let found =
+                self.standing.get_or_insert_async(&worker, async { Box::pin(stand(visitor)).await }).await?;
             if Instant::now() < found.until {
                 return Ok(found.session);
             }

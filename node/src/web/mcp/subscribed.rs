@@ -76,6 +76,7 @@ impl Door {
                 "changes are told in sessions: begin one with initialize",
             )));
         };
+        self.look(visit).await?;
         if wanted
             && !self.tells(&visit.visitor, Some(session), &uri).await.map_err(|error| visit.failed(&error))?
         {
