@@ -98,7 +98,7 @@ async fn whoever_is_not_known_hears_where_to_log_in() {
 
 #[tokio::test]
 async fn foreign_names_pages_and_messages_come_no_further_than_the_door() {
-    let (_world, _worker, client) = door().await;
+    let (world, _worker, client) = door().await;
     let body = json!({ "jsonrpc": "2.0", "id": 1, "method": "initialize", "params": { "protocolVersion": "2025-11-25" } });
     for (name, value, status) in [
         ("host", "evil.example", 403),
@@ -132,6 +132,15 @@ async fn foreign_names_pages_and_messages_come_no_further_than_the_door() {
         client.post().header("mcp-protocol-version", "1999-01-01").json(&old).send().await.unwrap();
     let error = &response.json::<Value>().await.unwrap()["error"];
     assert_eq!((&error["code"], &error["data"]["requested"]), (&json!(-32_022), &json!("1999-01-01")));
+    aesp_tests::until("all sorts are on record", async || {
+        let query = QueryEventsRequest { action: "mcp.request".into(), ..Default::default() };
+        let events = world.administrator.audit().query_events(query).await?.into_inner().events;
+        let reasons: BTreeSet<_> = events.iter().map(|event| event.reason.as_str()).collect();
+        anyhow::ensure!(reasons == ["host", "message", "origin"].into(), "{events:?}");
+        Ok(())
+    })
+    .await
+    .unwrap();
     // The node is unharmed.
     client.call("echo", json!({ "text": "x" }), json!({})).await.unwrap();
 }

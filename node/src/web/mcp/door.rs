@@ -1,5 +1,6 @@
 use std::sync::Arc;
 
+use aesp_audit::Refused;
 use aesp_mcp::{
     Discovered, Headers, Id, Initialized, List, Listing, Message, Method, Refusal, Request as Asked,
     Revision, Threshold, answer, empty, refusal,
@@ -11,7 +12,7 @@ use aesp_proto::{
 use axum::{
     body::{Body, Bytes, to_bytes},
     extract::{Request, State},
-    http::{HeaderMap, HeaderValue, StatusCode, header, request::Parts},
+    http::{Extensions, HeaderMap, HeaderValue, StatusCode, header, request::Parts},
     response::{IntoResponse, Response},
 };
 use prometheus::Registry;
@@ -135,6 +136,17 @@ impl Door {
         })
     }
 
+    /// Counts what came no further than the door, in the metrics and, together with its like, in the platform's log.
+    pub(super) fn turn_away(&self, extensions: &Extensions, reason: &'static str) {
+        self.metrics.refused.with_label_values(&[reason]).inc();
+        self.front.context.recorder.observe_refused(Refused {
+            source_ip: extensions.get::<PeerInfo>().and_then(|peer| peer.remote).map(|address| address.ip()),
+            action: "mcp.request".into(),
+            reason: reason.into(),
+            tenant: None,
+        });
+    }
+
     /// Finds out who sent a request, or says how to become known.
     pub(super) async fn enter(&self, parts: &Parts, host: &str) -> Result<Visitor, Response> {
         let peer = parts.extensions.get::<PeerInfo>().cloned().unwrap_or_default();
@@ -148,13 +160,15 @@ impl Door {
     async fn take(self: &Arc<Self>, request: Request) -> Result<Response, Response> {
         let host = host(&request).unwrap_or_default().to_owned();
         let (parts, body) = request.into_parts();
+        let malformed = || self.turn_away(&parts.extensions, "message");
         // Pages can send anything else without asking first.
         if !names(&parts.headers, header::CONTENT_TYPE, JSON) {
+            malformed();
             let error = Error::invalid("the body must be JSON").remedy("send content-type: application/json");
             return Err((StatusCode::UNSUPPORTED_MEDIA_TYPE, problem(&error)).into_response());
         }
         let visitor = self.enter(&parts, &host).await?;
-        let body = self.read(body).await?;
+        let body = self.read(body).await.inspect_err(|_| malformed())?;
         let headers = Headers {
             version: text(&parts.headers, "mcp-protocol-version"),
             method: text(&parts.headers, "mcp-method"),
@@ -173,10 +187,13 @@ impl Door {
                 self.answers.take(&self.sessions, &visitor, headers.session, id, result).await;
                 return Ok(StatusCode::ACCEPTED.into_response());
             }
-            Err((id, why)) => return Err(refused(id.as_ref(), &why)),
+            Err((id, why)) => {
+                malformed();
+                return Err(refused(id.as_ref(), &why));
+            }
         };
         let asked = Asked::read(&headers, &method, params).map_err(|why| {
-            self.metrics.refused.with_label_values(&["message"]).inc();
+            malformed();
             refused(Some(&id), &why)
         })?;
         self.metrics.messages.with_label_values(&[&method, asked.revision.as_str()]).inc();

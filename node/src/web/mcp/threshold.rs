@@ -25,7 +25,7 @@ pub(super) async fn knock(State(door): State<Arc<Door>>, request: Request, next:
     let admitted = door.threshold.admit(host(&request), shown);
     let admitted = admitted.and_then(|()| door.threshold.admit(header.or_else(|| host(&request)), shown));
     if let Err(stranger) = admitted {
-        door.metrics.refused.with_label_values(&[reason(stranger)]).inc();
+        door.turn_away(request.extensions(), reason(stranger));
         return problem(&refusal(stranger));
     }
     let mut response = if request.method() == Method::OPTIONS {
