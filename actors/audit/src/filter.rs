@@ -247,6 +247,16 @@ mod tests {
     }
 
     #[test]
+    fn what_permitted_and_what_forbade_both_decided() {
+        let mut event = AuditEvent { policy_violations: vec!["p1".into()], ..AuditEvent::default() };
+        event.metadata.insert(fields::PERMITTED_BY.into(), "role:a; p2".into());
+        for (policy, fits) in [("p1", true), ("role:a", true), ("p2", true), ("a", false)] {
+            let filter = Filter { policies: vec![policy.into()], ..Filter::default() };
+            assert_eq!(filter.admits(&event), fits, "{policy}");
+        }
+    }
+
+    #[test]
     fn all_that_is_asked_must_fit() {
         let event = AuditEvent {
             resource: "tool:echo@1.0.0".into(),

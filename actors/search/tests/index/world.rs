@@ -85,6 +85,8 @@ impl World {
             details.policy_violations = vec!["no-nights".into()];
         }
         details.fields = vec![("node".into(), format!("node-{}", n % 3))];
+        details.fields.push(("permitted_by".into(), format!("role:any; days-{}", n % 4)));
+        details.trace = aesp_audit::TraceId::read(&format!("{:032x}", n / 3));
         event
     }
 
@@ -144,6 +146,8 @@ impl World {
             Filter { invocation_ids: text(&["i12"]), ..none() },
             Filter { decisions: vec![DecisionId::from_bytes([12; 16])], ..none() },
             Filter { policies: text(&["no-nights"]), min_risk: Some(0.45), ..none() },
+            Filter { policies: text(&["days-1"]), ..none() },
+            Filter { trace_ids: vec![format!("{:032x}", 5)], ..none() },
             Filter { min_risk: Some(0.9), ..none() },
             Filter { words: words("because NUMBER 42"), ..none() },
             Filter { words: words("node 2"), tools: text(&["t2"]), ..none() },
