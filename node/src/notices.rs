@@ -10,7 +10,7 @@ use aesp_call::View;
 use aesp_cluster::Fence;
 use aesp_governance::{Approval, Link, Notice, Verdict};
 use aesp_identity::Principal;
-use aesp_outbound::Cause;
+use aesp_outbound::{Cause, Failure};
 use aesp_proto::{ApprovalId, Error, TenantId, Timestamp};
 use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior, interval};
@@ -95,11 +95,13 @@ impl Notifier {
         let now = self.context.clock.now();
         let view = match self.context.views.get(tenant).await {
             Ok(view) => view,
-            Err(aesp_call::Error::UnknownTenant) => return self.settle(tenant, fence, id, None).await,
+            Err(aesp_call::Error::UnknownTenant) => {
+                return self.settle(tenant, fence, id, notice, true).await;
+            }
             Err(error) => return Err(error.into()),
         };
         if self.settings.receiver.is_empty() {
-            return self.settle(tenant, fence, id, None).await;
+            return self.settle(tenant, fence, id, notice, true).await;
         }
         let read = self.context.store.run(move |tx| {
             Box::pin(async move {
@@ -110,7 +112,9 @@ impl Notifier {
                 Ok::<_, Error>((approval, tx.tenant_keys(tenant).await?))
             })
         });
-        let (Some(approval), keys) = read.await? else { return self.settle(tenant, fence, id, None).await };
+        let (Some(approval), keys) = read.await? else {
+            return self.settle(tenant, fence, id, notice, true).await;
+        };
         let mut left = false;
         for (person, address) in self.approvers(&view, &approval, now).await? {
             if notice.told.contains(&person.id) {
@@ -133,11 +137,14 @@ impl Notifier {
                 Err(failure) => {
                     left = true;
                     warn!(%tenant, approval = %id, %failure, "an approver was not told yet; tried again later");
+                    if is_away(&failure) {
+                        break;
+                    }
                 }
             }
         }
         info!(%tenant, approval = %id, people = notice.told.len(), "approvers were told of a request");
-        self.settle(tenant, fence, id, left.then_some(notice)).await
+        self.settle(tenant, fence, id, notice, !left).await
     }
 
     /// Notes who knows; returns whether nobody is left to be told.
@@ -146,18 +153,18 @@ impl Notifier {
         tenant: TenantId,
         fence: Fence,
         id: ApprovalId,
-        notice: Option<Notice>,
+        notice: Notice,
+        all: bool,
     ) -> Result<bool, Error> {
-        let done = notice.is_none();
         let noted = self.context.store.run(move |tx| {
             let notice = notice.clone();
             Box::pin(async move {
                 fence.check(tx).await?;
-                Ok::<_, Error>(aesp_governance::note_told(tx, tenant, id, notice.as_ref()).await?)
+                Ok::<_, Error>(aesp_governance::note_told(tx, tenant, id, &notice, all).await?)
             })
         });
         noted.await?;
-        Ok(done)
+        Ok(all)
     }
 
     /// Returns everybody whose turn it is, who may decide, and who can be written to.
@@ -176,6 +183,11 @@ impl Notifier {
         known.truncate(MOST);
         Ok(known)
     }
+}
+
+/// Tells whether the next letter would wait as long, and in vain.
+pub(crate) fn is_away(failure: &Failure) -> bool {
+    matches!(failure.cause, Cause::Unreachable | Cause::Slow)
 }
 
 fn letter(view: &View, approval: &Approval, to: String, [approve, reject]: &[String; 2]) -> Letter {

@@ -1,7 +1,7 @@
 //! Tells reviewers of access that they are waited for, ends reviews whose time is over, and begins the next ones: at the homes of their
 //! tenants.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use aesp_alerts::Letter;
 use aesp_audit::Event;
@@ -20,28 +20,38 @@ use tracing::{info, warn};
 use crate::{
     addressees::addressees,
     config::Approvals,
+    notices::is_away,
     services::{Context, decisions::holds},
 };
 
 /// How often it is looked whether the time of a review is over.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// Begins, until `closing`.
-pub(crate) fn start(context: &Context, settings: &Approvals, closing: CancellationToken) {
-    let (context, settings) = (context.clone(), settings.clone());
-    tokio::spawn(closing.run_until_cancelled_owned(async move {
-        let mut ticks = interval(LOOK);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        loop {
-            ticks.tick().await;
-            if let Err(error) = look(&context, &settings).await {
-                warn!(%error, "reviews of access whose time may be over were not found; tried again soon");
-            }
-        }
-    }));
+/// What is done about reviews, each by a task of its own: a mail server that hangs must not keep access from being taken back.
+#[derive(Clone, Copy)]
+enum Duty {
+    Remind,
+    Lapse,
 }
 
-async fn look(context: &Context, settings: &Approvals) -> Result<(), Error> {
+/// Begins, until `closing`.
+pub(crate) fn start(context: &Context, settings: &Approvals, closing: &CancellationToken) {
+    for duty in [Duty::Remind, Duty::Lapse] {
+        let (context, settings) = (context.clone(), settings.clone());
+        tokio::spawn(closing.clone().run_until_cancelled_owned(async move {
+            let mut ticks = interval(LOOK);
+            ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+            loop {
+                ticks.tick().await;
+                if let Err(error) = look(&context, &settings, duty).await {
+                    warn!(%error, "reviews of access whose time may be over were not found; tried again soon");
+                }
+            }
+        }));
+    }
+}
+
+async fn look(context: &Context, settings: &Approvals, duty: Duty) -> Result<(), Error> {
     let now = context.clock.now();
     let due = context
         .store
@@ -50,15 +60,21 @@ async fn look(context: &Context, settings: &Approvals) -> Result<(), Error> {
         // Another node is its home, and looks itself.
         let Ok(fence) = context.ownership.fence(tenant.as_bytes()) else { continue };
         // One tenant's trouble is not the others'.
-        if let Err(error) = step(context, settings, tenant, fence).await {
+        if let Err(error) = step(context, settings, duty, tenant, fence).await {
             warn!(%tenant, %error, "reviews of access were not gone on with; tried again soon");
         }
     }
     Ok(())
 }
 
-/// Does all that is due at a tenant.
-async fn step(context: &Context, settings: &Approvals, tenant: TenantId, fence: Fence) -> Result<(), Error> {
+/// Does what is due at a tenant.
+async fn step(
+    context: &Context,
+    settings: &Approvals,
+    duty: Duty,
+    tenant: TenantId,
+    fence: Fence,
+) -> Result<(), Error> {
     let view = match context.views.get(tenant).await {
         Ok(view) => view,
         // The tenant was deleted: with its keys nothing of its reviews can be read.
@@ -73,7 +89,15 @@ async fn step(context: &Context, settings: &Approvals, tenant: TenantId, fence: 
         }
         Err(error) => return Err(error.into()),
     };
-    remind(context, settings, &view, fence).await?;
+    match duty {
+        Duty::Remind => remind(context, settings, &view, fence).await,
+        Duty::Lapse => lapse(context, &view, fence).await,
+    }
+}
+
+/// Ends the reviews whose time is over, and begins the next ones.
+async fn lapse(context: &Context, view: &Arc<View>, fence: Fence) -> Result<(), Error> {
+    let tenant = view.tenant.id();
     loop {
         let (now, entropy, view) = (context.clock.now(), context.entropy.clone(), view.clone());
         let step = context.recorder.record_for(tenant, move |tx| {
@@ -152,6 +176,10 @@ async fn tell(
             Err(failure) => {
                 refused = true;
                 warn!(tenant = %view.tenant.id(), review = %review.id, reviewer = %person.id, %failure, "a reviewer was not told");
+                // Only while nobody knows are all written to again soon.
+                if told == 0 && is_away(&failure) {
+                    break;
+                }
             }
         }
     }

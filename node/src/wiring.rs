@@ -302,7 +302,7 @@ pub(crate) async fn assemble(
     };
     duties::start(&context, closing.clone());
     exceptions::start(&context, closing.clone());
-    reviews::start(&context, &config.approvals, closing.clone());
+    reviews::start(&context, &config.approvals, &closing);
     accounts::start(&context, closing.clone());
     notices::start(&context, &config.approvals, closing.clone());
     followers::start(&context, &registry, closing.clone()).await?;

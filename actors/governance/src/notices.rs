@@ -1,7 +1,7 @@
 //! Which requests somebody is to be told of, inside a transaction of the caller's. They lie under the platform, where every home finds
-//! them, and have nothing but ids.
+//! them, and have nothing but ids and a time.
 
-use aesp_proto::{ApprovalId, PrincipalId, TenantId};
+use aesp_proto::{ApprovalId, PrincipalId, TenantId, Timestamp};
 use aesp_storage::{Kind, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
@@ -12,6 +12,9 @@ use crate::Error;
 pub struct Notice {
     /// Who knows already.
     pub told: Vec<PrincipalId>,
+    /// When it became their turn: the next stage has a notice of its own.
+    #[serde(default)]
+    pub asked_at: Timestamp,
 }
 
 impl Row for Notice {
@@ -21,8 +24,14 @@ impl Row for Notice {
 }
 
 /// Has whoever's turn it is be told.
-pub(crate) async fn ask_to_tell(tx: &Transaction, tenant: TenantId, id: ApprovalId) -> Result<(), Error> {
-    Ok(tx.put_over_whole(TenantId::PLATFORM, &(tenant, id), &Notice::default()).await?)
+pub(crate) async fn ask_to_tell(
+    tx: &Transaction,
+    tenant: TenantId,
+    id: ApprovalId,
+    now: Timestamp,
+) -> Result<(), Error> {
+    let notice = Notice { told: Vec::new(), asked_at: now };
+    Ok(tx.put_over_whole(TenantId::PLATFORM, &(tenant, id), &notice).await?)
 }
 
 /// Returns the requests whose approvers are to be told.
@@ -34,7 +43,7 @@ pub async fn notices(tx: &Transaction) -> Result<Vec<((TenantId, ApprovalId), No
     Ok(rows.into_iter().map(|(key, found)| (key, found.row.unwrap_or_default())).collect())
 }
 
-/// Notes who knows of a request; nobody more is to be told if nothing is said.
+/// Notes who knows of a request; nobody more is to be told if these are `all`. A notice that was asked for since stays as it is.
 ///
 /// # Errors
 /// [`Error::Store`].
@@ -42,11 +51,21 @@ pub async fn note_told(
     tx: &Transaction,
     tenant: TenantId,
     id: ApprovalId,
-    notice: Option<&Notice>,
+    notice: &Notice,
+    all: bool,
 ) -> Result<(), Error> {
     let key = (tenant, id);
-    match notice {
-        Some(notice) => Ok(tx.put(TenantId::PLATFORM, &key, notice).await?),
-        None => Ok(tx.delete::<Notice>(TenantId::PLATFORM, &key).await?),
+    let stored = match tx.get::<Notice>(TenantId::PLATFORM, &key).await {
+        // What can't be read counts as it does for `notices`.
+        Err(error) if !error.is_retryable() => Some(Notice::default()),
+        stored => stored?,
+    };
+    if stored.is_none_or(|stored| stored.asked_at != notice.asked_at) {
+        return Ok(());
+    }
+    if all {
+        Ok(tx.delete::<Notice>(TenantId::PLATFORM, &key).await?)
+    } else {
+        Ok(tx.put(TenantId::PLATFORM, &key, notice).await?)
     }
 }

@@ -169,7 +169,7 @@ pub(crate) async fn file(
     tx.put(tenant, &id, &ContentRow { json: content.to_string() }).await?;
     let subject = tx.blind(tenant, Kind::APPROVAL_SUBJECT, &artifact.subject()).await?;
     tx.put(tenant, &subject, &SubjectRow { approval: id }).await?;
-    ask_to_tell(tx, tenant, id).await?;
+    ask_to_tell(tx, tenant, id, now).await?;
     Ok(approval)
 }
 
@@ -238,7 +238,7 @@ pub async fn decide(
     approval.decide(now, decider, verdict, (comments.to_owned(), conditions.to_vec()))?;
     put(tx, tenant, &approval, now).await?;
     if approval.status(now) == Status::Pending && approval.stage() != stage {
-        ask_to_tell(tx, tenant, id).await?;
+        ask_to_tell(tx, tenant, id, now).await?;
     }
     Ok(approval)
 }

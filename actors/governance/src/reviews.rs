@@ -283,7 +283,9 @@ pub async fn lapse_reviews(
                 Err(error) if !error.is_retryable() => done.ended.push(review),
                 Err(error) => return Err(error),
             }
-            continue;
+            // One a transaction: each writes a row for every access.
+            done.more = true;
+            return Ok(done);
         }
         let open = review_items(tx, tenant, review.id, None, MAX_ITEMS).await?.into_iter();
         for mut item in open.filter(|item| item.outcome.is_none()) {

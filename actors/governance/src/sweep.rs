@@ -4,7 +4,7 @@ use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Kind, Scan, Transaction};
 
 use crate::{
-    Approval, Error,
+    AccessRequest, Approval, Error,
     notices::ask_to_tell,
     requests::{MAX_OPEN, open_requests, put},
     rows::{ContentRow, SubjectRow},
@@ -59,7 +59,7 @@ pub async fn sweep(
         };
         put(tx, tenant, &approval, now).await?;
         if what == Happening::Escalated {
-            ask_to_tell(tx, tenant, approval.id).await?;
+            ask_to_tell(tx, tenant, approval.id, now).await?;
         }
         happened.push((approval, what));
     }
@@ -69,6 +69,7 @@ pub async fn sweep(
         if tx.get::<SubjectRow>(tenant, &subject).await?.is_some_and(|row| row.approval == id) {
             tx.delete::<SubjectRow>(tenant, &subject).await?;
         }
+        tx.delete::<AccessRequest>(tenant, &id).await?;
         tx.delete::<ContentRow>(tenant, &id).await?;
         tx.delete::<Approval>(tenant, &id).await?;
     }

@@ -164,7 +164,15 @@ impl Access {
             )
             .remedy("have the account's owner ask")
         });
-        Ok(owned?.id)
+        let owned = owned?.id;
+        // A request keeps two from agreeing; here it would be three: the agent, the person, and the account.
+        if owned != asker && caller.on_behalf_of().is_some() {
+            let text = "who acts for a person asks for access for itself only";
+            return Err(
+                Error::new(ErrorCode::AuthorizationDenied, text).remedy("ask with the agent's own token")
+            );
+        }
+        Ok(owned)
     }
 
     /// Tells whether the caller sees what others asked for.

@@ -17,7 +17,7 @@ use super::{
     access::name_of,
     context::source,
     decisions::{Said, may_see},
-    enter,
+    enter, governed,
 };
 
 /// Decisions by links that approvers were sent, and where they are sent to.
@@ -78,14 +78,6 @@ impl ApprovalLinks {
     }
 }
 
-/// Checks that it is still the turn of the stage that the link was made for.
-fn is_its_turn(link: &Link, approval: &Approval) -> Result<(), Error> {
-    if approval.stage() == usize::from(link.stage) {
-        return Ok(());
-    }
-    Err(aesp_governance::Error::Heard.into())
-}
-
 #[tonic::async_trait]
 impl approval_link_service_server::ApprovalLinkService for ApprovalLinks {
     async fn read_approval_link(
@@ -115,12 +107,8 @@ impl approval_link_service_server::ApprovalLinkService for ApprovalLinks {
         let asked = request.into_inner();
         let (link, granted) = self.open(&asked.token, source, "approval.decide").await?;
         let tenant = link.tenant;
-        let found = self.0.store.run(move |tx| {
-            Box::pin(async move { Ok::<_, Error>(aesp_governance::get(tx, tenant, link.approval).await?) })
-        });
-        let turn = found.await.and_then(|approval| is_its_turn(&link, &approval));
-        self.0.checked(&granted, &format!("approval:{}", link.approval), turn).await?;
-        let said = Said { verdict: link.verdict, comments: asked.comments, conditions: Vec::new() };
+        let stage = Some(link.stage.into());
+        let said = Said { verdict: link.verdict, comments: asked.comments, conditions: Vec::new(), stage };
         // INVARIANT: a link is good once, for nobody decides twice in a stage, and a stage does not come back.
         let approval = self.0.adjudicate(&granted, link.approval, said).await?;
         Ok(Response::new(self.wire(&*self.view(tenant).await?, &link, &approval, String::new())))
@@ -131,16 +119,35 @@ impl approval_link_service_server::ApprovalLinkService for ApprovalLinks {
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let SetContactRequest { principal_id: named, email, .. } = entry.message;
-        let set = self.0.commit(&granted, format!("contact of principal:{named}"), move |tx| {
-            let (named, email) = (named.clone(), Some(email.clone()).filter(|email| !email.is_empty()));
-            Box::pin(async move {
-                let principal = aesp_identity::find(tx, tenant, &named).await?;
-                let mut care = aesp_identity::care_of(tx, tenant, principal.id).await?;
-                care.email = email;
-                aesp_identity::set_care(tx, tenant, principal.id, &care).await?;
-                Ok(contact(&principal, care.email.as_ref()))
-            })
-        });
+        // Who gets an account's letters decides in its name, so this takes what a new key for it takes. To own the account is not
+        // enough: `principal.update` makes anybody its owner.
+        self.0.access.permit_tenant(&entry.caller, "principal.rotate_key", tenant).await?;
+        let view = self.view(tenant).await?;
+        let other = view.identity.by_name(&named).filter(|one| one.id != entry.caller.principal_id());
+        let gained =
+            other.map(|one| view.policy.possible_roles_of(one.id, self.0.clock.now())).unwrap_or_default();
+        if !gained.is_empty() {
+            self.0.may_give(&entry.caller, tenant, &gained).await?;
+        }
+        let account = format!("letters of {named} to {email}");
+        let set = self.0.governed(
+            &granted,
+            format!("contact of principal:{named}"),
+            move |tx| {
+                let (account, roles) = (account.clone(), gained.clone());
+                Box::pin(async move { governed::roles(tx, tenant, &account, &roles, (0, "")).await })
+            },
+            move |tx| {
+                let (named, email) = (named.clone(), Some(email.clone()).filter(|email| !email.is_empty()));
+                Box::pin(async move {
+                    let principal = aesp_identity::find(tx, tenant, &named).await?;
+                    let mut care = aesp_identity::care_of(tx, tenant, principal.id).await?;
+                    care.email = email;
+                    aesp_identity::set_care(tx, tenant, principal.id, &care).await?;
+                    Ok(contact(&principal, care.email.as_ref()))
+                })
+            },
+        );
         Ok(Response::new(set.await?))
     }
 

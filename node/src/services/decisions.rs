@@ -18,6 +18,8 @@ pub(crate) struct Said {
     pub(crate) verdict: Verdict,
     pub(crate) comments: String,
     pub(crate) conditions: Vec<String>,
+    /// The only stage in which it counts, if it was said for one.
+    pub(crate) stage: Option<usize>,
 }
 
 /// INVARIANT T1: nobody of another tenant, the platform's operators included, sees a call or decides on it.
@@ -85,7 +87,11 @@ impl Context {
             let (said, decider, grants) = (said.clone(), decider.clone(), grants.clone());
             let mut events = events.clone();
             Box::pin(async move {
-                may_see(&grants, &aesp_governance::get(tx, tenant, id).await?)?;
+                let before = aesp_governance::get(tx, tenant, id).await?;
+                may_see(&grants, &before)?;
+                if said.stage.is_some_and(|stage| stage != before.stage()) {
+                    return Err(aesp_governance::Error::Heard.into());
+                }
                 let words = (said.verdict, said.comments.as_str(), said.conditions.as_slice());
                 let mut approval = aesp_governance::decide(tx, tenant, id, &decider, words, now).await?;
                 let given = aesp_governance::grant_access(tx, tenant, &mut approval, by, now).await?;

@@ -111,7 +111,7 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         };
         let id = super::parse::<ApprovalId>(&asked.approval_id).and_then(|id| Ok((id, verdict?)));
         let (id, verdict) = self.0.checked(&granted, "approval", id).await?;
-        let said = Said { verdict, comments: asked.comments, conditions: asked.conditions };
+        let said = Said { verdict, comments: asked.comments, conditions: asked.conditions, stage: None };
         let decided = self.0.adjudicate(&granted, id, said).await?;
         Ok(Response::new(decided.to_wire(tenant, now)))
     }

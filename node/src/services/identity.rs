@@ -36,17 +36,24 @@ pub(super) async fn wire(
     Ok(v1::Principal { roles, last_used_at_ms: last_used.map_or(0, |at| at.0), ..principal.into() })
 }
 
-impl Identity {
+impl Context {
     /// Checks that somebody may let an account have these roles. To give more than one has oneself, and for ever, is a right of its own.
-    async fn may_give(&self, caller: &Caller, tenant: TenantId, roles: &[String]) -> Result<(), Error> {
-        let view = self.0.views.get(caller.tenant()).await?;
+    pub(super) async fn may_give(
+        &self,
+        caller: &Caller,
+        tenant: TenantId,
+        roles: &[String],
+    ) -> Result<(), Error> {
+        let view = self.views.get(caller.tenant()).await?;
         let lasting = view.policy.roles_of(caller.principal_id(), Timestamp(i64::MAX));
         if caller.tenant() != tenant || !roles.iter().all(|role| lasting.contains(role)) {
-            self.0.access.permit_tenant(caller, "role.assign", tenant).await?;
+            self.access.permit_tenant(caller, "role.assign", tenant).await?;
         }
         Ok(())
     }
+}
 
+impl Identity {
     /// Returns the living sessions of a principal that `ListSessions` would show the caller.
     async fn sessions_of(
         &self,
@@ -99,7 +106,7 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
             self.0.checked(&granted, "principal", entry.message.name.parse::<PrincipalName>()).await?;
         let roles = entry.message.roles;
         let (entropy, now) = (self.0.entropy.clone(), self.0.clock.now());
-        self.may_give(&entry.caller, tenant, &roles).await?;
+        self.0.may_give(&entry.caller, tenant, &roles).await?;
         let owner = entry.message.owner;
         let creator = (entry.caller.tenant() == tenant).then(|| entry.caller.principal_id());
         let ends = (entry.message.expires_at_ms > 0).then_some(Timestamp(entry.message.expires_at_ms));
@@ -191,7 +198,7 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
             view.identity.by_name(&named).filter(|one| one.id != caller && one.owner != Some(caller));
         let gained = others.map(|other| view.policy.possible_roles_of(other.id, now)).unwrap_or_default();
         if !gained.is_empty() {
-            self.may_give(&entry.caller, tenant, &gained).await?;
+            self.0.may_give(&entry.caller, tenant, &gained).await?;
         }
         let (account, key_of) = (format!("key of {named}"), named.clone());
         let rotated = self.0.governed(

@@ -1,5 +1,7 @@
 //! Who gets access, who agrees to it, and how it is taken back.
 
+mod abuse;
+
 use std::{fs, io::Write as _, sync::Arc};
 
 use aesp_sdk::{Client, Error, ErrorCode, Session, v1};
@@ -149,20 +151,26 @@ async fn configure(host: &mut Host, section: &str) {
     host.restart().await.unwrap();
 }
 
-#[tokio::test]
-async fn an_owner_decides_by_a_link_that_asks_once_more_and_is_good_once() {
+/// Makes a Host with the tool `pay`, whose letters go to a webhook.
+async fn writing_to(hook: &str, timeout_ms: u32) -> World {
     let mut world = World::new().await.unwrap();
-    let (hook, letters) = letters().await;
     let secret = world.host.folder().join("hook.secret");
     fs::write(&secret, "s").unwrap();
     let config = fs::read_to_string(world.host.site().config()).unwrap();
     fs::write(world.host.site().config(), config.replace("receiver = \"\"", "receiver = \"post\"")).unwrap();
     let section = format!(
-        "\n[[alerts.receivers]]\nname = \"post\"\nkind = \"webhook\"\ntarget = \"{hook}\"\nsecret = \"file:{}\"\n",
+        "\n[[alerts.receivers]]\nname = \"post\"\nkind = \"webhook\"\ntarget = \"{hook}\"\ntimeout_ms = {timeout_ms}\nsecret = \"file:{}\"\n",
         secret.display()
     );
     configure(&mut world.host, &section).await;
     world.acme.offer(Contract::new("pay")).await.unwrap();
+    world
+}
+
+#[tokio::test]
+async fn an_owner_decides_by_a_link_that_asks_once_more_and_is_good_once() {
+    let (hook, letters) = letters().await;
+    let world = writing_to(&hook, 10_000).await;
     let tenant_id = world.acme.id().to_owned();
     let finance = world.acme.account("finance", &["approver"]).await.unwrap().principal.principal_id;
     let other = world.acme.account("other", &["approver"]).await.unwrap().principal.principal_id;

@@ -214,3 +214,65 @@ async fn time_alone_takes_neither_the_last_administrator_nor_more_than_was_revie
     });
     assert_eq!(items.await.unwrap()[0].outcome, Some(outcome));
 }
+
+#[tokio::test]
+async fn repetitions_begin_one_a_transaction() {
+    let store = owned().await;
+    review(&store, 1, "auditor", 30).await;
+    review(&store, 2, "operator", 30).await;
+    let mut steps = Vec::new();
+    for second in 0..3 {
+        let step = lapse(&store, NOW.plus(30 * DAY + Duration::from_secs(second))).await;
+        steps.push((step.begun.len(), step.more));
+    }
+    assert_eq!(steps, [(1, true), (1, true), (0, false)]);
+}
+
+#[tokio::test]
+async fn what_was_asked_for_is_removed_with_its_request() {
+    let store = owned().await;
+    ask(&store, 1).await.unwrap();
+    for (days, kept) in [(399, true), (401, false)] {
+        let found = run(&store, move |tx| {
+            Box::pin(async move {
+                crate::sweep(tx, ACME, NOW.plus(days * DAY)).await?;
+                Ok(tx.get::<AccessRequest>(ACME, &id(1)).await?)
+            })
+        });
+        assert_eq!(found.await.unwrap().is_some(), kept, "after {days} days");
+    }
+}
+
+#[tokio::test]
+async fn the_next_stage_is_told_though_the_first_decides_while_its_letters_go_out() {
+    let store = owned().await;
+    demand_workflow(&store, ACME, workflow("roles", &["role"], &["role:security"])).await;
+    ask(&store, 1).await.unwrap();
+    let waiting = async || {
+        let all = run(&store, |tx| Box::pin(async move { Ok(crate::notices(tx).await?) }));
+        all.await.unwrap().pop().map(|(_, notice)| notice)
+    };
+    let note = async |notice: &crate::Notice, all| {
+        let notice = crate::Notice { told: vec![person(2)], ..*notice };
+        let noted = run(&store, move |tx| {
+            let notice = notice.clone();
+            Box::pin(async move { Ok(crate::note_told(tx, ACME, id(1), &notice, all).await?) })
+        });
+        noted.await.unwrap();
+    };
+    let first = waiting().await.unwrap();
+    let decided = run(&store, |tx| {
+        Box::pin(async move {
+            let (by, later) = (approver(2, &["role:finance"]), NOW.plus(Duration::from_secs(1)));
+            Ok(decide(tx, ACME, id(1), &by, (Verdict::Approve, "", &[][..]), later).await?)
+        })
+    });
+    decided.await.unwrap();
+    let second = waiting().await.unwrap();
+    for all in [false, true] {
+        note(&first, all).await;
+        assert_eq!(waiting().await.as_ref(), Some(&second));
+    }
+    note(&second, true).await;
+    assert_eq!(waiting().await, None);
+}
