@@ -59,6 +59,7 @@ TLSCertificateKeyFile @DIR@/srv.key
 TLSVerifyClient allow
 serverID 1
 sizelimit unlimited
+sortvals member
 authz-regexp \"cn=aesp\" \"cn=admin,dc=ex,dc=test\"
 database mdb
 suffix \"dc=ex,dc=test\"

@@ -7,9 +7,16 @@ mod syncrepl;
 use std::{collections::HashSet, convert::Infallible, time::Duration};
 
 use aesp_outbound::{Cause, Failure};
-use tokio::{sync::mpsc, time::sleep};
+use tokio::{sync::mpsc, task::spawn_blocking, time::sleep};
 
-use crate::{Settings, ber, connection::Connection, entry::Entry, mirror::Sort, pool::Pool, record::Record};
+use crate::{
+    Settings, ber,
+    connection::{Connection, garbled},
+    entry::Entry,
+    mirror::Sort,
+    pool::Pool,
+    record::Record,
+};
 
 /// Something that a directory tells.
 #[derive(Debug)]
@@ -37,6 +44,8 @@ pub(crate) struct Cookies {
 
 /// How often a server is asked whether it is still there. One that is silent is left for another.
 const ALIVE: Duration = Duration::from_secs(2);
+/// So many names take milliseconds to read, for which no call on the same thread should wait.
+const MANY_MEMBERS: usize = 1_000;
 
 /// Has a directory tell, for as long as it does.
 pub(crate) async fn follow(
@@ -108,10 +117,15 @@ impl Settings {
     }
 
     /// Reads what is kept of an entry; nothing if it is nothing that counts.
-    fn record(&self, sort: Sort, entry: &Entry) -> Option<(String, Record)> {
-        match sort {
-            Sort::Users => self.user(entry).map(|(id, user)| (id, Record::User(user))),
-            Sort::Groups => self.group(entry).map(|(id, group)| (id, Record::Group(group))),
-        }
+    async fn record(&self, sort: Sort, entry: Entry) -> Result<Option<(String, Record)>, Failure> {
+        let group = match sort {
+            Sort::Users => return Ok(self.user(&entry).map(|(id, user)| (id, Record::User(user)))),
+            Sort::Groups if entry.all(self.member_attribute()).len() < MANY_MEMBERS => self.group(&entry),
+            Sort::Groups => {
+                let settings = self.clone();
+                spawn_blocking(move || settings.group(&entry)).await.map_err(|_| garbled())?
+            }
+        };
+        Ok(group.map(|(id, group)| (id, Record::Group(group))))
     }
 }

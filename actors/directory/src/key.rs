@@ -34,6 +34,15 @@ impl Keys {
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Key> {
         self.0.iter()
     }
+
+    /// Returns those that `other` does not have, in one pass over both.
+    pub(crate) fn without<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a Key> {
+        let mut others = other.iter().peekable();
+        self.iter().filter(move |key| {
+            while others.next_if(|other| other < key).is_some() {}
+            others.peek() != Some(key)
+        })
+    }
 }
 
 impl FromIterator<Key> for Keys {

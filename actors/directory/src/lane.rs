@@ -1,50 +1,44 @@
-use std::{
-    collections::{BTreeSet, HashSet},
-    pin::pin,
-    sync::Arc,
-    time::Duration,
-};
+mod compare;
+
+use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use aesp_audit::Event;
 use aesp_cluster::Fence;
-use aesp_identity::{Change, OnTakenName, Person, Snapshot};
 use aesp_outbound::{Backoff, Failure};
 use aesp_proto::{
-    Entropy, Revision, TenantId, Timestamp,
+    TenantId, Timestamp,
     v1::{EventType, Outcome},
 };
-use aesp_storage::{Blind, Row as _, Scan, Transaction, encode};
+use aesp_storage::{Blind, Row as _, Scan, encode};
 use tokio::{
     sync::mpsc,
     time::{Instant, MissedTickBehavior, interval, sleep},
 };
-use tracing::{info, warn};
+use tokio_util::task::AbortOnDropHandle;
+use tracing::warn;
 
+use self::compare::Compared;
 use crate::{
-    Directories, Directory, Error, Nested, State,
+    Directories, Directory, Error, State,
     brake::Brake,
+    connection::garbled,
     directories::{Inner, Settle},
     feed::{self, Cookies, News},
     mirror::{Mirror, Sort},
-    operate::{key_of, people},
+    operate::key_of,
+    people::People,
     pool::Pool,
     record::Record,
     rows::EntryRow,
 };
 
-/// How often people are compared with the directory, whatever it tells.
+/// How often it is looked whether somebody is to be compared with the directory, whatever it tells.
 const LOOK: Duration = Duration::from_millis(500);
 /// News that one transaction takes, and about how many bytes.
 const NEWS: usize = 500;
 const BYTES: usize = 1_000_000;
-/// People whom one transaction changes.
-const PEOPLE: usize = 100;
 /// Rows that one transaction reads.
 const ROWS: usize = 2_000;
-/// Groups that a person may have.
-const GROUPS: usize = 1_000;
-/// Groups that an event names.
-const GROUPS_NAMED: usize = 50;
 /// How often groups are read anew because somebody has moved.
 const REGROUPED: Duration = Duration::from_secs(5);
 /// How often it is written down that nothing is new.
@@ -67,9 +61,8 @@ pub(crate) struct Lane {
     /// Who has another name since the groups were told. Servers that then correct the members of groups tell nobody.
     moved: HashSet<String>,
     regrouped: Option<Instant>,
-    /// The principals that come from the directory, at a revision of the tenant's rights.
-    people: Vec<Person>,
-    people_at: Option<Revision>,
+    people: People,
+    compared: Compared,
     noted: Instant,
 }
 
@@ -139,7 +132,6 @@ impl Lane {
             state.groups_cookie.clear();
         }
         let brake = Brake::new(directory.settings.max_removed_percent);
-        let (people, people_at, noted) = (Vec::new(), None, Instant::now());
         Ok(Self {
             work,
             pool,
@@ -154,9 +146,9 @@ impl Lane {
             current: false,
             moved: HashSet::new(),
             regrouped: None,
-            people,
-            people_at,
-            noted,
+            people: People::default(),
+            compared: Compared::default(),
+            noted: Instant::now(),
         })
     }
 
@@ -166,17 +158,18 @@ impl Lane {
         let cookies =
             Cookies { users: self.state.users_cookie.clone(), groups: self.state.groups_cookie.clone() };
         let (sender, mut news) = mpsc::channel(2 * NEWS);
-        let pool = Arc::clone(&self.pool);
-        let mut feed = pin!(feed::follow(&pool, cookies, &sender));
+        let (pool, teller) = (Arc::clone(&self.pool), sender.clone());
+        // A task of its own, so that the next transaction fills while one commits.
+        let mut feed = AbortOnDropHandle::new(tokio::spawn(async move {
+            let Err(failure) = feed::follow(&pool, cookies, &teller).await;
+            failure
+        }));
         let mut ticks = interval(LOOK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut batch = Vec::with_capacity(NEWS);
         let failure = loop {
             tokio::select! {
-                told = &mut feed => {
-                    let Err(failure) = told;
-                    break Some(failure);
-                }
+                failure = &mut feed => break Some(failure.unwrap_or_else(|_| garbled())),
                 _ = news.recv_many(&mut batch, NEWS) => {
                     self.take(std::mem::take(&mut batch)).await?;
                     self.compare().await?;
@@ -189,13 +182,15 @@ impl Lane {
                 }
             }
         };
+        drop(feed);
         // What was told before it broke off counts.
+        news.close();
         while let Ok(one) = news.try_recv() {
             batch.push(one);
         }
         self.take(batch).await?;
         if failure.is_none() {
-            self.moved.clear();
+            self.compared.put_off.extend(self.moved.drain());
             self.regrouped = Some(Instant::now());
             self.state.groups_cookie.clear();
         }
@@ -284,116 +279,6 @@ impl Lane {
         Ok(())
     }
 
-    /// Brings the principals that come from the directory up to date with it.
-    async fn compare(&mut self) -> Result<(), Error> {
-        let now = self.now();
-        let stay = Duration::from_secs(self.directory.settings.offline_seconds.into());
-        let seen = self.state.current_at.max(self.directory.applied_at);
-        let away = !self.current && now.since(seen) >= stay;
-        if !self.current && !away {
-            return Ok(());
-        }
-        self.load_people().await?;
-        let nested = self.directory.settings.nested != Nested::Direct;
-        let (mut changes, mut losses) = (Vec::new(), Vec::new());
-        for known in &self.people {
-            let told = self.mirror.person(&self.directory.name, &known.external_id, nested, now);
-            // Which groups it is in is known once they were told anew.
-            if self.moved.contains(&known.external_id) && told.as_ref().is_some_and(|person| person.active) {
-                continue;
-            }
-            let vanished = told.is_none();
-            let wanted = match told {
-                Some(person) if !away && person.groups.len() <= GROUPS => person,
-                // With more than a person may have here, nobody can say which count.
-                Some(person) if !away => Person { active: false, groups: BTreeSet::new(), ..person },
-                // What it was in says nothing about who may come back.
-                _ => Person { active: false, ..known.clone() },
-            };
-            if wanted == *known {
-                continue;
-            }
-            let loses = !away && (vanished || (wanted.active && !known.groups.is_subset(&wanted.groups)));
-            if loses { losses.push(wanted) } else { changes.push(wanted) }
-        }
-        let accepted = self.directory.accepted_at > self.state.accepted_at;
-        let mut held = 0;
-        if accepted || self.brake.lets(losses.len(), self.people.len(), now) {
-            changes.append(&mut losses);
-        } else {
-            held = losses.len() as u64;
-        }
-        for some in changes.chunks(PEOPLE) {
-            self.provide(some.to_vec()).await?;
-        }
-        if held != self.state.held || accepted {
-            if held > 0 && self.state.held == 0 {
-                let why = format!("{held} of {} people would lose something at once", self.people.len());
-                self.say("directory.held", Outcome::Failure, why).await?;
-            }
-            self.state.held = held;
-            self.state.accepted_at = self.directory.accepted_at;
-            self.keep(Rows::default(), true).await?;
-        }
-        Ok(())
-    }
-
-    /// Reads who comes from the directory, if the tenant's rights have changed.
-    async fn load_people(&mut self) -> Result<(), Error> {
-        let (tenant, source, known) = (self.tenant, self.directory.name.clone(), self.people_at);
-        let loaded = self.work.wiring.store.run(move |tx| {
-            let source = source.clone();
-            Box::pin(async move {
-                let revision = tx.revision(tenant).await?;
-                if Some(revision) == known {
-                    return Ok::<_, Error>(None);
-                }
-                let snapshot = Snapshot::load(tx, tenant).await?;
-                let people: Vec<Person> = people(&snapshot, &source).cloned().collect();
-                Ok(Some((revision, people)))
-            })
-        });
-        if let Some((revision, people)) = loaded.await? {
-            self.state.people = people.len() as u64;
-            (self.people, self.people_at) = (people, Some(revision));
-        }
-        Ok(())
-    }
-
-    /// Has principals become what their directory says, with the events that say so, and makes that hold.
-    async fn provide(&self, people: Vec<Person>) -> Result<(), Error> {
-        let (tenant, fence, now) = (self.tenant, self.fence, self.now());
-        let (entropy, people) = (self.work.wiring.entropy.clone(), Arc::new(people));
-        let on_taken: OnTakenName = self.directory.settings.taken_name.into();
-        let provided = self.work.wiring.recorder.record_for(tenant, move |tx| {
-            let (entropy, people) = (entropy.clone(), Arc::clone(&people));
-            Box::pin(async move {
-                fence.check(tx).await?;
-                let (mut turned_away, mut events) = (Vec::new(), Vec::new());
-                for person in people.iter() {
-                    let Some((change, event)) =
-                        provide_one(tx, tenant, person, on_taken, &entropy, now).await?
-                    else {
-                        continue;
-                    };
-                    turned_away.extend(event.principal.filter(|_| change == Change::Disabled));
-                    events.push(event);
-                }
-                Ok::<_, Error>(((events.len(), turned_away), events))
-            })
-        });
-        let (changed, turned_away) = provided.await?;
-        self.work.wiring.metrics.people.inc_by(changed as u64);
-        info!(tenant = %self.tenant, directory = %self.directory.name, changed, "people follow their directory");
-        if changed > 0
-            && let Err(error) = self.settle.settle(tenant, turned_away).await
-        {
-            // The rights are taken all the same: every node applies them by itself, or serves no more.
-            warn!(%tenant, %error, "what a directory took does not hold everywhere yet");
-        }
-        Ok(())
-    }
-
     /// Notes that the directory can't be followed.
     async fn troubled(&mut self, failure: &Failure) -> Result<(), Error> {
         self.current = false;
@@ -445,41 +330,4 @@ impl Rows {
     fn is_full(&self) -> bool {
         self.bytes >= BYTES || self.changed.len() >= NEWS
     }
-}
-
-/// Has a principal become what its directory says.
-async fn provide_one(
-    tx: &Transaction,
-    tenant: TenantId,
-    person: &Person,
-    on_taken: OnTakenName,
-    entropy: &Entropy,
-    now: Timestamp,
-) -> Result<Option<(Change, Event)>, Error> {
-    let Some(before) = aesp_identity::find_person(tx, tenant, &person.source, &person.external_id).await?
-    else {
-        return Ok(None);
-    };
-    let before: BTreeSet<String> = before.groups().collect();
-    let provided = aesp_identity::provision(tx, tenant, person, on_taken, entropy, now).await?;
-    let principal = provided.principal();
-    let after: BTreeSet<String> = principal.groups().collect();
-    let mut event =
-        Event::new(entropy, tenant, EventType::ConfigurationChange, "directory.person", Outcome::Success);
-    event.principal = Some(principal.id);
-    event.details.resource = format!("principal:{}", principal.name);
-    event.details.reason = match provided.change() {
-        Change::None => return Ok(None),
-        Change::Disabled => "its directory does not let it in any more".into(),
-        Change::Created | Change::Updated => "its directory says something else of it".into(),
-    };
-    for (name, groups) in
-        [("groups_lost", before.difference(&after)), ("groups_gained", after.difference(&before))]
-    {
-        let groups: Vec<&str> = groups.map(String::as_str).take(GROUPS_NAMED).collect();
-        if !groups.is_empty() {
-            event.details.fields.push((name.into(), groups.join(", ")));
-        }
-    }
-    Ok(Some((provided.change(), event)))
 }

@@ -7,7 +7,7 @@ use aesp_identity::{GroupName, Person, SourceName};
 use aesp_proto::Timestamp;
 
 use crate::{
-    key::Key,
+    key::{Key, Keys},
     record::{Group, Record, User},
 };
 
@@ -20,6 +20,9 @@ pub(crate) struct Mirror {
     holders: HashMap<Key, Vec<Arc<str>>>,
     /// The group that is meant by a key.
     named: HashMap<Key, Arc<str>>,
+    /// The users whose entries have changed since it was last asked, and the members whose groups have.
+    changed: HashSet<String>,
+    regrouped: HashSet<Key>,
 }
 
 /// One of the two sorts of entries.
@@ -39,21 +42,74 @@ impl Mirror {
         if same {
             return false;
         }
+        if let (Record::Group(group), Some((id, known))) = (record, self.groups.get_key_value(id))
+            && (&known.name, &known.keys) == (&group.name, &group.keys)
+        {
+            // Who stays a member is not touched: there may be a hundred thousand.
+            let (id, before) = (Arc::clone(id), known.members.clone());
+            self.change_members(&id, &before, &group.members);
+            self.groups.insert(id, group.clone());
+            return true;
+        }
         self.remove(id);
         let id: Arc<str> = id.into();
         match record {
-            Record::User(user) => drop(self.users.insert(id, user.clone())),
+            Record::User(user) => {
+                self.changed.insert(id.to_string());
+                self.users.insert(id, user.clone());
+            }
             Record::Group(group) => {
-                for member in group.members.iter() {
-                    self.holders.entry(*member).or_default().push(Arc::clone(&id));
-                }
+                self.change_members(&id, &Keys::default(), &group.members);
                 for key in group.keys.iter() {
+                    self.regrouped.insert(*key);
                     self.named.insert(*key, Arc::clone(&id));
                 }
                 self.groups.insert(id, group.clone());
             }
         }
         true
+    }
+
+    fn change_members(&mut self, id: &Arc<str>, before: &Keys, after: &Keys) {
+        for left in before.without(after) {
+            self.regrouped.insert(*left);
+            if let Some(held) = self.holders.get_mut(left) {
+                held.retain(|holder| holder != id);
+                if held.is_empty() {
+                    self.holders.remove(left);
+                }
+            }
+        }
+        for joined in after.without(before) {
+            self.regrouped.insert(*joined);
+            self.holders.entry(*joined).or_default().push(Arc::clone(id));
+        }
+    }
+
+    /// Returns the users of whom [`person`](Self::person) may say something else than when this was last asked.
+    pub(crate) fn take_touched(&mut self) -> HashSet<String> {
+        let mut touched = std::mem::take(&mut self.changed);
+        let mut keys = std::mem::take(&mut self.regrouped);
+        if keys.is_empty() {
+            return touched;
+        }
+        // What a group joins or leaves, everybody below it does.
+        let mut open: Vec<Key> = keys.iter().copied().collect();
+        while let Some(key) = open.pop() {
+            let Some(group) = self.named.get(&key).and_then(|id| self.groups.get(id)) else { continue };
+            open.extend(group.keys.iter().chain(group.members.iter()).filter(|key| keys.insert(**key)));
+        }
+        for (id, user) in &self.users {
+            if keys.contains(&user.key()) || user.primary().is_some_and(|key| keys.contains(&key)) {
+                touched.insert(id.to_string());
+            }
+        }
+        touched
+    }
+
+    /// Returns when somebody's account ends by itself.
+    pub(crate) fn end_of(&self, id: &str) -> Option<Timestamp> {
+        self.users.get(id)?.end()
     }
 
     /// Tells whether an entry is known by another name to the groups that have it.
@@ -67,18 +123,13 @@ impl Mirror {
     /// Forgets an entry; returns whether it was there.
     pub(crate) fn remove(&mut self, id: &str) -> bool {
         if self.users.remove(id).is_some() {
+            self.changed.insert(id.to_owned());
             return true;
         }
-        let Some(group) = self.groups.remove(id) else { return false };
-        for member in group.members.iter() {
-            if let Some(held) = self.holders.get_mut(member) {
-                held.retain(|holder| **holder != *id);
-                if held.is_empty() {
-                    self.holders.remove(member);
-                }
-            }
-        }
+        let Some((known, group)) = self.groups.remove_entry(id) else { return false };
+        self.change_members(&known, &group.members, &Keys::default());
         for key in group.keys.iter() {
+            self.regrouped.insert(*key);
             // Another may have taken the name meanwhile.
             if self.named.get(key).is_some_and(|named| **named == *id) {
                 self.named.remove(key);
@@ -189,6 +240,20 @@ mod tests {
         assert!(mirror.person(&"corp".parse().unwrap(), "id-alice", true, NOW).is_none());
     }
 
+    #[test]
+    fn who_stays_in_a_group_is_not_touched_by_who_leaves_it() {
+        let mut mirror = Mirror::default();
+        let members = ["uid=alice,dc=x".to_owned(), "uid=bob,dc=x".to_owned()];
+        for (id, record) in [user("alice"), user("bob"), group("all", &members)] {
+            mirror.put(&id, &record);
+        }
+        assert_eq!(mirror.take_touched().len(), 2);
+        let (id, record) = group("all", &members[..1]);
+        mirror.put(&id, &record);
+        assert_eq!(mirror.take_touched(), ["id-bob".to_owned()].into());
+        assert!(mirror.take_touched().is_empty());
+    }
+
     /// The memberships of five users and five groups, one byte a change: which entry, and whom it has.
     fn apply(changes: &[(u8, u8, bool)]) -> (Mirror, HashMap<u8, u8>) {
         let (mut mirror, mut model) = (Mirror::default(), HashMap::new());
@@ -198,6 +263,8 @@ mod tests {
         }
         for (which, members, there) in changes {
             let which = which % 5;
+            mirror.take_touched();
+            let before: Vec<_> = (0..4).map(|user| groups(&mirror, &format!("u{user}"), true)).collect();
             if *there {
                 let named = (0..8).filter(|bit| members & (1 << bit) != 0);
                 let named = named.map(|bit| {
@@ -209,6 +276,11 @@ mod tests {
             } else {
                 mirror.remove(&format!("id-g{which}"));
                 model.remove(&which);
+            }
+            let touched = mirror.take_touched();
+            for (user, before) in before.iter().enumerate() {
+                let same = *before == groups(&mirror, &format!("u{user}"), true);
+                assert!(same || touched.contains(&format!("id-u{user}")), "nobody would look at u{user}");
             }
         }
         (mirror, model)

@@ -1,7 +1,7 @@
 //! What people change about directories, inside a transaction of the caller's.
 
-use aesp_identity::{Change, OnTakenName, Person, Snapshot, SourceName, provision};
-use aesp_proto::{Entropy, PrincipalId, TenantId, Timestamp, v1::PrincipalStatus};
+use aesp_identity::{Change, OnTakenName, SourceName, provision};
+use aesp_proto::{Entropy, PrincipalId, TenantId, Timestamp};
 use aesp_storage::{Blind, Kind, Transaction, encode};
 
 use crate::{
@@ -109,7 +109,18 @@ pub async fn remove(tx: &Transaction, tenant: TenantId, name: &SourceName) -> Re
     tell(tx, tenant).await
 }
 
-/// Shuts out some of the people whom a source has let in and no other has, and takes its groups from all; returns who is not let in any more, and whether that were all.
+/// What one step of [`shut_out`] did.
+#[derive(Debug)]
+pub struct ShutOut {
+    /// Whether anybody lost anything.
+    pub changed: bool,
+    /// Who is not let in any more.
+    pub turned_away: Vec<PrincipalId>,
+    /// Where the next step begins; empty after the last.
+    pub next_cursor: String,
+}
+
+/// Of some principals from `cursor` on, shuts out those whom a source has let in and no other has, and takes its groups from all.
 ///
 /// # Errors
 /// The store's.
@@ -117,30 +128,22 @@ pub async fn shut_out(
     tx: &Transaction,
     tenant: TenantId,
     source: &SourceName,
+    cursor: &str,
     entropy: &Entropy,
     now: Timestamp,
-) -> Result<(Vec<PrincipalId>, bool), Error> {
+) -> Result<ShutOut, Error> {
     tx.use_reserve();
-    let snapshot = Snapshot::load(tx, tenant).await?;
-    let living =
-        snapshot.principals().filter(|principal| principal.status != PrincipalStatus::PrincipalRevoked);
-    let people: Vec<Person> = living.filter_map(|principal| principal.disowned_by(source)).collect();
-    let mut turned_away = Vec::new();
-    for person in people.iter().take(PEOPLE_A_STEP) {
-        let provided = provision(tx, tenant, person, OnTakenName::Refuse, entropy, now).await?;
-        if provided.change() == Change::Disabled {
-            turned_away.push(provided.principal().id);
+    let page = aesp_identity::list(tx, tenant, None, cursor, PEOPLE_A_STEP).await?;
+    let mut done = ShutOut { changed: false, turned_away: Vec::new(), next_cursor: page.next_cursor };
+    for principal in page.principals {
+        let Some(person) = principal.disowned_by(source) else { continue };
+        let change = provision(tx, tenant, &person, OnTakenName::Refuse, entropy, now).await?.change();
+        done.changed |= change != Change::None;
+        if change == Change::Disabled {
+            done.turned_away.push(principal.id);
         }
     }
-    Ok((turned_away, people.len() <= PEOPLE_A_STEP))
-}
-
-/// Returns the people of a source who are principals, and may be again if they are shut out.
-pub(crate) fn people<'a>(snapshot: &'a Snapshot, source: &'a SourceName) -> impl Iterator<Item = &'a Person> {
-    let living =
-        snapshot.principals().filter(|principal| principal.status != PrincipalStatus::PrincipalRevoked);
-    let persons = living.flat_map(|principal| &principal.persons);
-    persons.filter(move |person| person.source == *source)
+    Ok(done)
 }
 
 pub(crate) async fn key_of(

@@ -74,6 +74,11 @@ impl User {
         self.primary
     }
 
+    /// Returns when the account ends by itself.
+    pub(crate) fn end(&self) -> Option<Timestamp> {
+        if let Standing::Until(end) = self.standing { Some(end) } else { None }
+    }
+
     pub(crate) fn allowed(&self, now: Timestamp) -> bool {
         self.standing.allows(now)
     }

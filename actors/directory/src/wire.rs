@@ -27,6 +27,8 @@ const START_TLS: &[u8] = b"\x30\x1d\x02\x01\x01\x77\x18\x80\x161.3.6.1.4.1.1466.
 pub(crate) async fn connect(server: &Server, tls: ClientConfig) -> Result<UnixStream, Failure> {
     let (host, port) = server.host_and_port();
     let mut stream = TcpStream::connect((host, port)).await.map_err(broken)?;
+    // Requests are small, and several may be on their way.
+    stream.set_nodelay(true).map_err(broken)?;
     if server.starts_tls() {
         stream.write_all(START_TLS).await.map_err(broken)?;
         // Not a byte more than the answer: what follows it in the open is nobody's.

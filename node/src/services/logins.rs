@@ -1,6 +1,6 @@
 //! People and programs for whom an identity provider vouches: how they come in, who they are here, and how they leave.
 
-use std::sync::Arc;
+use std::{collections::HashSet, sync::Arc};
 
 use aesp_call::{Caller, Granted, Means, Source};
 use aesp_federation::{Answered, Arrival, LoggedOut, Polled};
@@ -36,10 +36,16 @@ impl Context {
         origin: Origin,
     ) -> Result<(), Error> {
         let mut settled = self.apply(tenant).await;
+        // Found once for all of them: it takes a look at every principal.
+        let view = self.views.peek(tenant).filter(|_| turned_away.len() > 1);
+        let owners: Option<HashSet<_>> =
+            view.map(|view| view.identity.principals().filter_map(|one| one.owner).collect());
         for principal in turned_away {
             let scope = Scope::Principal(tenant, *principal);
             settled = settled.and(self.end_sessions(scope, reason, origin.clone()).await);
-            self.pass_on(tenant, *principal).await;
+            if owners.as_ref().is_none_or(|owners| owners.contains(principal)) {
+                self.pass_on(tenant, *principal).await;
+            }
         }
         settled
     }
@@ -52,16 +58,24 @@ impl Context {
         why: &str,
     ) -> Result<(), Error> {
         let (tenant, now) = (granted.tenant(), self.clock.now());
+        let (mut cursor, mut changed) = (String::new(), false);
         loop {
             let (source, entropy) = (source.clone(), self.entropy.clone());
             let step = self.store.run(move |tx| {
-                let (source, entropy) = (source.clone(), entropy.clone());
-                Box::pin(async move { aesp_directory::shut_out(tx, tenant, &source, &entropy, now).await })
+                let (source, cursor, entropy) = (source.clone(), cursor.clone(), entropy.clone());
+                Box::pin(async move {
+                    aesp_directory::shut_out(tx, tenant, &source, &cursor, &entropy, now).await
+                })
             });
-            let (turned_away, all) = step.await?;
-            self.settle_people(tenant, &turned_away, why, super::origin(granted)).await?;
-            if all {
-                return Ok(());
+            let step = step.await?;
+            if step.changed {
+                changed = true;
+                self.settle_people(tenant, &step.turned_away, why, super::origin(granted)).await?;
+            }
+            cursor = step.next_cursor;
+            // Until a pass finds nobody: a login that was on its way may have come in behind the cursor.
+            if cursor.is_empty() && !std::mem::take(&mut changed) {
+                return self.apply(tenant).await;
             }
         }
     }

@@ -151,7 +151,7 @@ impl Asked<'_> {
                     controls: vec![ber::extended_names()],
                 };
                 for entry in connection.search(&search).await?.entries {
-                    if let Some((id, record)) = self.settings.record(sort, &entry) {
+                    if let Some((id, record)) = self.settings.record(sort, entry).await? {
                         left.retain(|one| *one != id);
                         tell(news, News::Put(id, record)).await?;
                     }

@@ -36,13 +36,13 @@ pub(super) async fn all(
                 controls,
             };
             let found = connection.search(&search).await?;
-            for entry in &found.entries {
-                if let Some((id, record)) = settings.record(sort, entry) {
+            cookie = found.control(ber::PAGED_RESULTS).and_then(ber::next_page).unwrap_or_default();
+            for entry in found.entries {
+                if let Some((id, record)) = settings.record(sort, entry).await? {
                     named.insert(id.clone());
                     tell(news, News::Put(id, record)).await?;
                 }
             }
-            cookie = found.control(ber::PAGED_RESULTS).and_then(ber::next_page).unwrap_or_default();
             if cookie.is_empty() {
                 break;
             }

@@ -116,7 +116,7 @@ impl Telling<'_> {
             EntryState::Deleted => Some(News::Gone(id)),
             EntryState::Told => {
                 let entry = Entry::read(message.0).ok_or_else(garbled)?;
-                Some(match self.settings.record(self.sort, &entry) {
+                Some(match self.settings.record(self.sort, entry).await? {
                     Some((_, record)) => News::Put(id, record),
                     None => News::Gone(id),
                 })

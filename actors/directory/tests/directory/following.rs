@@ -1,5 +1,7 @@
 use std::time::Duration;
 
+use aesp_proto::{Clock, SystemClock};
+
 use crate::{
     ldap::{Ldap, domain_group, domain_user, group, person},
     skip,
@@ -164,4 +166,51 @@ async fn while_no_server_answers_people_stay_for_the_time_that_is_declared() {
     world.until("alice may come back", "alice", |one| one.is_active()).await;
     assert_eq!(world.events("directory.away").await.len(), 1);
     assert_eq!(world.events("directory.back").await.len(), 1);
+}
+
+#[tokio::test]
+async fn an_account_ends_on_time_though_the_directory_tells_nothing_then() {
+    let ldap = match Ldap::active_directory().await {
+        Ok(ldap) => ldap,
+        Err(error) => return skip(&error.to_string()),
+    };
+    ldap.change(&domain_user("alice")).await.unwrap();
+    let mut world = World::new().await;
+    world.add("corp", &ldap, "").await;
+    world.follow();
+    world.until_state("everything is known", |state| state.current_at.0 > 0).await;
+    world.log_in("alice").await;
+    let end = SystemClock.now().plus(Duration::from_secs(4));
+    // In tenths of microseconds since 1601.
+    let expires = (end.0 + 11_644_473_600_000) * 10_000;
+    let change = format!(
+        "dn: CN=alice,{USERS}\nchangetype: modify\nreplace: accountExpires\naccountExpires: {expires}\n"
+    );
+    ldap.change(&change).await.unwrap();
+    world.until("alice's time is over", "alice", |one| !one.is_active()).await;
+    assert!((end..end.plus(SOON)).contains(&SystemClock.now()));
+}
+
+#[tokio::test]
+async fn a_group_of_a_hundred_thousand_is_kept_and_who_leaves_it_is_found() {
+    let others: Vec<String> = (0..100_000).map(|n| format!("uid=p{n}")).collect();
+    let members: Vec<&str> = others.iter().map(String::as_str).chain(["uid=alice", "uid=bob"]).collect();
+    let ldap = match Ldap::open(&[person("alice"), person("bob"), group("all", &members)].concat()).await {
+        Ok(ldap) => ldap,
+        Err(error) => return skip(&error.to_string()),
+    };
+    let mut world = World::new().await;
+    world.add("corp", &ldap, "").await;
+    world.follow();
+    world.until_state("everything is known", |state| state.current_at.0 > 0).await;
+    for name in ["alice", "bob"] {
+        assert!(world.log_in(name).await.contains("corp:all"));
+    }
+    // Another home reads it from its row.
+    world.follow();
+    ldap.change(&member(&format!("cn=all,{GROUPS}"), "delete", &format!("uid=alice,{PEOPLE}")))
+        .await
+        .unwrap();
+    world.until("alice is out", "alice", |one| one.groups().count() == 0).await;
+    assert_eq!(world.principal("bob").await.groups().count(), 1);
 }

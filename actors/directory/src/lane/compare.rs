@@ -1,0 +1,197 @@
+//! Principals become what the mirror says of them. Only those are looked at whose entry, groups or row have changed.
+
+use std::{
+    collections::{BTreeSet, HashMap, HashSet},
+    sync::Arc,
+    time::Duration,
+};
+
+use aesp_audit::Event;
+use aesp_identity::{Change, OnTakenName, Person};
+use aesp_proto::{
+    Entropy, TenantId, Timestamp,
+    v1::{EventType, Outcome},
+};
+use aesp_storage::Transaction;
+use tokio::task::yield_now;
+use tracing::{info, warn};
+
+use super::{Lane, Rows};
+use crate::{Error, Nested};
+
+/// People whom one transaction changes, and who are compared before others get their turn on the thread.
+const PEOPLE: usize = 100;
+/// Groups that a person may have.
+const GROUPS: usize = 1_000;
+/// Groups that an event names.
+const GROUPS_NAMED: usize = 50;
+/// How often everybody is compared though nothing has changed.
+const EVERYBODY: Duration = Duration::from_secs(60);
+
+/// What the comparisons so far have left.
+#[derive(Default)]
+pub(super) struct Compared {
+    /// Who could not be compared until the groups were told anew.
+    pub(super) put_off: HashSet<String>,
+    /// What people would become who wait for the brake.
+    losses: HashMap<String, Person>,
+    /// When everybody is compared next: at the latest when the first account ends by itself.
+    good_until: Timestamp,
+    /// Whether the directory counted as away.
+    away: bool,
+}
+
+impl Lane {
+    /// Brings the principals that come from the directory up to date with it.
+    pub(super) async fn compare(&mut self) -> Result<(), Error> {
+        let now = self.now();
+        let stay = Duration::from_secs(self.directory.settings.offline_seconds.into());
+        let seen = self.state.current_at.max(self.directory.applied_at);
+        let away = !self.current && now.since(seen) >= stay;
+        if !self.current && !away {
+            return Ok(());
+        }
+        let mut changes = Vec::new();
+        for (number, id) in self.due(away, now).await?.into_iter().enumerate() {
+            if number % PEOPLE == PEOPLE - 1 {
+                yield_now().await;
+            }
+            changes.extend(self.compare_one(id, away, now));
+        }
+        let accepted = self.directory.accepted_at > self.state.accepted_at;
+        let (losses, people) = (&mut self.compared.losses, self.people.known.len());
+        if accepted || self.brake.lets(losses.len(), people, now) {
+            changes.extend(std::mem::take(losses).into_values());
+        }
+        let held = losses.len() as u64;
+        for some in changes.chunks(PEOPLE) {
+            self.provide(some.to_vec()).await?;
+        }
+        if held != self.state.held || accepted {
+            if held > 0 && self.state.held == 0 {
+                let why = format!("{held} of {people} people would lose something at once");
+                self.say("directory.held", Outcome::Failure, why).await?;
+            }
+            self.state.held = held;
+            self.state.accepted_at = self.directory.accepted_at;
+            self.keep(Rows::default(), true).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the ids of those who may not be what the directory says.
+    async fn due(&mut self, away: bool, now: Timestamp) -> Result<HashSet<String>, Error> {
+        let written =
+            self.people.catch_up(&self.work.wiring.store, self.tenant, &self.directory.name).await?;
+        self.state.people = self.people.known.len() as u64;
+        let mut due = self.mirror.take_touched();
+        due.extend(written.into_iter().chain(self.compared.put_off.drain()));
+        if away != self.compared.away || now >= self.compared.good_until {
+            (self.compared.away, self.compared.good_until) = (away, now.plus(EVERYBODY));
+            due.extend(self.people.known.keys().cloned());
+        }
+        Ok(due)
+    }
+
+    /// Returns what somebody becomes at once; a loss is noted for the brake instead.
+    fn compare_one(&mut self, id: String, away: bool, now: Timestamp) -> Option<Person> {
+        self.compared.losses.remove(&id);
+        let known = self.people.known.get(&id)?;
+        if let Some(end) = self.mirror.end_of(&id).filter(|end| now < *end) {
+            self.compared.good_until = self.compared.good_until.min(end);
+        }
+        let nested = self.directory.settings.nested != Nested::Direct;
+        let told = self.mirror.person(&self.directory.name, &id, nested, now);
+        // Which groups it is in is known once they were told anew.
+        if !away && self.moved.contains(&id) && told.as_ref().is_some_and(|person| person.active) {
+            return None;
+        }
+        let vanished = told.is_none();
+        let wanted = match told {
+            Some(person) if !away && person.groups.len() <= GROUPS => person,
+            // With more than a person may have here, nobody can say which count.
+            Some(person) if !away => Person { active: false, groups: BTreeSet::new(), ..person },
+            // What it was in says nothing about who may come back.
+            _ => Person { active: false, ..known.clone() },
+        };
+        if wanted == *known {
+            return None;
+        }
+        if !away && (vanished || (wanted.active && !known.groups.is_subset(&wanted.groups))) {
+            self.compared.losses.insert(id, wanted);
+            return None;
+        }
+        Some(wanted)
+    }
+
+    /// Has principals become what their directory says, with the events that say so, and makes that hold.
+    async fn provide(&self, people: Vec<Person>) -> Result<(), Error> {
+        let (tenant, fence, now) = (self.tenant, self.fence, self.now());
+        let (entropy, people) = (self.work.wiring.entropy.clone(), Arc::new(people));
+        let on_taken: OnTakenName = self.directory.settings.taken_name.into();
+        let provided = self.work.wiring.recorder.record_for(tenant, move |tx| {
+            let (entropy, people) = (entropy.clone(), Arc::clone(&people));
+            Box::pin(async move {
+                fence.check(tx).await?;
+                let (mut turned_away, mut events) = (Vec::new(), Vec::new());
+                for person in people.iter() {
+                    let Some((change, event)) =
+                        provide_one(tx, tenant, person, on_taken, &entropy, now).await?
+                    else {
+                        continue;
+                    };
+                    turned_away.extend(event.principal.filter(|_| change == Change::Disabled));
+                    events.push(event);
+                }
+                Ok::<_, Error>(((events.len(), turned_away), events))
+            })
+        });
+        let (changed, turned_away) = provided.await?;
+        self.work.wiring.metrics.people.inc_by(changed as u64);
+        info!(tenant = %self.tenant, directory = %self.directory.name, changed, "people follow their directory");
+        if changed > 0
+            && let Err(error) = self.settle.settle(tenant, turned_away).await
+        {
+            // The rights are taken all the same: every node applies them by itself, or serves no more.
+            warn!(%tenant, %error, "what a directory took does not hold everywhere yet");
+        }
+        Ok(())
+    }
+}
+
+/// Has a principal become what its directory says.
+async fn provide_one(
+    tx: &Transaction,
+    tenant: TenantId,
+    person: &Person,
+    on_taken: OnTakenName,
+    entropy: &Entropy,
+    now: Timestamp,
+) -> Result<Option<(Change, Event)>, Error> {
+    let Some(before) = aesp_identity::find_person(tx, tenant, &person.source, &person.external_id).await?
+    else {
+        return Ok(None);
+    };
+    let before: BTreeSet<String> = before.groups().collect();
+    let provided = aesp_identity::provision(tx, tenant, person, on_taken, entropy, now).await?;
+    let principal = provided.principal();
+    let after: BTreeSet<String> = principal.groups().collect();
+    let mut event =
+        Event::new(entropy, tenant, EventType::ConfigurationChange, "directory.person", Outcome::Success);
+    event.principal = Some(principal.id);
+    event.details.resource = format!("principal:{}", principal.name);
+    event.details.reason = match provided.change() {
+        Change::None => return Ok(None),
+        Change::Disabled => "its directory does not let it in any more".into(),
+        Change::Created | Change::Updated => "its directory says something else of it".into(),
+    };
+    for (name, groups) in
+        [("groups_lost", before.difference(&after)), ("groups_gained", after.difference(&before))]
+    {
+        let groups: Vec<&str> = groups.map(String::as_str).take(GROUPS_NAMED).collect();
+        if !groups.is_empty() {
+            event.details.fields.push((name.into(), groups.join(", ")));
+        }
+    }
+    Ok(Some((provided.change(), event)))
+}
