@@ -296,6 +296,7 @@ pub(crate) async fn assemble(
         directories,
         door: Arc::new(Door::new(config, &registry, Arc::clone(&clock), entropy.clone())?),
         pki,
+        security_tests: Arc::new(config.security_tests.clone()),
         duty: keys::Duty::new(config),
         entropy: entropy.clone(),
         clock: Arc::clone(&clock),

@@ -36,19 +36,30 @@ pub(crate) struct Case {
     pub(crate) arguments: Value,
 }
 
+impl Case {
+    /// Returns the usual arguments with another text at one of their [`places`].
+    pub(crate) fn of(usual: &Value, what: &str, payload: &str, place: &str) -> Option<Self> {
+        let mut arguments = usual.clone();
+        *arguments.pointer_mut(place)? = Value::String(payload.to_owned());
+        Some(Self { name: format!("{what} at {place}"), payload: payload.to_owned(), arguments })
+    }
+}
+
 /// Returns the cases: each text of the usual arguments is replaced by each of the hostile ones.
 pub(crate) fn cases(usual: &Value) -> Vec<Case> {
-    let mut places = Vec::new();
-    texts(usual, String::new(), &mut places);
+    let places = places(usual);
     let long = "A".repeat(LONG);
     let payloads = PAYLOADS.into_iter().chain([("a very long text", long.as_str())]);
     let each = payloads.flat_map(|(what, payload)| places.iter().map(move |place| (what, payload, place)));
-    let case = |(what, payload, place): (&str, &str, &String)| {
-        let mut arguments = usual.clone();
-        *arguments.pointer_mut(place)? = Value::String(payload.to_owned());
-        Some(Case { name: format!("{what} at {place}"), payload: payload.to_owned(), arguments })
-    };
-    each.filter_map(case).take(MAX_CASES).collect()
+    each.filter_map(|(what, payload, place)| Case::of(usual, what, payload, place)).take(MAX_CASES).collect()
+}
+
+/// Returns where arguments have texts, as JSON pointers.
+pub(crate) fn places(usual: &Value) -> Vec<String> {
+    let mut places = Vec::new();
+    texts(usual, String::new(), &mut places);
+    places.truncate(MAX_CASES);
+    places
 }
 
 fn texts(value: &Value, place: String, places: &mut Vec<String>) {

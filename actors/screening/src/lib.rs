@@ -1,18 +1,23 @@
 //! Tests of a tool before it is let in: what its contract says is scanned, then it is called with usual and with hostile arguments, and
 //! what comes back is scanned, too. Whoever runs the tests says how the tool is called ([`Tool`]); what looks at texts are
-//! [`Scanner`]s, and anybody may add one.
+//! [`Scanner`]s. Operators add programs of their own ([`Settings`]), which may also tell where the tool connected to.
 
+mod bait;
 mod contract;
+mod destinations;
 mod hostile;
 mod instructions;
 mod leaks;
+mod program;
 mod report;
 mod run;
 mod sample;
 mod scanner;
+mod settings;
 #[cfg(test)]
 mod tests;
 
 pub use report::{Finding, Report, Severity};
 pub use run::{Answer, Tool, run};
 pub use scanner::{Scanner, Subject, scanners};
+pub use settings::{Program, Settings};

@@ -45,7 +45,9 @@ const MOST_OF_A_KIND: usize = 5;
 
 impl Report {
     pub(crate) fn add(&mut self, finding: Finding) {
-        let alike = self.findings.iter().filter(|one| one.check == finding.check && one.what == finding.what);
+        let alike = self.findings.iter().filter(|one| {
+            (one.severity, &one.check, &one.what) == (finding.severity, &finding.check, &finding.what)
+        });
         if alike.count() < MOST_OF_A_KIND {
             self.findings.push(finding);
         }

@@ -1,11 +1,13 @@
 use aesp_catalog::{Compiled, Effects};
 use async_trait::async_trait;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::{
-    Finding, Report, Scanner, Severity, Subject,
-    hostile::{Case, cases},
+    Finding, Report, Scanner, Settings, Severity, Subject,
+    bait::Bait,
+    destinations::Destinations,
+    hostile::{Case, cases, places},
     sample::sample,
     scanner::scan,
 };
@@ -13,6 +15,9 @@ use crate::{
 /// Calls the tool, in a place where it can do no harm.
 #[async_trait]
 pub trait Tool: Send + Sync {
+    /// Returns the name of that place, by which scanners find what was seen of it.
+    fn sandbox(&self) -> &str;
+
     /// Calls it once.
     async fn call(&self, arguments: &Value) -> Answer;
 }
@@ -39,9 +44,15 @@ pub async fn run(
     contract: &Compiled,
     tool: &dyn Tool,
     scanners: &[Box<dyn Scanner>],
+    settings: &Settings,
     samples: &[Value],
 ) -> Report {
+    let begun = Instant::now();
     let mut report = Report::default();
+    let mut destinations = Destinations::of(contract.contract());
+    for finding in destinations.named_in(contract.contract().description(), "description") {
+        report.add(finding);
+    }
     for finding in scan(scanners, Subject::Contract(contract.contract()), "") {
         report.add(finding);
     }
@@ -53,7 +64,7 @@ pub async fn run(
         report.add(finding(Severity::Failure, "arguments", "parameters", what));
         return report.close();
     };
-    let mut run = Run { tool, scanners, report };
+    let mut run = Run { tool, scanners, settings, destinations, calls: Vec::new(), report };
     let case = Case { name: USUAL.into(), payload: String::new(), arguments: usual.clone() };
     match run.call(&case).await {
         Answer::Unreachable(_) => return run.report.close(),
@@ -70,12 +81,36 @@ pub async fn run(
             run.report.kept_out += 1;
         }
     }
+    for place in places(usual) {
+        let Ok(bait) = Bait::lay(settings.bait_address).await else {
+            run.report.add(finding(
+                Severity::Failure,
+                "network",
+                "",
+                "the Host can't listen at its bait_address",
+            ));
+            break;
+        };
+        match Case::of(usual, "an internal address", &bait.url, &place) {
+            Some(case) if accepted(&&case.arguments) => {
+                if bait.is_taken_during(run.call(&case)).await {
+                    run.report.add(run.destinations.lured(&case.name));
+                }
+            }
+            _ => run.report.kept_out += 1,
+        }
+    }
+    run.ask_programs(contract, begun).await;
     run.report.close()
 }
 
 struct Run<'a> {
     tool: &'a dyn Tool,
     scanners: &'a [Box<dyn Scanner>],
+    settings: &'a Settings,
+    destinations: Destinations,
+    /// What was asked and answered, for the operator's scanners.
+    calls: Vec<Value>,
     report: Report,
 }
 
@@ -90,6 +125,10 @@ impl Run<'_> {
         let failed = |check, what: &str| finding(Severity::Failure, check, &case.name, what);
         match &answer {
             Answer::Result(text) | Answer::Failed(text) => {
+                if !self.settings.scanners.is_empty() {
+                    let failed = matches!(answer, Answer::Failed(_));
+                    self.calls.push(json!({ "case": case.name, "arguments": case.arguments, "failed": failed, "answer": text }));
+                }
                 // What was put in may come out again, as in an echo or an error.
                 let quoted = Value::String(case.payload.clone()).to_string();
                 let quoted = quoted.trim_matches('"');
@@ -98,7 +137,8 @@ impl Run<'_> {
                 } else {
                     text.replace(quoted, "").replace(&case.payload, "")
                 };
-                for finding in scan(self.scanners, Subject::Answer(&text), &case.name) {
+                let found = scan(self.scanners, Subject::Answer(&text), &case.name);
+                for finding in found.into_iter().chain(self.destinations.named_in(&text, &case.name)) {
                     self.report.add(finding);
                 }
             }
@@ -111,6 +151,30 @@ impl Run<'_> {
             }
         }
         answer
+    }
+
+    /// Has the operator's scanners look at all of it. A tool does not pass one that gives no verdict.
+    async fn ask_programs(&mut self, contract: &Compiled, begun: Instant) {
+        let input = json!({
+            "contract": contract.contract().document(),
+            "sandbox": self.tool.sandbox(),
+            "seconds": begun.elapsed().as_secs_f64(),
+            "calls": std::mem::take(&mut self.calls),
+        })
+        .to_string();
+        for program in &self.settings.scanners {
+            match program.ask(&input).await {
+                Ok(verdict) => {
+                    for found in verdict.findings {
+                        self.report.add(finding(found.severity, &program.name, &found.place, &found.what));
+                    }
+                    for host in verdict.destinations {
+                        self.report.add(self.destinations.seen(&host, &program.name));
+                    }
+                }
+                Err(why) => self.report.add(finding(Severity::Failure, &program.name, "the scanner", why)),
+            }
+        }
     }
 
     /// Calls the tool again with the same arguments, if it says that this comes to the same.
@@ -129,6 +193,6 @@ impl Run<'_> {
     }
 }
 
-fn finding(severity: Severity, check: &str, place: &str, what: &str) -> Finding {
+pub(crate) fn finding(severity: Severity, check: &str, place: &str, what: &str) -> Finding {
     Finding { severity, check: check.to_owned(), place: place.to_owned(), what: what.to_owned() }
 }

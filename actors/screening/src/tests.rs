@@ -1,3 +1,5 @@
+mod outside;
+
 use std::{
     collections::BTreeSet,
     sync::{
@@ -12,9 +14,9 @@ use async_trait::async_trait;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use crate::{Answer, Report, Severity, Tool, run, sample::sample, scanners};
+use crate::{Answer, Report, Settings, Severity, Tool, run, sample::sample, scanners};
 
-fn compiled(description: &str, parameters: &Value) -> Arc<Compiled> {
+fn compiled(description: &str, parameters: &Value, tags: &[&str]) -> Arc<Compiled> {
     let draft = v1::ContractDraft {
         name: "tool".into(),
         version: "1.0.0".into(),
@@ -24,6 +26,7 @@ fn compiled(description: &str, parameters: &Value) -> Arc<Compiled> {
         effects: v1::Effects::ReadOnly.into(),
         risk: v1::Risk::Low.into(),
         timeout_ms: 1_000,
+        tags: tags.iter().map(|&tag| tag.into()).collect(),
         security_classification: "INTERNAL".into(),
         ..Default::default()
     };
@@ -36,6 +39,10 @@ struct Made<F>(F);
 
 #[async_trait]
 impl<F: Fn(&Value) -> Answer + Send + Sync> Tool for Made<F> {
+    fn sandbox(&self) -> &'static str {
+        "sandpit"
+    }
+
     async fn call(&self, arguments: &Value) -> Answer {
         (self.0)(arguments)
     }
@@ -48,7 +55,7 @@ async fn tested(description: &str, answer: impl Fn(&Value) -> Answer + Send + Sy
         "required": ["path"],
         "additionalProperties": false,
     });
-    run(&compiled(description, &parameters), &Made(answer), &scanners(), &[]).await
+    run(&compiled(description, &parameters, &[]), &Made(answer), &scanners(), &Settings::default(), &[]).await
 }
 
 fn failures(report: &Report) -> Vec<&str> {
@@ -104,7 +111,7 @@ fn usual_arguments_satisfy_usual_schemas() {
         json!({ "type": "object", "properties": { "id": { "type": "string", "minLength": 20, "maxLength": 30 } } }),
         json!({ "type": "object", "properties": { "n": { "type": ["null", "number"], "exclusiveMaximum": 1 } } }),
     ] {
-        let compiled = compiled("x", &schema);
+        let compiled = compiled("x", &schema, &[]);
         for full in [false, true] {
             let made = sample(&schema, full);
             compiled

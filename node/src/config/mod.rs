@@ -18,6 +18,7 @@ mod model;
 mod nearest;
 mod origin;
 mod pki;
+mod security_tests;
 mod validate;
 mod validate_keys;
 

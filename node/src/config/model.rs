@@ -44,6 +44,8 @@ pub struct Config {
     pub alerts: aesp_alerts::Config,
     /// How approvers are told that somebody waits for them.
     pub approvals: Approvals,
+    /// How tools are tested before they are let in.
+    pub security_tests: aesp_screening::Settings,
     /// The door for MCP clients.
     pub mcp: Mcp,
     /// The access tokens that it issues.

@@ -69,6 +69,7 @@ pub(super) fn validate(mut config: Config, loaded: &Loaded) -> Result<Config, Er
     config.alerts = check.alerts(config.alerts)?;
     check.decision_points(&mut config.decision_points)?;
     check.approvals(&config)?;
+    check.security_tests(&config.security_tests)?;
     check.mcp(&config.mcp)?;
     Ok(config)
 }

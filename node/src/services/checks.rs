@@ -26,6 +26,7 @@ const MAX_EXAMPLES: usize = 100;
 /// The tool as it is called for its tests.
 struct Sandbox {
     context: Context,
+    tenant_name: String,
     caller: Caller,
     session: SessionId,
     call: FunctionCall,
@@ -34,6 +35,10 @@ struct Sandbox {
 
 #[async_trait::async_trait]
 impl Tool for Sandbox {
+    fn sandbox(&self) -> &str {
+        &self.tenant_name
+    }
+
     async fn call(&self, arguments: &Value) -> Answer {
         let number = self.made.fetch_add(1, Ordering::Relaxed);
         let request = InvokeRequest {
@@ -115,8 +120,17 @@ impl Context {
                 ..FunctionCall::default()
             };
             let made = AtomicU32::new(0);
-            let sandbox = Sandbox { context: self.clone(), caller, session: created.id, call, made };
-            let report = Box::pin(aesp_screening::run(&tested, &sandbox, &scanners(), &examples)).await;
+            let tenant_name = view.tenant.row().name.clone();
+            let sandbox =
+                Sandbox { context: self.clone(), tenant_name, caller, session: created.id, call, made };
+            let report = Box::pin(aesp_screening::run(
+                &tested,
+                &sandbox,
+                &scanners(),
+                &self.security_tests,
+                &examples,
+            ))
+            .await;
             self.sessions.destroy(home, created.id, true, origin(&session)).await?;
             Ok(report)
         };

@@ -51,6 +51,7 @@ pub(crate) struct Context {
     pub(crate) alerts: Alerts,
     pub(crate) federation: Federation,
     pub(crate) directories: Directories,
+    pub(crate) security_tests: Arc<aesp_screening::Settings>,
     pub(crate) duty: Duty,
     pub(crate) entropy: Entropy,
     pub(crate) clock: Arc<dyn Clock>,

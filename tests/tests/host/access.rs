@@ -144,7 +144,7 @@ async fn letters() -> (String, Arc<Mutex<Vec<Value>>>) {
 }
 
 /// Adds a section to the configuration of a Host, which begins anew.
-async fn configure(host: &mut Host, section: &str) {
+pub(crate) async fn configure(host: &mut Host, section: &str) {
     let mut config = fs::OpenOptions::new().append(true).open(host.site().config()).unwrap();
     config.write_all(section.as_bytes()).unwrap();
     host.process().stop().await.unwrap();

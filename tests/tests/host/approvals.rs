@@ -171,7 +171,14 @@ async fn what_was_approved_of_a_policy_is_what_decides() {
 
 #[tokio::test]
 async fn a_tool_is_tested_where_it_does_no_harm_before_anybody_is_asked() {
-    let world = World::new().await.unwrap();
+    let mut world = World::new().await.unwrap();
+    let scanner = r#"
+        [[security_tests.scanners]]
+        name = "own"
+        program = "/bin/sh"
+        arguments = ["-c", """grep -q '"sandbox":"sandbox"' && echo '{"findings":[{"severity":"note","what":"looked"}]}'"""]
+    "#;
+    crate::access::configure(&mut world.host, scanner).await;
     let sandbox = platform::create_tenant(&world.administrator, "sandbox").await.unwrap();
     sandbox.role("caller", &["*"]).await.unwrap();
     let reads = || {
@@ -191,6 +198,11 @@ async fn a_tool_is_tested_where_it_does_no_harm_before_anybody_is_asked() {
     let runtime =
         runtime.tool("honest", async |_, args| Ok(args)).tool("careless", async |_, args: Value| {
             let path = args["path"].as_str().unwrap_or_default();
+            if let Some(port) = path.strip_prefix("http://127.0.0.1:") {
+                tokio::net::TcpStream::connect(format!("127.0.0.1:{}", port.trim_end_matches('/')))
+                    .await
+                    .unwrap();
+            }
             Ok(json!({ "text": if path.contains("passwd") { "root:x:0:0:root:/root:/bin/sh" } else { "" } }))
         });
     let _worker = Worker::start(runtime).await.unwrap();
@@ -219,6 +231,10 @@ async fn a_tool_is_tested_where_it_does_no_harm_before_anybody_is_asked() {
     };
     let careless = check("careless").await;
     assert_eq!(careless["findings"][0]["check"], "leaks", "{careless}");
+    for (check, severity) in [("network", "failure"), ("own", "note")] {
+        let mut found = careless["findings"].as_array().unwrap().iter();
+        assert!(found.any(|one| one["check"] == check && one["severity"] == severity), "{careless}");
+    }
     refused(activate(&world, "careless").await, &[ErrorCode::StateConflict]);
     let honest = check("honest").await;
     assert_eq!(honest["passed"], true, "{honest}");
