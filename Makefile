@@ -22,7 +22,7 @@ NODES ?= 1,3
 # How many seeds `make simulate` runs.
 SEEDS ?= 300
 
-.PHONY: help setup peers build check lint unit test demo bench bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks
+.PHONY: help setup peers build check lint unit test demo bench bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks
 
 help: ## Lists the commands.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -72,6 +72,10 @@ bench: setup ## Measures a bare relay and the governed path in one run.
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT)
 	@[ -n "$${AESP_TEST_FDB_CLUSTER:-}" ] || echo "SKIPPED: the store on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/foundationdb.md)"
 	@[ -z "$${AESP_TEST_FDB_CLUSTER:-}" ] || cargo run --release -p aesp-storage --example fdb_rate -- "$$AESP_TEST_FDB_CLUSTER" "$${AESP_TEST_FDB_LIBRARY:-}" $(OUT)/fdb.json
+
+bench-directory: peers ## Measures logins at OpenLDAP, and how fast a node follows 100,000 users there.
+	cargo build --release -p aesp-node -p aesp-tests --bins
+	$(CARGO_TARGET_DIR)/release/aesp-bench-directory --out $(OUT)
 
 bench-mcp: peers ## Measures MCP calls through the Host beside the same server alone and behind a proxy.
 	@scripts/install-mcp-proxy

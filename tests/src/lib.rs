@@ -13,6 +13,7 @@ mod door;
 mod fdb;
 mod host;
 pub mod ldap;
+pub mod load;
 pub mod mcp;
 pub mod oidc;
 pub mod pebble;

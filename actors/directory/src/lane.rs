@@ -200,7 +200,7 @@ impl Lane {
     /// Keeps what was told.
     async fn take(&mut self, batch: Vec<News>) -> Result<(), Error> {
         let mut rows = Rows::default();
-        let before = self.state.clone();
+        let (before, was_current) = (self.state.clone(), self.current);
         for one in batch {
             match one {
                 News::Put(id, record) => {
@@ -239,7 +239,7 @@ impl Lane {
         let (users, groups) = self.mirror.counts();
         (self.state.users, self.state.groups) = (users as u64, groups as u64);
         let same = before == State { current_at: before.current_at, ..self.state.clone() };
-        if !same || !rows.is_empty() || self.noted.elapsed() >= NOTED {
+        if !same || was_current != self.current || !rows.is_empty() || self.noted.elapsed() >= NOTED {
             self.keep(rows, true).await?;
         }
         Ok(())

@@ -164,3 +164,59 @@ async fn who_leaves_a_group_of_active_directory_or_is_disabled_loses_the_right_o
     };
     loses_everywhere(&ldap, changes).await;
 }
+
+#[tokio::test]
+async fn a_person_is_shown_whole_and_all_are_shut_out_with_their_directory() {
+    // More than one transaction shuts out.
+    let names: Vec<String> = (0..210).map(|number| format!("p{number}")).collect();
+    let entries: String = names.iter().map(|name| person(name)).collect();
+    let ldap = match Ldap::open(&(entries + &group("agents", &["uid=p0"]))).await {
+        Ok(ldap) => ldap,
+        Err(error) => return peers::skip(&error.to_string()),
+    };
+    let site = Site::new(&ldap).await;
+    let (node, tenant_id) = (&site.trio.nodes[0], site.trio.acme.id().to_owned());
+    let session = site.log_in(node, "p0").await.unwrap().session(HOUR).await.unwrap();
+    let boss = site.trio.acme.account("boss", &["tenant-admin"]).await.unwrap().client(node).unwrap();
+    let show = async |name: &str| {
+        let request =
+            v1::GetPrincipalDetailsRequest { tenant_id: tenant_id.clone(), principal_id: name.into() };
+        boss.identity().get_principal_details(request).await.unwrap().into_inner()
+    };
+    let shown = show("p0").await;
+    assert!(
+        shown.role_origins.iter().any(|one| one.role == "caller" && one.group == "corp:agents"),
+        "{shown:?}"
+    );
+    assert!(shown.last_seen_at_ms >= shown.created_at_ms && shown.api_keys.is_empty(), "{shown:?}");
+    assert_eq!(shown.session_ids, [session.id()]);
+    assert!(matches!(show("boss").await.api_keys[..], [key] if key.last_used_at_ms >= key.created_at_ms));
+
+    for some in names.chunks(30) {
+        futures::future::try_join_all(some.iter().map(|name| site.log_in(node, name))).await.unwrap();
+    }
+    let request = v1::RemoveDirectoryRequest { tenant_id: tenant_id.clone(), name: "corp".into() };
+    site.trio.administrator.directories().remove_directory(request).await.unwrap();
+    for name in &names {
+        let shown = show(name).await;
+        assert!(!shown.persons[0].active && shown.session_ids.is_empty(), "{shown:?}");
+    }
+}
+
+/// Keeps the measuring program working. It fails if a call does, in a storm of logins or beside a directory that takes 2 s an answer.
+#[tokio::test]
+async fn calls_go_on_beside_a_storm_of_logins_and_a_slow_directory() {
+    if let Err(error) = Ldap::open("").await {
+        return peers::skip(&error.to_string());
+    }
+    let out = tempfile::tempdir().unwrap();
+    let mut bench = tokio::process::Command::new(env!("CARGO_BIN_EXE_aesp-bench-directory"));
+    bench.args("--users 600 --groups 120 --members 2000 --people 100 --seconds 1 --out".split(' '));
+    let ended = bench.arg(out.path()).output().await.unwrap();
+    assert!(ended.status.success(), "{ended:?}");
+    let report = fs::read(out.path().join("bench-directory.json")).unwrap();
+    let report: serde_json::Value = serde_json::from_slice(&report).unwrap();
+    let figure = |name: &str| report["figures"][name].as_f64().unwrap();
+    assert!(figure("logins at a slow directory, s") >= 6.0, "{report}");
+    assert!(figure("calls beside the slow directory, p99 ms") < 2_000.0, "{report}");
+}

@@ -2,19 +2,16 @@
 //! governs nothing. One run, one machine, the same server: `echo` of `server-everything`. Beside them both doors before a tool that costs next to
 //! nothing, and a Runtime in Python on one core.
 
-mod load;
 mod sides;
 
 use std::{collections::BTreeMap, io::Write, path::PathBuf, time::Duration};
 
+use aesp_tests::load::{self, Figures};
 use anyhow::Context;
 use clap::Parser;
 use serde_json::json;
 
-use crate::{
-    load::Figures,
-    sides::{BEFORE_RUST, BEFORE_THE_SERVER, PYTHON, Side, Sides},
-};
+use crate::sides::{BEFORE_RUST, BEFORE_THE_SERVER, PYTHON, Side, Sides};
 
 const IN_FLIGHT: [usize; 3] = [1, 16, 64];
 /// What the MCP door should reach of the gRPC door, and a Python Runtime in calls a second.

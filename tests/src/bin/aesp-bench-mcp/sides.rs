@@ -11,12 +11,10 @@ use aesp_sdk::{
     Session,
     v1::{ActivateContractRequest, ImportMcpRequest},
 };
-use aesp_tests::{Contract, McpClient, Process, World, object, peers, platform, until};
+use aesp_tests::{Contract, McpClient, Process, World, load::Call, object, peers, platform, until};
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 use tokio::{net::TcpStream, process::Command, task::JoinHandle};
-
-use crate::load::Call;
 
 /// The Host's names of `echo`: that of the MCP server, of a Runtime in Rust, and of one in Python.
 const BRIDGED: &str = "all_echo";

@@ -85,8 +85,9 @@ async fn an_agent_that_acts_for_a_person_asks_for_no_third_account() {
     let agent = world.agent.client(&world.host).unwrap();
     world.acme.account("puppet", &["approver"]).await.unwrap();
     make_owner(&world.administrator, &world.acme, "puppet", "assistant").await;
-    let person = world.acme.account("ada", &["agent"]).await.unwrap().client(&world.host).unwrap();
-    let subject_token = TOKEN;
+    let person = world.acme.account("ada", &["agent"]).await.unwrap();
+    let login = v1::AuthenticateServiceAccountRequest { api_key: person.api_key };
+    let subject_token = ok(agent.authentication().authenticate_service_account(login).await).access_token;
     let request = v1::ExchangeTokenRequest { subject_token, provider: String::new() };
     let both = ok(agent.authentication().exchange_token(request).await).access_token;
     let both = world.host.client(Credentials::Token(both.as_str().into())).unwrap();

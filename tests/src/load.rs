@@ -1,24 +1,33 @@
+//! A load of so many calls at once, and how long they take.
+
 use std::{sync::Arc, time::Duration};
 
-use aesp_tests::{DEADLINE, procfs::cpu_us};
 use futures::future::{BoxFuture, try_join_all};
 use hdrhistogram::Histogram;
 use tokio::time::{Instant, timeout_at};
 
+use crate::{DEADLINE, procfs::cpu_us};
+
 /// Makes one call to its end.
-pub(crate) type Call = Arc<dyn Fn() -> BoxFuture<'static, anyhow::Result<()>> + Send + Sync>;
+pub type Call = Arc<dyn Fn() -> BoxFuture<'static, anyhow::Result<()>> + Send + Sync>;
 
 /// What was measured.
-pub(crate) struct Figures {
-    pub(crate) per_second: f64,
-    pub(crate) p50: f64,
-    pub(crate) p99: f64,
+pub struct Figures {
+    /// Calls a second.
+    pub per_second: f64,
+    /// The median, in milliseconds.
+    pub p50: f64,
+    /// The 99th percentile, in milliseconds.
+    pub p99: f64,
     /// Processor time of the watched process for one call.
-    pub(crate) cpu_us: u64,
+    pub cpu_us: u64,
 }
 
 /// Makes calls for so long, so many at once, after a fifth of the time to warm up.
-pub(crate) async fn measure(
+///
+/// # Errors
+/// That of the first call that fails.
+pub async fn measure(
     call: &Call,
     watched: u32,
     in_flight: usize,
