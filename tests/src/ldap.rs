@@ -68,6 +68,8 @@ rootpw secret
 directory @DIR@/db
 maxsize 1073741824
 dbnosync
+limits dn.exact=\"uid=limited,ou=people,dc=ex,dc=test\" size=2
+limits dn.exact=\"uid=paging,ou=people,dc=ex,dc=test\" size=2 size.prtotal=unlimited
 index objectClass,entryUUID,entryCSN eq
 index uid,cn,mail,member eq
 overlay refint
@@ -118,7 +120,8 @@ fn program(path: &str) -> anyhow::Result<&str> {
 }
 
 impl Ldap {
-    /// Starts OpenLDAP with `dc=ex,dc=test`, which has `ou=people` and `ou=groups`, and with these entries below, LDIF.
+    /// Starts OpenLDAP with `dc=ex,dc=test`, which has `ou=people` and `ou=groups`, and with these entries below, LDIF. People called `limited` and
+    /// `paging` get two entries a search; the second gets all if it asks page by page.
     ///
     /// # Errors
     /// When it is not installed or does not come up.

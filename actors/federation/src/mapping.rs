@@ -113,10 +113,12 @@ impl Mapping {
 
 /// Tells whether a token was given to a program for itself.
 ///
-/// Source: RFC 9068 §2.2 (`sub` is then the client's own id); Entra ID says `idtyp`.
+/// Source: RFC 9068 §2.2 (`sub` is then the client's own id); Entra ID says `idtyp`; tokens of Kubernetes' service accounts have `kubernetes.io`.
 fn is_machine(claims: &Claims) -> bool {
     let client = claims.text("client_id").or_else(|| claims.text("azp"));
-    client.is_some_and(|client| claims.text("sub") == Some(client)) || claims.text("idtyp") == Some("app")
+    client.is_some_and(|client| claims.text("sub") == Some(client))
+        || claims.text("idtyp") == Some("app")
+        || claims.get("kubernetes.io").is_some()
 }
 
 /// Returns how and when the person logged in at the provider; a token that does not say is as old as itself.

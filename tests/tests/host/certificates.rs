@@ -152,3 +152,23 @@ async fn a_revoked_certificate_loses_what_it_holds() {
     refused(outcome, &[ErrorCode::CertificateInvalid, ErrorCode::TransportError]);
     recorded(&world, "revoked").await;
 }
+
+#[tokio::test]
+async fn an_authority_whose_time_is_over_raises_an_alert() {
+    let mut world = World::new().await.unwrap();
+    let mut params = CertificateParams::default();
+    params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+    params.not_after = date_time_ymd(2021, 1, 1);
+    let ended = params.self_signed(&KeyPair::generate().unwrap()).unwrap().pem();
+    fs::write(world.host.ca(), fs::read_to_string(world.host.ca()).unwrap() + &ended).unwrap();
+    world.host.process().stop().await.unwrap();
+    world.host.restart().await.unwrap();
+    until("it is an alert", async || {
+        let listed = world.administrator.alerts().list_alerts(v1::ListAlertsRequest::default()).await?;
+        let alerts = listed.into_inner().alerts;
+        anyhow::ensure!(alerts.iter().any(|alert| alert.rule == "certificate-ending"), "{alerts:?}");
+        Ok(())
+    })
+    .await
+    .unwrap();
+}

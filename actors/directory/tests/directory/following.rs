@@ -3,7 +3,7 @@ use std::time::Duration;
 use aesp_proto::{Clock, SystemClock};
 
 use crate::{
-    ldap::{Ldap, domain_group, domain_user, group, person},
+    ldap::{Ldap, PASSWORD, domain_group, domain_user, group, person},
     skip,
     world::{SOON, World},
 };
@@ -213,4 +213,27 @@ async fn a_group_of_a_hundred_thousand_is_kept_and_who_leaves_it_is_found() {
         .unwrap();
     world.until("alice is out", "alice", |one| one.groups().count() == 0).await;
     assert_eq!(world.principal("bob").await.groups().count(), 1);
+}
+
+#[tokio::test]
+async fn a_part_is_not_taken_for_the_whole_and_who_can_only_read_pages_polls() {
+    let ldap = match Ldap::open(&["limited", "paging", "bob", "alice"].map(person).concat()).await {
+        Ok(ldap) => ldap,
+        Err(error) => return skip(&error.to_string()),
+    };
+    let settings = ldap.settings().unwrap() + "poll_seconds = 5";
+    std::fs::write(ldap.ca().with_file_name("password"), PASSWORD).unwrap();
+    let read_as = |name: &str| settings.replace("cn=admin", &format!("uid={name},ou=people"));
+    let mut world = World::new().await;
+    world.apply("corp", &ldap, &read_as("limited")).await;
+    world.log_in("alice").await;
+    world.follow();
+    let state = world.until_state("it is cut short", |state| !state.trouble.is_empty()).await;
+    assert!(state.current_at.0 == 0 && world.principal("alice").await.is_active(), "{state:?}");
+
+    world.apply("corp", &ldap, &read_as("paging")).await;
+    let state = world.until_state("everything is known", |state| state.current_at.0 > 0).await;
+    assert_eq!((state.mode.as_str(), state.users), ("poll", 4));
+    ldap.change(&format!("dn: uid=alice,{PEOPLE}\nchangetype: delete\n")).await.unwrap();
+    world.until("alice is gone", "alice", |one| !one.is_active()).await;
 }

@@ -49,6 +49,26 @@ fn what_a_provider_gives_is_good_for_what_it_was_given_for() {
     assert_eq!(check(&header(), &claims(), Purpose::Logout), Err(Refusal::Type));
 }
 
+/// Source: Kubernetes documentation, Managing Service Accounts, "Schema for service account private claims".
+#[test]
+fn a_token_of_a_kubernetes_service_account_is_a_programs_if_it_is_for_the_host() {
+    let header = json!({ "alg": "EdDSA", "kid": "k" });
+    let claims = json!({
+        "iss": ISSUER, "aud": ["urn:aesp"], "sub": "system:serviceaccount:billing:nightly",
+        "iat": seconds(), "nbf": seconds(), "exp": seconds() + 600,
+        "kubernetes.io": { "namespace": "billing", "serviceaccount": { "name": "nightly", "uid": "1" } },
+    });
+    let (provider, keys, key) = world();
+    let token = signed(key, &header.to_string(), &claims.to_string());
+    let believed = verify(&token, provider, keys, LOGIN, NOW).unwrap();
+    let mut mapping = provider.mapping.clone();
+    mapping.groups = "/kubernetes.io/namespace".parse().unwrap();
+    let program = mapping.person(&"k8s".parse().unwrap(), &believed).unwrap();
+    assert!(program.machine && program.groups().eq(["k8s:billing"]), "{program:?}");
+    let for_the_cluster = with(claims, "aud", json!(["https://kubernetes.default.svc"]));
+    assert_eq!(check(&header, &for_the_cluster, LOGIN), Err(Refusal::Audience));
+}
+
 #[test]
 fn hostile_headers_are_refused() {
     let jwk = json!({ "kty": "OKP", "crv": "Ed25519", "x": "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo" });
