@@ -12,6 +12,10 @@ export OUT ?= target/out
 # The one debug build of tests and chaos runs. All targets at once, so that every dependency is compiled for one set of features only.
 BUILD = cargo build --workspace --bins --tests --locked
 
+# Likewise the one release build of everything that measures.
+BENCH_BUILD = cargo build --release --workspace --bins --examples --locked
+EXAMPLES = $(CARGO_TARGET_DIR)/release/examples
+
 # How long `make fuzz` runs each target.
 SECONDS ?= 60
 
@@ -22,7 +26,7 @@ NODES ?= 1,3
 # How many seeds `make simulate` runs.
 SEEDS ?= 300
 
-.PHONY: help setup peers build check lint unit test demo bench bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks
+.PHONY: help setup peers build check lint unit test demo bench bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks
 
 help: ## Lists the commands.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -67,19 +71,26 @@ sdks: ## Lints and tests the SDKs of Python and TypeScript; the conformance of a
 	AESP_BINARY=$(CARGO_TARGET_DIR)/debug/aesp scripts/check-sdks
 
 bench: setup ## Measures a bare relay and the governed path in one run.
-	cargo build --release -p aesp-node -p aesp-tests --bins
+	$(BENCH_BUILD)
 	@mkdir -p $(OUT)
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT)
+	for part in policy_cost validation_cost verify append_rate seal_rate; do $(EXAMPLES)/$$part; done | tee $(OUT)/parts.txt
 	@[ -n "$${AESP_TEST_FDB_CLUSTER:-}" ] || echo "SKIPPED: the store on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/foundationdb.md)"
-	@[ -z "$${AESP_TEST_FDB_CLUSTER:-}" ] || cargo run --release -p aesp-storage --example fdb_rate -- "$$AESP_TEST_FDB_CLUSTER" "$${AESP_TEST_FDB_LIBRARY:-}" $(OUT)/fdb.json
+	@[ -z "$${AESP_TEST_FDB_CLUSTER:-}" ] || $(EXAMPLES)/fdb_rate "$$AESP_TEST_FDB_CLUSTER" "$${AESP_TEST_FDB_LIBRARY:-}" $(OUT)/fdb.json
+
+bench-large: setup ## Measures 100,000 principals with 10,000 policies, searches in 10 million events, and writes behind 100 million.
+	$(BENCH_BUILD)
+	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) rights
+	$(EXAMPLES)/search_rate 10000000
+	EVENTS=100000000 $(EXAMPLES)/year_of_log
 
 bench-directory: peers ## Measures logins at OpenLDAP, and how fast a node follows 100,000 users there.
-	cargo build --release -p aesp-node -p aesp-tests --bins
+	$(BENCH_BUILD)
 	$(CARGO_TARGET_DIR)/release/aesp-bench-directory --out $(OUT)
 
 bench-mcp: peers ## Measures MCP calls through the Host beside the same server alone and behind a proxy.
 	@scripts/install-mcp-proxy
-	cargo build --release -p aesp-node -p aesp-tests --bins
+	$(BENCH_BUILD)
 	@mkdir -p $(OUT)
 	$(CARGO_TARGET_DIR)/release/aesp-bench-mcp --out $(OUT)
 

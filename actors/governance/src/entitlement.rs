@@ -133,7 +133,7 @@ pub(crate) fn is_same(a: &Role, b: &Role) -> bool {
 
 /// Returns the role's name and those of all that it inherits from, as far as they are known.
 #[must_use]
-pub fn included<'a>(roles: &'a [Role], name: &'a str) -> Vec<&'a str> {
+pub(crate) fn included<'a>(roles: &'a [Role], name: &'a str) -> Vec<&'a str> {
     let mut all = vec![name];
     let mut next = 0;
     while let Some(heir) = all.get(next) {

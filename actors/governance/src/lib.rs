@@ -40,7 +40,7 @@ pub use artifact::{Artifact, Sort};
 pub use calls::{call_approval, give_back, request_call, take_call};
 pub use delegation::{Delegation, delegate, delegators};
 pub use emergency::{Override, Review, Scope};
-pub use entitlement::{Entitlement, grants_tool, included};
+pub use entitlement::{Entitlement, grants_tool};
 pub use error::Error;
 pub use holders::{Holder, Who, holders};
 pub use link::Link;

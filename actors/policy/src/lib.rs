@@ -60,7 +60,7 @@ pub use managed::{Change, Policy, PolicyVersion, Stage, Step};
 pub use question::{OwnedAuthentication, OwnedResource, Question, Tool};
 pub use request::{Authentication, Context, Data, PolicyArguments, PolicyValue, Request, Resource};
 pub use role::{Grant, Role};
-pub use roles::{create_role, delete_role, list_roles};
+pub use roles::{create_role, delete_role, list_roles, with_inherited};
 pub use rows::{Assignment, Origin, StoredCanary, StoredPolicy};
 pub use schema::SCHEMA;
 pub use semver::Version;

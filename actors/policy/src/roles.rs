@@ -92,8 +92,11 @@ pub(crate) async fn key_of(tx: &Transaction, tenant: TenantId, name: &str) -> Re
     Ok(tx.blind(tenant, Kind::ROLE, name).await?)
 }
 
-/// Returns these names of roles, with those of all that they inherit from; each must exist.
-pub(crate) async fn with_inherited(
+/// Returns these names of roles, with those of all that they inherit from.
+///
+/// # Errors
+/// [`Error::NoSuchRole`], [`Error::Store`].
+pub async fn with_inherited(
     tx: &Transaction,
     tenant: TenantId,
     mut open: Vec<String>,

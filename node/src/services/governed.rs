@@ -105,17 +105,16 @@ pub(crate) async fn roles(
     roles: &[String],
     (expires_at_ms, condition): (i64, &str),
 ) -> Result<Wanted, Error> {
-    let known = aesp_policy::list_roles(tx, tenant).await?;
     let mut wanted = Wanted::new();
     for role in roles {
-        for included in aesp_governance::included(&known, role) {
+        for included in &aesp_policy::with_inherited(tx, tenant, vec![role.clone()]).await? {
             let mut content = json!({ "account": account, "role": role, "expires_at_ms": expires_at_ms });
             if !condition.is_empty() {
                 content["condition"] = condition.into();
             }
             let mut id = format!("{account} {role}");
             if included != role {
-                content["includes"] = included.into();
+                content["includes"] = included.as_str().into();
                 id = format!("{id} ({included})");
             }
             wanted.push(change(Sort::Role, included, id, content));

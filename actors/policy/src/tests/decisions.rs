@@ -316,7 +316,7 @@ fn what_a_decision_sees_is_what_the_published_schema_says() {
         let action = vocabulary().action(action).expect("exists").1;
         let roles = snapshot.closure_of(asked.principal, NOW);
         let slice =
-            Slice::new(&snapshot, &asked, action, &roles, Scope::of(&asked, &roles, None), Needs::ALL)
+            Slice::new(&snapshot, &asked, action, &roles, Scope::of(&snapshot, &asked, &roles), Needs::ALL)
                 .expect("can be said");
         Entities::from_entities(slice.entities.iter().cloned(), Some(schema)).expect("entities conform");
         let part = |uid: Option<&cedar_policy::EntityUid>| uid.expect("concrete").clone();
