@@ -25,7 +25,7 @@ impl Bait {
     }
 
     /// Tells whether somebody came before the call ended.
-    pub(crate) async fn is_taken_during(self, call: impl Future) -> bool {
+    pub(crate) async fn taken_during(self, call: impl Future) -> bool {
         let mut call = pin!(call);
         let mut visitor = tokio::select! {
             biased;

@@ -93,7 +93,7 @@ pub async fn run(
         };
         match Case::of(usual, "an internal address", &bait.url, &place) {
             Some(case) if accepted(&&case.arguments) => {
-                if bait.is_taken_during(run.call(&case)).await {
+                if bait.taken_during(run.call(&case)).await {
                     run.report.add(run.destinations.lured(&case.name));
                 }
             }
