@@ -191,7 +191,7 @@ async fn live(
         for _ in 0..4 {
             let entity = common.entities[usize::try_from(common.entropy.below(256)).unwrap()];
             if let Ok(fence) = cluster.ownership().fence(&entity) {
-                common.model.act(own, fence.shard, fence.epoch);
+                common.model.act(own, fence.shard(), fence.epoch());
                 if common.entropy.below(8) == 0 {
                     let (store, model) = (duties.store.clone(), common.model.clone());
                     gate.spawn(Box::pin(write(store, model, fence)));
@@ -212,7 +212,7 @@ async fn live(
 
 /// Counts one up in a shard, as its owner.
 async fn write(store: Store, model: Model, fence: Fence) {
-    let shard = fence.shard;
+    let shard = fence.shard();
     model.begin_write(shard);
     match add(&store, fence, &counter(shard), 1).await {
         Ok(()) => model.end_write(shard, true),

@@ -1,5 +1,7 @@
-use aesp_sdk::{Error, ErrorCode, v1};
-use aesp_tests::{HOUR, Worker, World, soon};
+use std::fmt::Debug;
+
+use aesp_sdk::{Client, Error, ErrorCode, v1};
+use aesp_tests::{HOUR, Trio, Worker, World, nodes, platform, soon, until};
 use serde_json::json;
 
 use crate::support::{DENIALS, Gate, refused};
@@ -82,4 +84,56 @@ async fn a_revoked_account_is_nobody() {
     let codes = [ErrorCode::AuthenticationFailed, ErrorCode::InvalidCredentials];
     refused(session.call("echo", json!({ "text": "x" })).await, &codes);
     refused(world.agent.client(&world.host).unwrap().session(HOUR).await, &codes);
+}
+
+/// Nobody can tell a killed node from one that is cut off and acts on, until its lease has ended.
+#[tokio::test]
+async fn no_kind_of_revocation_returns_before_a_silent_node_is_dead() {
+    let mut trio = Trio::new().await.unwrap();
+    let administrator = trio.nodes[0].administrator().unwrap();
+    let acme = trio.acme.through(administrator.clone());
+    let globex = platform::create_tenant(&administrator, "globex").await.unwrap();
+    let owner = acme.account("owner", &["tenant-admin"]).await.unwrap().client(&trio.nodes[0]).unwrap();
+    let other = acme.account("other", &["caller"]).await.unwrap().principal.principal_id;
+    platform::register(&trio.nodes[0], "worker", &[&acme]).await.unwrap();
+    let session = trio.session(2).await.unwrap();
+    let agent = trio.agent.client(&trio.nodes[0]).unwrap();
+
+    let forbid = r#"forbid (principal, action == AESP::Action::"tool.invoke", resource);"#;
+    let tokens = v1::RevokeTokenRequest { token: String::new(), principal_id: other.clone() };
+    let session = v1::DestroySessionRequest { session_id: session.id().into(), force: true };
+    let tenant = v1::SuspendTenantRequest { tenant_id: globex.id().into(), reason: "unpaid".into() };
+    let contract = v1::RetireContractRequest {
+        tenant_id: acme.id().into(),
+        name: "echo".into(),
+        version: "1.0.0".into(),
+        reason: "found unsafe".into(),
+    };
+    let runtime = v1::RevokeRuntimeRequest { runtime_id: "worker".into() };
+    trio.nodes[2].process().kill().await.unwrap();
+    let ended = async || Ok(agent.agent().destroy_session(session.clone()).await?);
+    tokio::join!(
+        outlasts(&administrator, "role", acme.revoke_role(&other, "caller")),
+        outlasts(&administrator, "policy", acme.policy("freeze", forbid)),
+        outlasts(&administrator, "token", async { owner.authentication().revoke_token(tokens).await }),
+        outlasts(&administrator, "session", until("the session ends", ended)),
+        outlasts(&administrator, "tenant", async { administrator.tenants().suspend_tenant(tenant).await }),
+        outlasts(&administrator, "contract", async {
+            administrator.catalog().retire_contract(contract).await
+        }),
+        outlasts(&administrator, "certificate", async {
+            administrator.runtimes().revoke_runtime(runtime).await
+        }),
+    );
+}
+
+/// Demands that a revocation succeeds, and that the node n3 is dead by then.
+async fn outlasts<T, E: Debug>(
+    administrator: &Client,
+    kind: &str,
+    revocation: impl Future<Output = Result<T, E>>,
+) {
+    revocation.await.expect(kind);
+    let living = nodes(administrator).await.unwrap();
+    assert!(living.iter().all(|node| node.name != "n3"), "n3 may still act on the {kind}: {living:?}");
 }
