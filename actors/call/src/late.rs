@@ -3,7 +3,7 @@ use std::sync::OnceLock;
 use aesp_audit::Event;
 use aesp_proto::{
     DispatchId, Error, TenantId,
-    v1::{EventType, FunctionResult, Outcome as EventOutcome, ToolResult},
+    v1::{EventType, FunctionResult, Outcome as EventOutcome, ResultStatus, ToolResult},
 };
 use aesp_runtime::{LateResults, Settled as LateSettled};
 use aesp_session::{Outcome, OutcomeRow, OutcomeState, Payload, Settled};
@@ -167,14 +167,16 @@ impl Calls {
             }
         }
         let succeeded = result.error.is_none()
+            // Nobody is there to answer a question.
+            && result.status() != ResultStatus::InputRequired
             && contract.is_some_and(|contract| contract.check_result(&result.content_json).is_ok());
         let kept = if succeeded {
-            result.clone()
+            FunctionResult { name: tool.to_owned(), ..result.clone() }
         } else {
             FunctionResult {
                 name: tool.to_owned(),
                 content_json: Bytes::new(),
-                status: aesp_proto::v1::ResultStatus::Error.into(),
+                status: ResultStatus::Error.into(),
                 error: result.error.clone().or_else(|| {
                     Some(aesp_proto::v1::ToolError {
                         message: "the late result does not satisfy the contract".into(),

@@ -60,7 +60,9 @@ impl Running<'_> {
             Box::pin(memory.take_back()).await;
         }
         match ending {
-            Ending::Answered(result) => {
+            Ending::Answered(mut result) => {
+                // Nothing checks what a Runtime writes there, and no name would pass for a failure that the Host found.
+                permitted.validated.contract.contract().name().clone_into(&mut result.name);
                 let settled = if result.error.is_none() { Settled::Succeeded } else { Settled::Failed };
                 let row = answer_row(calls, permitted, dispatch, id, settled, &result);
                 let (under, events) = ((fence, memory), vec![event]);

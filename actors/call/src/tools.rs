@@ -1,8 +1,8 @@
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use aesp_catalog::{Compiled, Contract, Kind, Traits};
-use aesp_policy::{Context, Decision, Inquiries, Remote};
-use aesp_proto::{Error, SessionId, v1::ToolSummary};
+use aesp_policy::{Context, Deadline, Decision, Inquiries, Remote};
+use aesp_proto::{Error, ErrorCode, SessionId, v1::ToolSummary};
 use aesp_tenant::RuntimeMode;
 
 use crate::{
@@ -11,6 +11,10 @@ use crate::{
     admitted::{Admitted, Refusal},
     validated::Validated,
 };
+
+/// Tools that are decided on before others get their turn on the thread, and the processor time that this may take.
+const TURN: usize = 32;
+const TURN_TIME: Duration = Duration::from_millis(200);
 
 impl Calls {
     /// Checks the arguments against the contract; in DEVELOPMENT mode one that a Runtime registered for this session, if the
@@ -90,10 +94,40 @@ impl Calls {
             }
         }
         tools.retain(|compiled| wanted(compiled.contract()));
-        let callable =
-            || tools.iter().filter(|compiled| self.may_call(&view, caller, context.clone(), compiled));
-        self.consult(&view.policy, &inquiries, || callable().for_each(drop)).await;
-        Ok(callable().map(|compiled| summary(compiled, &offered)).collect())
+        let mut listed = Vec::new();
+        for some in tools.chunks(TURN) {
+            let decide = || self.callable(&view, caller, &context, some);
+            self.consult(&view.policy, &inquiries, || drop(decide())).await;
+            listed.extend(decide()?);
+            tokio::task::yield_now().await;
+        }
+        // INVARIANT R1: rights may have changed meanwhile.
+        let current = self.views().get(caller.tenant()).await?;
+        if !current.same_rights(&view) {
+            listed = self.callable(&current, caller, &context, &listed)?;
+        }
+        Ok(listed.iter().map(|compiled| summary(compiled, &offered)).collect())
+    }
+
+    /// Returns those of the tools that the caller may call.
+    fn callable(
+        &self,
+        view: &View,
+        caller: &Caller,
+        context: &Context<'_>,
+        tools: &[Arc<Compiled>],
+    ) -> Result<Vec<Arc<Compiled>>, Error> {
+        let (deadline, mut callable) = (Deadline::after(TURN_TIME), Vec::new());
+        for tool in tools {
+            deadline.check().map_err(|why| {
+                Error::new(ErrorCode::PolicyEvaluationFailed, why)
+                    .remedy("ask an administrator of the tenant to check its policies")
+            })?;
+            if self.may_call(view, caller, context.clone(), tool) {
+                callable.push(Arc::clone(tool));
+            }
+        }
+        Ok(callable)
     }
 
     /// Asks what [`Calls::invoke`] would ask, but for the arguments.

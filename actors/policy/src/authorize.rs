@@ -119,17 +119,7 @@ fn decide(snapshot: &Snapshot, request: &Request<'_>, mut basis: Basis, lot: Lot
         let permit = Permit::new(request.principal, request.on_behalf_of, request.action, vec![], basis);
         return Ok(permit.by(emergency));
     }
-    let permits = evaluate(&candidates, &case, &mut basis);
-    // Nobody is asked to approve, or to step up, for what would be refused then.
-    let is_denied = permits.as_ref().is_err_and(|refusal| matches!(**refusal, Decision::Denied(_)));
-    if !is_denied
-        && let Resource::Tool { required_roles, .. } = &request.resource
-        && let Some(missing) =
-            required_roles.iter().find(|role| !basis.roles.iter().any(|had| **had == ***role))
-    {
-        return deny(basis, ErrorCode::RoleRequired, format!("the tool requires the role {missing:?}"));
-    }
-    let permits = permits?;
+    let permits = evaluate(&candidates, &case, &mut basis)?;
     let obligations = permits.iter().filter_map(|entry| {
         entry.obligation.clone().map(|text| Obligation { policy: entry.source.clone(), text })
     });
@@ -169,6 +159,17 @@ fn evaluate<'a>(
     found.evaluate(of(false), case);
     // Nobody else hears of what is refused anyway.
     if found.failed.is_none() && !found.permits.is_empty() && remedies(&found.forbids).is_some() {
+        // Nor is anybody asked to approve it, or to step up for it.
+        if let Resource::Tool { required_roles, .. } = &case.request.resource
+            && let Some(missing) =
+                required_roles.iter().find(|role| !basis.roles.iter().any(|had| **had == ***role))
+        {
+            return deny(
+                basis.clone(),
+                ErrorCode::RoleRequired,
+                format!("the tool requires the role {missing:?}"),
+            );
+        }
         found.evaluate(of(true), case);
     }
     let Findings { mut permits, mut forbids, notes, failed } = found;

@@ -4,6 +4,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     net::IpAddr,
     sync::Arc,
+    time::Duration,
 };
 
 use aesp_proto::{Entropy, PrincipalId, Revision, SessionId, TenantId, Timestamp, TokenId};
@@ -12,8 +13,8 @@ use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use toml::Value;
 
 use crate::{
-    Act, Assignment, CallName, Data, Decision, Error, Full, History, OwnedResource, Parts, PolicyArguments,
-    PolicyValue, Question, Role, Snapshot, StoredPolicy, Tool, authorize,
+    Act, Assignment, CallName, Data, Deadline, Decision, Error, Full, History, OwnedResource, Parts,
+    PolicyArguments, PolicyValue, Question, Role, Snapshot, StoredPolicy, Tool, authorize,
     schema::{Target, vocabulary},
 };
 
@@ -152,7 +153,9 @@ pub fn run_tests(text: &str, table: &str) -> Result<Vec<String>, Error> {
     let tested: Arc<str> = TESTED.to_string().into();
     let entropy = Entropy::from_seed(0);
     let mut failed = Vec::new();
+    let deadline = Deadline::after(TIME_LIMIT);
     for (case, question) in table.test.iter().zip(&questions) {
+        deadline.check().map_err(|why| Error::Invalid(format!("the tests were broken off: {why}")))?;
         let environment = case.environment.as_deref().unwrap_or(snapshot.environment());
         let snapshot = snapshot.clone().in_environment(environment);
         let decision = authorize(&snapshot, &entropy, &question.as_request());
@@ -172,6 +175,8 @@ pub fn run_tests(text: &str, table: &str) -> Result<Vec<String>, Error> {
     Ok(failed)
 }
 
+/// The processor time that all tests of a policy may take.
+const TIME_LIMIT: Duration = Duration::from_millis(250);
 const TESTED: TokenId = TokenId::from_bytes([0; 16]);
 const TENANT: TenantId = TenantId::from_bytes([1; 16]);
 const EPOCH: Timestamp = Timestamp(1_767_225_600_000);

@@ -13,7 +13,8 @@ pub(crate) fn check(text: &str) -> Result<(), String> {
         match bytes[position] {
             b'"' => position = end_of_string(bytes, position),
             b'/' if bytes.get(position + 1) == Some(&b'/') => {
-                position += bytes[position..].iter().take_while(|byte| **byte != b'\n').count();
+                // Cedar ends a comment at either.
+                position += bytes[position..].iter().take_while(|byte| !b"\n\r".contains(byte)).count();
                 continue;
             }
             b'(' | b'[' | b'{' => (depth, operators) = (depth + 1, operators + 1),

@@ -11,7 +11,7 @@ use crate::{
     index::Entry,
     needs::{Needs, Reads},
     role::Extent,
-    text::MAX_POLICIES,
+    text::{MAX_POLICIES, check_copies},
 };
 
 const INVOKE: &str = "tool.invoke";
@@ -79,6 +79,7 @@ pub(crate) fn compile(source: &Arc<str>, text: &str) -> Result<Vec<Entry>, Strin
     }
     let (engine, needs) = rule.engine()?;
     let head = rule.head(source);
+    check_copies(&head, applies_to.len())?;
     let one = |(number, resource): (usize, &String)| {
         let extent = resource.parse::<Extent>().map_err(|error| error.to_string())?;
         if extent.condition().is_some() {

@@ -66,20 +66,33 @@ impl<'a> Case<'a> {
     }
 
     fn deadline(&self) -> Deadline {
-        *self.deadline.get_or_init(|| Deadline(thread_time().saturating_add(TIME_LIMIT)))
+        *self.deadline.get_or_init(|| Deadline::after(TIME_LIMIT))
     }
 }
 
-/// When the time of a decision is over, by the processor time of the thread that makes it.
-#[derive(Clone, Copy)]
-struct Deadline(Duration);
+/// When the time for decisions is over, by the processor time of the thread that makes them: so it is not kept over an `await`.
+#[derive(Clone, Copy, Debug)]
+pub struct Deadline {
+    begun: Duration,
+    limit: Duration,
+}
 
 impl Deadline {
-    fn check(self) -> Result<(), String> {
-        if thread_time() < self.0 {
+    /// Begins to count.
+    #[must_use]
+    pub fn after(limit: Duration) -> Self {
+        Self { begun: thread_time(), limit }
+    }
+
+    /// Looks at the clock.
+    ///
+    /// # Errors
+    /// That the time is over, in words.
+    pub fn check(self) -> Result<(), String> {
+        if thread_time() < self.begun.saturating_add(self.limit) {
             return Ok(());
         }
-        Err(format!("the policies took more than {} ms", TIME_LIMIT.as_millis()))
+        Err(format!("the policies took more than {} ms", self.limit.as_millis()))
     }
 }
 
@@ -101,7 +114,7 @@ impl<'a> Findings<'a> {
     /// Has each of the policies evaluated by its engine, until one fails.
     pub(crate) fn evaluate(&mut self, entries: impl Iterator<Item = &'a Entry>, case: &Case<'_>) {
         /// After so many policies the clock is looked at. Cedar has no loops, and a policy's size is bounded.
-        const STRETCH: usize = 32;
+        const STRETCH: usize = 16;
         // However many policies there are, they can be taken back.
         let timed = || !REPAIRS.contains(&case.request.action);
         for (number, entry) in (1..).zip(entries) {

@@ -1,4 +1,4 @@
-use std::{hash::Hash, sync::Arc};
+use std::{collections::HashSet, hash::Hash, sync::Arc};
 
 use aesp_proto::{PrincipalId, SessionId, TokenId};
 use cedar_policy::{ActionConstraint, Effect, EntityUid, Policy, PrincipalConstraint, ResourceConstraint};
@@ -135,13 +135,13 @@ fn change<K: Eq + Hash + Clone, V: Clone + Default>(
 }
 
 impl Places {
-    /// Changes every place that a policy belongs to.
-    fn each(&mut self, policy: &Policy, then: impl Fn(&mut Place)) {
+    /// Changes every place of these scopes.
+    fn each(&mut self, scopes: impl IntoIterator<Item = Scope>, then: impl Fn(&mut Place)) {
         let then = |place: &mut Place| {
             then(place);
             !place.is_empty()
         };
-        for (action, principal, resource) in scopes(policy) {
+        for (action, principal, resource) in scopes {
             change(&mut self.0, action, |by_principal| {
                 change(by_principal, principal, |by_resource| change(by_resource, resource, then))
             });
@@ -149,11 +149,12 @@ impl Places {
     }
 
     fn add(&mut self, entry: &Arc<Entry>) {
-        self.each(&entry.policy, |place| place.push(Arc::clone(entry)));
+        self.each(scopes(&entry.policy), |place| place.push(Arc::clone(entry)));
     }
 
-    fn remove(&mut self, entry: &Arc<Entry>) {
-        self.each(&entry.policy, |place| place.retain(|other| !Arc::ptr_eq(other, entry)));
+    fn remove(&mut self, source: &str, entries: &Entries) {
+        let own: HashSet<_> = entries.iter().flat_map(|entry| scopes(&entry.policy)).collect();
+        self.each(own, |place| place.retain(|other| *other.source != *source));
     }
 
     fn find<'a, 'k>(
@@ -241,8 +242,8 @@ impl Index {
     pub(crate) fn withdraw(&mut self, source: &str) {
         let Some(entries) = self.sources.get(source).cloned() else { return };
         self.sources.remove_mut(source);
+        self.places.remove(source, &entries);
         for entry in &*entries {
-            self.places.remove(entry);
             self.counts.count(entry, -1);
         }
     }

@@ -47,7 +47,7 @@ pub use canary::Canary;
 pub use cases::run_tests;
 pub use decision::{Basis, Decision, Demand, Denied, Obligation, Pending, Permit, StepUp, Verdict};
 pub use definition::is_definition;
-pub use engine::{Inquiries, Inquiry, Remote};
+pub use engine::{Deadline, Inquiries, Inquiry, Remote};
 pub use error::Error;
 pub use groups::{GroupAssignment, Subject, assign_group_role, list_group_assignments, revoke_group_role};
 pub use history::{Act, CallName, Full, History, Window};

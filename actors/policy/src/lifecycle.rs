@@ -15,6 +15,8 @@ use crate::{
     run_tests, tally, text,
 };
 
+/// How many policies are tried at once: every decision looks at each.
+const MAX_CANARIES: usize = 100;
 /// How many versions of a policy are kept.
 const MAX_VERSIONS: usize = 100;
 
@@ -250,6 +252,9 @@ async fn try_version(
         canary: canary.clone(),
     };
     tx.put(tenant, &policy.id, &row).await?;
+    if tx.scan_all::<StoredCanary>(tenant, vec![]).await?.len() > MAX_CANARIES {
+        return Err(Error::TooMany { what: "canaries", limit: MAX_CANARIES });
+    }
     policy.canary = Some(canary);
     chosen.step(Stage::Canary, change);
     tx.put(tenant, &PolicyVersion::key(policy.id, &chosen.version), chosen).await?;

@@ -14,6 +14,8 @@ use crate::{
 /// How many grants a role may have, and how many actions and resources a grant.
 const MAX_GRANTS: usize = 200;
 const MAX_ITEMS: usize = 500;
+/// How many resources all grants of a role may name: each becomes a policy, while the nodes wait for the change.
+const MAX_RESOURCES: usize = 1_000;
 
 /// A role: what its members may do, and the roles whose grants they have as well.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -156,6 +158,9 @@ impl Role {
             return Err(Error::Invalid(format!(
                 "a role inherits at most 50 roles and has at most {MAX_GRANTS} grants"
             )));
+        }
+        if self.grants.iter().map(|grant| grant.resources.len()).sum::<usize>() > MAX_RESOURCES {
+            return Err(Error::Invalid(format!("a role names at most {MAX_RESOURCES} resources: use tags")));
         }
         self.inherits.iter().try_for_each(|parent| check_name(parent))?;
         for grant in &self.grants {

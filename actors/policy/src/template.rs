@@ -10,11 +10,11 @@ use cedar_policy::{EntityUid, Policy, PolicyId, PolicySet, SlotId, Template};
 use crate::{
     role::Extent,
     schema::{uid, vocabulary},
-    text::MAX_POLICIES,
+    text::{MAX_POLICIES, check_copies},
 };
 
 /// Returns a policy without slots for each link of each template.
-pub(crate) fn link(set: &PolicySet) -> Result<Vec<Policy>, String> {
+pub(crate) fn link(set: &PolicySet, text: &str) -> Result<Vec<Policy>, String> {
     let mut linked = Vec::new();
     for template in set.templates() {
         let links: Vec<_> = template.annotations().filter(|(key, _)| key.starts_with("link_")).collect();
@@ -23,6 +23,7 @@ pub(crate) fn link(set: &PolicySet) -> Result<Vec<Policy>, String> {
                 r#"templates have 1 to {MAX_POLICIES} links, such as @link_clerks("role:clerk on tag:mail")"#
             ));
         }
+        check_copies(text, linked.len() + links.len())?;
         for (name, link) in links {
             linked.push(
                 fill(template, name, link)

@@ -8,6 +8,15 @@ use crate::{complexity, definition, index::Entry, schema::vocabulary, template};
 const MAX_TEXT_BYTES: usize = 32 * 1024;
 pub(crate) const MAX_POLICIES: usize = 100;
 
+/// Checks the size of a text that is compiled several times.
+pub(crate) fn check_copies(text: &str, copies: usize) -> Result<(), String> {
+    const MAX_BYTES: usize = 4 * MAX_TEXT_BYTES;
+    if text.len() * copies <= MAX_BYTES {
+        return Ok(());
+    }
+    Err(format!("{copies} times the text are more than {MAX_BYTES} bytes; split it"))
+}
+
 /// Returns every reason why the text is not a valid set of policies; empty when it is one.
 #[must_use]
 pub fn validate(text: &str) -> Vec<String> {
@@ -33,7 +42,7 @@ pub(crate) fn recompile(source: &Arc<str>, text: &str) -> Result<Vec<Entry>, Vec
     complexity::check(text).map_err(|fault| vec![fault])?;
     let parsed = PolicySet::from_str(text)
         .map_err(|errors| errors.iter().map(|error| error.to_string()).collect::<Vec<_>>())?;
-    let linked = template::link(&parsed).map_err(|fault| vec![fault])?;
+    let linked = template::link(&parsed, text).map_err(|fault| vec![fault])?;
     let count = parsed.num_of_policies() + linked.len();
     if count == 0 || count > MAX_POLICIES {
         return Err(vec![format!("a text holds 1 to {MAX_POLICIES} policies, this one {count}")]);

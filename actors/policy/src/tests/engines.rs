@@ -81,6 +81,13 @@ fn a_condition_that_fails_or_takes_too_long_denies() {
 }
 
 #[test]
+fn the_tests_of_a_slow_rule_are_broken_off() {
+    let slow = "L.all(a, L.all(b, L.all(c, L.all(d, true))))".replace('L', &format!("{:?}", [1; 100]));
+    let tests = "[[test]]\nname = 'slow'\ntool = 'pay'\nexpect = 'forbid'\n".repeat(100);
+    assert!(run_tests(&cel("DENY", &slow), &tests).unwrap_err().to_string().contains("took more than"));
+}
+
+#[test]
 fn cedar_is_stopped_at_the_time_limit_too() {
     let slow = r#"forbid(principal, action == AESP::Action::"tool.invoke", resource) when {
         context.arguments.strings.hasTag("/it") && context.arguments.strings.getTag("/it") like "*xxxxy*" };"#

@@ -87,3 +87,24 @@ fn deep_or_long_expressions_do_not_exhaust_the_stack() {
         }
     }
 }
+
+#[test]
+fn nothing_hides_from_the_bounds_behind_a_carriage_return() {
+    let (open, close) = ("(".repeat(15_000), ")".repeat(15_000));
+    refused(&format!("//\rpermit(principal, action, resource) when {{ {open}true{close} }};"), "nest deeper");
+}
+
+#[test]
+fn what_is_short_and_grows_when_it_is_compiled_is_refused() {
+    let links: String = (0..50).map(|number| format!(r#"@link_{number}("role:r{number}")"#)).collect();
+    let reason = "x".repeat(10_000);
+    refused(
+        &format!(r#"{links} @reason("{reason}") forbid(principal in ?principal, action, resource);"#),
+        "split it",
+    );
+    let rule = serde_json::json!({ "condition": "true", "effect": "DENY", "actions": ["*"], "parameters": { "reason": reason } });
+    refused(&serde_json::json!({ "applies_to": vec!["*"; 50], "rule": rule }).to_string(), "split it");
+    let grant: (&[&str], &[&str]) = (&["tool.invoke"], &["*"; 500]);
+    assert!(super::role("wide", &[], &[grant; 2]).check().is_ok());
+    assert!(super::role("wider", &[], &[grant; 3]).check().is_err());
+}
