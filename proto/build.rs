@@ -32,8 +32,14 @@ fn main() -> Result<(), Box<dyn Error>> {
         .bytes(".aesp.v1.RemoteDispatch.args_json")
         .compile_fds(compiler.file_descriptor_set())?;
     let generated = out.join("aesp.v1.rs");
-    fs::write(&generated, share_transport(&fs::read_to_string(&generated)?)?)?;
+    fs::write(&generated, native_async(&share_transport(&fs::read_to_string(&generated)?)?))?;
     Ok(())
+}
+
+/// Has services implemented by plain `async fn`. Under the lifetime bounds that `async_trait` adds, the compiler can't reuse its
+/// proofs that a type is `Send`, and walks all that the node holds anew for each method.
+fn native_async(generated: &str) -> String {
+    generated.replace("#[async_trait]", "#[trait_variant::make(Send)]")
 }
 
 /// Has all unary methods use one codec and one type of handler; `src/unary.rs` says why. tonic's generator has no hook for it.

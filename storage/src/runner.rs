@@ -1,6 +1,10 @@
-use std::{marker::PhantomData, ops::Deref, time::Duration};
+use std::{
+    marker::PhantomData,
+    ops::{ControlFlow, Deref},
+    time::Duration,
+};
 
-use futures::{FutureExt as _, future::BoxFuture};
+use futures::future::BoxFuture;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::{Commit, Error, Store, Transaction, request::Request};
@@ -24,6 +28,15 @@ impl Deref for Borrowing<'_> {
     }
 }
 
+type Body<'a, 'env, T> = dyn for<'t> Fn(&'t Borrowing<'env>) -> BoxFuture<'t, T> + Send + Sync + 'a;
+
+/// What the attempts of one transaction share.
+struct Attempts {
+    request: Request,
+    give_up: Instant,
+    pause: Duration,
+}
+
 impl Store {
     /// Runs `body` in a transaction and commits what it wrote, durably. Runs it again after a conflict, so it must be
     /// pure but for the transaction; finds out what became of a commit whose outcome is unknown; gives up after about
@@ -40,14 +53,11 @@ impl Store {
         E: From<Error> + Send,
         T: Send,
     {
-        self.run_borrowing(|tx: &Borrowing<'static>| body(tx)).await
+        self.attempt(&|tx: &Borrowing<'static>| body(tx)).await
     }
 
     /// As [`run`](Self::run), for a `body` that borrows from around it. (`run` must be ready for a transaction of any
     /// lifetime, also `'static`; here the transaction's type says that it does not outlive `'env`.)
-    ///
-    /// Boxed, as are other futures that most requests wait for: so the compiler proves once, and not for each caller,
-    /// that all of it is `Send`.
     ///
     /// # Errors
     /// As [`run`](Self::run).
@@ -57,34 +67,52 @@ impl Store {
         E: From<Error> + Send,
         T: Send,
     {
-        async move {
+        self.attempt(&body).await
+    }
+
+    /// Boxed, and not generic over the closure: there are hundreds of them, and this is compiled once for each kind of result.
+    fn attempt<'a, T: Send, E: From<Error> + Send>(
+        &'a self,
+        body: &'a Body<'a, '_, Result<T, E>>,
+    ) -> BoxFuture<'a, Result<T, E>> {
+        Box::pin(async move {
             let give_up = Instant::now() + RUN_TIME;
-            let mut request = self.new_request();
-            let mut pause = FIRST_PAUSE;
+            let mut attempts = Attempts { request: self.new_request(), give_up, pause: FIRST_PAUSE };
             loop {
-                let tx =
-                    Borrowing { transaction: Transaction::new(self.shared.clone()), around: PhantomData };
+                let tx = Borrowing { transaction: self.begin(), around: PhantomData };
                 let ran =
                     timeout_at(tx.deadline().min(give_up), body(&tx)).await.map_err(|_| Error::Timeout)?;
-                let committed = match (tx.failure(), ran) {
-                    (Some(Error::Conflict), _) => Err(Error::Conflict),
-                    (Some(failure), Ok(_)) => return Err(failure.into()),
-                    (_, Err(error)) => return Err(error),
-                    (None, Ok(out)) => self.commit(tx.transaction, &mut request, give_up).await.map(|()| out),
-                };
-                match committed {
-                    Ok(out) => return Ok(out),
-                    Err(Error::Conflict) if Instant::now() + pause < give_up => {
-                        sleep(self.jittered(pause)).await;
-                        pause = (pause * 2).min(LONGEST_PAUSE);
-                    }
-                    Err(Error::Conflict) => return Err(Error::Timeout.into()),
-                    Err(error) => return Err(error.into()),
+                if self.conclude(tx.transaction, ran.is_ok(), &mut attempts).await?.is_break() {
+                    return ran;
                 }
             }
-        }
-        .boxed()
-        .await
+        })
+    }
+
+    /// Commits an attempt that succeeded. Breaks if what it returned holds; after a conflict it pauses and continues.
+    fn conclude<'a>(
+        &'a self,
+        tx: Transaction,
+        succeeded: bool,
+        attempts: &'a mut Attempts,
+    ) -> BoxFuture<'a, Result<ControlFlow<()>, Error>> {
+        Box::pin(async move {
+            let concluded = match tx.failure() {
+                Some(Error::Conflict) => Err(Error::Conflict),
+                _ if !succeeded => Ok(()),
+                Some(failure) => Err(failure),
+                None => self.commit(tx, &mut attempts.request, attempts.give_up).await,
+            };
+            match concluded {
+                Err(Error::Conflict) if Instant::now() + attempts.pause < attempts.give_up => {
+                    sleep(self.jittered(attempts.pause)).await;
+                    attempts.pause = (attempts.pause * 2).min(LONGEST_PAUSE);
+                    Ok(ControlFlow::Continue(()))
+                }
+                Err(Error::Conflict) => Err(Error::Timeout),
+                concluded => concluded.map(ControlFlow::Break),
+            }
+        })
     }
 
     pub(crate) fn new_request(&self) -> Request {

@@ -95,7 +95,6 @@ impl Relay {
 
 type Answers<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
 
-#[tonic::async_trait]
 impl runtime_service_server::RuntimeService for Relay {
     type ConnectStream = Answers<HostFrame>;
 
@@ -121,7 +120,6 @@ fn unused<T>() -> Result<Response<T>, Status> {
     Err(Status::unimplemented("the bare relay only relays calls"))
 }
 
-#[tonic::async_trait]
 impl agent_service_server::AgentService for Relay {
     type InvokeStreamStream = Answers<aesp_proto::v1::InvokeStreamResponse>;
 

@@ -165,7 +165,7 @@ impl Recorder {
         T: Send + 'static,
         E: From<Error> + Send + 'static,
     {
-        let (change, outcome) = Change::new(change);
+        let (change, outcome) = Change::new(Box::new(change));
         self.push(tenant, Arc::new(change))?;
         outcome.await.unwrap_or_else(|_| Err(Error::Lost.into()))
     }

@@ -27,9 +27,11 @@ pub(crate) trait Unit: Send + Sync {
     fn fail(&self, error: Error);
 }
 
+type Body<T, E> = dyn for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<(T, Vec<Event>), E>> + Send + Sync;
+
 /// A change, the outcome of its last run, and the caller who waits for it.
-pub(crate) struct Change<T, E, F> {
-    change: F,
+pub(crate) struct Change<T, E> {
+    change: Box<Body<T, E>>,
     progress: Mutex<Progress<T, E>>,
 }
 
@@ -41,9 +43,9 @@ struct Progress<T, E> {
 /// What a caller hears: the value of its change, and the receipt if there was an event.
 type Settled<T, E> = Result<(T, Option<Receipt>), E>;
 
-impl<T, E, F> Change<T, E, F> {
+impl<T, E> Change<T, E> {
     /// Returns the change and where its outcome will arrive.
-    pub(crate) fn new(change: F) -> (Self, oneshot::Receiver<Settled<T, E>>) {
+    pub(crate) fn new(change: Box<Body<T, E>>) -> (Self, oneshot::Receiver<Settled<T, E>>) {
         let (caller, receiver) = oneshot::channel();
         let progress = Mutex::new(Progress { outcome: None, caller: Some(caller) });
         (Self { change, progress }, receiver)
@@ -63,12 +65,7 @@ impl<T, E> Progress<T, E> {
     }
 }
 
-impl<T, E, F> Unit for Change<T, E, F>
-where
-    F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<(T, Vec<Event>), E>> + Send + Sync,
-    T: Send,
-    E: From<Error> + Send,
-{
+impl<T: Send, E: From<Error> + Send> Unit for Change<T, E> {
     fn run<'t>(&'t self, tx: &'t Transaction) -> BoxFuture<'t, Result<Arc<Vec<Event>>, Failed>> {
         Box::pin(async move {
             // The call itself may panic as well as the future that it returns.

@@ -6,7 +6,8 @@
     reason = "prints its measurement and stops at the first surprise"
 )]
 
-#[path = "../tests/harness/mod.rs"]
+#[expect(dead_code, reason = "the tests use more of it")]
+#[path = "../tests/pipeline/harness/mod.rs"]
 mod harness;
 
 use std::{

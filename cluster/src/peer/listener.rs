@@ -104,7 +104,6 @@ pub(super) async fn serve_incoming(
 
 struct Acceptor(Peers);
 
-#[tonic::async_trait]
 impl Rpc for Acceptor {
     type LinkStream = BoxStream<'static, Result<PeerBatch, Status>>;
 

@@ -252,7 +252,7 @@ async fn diff(ctx: &Context, client: &Client, files: Vec<File>) -> Result<(), Fa
         }
     }
     if differ == 0 {
-        return Ok(());
+        return ctx.console.value(&"the policies in force are what the files say".into());
     }
     Err(Failure::local(
         format!("{differ} policies in force are not what the files say"),

@@ -182,7 +182,6 @@ impl Access {
     }
 }
 
-#[tonic::async_trait]
 impl access_service_server::AccessService for Access {
     async fn set_owners(
         &self,

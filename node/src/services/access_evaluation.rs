@@ -247,7 +247,6 @@ fn record(granted: &Granted, question: &AccessQuestion, answer: &AccessAnswer) -
     event
 }
 
-#[tonic::async_trait]
 impl access_evaluation_service_server::AccessEvaluationService for AccessEvaluation {
     async fn evaluate_access(
         &self,

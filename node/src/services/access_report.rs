@@ -41,7 +41,6 @@ struct Line {
     denied: u64,
 }
 
-#[tonic::async_trait]
 impl access_report_service_server::AccessReportService for AccessReports {
     async fn get_access_report(
         &self,

@@ -96,7 +96,6 @@ impl Agent {
     }
 }
 
-#[tonic::async_trait]
 impl agent_service_server::AgentService for Agent {
     type InvokeStreamStream = Parts;
 

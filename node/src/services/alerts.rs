@@ -81,7 +81,6 @@ impl Alerts {
     }
 }
 
-#[tonic::async_trait]
 impl alert_service_server::AlertService for Alerts {
     async fn apply_alert_rules(
         &self,

@@ -78,7 +78,6 @@ impl ApprovalLinks {
     }
 }
 
-#[tonic::async_trait]
 impl approval_link_service_server::ApprovalLinkService for ApprovalLinks {
     async fn read_approval_link(
         &self,

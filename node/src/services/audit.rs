@@ -42,7 +42,6 @@ impl Audit {
     }
 }
 
-#[tonic::async_trait]
 impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
     type ExportAuditLogsStream = Parts;
     type FollowEventsStream = follow::Parts;

@@ -87,7 +87,6 @@ fn resource(name: &str) -> String {
     if name.is_empty() { "audit-sinks".into() } else { format!("audit-sink:{name}") }
 }
 
-#[tonic::async_trait]
 impl audit_sink_service_server::AuditSinkService for AuditSinks {
     async fn list_audit_sinks(
         &self,

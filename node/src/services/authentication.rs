@@ -157,7 +157,6 @@ pub(super) fn malformed() -> Error {
     )
 }
 
-#[tonic::async_trait]
 impl enterprise_authentication_service_server::EnterpriseAuthenticationService for Authentication {
     async fn authenticate_user(
         &self,

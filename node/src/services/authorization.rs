@@ -186,7 +186,6 @@ pub(super) fn describe(decision: Decision) -> AuthorizeActionResponse {
     }
 }
 
-#[tonic::async_trait]
 impl enterprise_authorization_service_server::EnterpriseAuthorizationService for Authorization {
     async fn authorize_action(
         &self,

@@ -164,7 +164,6 @@ fn listed(snapshot: &SnapshotInfo) -> v1::Backup {
     }
 }
 
-#[tonic::async_trait]
 impl backup_service_server::BackupService for Backup {
     async fn get_backup_status(
         &self,

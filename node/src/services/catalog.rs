@@ -92,7 +92,6 @@ fn wanted(asked: &ListContractsRequest, owner: TenantId, stored: &StoredContract
         && (asked.status() != ContractStatus::Deprecated || stored.deprecated.is_some())
 }
 
-#[tonic::async_trait]
 impl catalog_service_server::CatalogService for Catalog {
     async fn create_contract(
         &self,

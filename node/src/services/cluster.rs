@@ -113,7 +113,6 @@ fn wire(node: NodeStatus) -> ClusterNode {
     }
 }
 
-#[tonic::async_trait]
 impl cluster_service_server::ClusterService for Nodes {
     async fn get_cluster_status(
         &self,

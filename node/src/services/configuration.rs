@@ -37,7 +37,6 @@ async fn next_version(tx: &Transaction, tenant: TenantId, key: &str, to: String)
 
 type Changes = Pin<Box<dyn Stream<Item = Result<ConfigChange, Status>> + Send>>;
 
-#[tonic::async_trait]
 impl enterprise_configuration_service_server::EnterpriseConfigurationService for Configuration {
     type SubscribeToChangesStream = Changes;
 

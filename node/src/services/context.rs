@@ -57,6 +57,9 @@ pub(crate) struct Context {
     pub(crate) clock: Arc<dyn Clock>,
 }
 
+/// What is done in a transaction. Behind a pointer, what runs it is compiled once and not for each closure.
+pub(super) type Body<T> = dyn for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync;
+
 /// A request that the guard let through.
 pub(crate) struct Entry<T> {
     pub(crate) caller: Caller,
@@ -192,13 +195,22 @@ impl Context {
         T: Send + 'static,
         F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync + 'static,
     {
+        self.record(granted, resource, fields, Arc::new(body)).await
+    }
+
+    async fn record<T: Send + 'static>(
+        &self,
+        granted: &Granted,
+        resource: String,
+        fields: &[(&str, &str)],
+        body: Arc<Body<T>>,
+    ) -> Result<T, Error> {
         async move {
             let mut events = granted.changed(&resource);
             for event in &mut events {
                 let fields = fields.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
                 event.details.fields.extend(fields);
             }
-            let body = Arc::new(body);
             let recorded = self.recorder.record(move |tx| {
                 let (events, body) = (events.clone(), Arc::clone(&body));
                 Box::pin(async move { Ok::<_, Error>((body(tx).await?, events)) })
@@ -302,19 +314,24 @@ impl Context {
         T: Send,
         F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync,
     {
-        async move {
-            let value = self.store.run(body).await;
-            let outcome = if value.is_ok() { Outcome::Success } else { Outcome::Failure };
-            let mut event = granted.event(EventType::DataAccess, outcome, resource);
-            if let Err(error) = &value {
-                event.details.reason = error.code().as_str_name().to_owned();
-            }
-            self.recorder.append(vec![event]).await?;
-            self.access.still(granted).await?;
-            value
+        let value = self.store.run(body).await;
+        self.was_read(granted, resource, value.as_ref().err().map(Error::code)).await?;
+        value
+    }
+
+    async fn was_read(
+        &self,
+        granted: &Granted,
+        resource: String,
+        failure: Option<ErrorCode>,
+    ) -> Result<(), Error> {
+        let outcome = if failure.is_none() { Outcome::Success } else { Outcome::Failure };
+        let mut event = granted.event(EventType::DataAccess, outcome, resource);
+        if let Some(code) = failure {
+            code.as_str_name().clone_into(&mut event.details.reason);
         }
-        .boxed()
-        .await
+        self.recorder.append(vec![event]).await?;
+        self.access.still(granted).await
     }
 
     /// Returns what a principal of the tenant may do, as its roles say now.

@@ -22,7 +22,6 @@ fn resource(name: &str) -> String {
     format!("credential:{}", name.chars().take(64).collect::<String>())
 }
 
-#[tonic::async_trait]
 impl credential_service_server::CredentialService for Credentials {
     async fn put_credential(
         &self,

@@ -58,7 +58,6 @@ impl Settle for Directories {
     }
 }
 
-#[tonic::async_trait]
 impl directory_service_server::DirectoryService for Directories {
     async fn apply_directory(
         &self,

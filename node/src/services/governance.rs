@@ -44,7 +44,6 @@ fn version_of(text: &str) -> Result<(&str, &str), Error> {
     text.split_once('@').ok_or_else(|| Error::invalid("artifact_id of a contract is NAME@VERSION"))
 }
 
-#[tonic::async_trait]
 impl enterprise_governance_service_server::EnterpriseGovernanceService for Governance {
     async fn request_approval(
         &self,

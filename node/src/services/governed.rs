@@ -10,7 +10,7 @@ use aesp_storage::Transaction;
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
-use super::Context;
+use super::{Context, context::Body};
 
 /// What may need an approval, each with its content for those who decide.
 pub(crate) type Wanted = Vec<(Artifact, Value)>;
@@ -51,10 +51,7 @@ impl Context {
     }
 
     /// Asks for every approval that is missing, on record. Returns the refusal that names the requests.
-    async fn ask<W>(&self, granted: &Granted, wanted: Arc<W>) -> Result<Error, Error>
-    where
-        W: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<Wanted, Error>> + Send + Sync + 'static,
-    {
+    async fn ask(&self, granted: &Granted, wanted: Arc<Body<Wanted>>) -> Result<Error, Error> {
         let (tenant, now) = (granted.tenant(), self.clock.now());
         let requester = granted.caller().principal_id();
         let wish = Wish { on_behalf_of: granted.caller().on_behalf_of(), ..Wish::default() };

@@ -93,7 +93,6 @@ impl Identity {
     }
 }
 
-#[tonic::async_trait]
 impl enterprise_identity_service_server::EnterpriseIdentityService for Identity {
     async fn create_service_account(
         &self,

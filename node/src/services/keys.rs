@@ -143,7 +143,6 @@ impl Keys {
     }
 }
 
-#[tonic::async_trait]
 impl key_service_server::KeyService for Keys {
     async fn get_key_status(
         &self,

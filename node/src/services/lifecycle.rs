@@ -40,7 +40,6 @@ fn told_of(one: &Unused, principal: v1::Principal, rule: Option<u32>, now: Times
     }
 }
 
-#[tonic::async_trait]
 impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
     async fn list_unused_accounts(
         &self,

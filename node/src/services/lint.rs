@@ -36,7 +36,6 @@ pub(crate) struct Lint(pub(crate) Context);
 /// Who called which tool.
 type Used = HashSet<(PrincipalId, String)>;
 
-#[tonic::async_trait]
 impl policy_lint_service_server::PolicyLintService for Lint {
     async fn lint_policies(
         &self,

@@ -40,7 +40,6 @@ fn as_of(status: &mut PkiStatus, now: Timestamp) {
     }
 }
 
-#[tonic::async_trait]
 impl pki_service_server::PkiService for Certificates {
     async fn get_pki_status(
         &self,

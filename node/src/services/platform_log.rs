@@ -114,7 +114,6 @@ fn describe(config: &Config, row: WitnessRow, head: Option<&Checkpoint>) -> Witn
     }
 }
 
-#[tonic::async_trait]
 impl platform_log_service_server::PlatformLogService for PlatformLogs {
     async fn get_platform_log(
         &self,

@@ -73,7 +73,6 @@ fn version(text: &str) -> Result<Option<Version>, Error> {
     (!text.is_empty()).then(|| text.parse().map_err(malformed)).transpose()
 }
 
-#[tonic::async_trait]
 impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
     async fn create_policy(&self, request: Request<CreatePolicyRequest>) -> Result<Response<Wire>, Status> {
         let entry = enter(request)?;

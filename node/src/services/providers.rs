@@ -28,7 +28,6 @@ impl Providers {
     }
 }
 
-#[tonic::async_trait]
 impl identity_provider_service_server::IdentityProviderService for Providers {
     async fn put_identity_provider(
         &self,

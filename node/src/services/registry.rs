@@ -19,7 +19,6 @@ const DRAIN: Duration = Duration::from_secs(30);
 /// Who may be a Runtime. Registrations are the platform's: a certificate may serve several tenants.
 pub(crate) struct Registry(pub(crate) Context);
 
-#[tonic::async_trait]
 impl runtime_registry_service_server::RuntimeRegistryService for Registry {
     async fn register_runtime(
         &self,

@@ -35,7 +35,6 @@ impl Retention {
     }
 }
 
-#[tonic::async_trait]
 impl retention_service_server::RetentionService for Retention {
     async fn get_retention_policy(
         &self,

@@ -190,7 +190,6 @@ impl Reviews {
     }
 }
 
-#[tonic::async_trait]
 impl access_review_service_server::AccessReviewService for Reviews {
     async fn begin_review(
         &self,

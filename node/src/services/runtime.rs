@@ -16,7 +16,6 @@ pub(crate) struct Runtime(pub(crate) Context);
 
 type Frames = Pin<Box<dyn Stream<Item = Result<HostFrame, Status>> + Send>>;
 
-#[tonic::async_trait]
 impl runtime_service_server::RuntimeService for Runtime {
     type ConnectStream = Frames;
 

@@ -61,7 +61,6 @@ impl Saml {
     }
 }
 
-#[tonic::async_trait]
 impl saml_service_server::SamlService for Saml {
     async fn get_saml_metadata(
         &self,

@@ -55,7 +55,6 @@ impl Scim {
     }
 }
 
-#[tonic::async_trait]
 impl scim_service_server::ScimService for Scim {
     async fn read_scim(&self, request: Request<ScimRequest>) -> Result<Response<ScimResponse>, Status> {
         let entry = enter(request)?;

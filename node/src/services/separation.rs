@@ -37,7 +37,6 @@ impl Separations {
     }
 }
 
-#[tonic::async_trait]
 impl separation_of_duty_service_server::SeparationOfDutyService for Separations {
     async fn put_separation(
         &self,

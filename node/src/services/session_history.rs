@@ -34,7 +34,6 @@ fn described(history: &History, now: Timestamp) -> SessionHistory {
     }
 }
 
-#[tonic::async_trait]
 impl session_history_service_server::SessionHistoryService for SessionHistories {
     async fn get_session_history(
         &self,

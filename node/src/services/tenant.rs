@@ -19,7 +19,6 @@ async fn wire(tx: &Transaction, row: TenantRow) -> Result<Tenant, Error> {
     Ok(row.to_wire(tx.revision(row.id).await?))
 }
 
-#[tonic::async_trait]
 impl tenant_service_server::TenantService for Tenants {
     async fn create_tenant(&self, request: Request<CreateTenantRequest>) -> Result<Response<Tenant>, Status> {
         let entry = enter(request)?;

@@ -29,7 +29,6 @@ impl Agent {
     }
 }
 
-#[tonic::async_trait]
 impl AgentService for Agent {
     async fn create_session(
         &self,

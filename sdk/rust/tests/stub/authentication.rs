@@ -29,7 +29,6 @@ fn unused<T>() -> Result<Response<T>, Status> {
     Err(Status::unimplemented("the stub does not play this"))
 }
 
-#[tonic::async_trait]
 impl EnterpriseAuthenticationService for Authentication {
     async fn authenticate_service_account(
         &self,

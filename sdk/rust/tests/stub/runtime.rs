@@ -12,7 +12,6 @@ pub struct Runtimes(pub mpsc::UnboundedSender<RuntimePeer>);
 
 type Frames = Pin<Box<dyn Stream<Item = Result<HostFrame, Status>> + Send>>;
 
-#[tonic::async_trait]
 impl RuntimeService for Runtimes {
     type ConnectStream = Frames;
 

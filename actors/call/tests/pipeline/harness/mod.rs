@@ -1,5 +1,4 @@
 //! The pipeline on a store of the test's own, with a Runtime in memory that answers every call with its arguments.
-#![expect(dead_code, reason = "the tests and the example each use a part")]
 #![expect(clippy::unwrap_used, reason = "helper of tests")]
 
 pub(crate) mod staged;

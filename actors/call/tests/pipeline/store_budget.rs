@@ -1,8 +1,6 @@
 //! What a call costs the store: at most two reads one after the other, and one commit; two commits where the intent is
 //! recorded first. Counted at the engine, through the whole pipeline.
 
-mod harness;
-
 use std::sync::{
     Arc,
     atomic::{AtomicUsize, Ordering::SeqCst},
@@ -16,7 +14,7 @@ use aesp_storage::{
 use async_trait::async_trait;
 use bytes::Bytes;
 
-use self::harness::Pipeline;
+use crate::harness::Pipeline;
 
 const NEVER_AFTER_ITSELF: &str = r#"
     forbid(principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"count")

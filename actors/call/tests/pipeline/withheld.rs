@@ -1,7 +1,5 @@
 //! What is ready and may not go out any more: its session has ended, or the right to it is gone.
 
-mod harness;
-
 use std::{sync::Arc, time::Duration};
 
 use aesp_call::Granted;
@@ -13,7 +11,7 @@ use aesp_storage::Store;
 use futures::{StreamExt, future::join};
 use tokio::time::timeout;
 
-use self::harness::{HELD, Pipeline, TENANT, staged::Staged};
+use crate::harness::{HELD, Pipeline, TENANT, staged::Staged};
 
 const SOON: Duration = Duration::from_secs(20);
 

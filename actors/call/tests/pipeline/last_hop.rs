@@ -1,7 +1,5 @@
 //! What the pipeline makes of what the last hop says, and of what Runtimes tell where the session is not.
 
-mod harness;
-
 use std::{
     sync::{Arc, atomic::Ordering},
     time::Duration,
@@ -16,7 +14,7 @@ use aesp_runtime::{LateResults, Settled};
 use aesp_storage::{MemoryOptions, Store};
 use tokio::time::timeout;
 
-use self::harness::{Pipeline, REFUSED_ONCE, REFUSED_THEN_HELD, UNANSWERED};
+use crate::harness::{Pipeline, REFUSED_ONCE, REFUSED_THEN_HELD, UNANSWERED};
 
 const SOON: Duration = Duration::from_secs(20);
 

@@ -1,7 +1,5 @@
 //! Permits for tools that run at the agent end within their time, by a clock that the test owns.
 
-mod harness;
-
 use std::{sync::Arc, time::Duration};
 
 use aesp_proto::{
@@ -10,7 +8,7 @@ use aesp_proto::{
 };
 use aesp_storage::Store;
 
-use self::harness::Pipeline;
+use crate::harness::Pipeline;
 
 const START: Timestamp = Timestamp(1_800_000_000_000);
 const NO_TIME: Duration = Duration::ZERO;

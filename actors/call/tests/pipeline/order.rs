@@ -1,7 +1,5 @@
 //! Loads that overtake each other: what is loaded late, or was loaded before a change, is never what decides.
 
-mod harness;
-
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use aesp_call::Views;
@@ -13,7 +11,7 @@ use aesp_tenant::{NewTenant, Quotas};
 use tempfile::TempDir;
 use tokio::{task::JoinHandle, time::timeout};
 
-use self::harness::{TENANT, staged::Staged};
+use crate::harness::{TENANT, staged::Staged};
 
 const NOW: Timestamp = Timestamp(1_000_000);
 const IDENTITY: &str = "spiffe://test/runtime/late";

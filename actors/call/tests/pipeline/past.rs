@@ -1,7 +1,5 @@
 //! Policies that look at what a session did before, through the whole pipeline.
 
-mod harness;
-
 use std::sync::Arc;
 
 use aesp_policy::History;
@@ -9,7 +7,7 @@ use aesp_proto::{Entropy, ErrorCode, SystemClock};
 use aesp_storage::{FileKeyProvider, MemoryEngine, MemoryOptions, Store};
 use futures::future::join_all;
 
-use self::harness::{Pipeline, TENANT};
+use crate::harness::{Pipeline, TENANT};
 
 const ONCE: &str = r#"
     forbid(principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"write")

@@ -1,8 +1,6 @@
 //! What the record of a call keeps of its payloads and of its decision.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking, also outside of its function")]
 
-mod harness;
-
 use std::time::Duration;
 
 use aesp_audit::{Filter, Query, query, words};
@@ -10,7 +8,7 @@ use aesp_proto::{Timestamp, v1::AuditEvent};
 use aesp_storage::Store;
 use futures::StreamExt;
 
-use self::harness::{Pipeline, TENANT};
+use crate::harness::{Pipeline, TENANT};
 
 const ARGUMENTS: &str = r#"{"iban":"canary","amount":7}"#;
 

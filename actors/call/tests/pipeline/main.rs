@@ -1,0 +1,10 @@
+//! The stages of a call, with a Runtime in memory.
+
+mod captured;
+mod harness;
+mod last_hop;
+mod local_permits;
+mod order;
+mod past;
+mod store_budget;
+mod withheld;
