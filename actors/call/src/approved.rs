@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use aesp_governance::{Artifact, Status};
-use aesp_policy::Demand;
+use aesp_policy::{Demand, Pending};
 use aesp_proto::{
     ApprovalId, Error, ErrorCode, TenantId, Timestamp,
     v1::{EventType, Outcome},
@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 use crate::{
     Caller, Calls,
     admitted::{Admitted, Refusal},
-    validated::{Permitted, Refused, Validated, Wanted},
+    validated::{Permitted, Refused, Validated},
 };
 
 /// What clients find the request for approval by, in an error's details.
@@ -86,7 +86,7 @@ impl Calls {
             (validated, Refused::Denied(error)) => return Err(Box::new((validated.admitted, error))),
             (validated, Refused::Pending(wanted)) => (validated, wanted),
         };
-        match Box::pin(self.approval(&validated, wanted)).await {
+        match Box::pin(self.approval(&validated, *wanted)).await {
             Ok(approved) => validated.approved = Some(approved),
             Err(error) => return Err(Box::new((validated.admitted, error))),
         }
@@ -107,7 +107,7 @@ impl Calls {
     }
 
     /// Returns the approval of a call; asks for it if nobody has.
-    async fn approval(&self, validated: &Validated, wanted: Wanted) -> Result<Approved, Error> {
+    async fn approval(&self, validated: &Validated, wanted: Pending) -> Result<Approved, Error> {
         let artifact = validated.artifact(&wanted.demands);
         let (tenant, now) = (validated.admitted.caller.tenant(), self.access().clock.now());
         let digest = artifact.digest;
@@ -133,7 +133,7 @@ impl Calls {
             }
             _ => {}
         }
-        Err(required(self.ask(validated, artifact, &wanted.requirement).await?))
+        Err(required(self.ask(validated, artifact, Vec::from_iter(wanted.requirements)).await?))
     }
 
     /// Asks for the approval of a call, on record.
@@ -141,7 +141,7 @@ impl Calls {
         &self,
         validated: &Validated,
         artifact: Artifact,
-        requirement: &str,
+        requirements: Vec<String>,
     ) -> Result<ApprovalId, Error> {
         let (admitted, contract) = (&validated.admitted, validated.contract.contract());
         let (tenant, requester) = (admitted.caller.tenant(), admitted.caller.principal_id());
@@ -157,15 +157,14 @@ impl Calls {
         let mut event =
             self.event_of(admitted, EventType::Authorization, "approval.request", Outcome::Success);
         event.details.fields.push(("tool".into(), format!("{}@{}", contract.name(), contract.version())));
-        let requirement = requirement.to_owned();
         self.recorder()
             .record_for(tenant, move |tx| {
                 let (artifact, content) = (artifact.clone(), content.clone());
-                let (requirement, mut event) = (requirement.clone(), event.clone());
+                let (requirements, mut event) = (requirements.clone(), event.clone());
                 Box::pin(async move {
                     let asked = (&artifact, &content);
                     let approval =
-                        aesp_governance::request_call(tx, tenant, id, asked, &requirement, requester, now);
+                        aesp_governance::request_call(tx, tenant, id, asked, &requirements, requester, now);
                     let id = approval.await?.id;
                     event.details.resource = format!("approval:{id}");
                     Ok::<_, Error>((id, vec![event]))

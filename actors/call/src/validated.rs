@@ -1,7 +1,9 @@
 use std::sync::Arc;
 
 use aesp_catalog::{Compiled, Contract};
-use aesp_policy::{CallName, Context, Decision, Demand, History, Inquiries, Permit, PolicyArguments, Remote};
+use aesp_policy::{
+    CallName, Context, Decision, Demand, History, Inquiries, Pending, Permit, PolicyArguments, Remote,
+};
 use aesp_proto::{Error, ErrorCode, SessionId, v1::InvokeRequest};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -62,18 +64,7 @@ pub(crate) struct Standing {
 pub(crate) enum Refused {
     Denied(Error),
     /// Somebody must approve the call first.
-    Pending(Wanted),
-}
-
-/// What policies want approved of a call.
-#[derive(Debug)]
-pub(crate) struct Wanted {
-    /// What the first of them says.
-    pub(crate) requirement: Arc<str>,
-    /// One for each party.
-    pub(crate) demands: Vec<Demand>,
-    /// The refusal, where nobody can be asked.
-    denied: Error,
+    Pending(Box<Pending>),
 }
 
 impl From<Error> for Refused {
@@ -86,7 +77,7 @@ impl From<Refused> for Error {
     fn from(refused: Refused) -> Self {
         match refused {
             Refused::Denied(error) => error,
-            Refused::Pending(wanted) => wanted.denied,
+            Refused::Pending(wanted) => wanted.into_denied().into(),
         }
     }
 }
@@ -275,20 +266,14 @@ impl Standing {
                 ..calls.access().context(caller, Some(self.session))
             };
             match calls.access().decision_in(view, caller, "tool.invoke", &resource, context)? {
-                Decision::Pending(pending) => Err(Refused::Pending(Wanted {
-                    requirement: Arc::clone(&pending.requirement),
-                    demands: vec![pending.demand],
-                    denied: pending.into_denied().into(),
-                })),
+                Decision::Pending(pending) => Err(Refused::Pending(Box::new(pending))),
                 decision => Ok(decision.into_permit().map_err(Error::from)?),
             }
         };
         let Some(behalf) = &self.behalf else { return ask(&self.caller) };
         match (ask(behalf), ask(&self.caller)) {
-            // Both are asked for at once.
-            (Err(Refused::Pending(mut wanted)), Err(Refused::Pending(other))) => {
-                wanted.demands.extend(other.demands);
-                Err(Refused::Pending(wanted))
+            (Err(Refused::Pending(wanted)), Err(Refused::Pending(other))) => {
+                Err(Refused::Pending(Box::new(wanted.and(*other))))
             }
             (Err(Refused::Pending(_)), Err(denied)) => Err(denied),
             (Err(refused), _) => Err(refused),

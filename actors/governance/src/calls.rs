@@ -23,23 +23,31 @@ pub async fn call_approval(
     last(tx, tenant, artifact).await
 }
 
-/// Asks for the approval of a call. `requirement` is what the policy says: the name of a workflow, or a text for people; without a
+/// Asks for the approval of a call. `requirements` are what the policies say, and all must be met. Each is the name of a workflow, or a text for people; without a
 /// workflow somebody must agree who may decide on approvals.
 ///
 /// # Errors
-/// [`Error::TooMany`].
+/// [`Error::Invalid`], [`Error::TooMany`].
 pub async fn request_call(
     tx: &Transaction,
     tenant: TenantId,
     id: ApprovalId,
     (artifact, content): (&Artifact, &Value),
-    requirement: &str,
+    requirements: &[String],
     requester: PrincipalId,
     now: Timestamp,
 ) -> Result<Approval, Error> {
-    let demand = demanded(tx, tenant, artifact, Some(requirement)).await?;
-    let demand = demand.unwrap_or_else(|| Demand::anybody(artifact.sort, requirement));
-    let wish = Wish { justification: requirement.to_owned(), ..Wish::default() };
+    let mut all: Option<Demand> = None;
+    for requirement in requirements {
+        let demand = demanded(tx, tenant, artifact, Some(requirement.as_str())).await?;
+        let demand = demand.unwrap_or_else(|| Demand::anybody(artifact.sort, requirement));
+        match &mut all {
+            Some(all) => all.add(demand),
+            None => all = Some(demand),
+        }
+    }
+    let demand = all.ok_or_else(|| Error::Invalid("no policy wants the call approved".into()))?;
+    let wish = Wish { justification: requirements.join(", "), ..Wish::default() };
     file(tx, tenant, id, (artifact, content), demand, (requester, &wish), now).await
 }
 

@@ -177,7 +177,8 @@ async fn the_approval_of_a_call_is_for_one_call_though_it_is_cut_off() {
     let asked = run(&store, move |tx| {
         let call = asked.clone();
         Box::pin(async move {
-            Ok(request_call(tx, ACME, id(1), (&call, &json!({})), "payments", person(1), NOW).await?)
+            Ok(request_call(tx, ACME, id(1), (&call, &json!({})), &["payments".into()], person(1), NOW)
+                .await?)
         })
     });
     asked.await.unwrap();

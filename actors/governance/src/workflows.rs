@@ -36,10 +36,10 @@ impl Demand {
         let new = more.stages.into_iter().filter(|stage| !self.stages.contains(stage));
         self.stages.extend(new.collect::<Vec<_>>());
         self.expires_after = self.expires_after.min(more.expires_after);
-        if !self.workflow.contains(&more.workflow) {
-            let names = [std::mem::take(&mut self.workflow), more.workflow];
-            self.workflow = names.into_iter().filter(|name| !name.is_empty()).collect::<Vec<_>>().join(", ");
-        }
+        let known = || self.workflow.split(", ");
+        let new = more.workflow.split(", ").filter(|name| !known().any(|known| known == *name));
+        let names: Vec<_> = known().chain(new).filter(|name| !name.is_empty()).collect();
+        self.workflow = names.join(", ");
     }
 
     /// Adds up what the workflows demand, each in its turn: a tenant's own take nothing from the platform's.

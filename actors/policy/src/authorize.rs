@@ -52,7 +52,7 @@ fn answer(snapshot: &Snapshot, request: &Request<'_>, decision: DecisionId, lot:
 /// Decides for one that acts on behalf of another: both must be permitted, and both permits' obligations hold.
 ///
 /// Each party is decided by the snapshot of its own tenant. The permit is `actor`'s; the first refusal is the answer,
-/// `origin`'s before `actor`'s.
+/// `origin`'s before `actor`'s. What they need approved is added up.
 #[must_use]
 pub fn authorize_both(
     entropy: &Entropy,
@@ -61,6 +61,13 @@ pub fn authorize_both(
 ) -> Decision {
     let granted = match authorize(origin.0, entropy, origin.1) {
         Decision::Permit(permit) => permit,
+        Decision::Pending(pending) => {
+            return match authorize(actor.0, entropy, actor.1) {
+                Decision::Permit(_) => Decision::Pending(pending),
+                Decision::Pending(other) => Decision::Pending(pending.and(other)),
+                refusal => refusal,
+            };
+        }
         refusal => return refusal,
     };
     match authorize(actor.0, entropy, actor.1) {
@@ -253,13 +260,13 @@ fn forbidden(
         if let Some(requirement) = step_up {
             return Box::new(Decision::StepUp(StepUp { requirement, basis }));
         }
-        if let Some(Remedy::Approval(requirement)) = remedies.first() {
-            return Box::new(Decision::Pending(Pending {
-                requirement: requirement.clone(),
-                demand: demand(),
-                basis,
-            }));
-        }
+        // INVARIANT: one approval lifts all of the forbids, so it is asked of all whom they name.
+        let requirements = remedies.iter().filter_map(|remedy| match remedy {
+            Remedy::Approval(requirement) => Some(requirement.to_string()),
+            Remedy::StepUp(_) => None,
+        });
+        let (requirements, demands) = (requirements.collect(), vec![demand()]);
+        return Box::new(Decision::Pending(Pending { requirements, demands, basis }));
     }
     let reason = match forbids.iter().find_map(|entry| entry.reason.as_ref()) {
         Some(reason) => format!("a policy forbids it: {reason}"),

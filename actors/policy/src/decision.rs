@@ -1,4 +1,4 @@
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use aesp_proto::{DecisionId, ErrorCode, OverrideId, PrincipalId, Revision};
 use serde::{Deserialize, Serialize};
@@ -240,19 +240,27 @@ pub struct Demand(pub [u8; 32]);
 /// The request would be permitted, had somebody approved it.
 #[derive(Clone, Debug)]
 pub struct Pending {
-    /// What is required: the text of the `@approval` annotation.
-    pub requirement: Arc<str>,
-    /// By which policies. A request under which this is approved is permitted.
-    pub demand: Demand,
+    /// What is required: the texts of all `@approval` annotations that apply.
+    pub requirements: BTreeSet<String>,
+    /// By which policies, for each party. A request under which these are approved is permitted.
+    pub demands: Vec<Demand>,
     /// What was considered.
     pub basis: Basis,
 }
 
 impl Pending {
+    /// Adds what must be approved for the other party: both are asked for at once.
+    #[must_use]
+    pub fn and(mut self, other: Self) -> Self {
+        self.requirements.extend(other.requirements);
+        self.demands.extend(other.demands);
+        self
+    }
+
     /// Returns this as a denial.
     #[must_use]
     pub fn into_denied(self) -> Denied {
-        let reason = format!("an approval is required: {}", self.requirement);
+        let reason = format!("an approval is required: {}", Vec::from_iter(self.requirements).join(", "));
         Denied { code: ErrorCode::AuthorizationDenied, reason, basis: self.basis }
     }
 }

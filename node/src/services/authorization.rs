@@ -168,7 +168,9 @@ pub(super) fn describe(decision: Decision) -> AuthorizeActionResponse {
     let conditions = match &decision {
         Decision::Permit(permit) => permit.obligations().iter().map(|one| one.text.to_string()).collect(),
         Decision::StepUp(step_up) => vec![format!("authenticate more strongly: {}", step_up.requirement)],
-        Decision::Pending(pending) => vec![format!("have it approved: {}", pending.requirement)],
+        Decision::Pending(pending) => {
+            pending.requirements.iter().map(|one| format!("have it approved: {one}")).collect()
+        }
         Decision::Denied(_) => Vec::new(),
     };
     let (authorized, reason) = match decision.into_permit() {

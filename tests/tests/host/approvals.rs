@@ -310,6 +310,36 @@ async fn an_emergency_override_is_narrow_ends_and_must_be_reviewed() {
     begin().await.unwrap();
 }
 
+#[tokio::test]
+async fn a_call_that_two_policies_want_approved_needs_the_approvers_of_both() {
+    let world = World::new().await.unwrap();
+    let _worker = world.echo().await.unwrap();
+    let mut approvers = Vec::new();
+    for name in ["finance", "security"] {
+        world.acme.role(name, &[]).await.unwrap();
+        let approver = world.acme.account(name, &["approver", name]).await.unwrap();
+        approvers.push(approver.client(&world.host).unwrap());
+        let workflow = Some(v1::ApprovalWorkflow {
+            name: name.into(),
+            artifact_types: vec!["call".into()],
+            stages: vec![v1::ApprovalStage { approvers: vec![format!("role:{name}")], ..Default::default() }],
+            ..Default::default()
+        });
+        let tenant_id = world.acme.id().to_owned();
+        let request = v1::CreateApprovalWorkflowRequest { tenant_id: tenant_id.clone(), workflow };
+        world.administrator.governance().create_approval_workflow(request).await.unwrap();
+        let text = PAYMENTS.replace("payments", name).replace("pay", "echo");
+        let request = v1::CreatePolicyRequest { tenant_id, name: name.into(), text, ..Default::default() };
+        world.administrator.policies().create_policy(request).await.unwrap();
+    }
+    let session = world.session().await.unwrap();
+    let echo = || session.call("echo", json!({ "text": "x" })).with_invocation_id("one");
+    for approver in &approvers {
+        decide(approver, &world.acme, &asked(echo().await), v1::ApprovalDecision::Approve).await.unwrap();
+    }
+    echo().await.unwrap();
+}
+
 const PAYMENTS: &str = r#"@approval("payments") forbid(principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"pay");"#;
 
 #[tokio::test]

@@ -233,17 +233,17 @@ fn annotations_oblige_step_up_and_wait() {
     assert_eq!(&*step_up.requirement, "mfa");
     assert_eq!(step_up.into_denied().code, ErrorCode::MfaRequired);
     let Decision::Pending(pending) = at(2, "a") else { panic!("not pending") };
-    assert_eq!(&*pending.requirement, "owner");
+    assert_eq!(Vec::from_iter(pending.requirements), ["owner"]);
     let approved = |depth, name, demand| {
         let mut asked = request(1, "tool.invoke", tool(name, &[], &[]));
         let approved = [demand];
         (asked.context.depth, asked.context.approved) = (depth, &approved);
         ask(&snapshot, &asked)
     };
-    assert!(matches!(approved(2, "a", pending.demand), Decision::Permit(_)));
+    assert!(matches!(approved(2, "a", pending.demands[0]), Decision::Permit(_)));
     assert!(matches!(approved(2, "a", Demand([0; 32])), Decision::Pending(_)), "another's approval");
-    assert_eq!(code(approved(2, "b", pending.demand)), Some(ErrorCode::InsufficientPermissions));
-    assert_eq!(code(approved(3, "a", pending.demand)), Some(ErrorCode::PolicyViolation));
+    assert_eq!(code(approved(2, "b", pending.demands[0])), Some(ErrorCode::InsufficientPermissions));
+    assert_eq!(code(approved(3, "a", pending.demands[0])), Some(ErrorCode::PolicyViolation));
     assert_eq!(code(at(2, "b")), Some(ErrorCode::PolicyViolation), "an approval can't replace a grant");
     assert_eq!(code(at(3, "a")), Some(ErrorCode::PolicyViolation), "one of the forbids can't be lifted");
 }
@@ -272,6 +272,25 @@ fn on_behalf_of_needs_both() {
     assert_eq!((permit.principal(), permit.on_behalf_of()), (principal(1), Some(principal(2))));
     assert!(code(both(1, 3)).is_some());
     assert!(code(both(3, 2)).is_some());
+}
+
+#[test]
+fn what_two_parties_need_approved_is_asked_for_at_once() {
+    let text = r#"@approval("agents") forbid(principal, action, resource) when { context has onBehalfOf };
+        @approval("people") forbid(principal, action, resource) unless { context has onBehalfOf };"#;
+    let snapshot = snapshot(git_user(), vec![assigned(1, "git"), assigned(2, "git")], vec![policy(1, text)]);
+    let both = |actor: u8, approved: &[Demand]| {
+        let mut actor = request(actor, "tool.invoke", tool("git_log", &[], &[]));
+        let mut origin = request(2, "tool.invoke", tool("git_log", &[], &[]));
+        actor.on_behalf_of = Some(principal(2));
+        (actor.context.approved, origin.context.approved) = (approved, approved);
+        authorize_both(&Entropy::from_seed(1), (&snapshot, &actor), (&snapshot, &origin))
+    };
+    let Decision::Pending(pending) = both(1, &[]) else { panic!("not pending") };
+    assert_eq!(Vec::from_iter(pending.requirements), ["agents", "people"]);
+    assert!(matches!(both(1, &pending.demands[..1]), Decision::Pending(_)));
+    assert_eq!(code(both(1, &pending.demands)), None);
+    assert!(code(both(3, &[])).is_some(), "nobody is asked about what is refused anyway");
 }
 
 #[test]
