@@ -100,6 +100,7 @@ impl Read {
         let subjects = self.identity.principals().map(|(id, now)| (id, now.filter(is_known).map(subject)));
         let policy =
             policy.updated(self.policy, subjects)?.in_environment(self.tenant.config().environment());
+        let policy = policy.with_budget(self.tenant.config().budget_state());
         Ok(View {
             revision: self.rights.tenant,
             platform_revision: self.rights.platform,

@@ -73,6 +73,8 @@ struct Case {
     history: Vec<Earlier>,
     #[serde(default)]
     environment: Option<String>,
+    #[serde(default)]
+    budget: Option<String>,
     /// What is to become of the data of a question about them.
     #[serde(default)]
     data: Data,
@@ -157,7 +159,8 @@ pub fn run_tests(text: &str, table: &str) -> Result<Vec<String>, Error> {
     for (case, question) in table.test.iter().zip(&questions) {
         deadline.check().map_err(|why| Error::Invalid(format!("the tests were broken off: {why}")))?;
         let environment = case.environment.as_deref().unwrap_or(snapshot.environment());
-        let snapshot = snapshot.clone().in_environment(environment);
+        let budget = case.budget.as_deref().unwrap_or(snapshot.budget());
+        let snapshot = snapshot.clone().in_environment(environment).with_budget(budget);
         let decision = authorize(&snapshot, &entropy, &question.as_request());
         if let Some(error) = decision.basis().errors.first() {
             failed.push(format!("{}: it could not be evaluated: {error}", case.name));

@@ -219,6 +219,9 @@ fn context(
         pairs.push(("now".to_owned(), Value::new_datetime(rfc3339(given.now))));
     }
     pairs.push(("depth".to_owned(), Value::new_long(given.depth.into())));
+    if needs.budget {
+        pairs.push(("budget".to_owned(), Value::new_string(snapshot.budget().to_owned())));
+    }
     if needs.environment {
         pairs.push(("environment".to_owned(), Value::new_string(snapshot.environment().to_owned())));
     }

@@ -21,6 +21,8 @@ pub(crate) struct Needs {
     pub(crate) history: bool,
     /// `context.environment`.
     pub(crate) environment: bool,
+    /// `context.budget`.
+    pub(crate) budget: bool,
 }
 
 /// What a policy reads, and whether it has any condition at all.
@@ -53,6 +55,7 @@ impl Needs {
         attributes: true,
         history: true,
         environment: true,
+        budget: true,
     };
 
     /// Reads Cedar's JSON policy format. Source: <https://docs.cedarpolicy.com/policies/json-format.html>.
@@ -83,6 +86,7 @@ impl Needs {
             "authentication" => Self { authentication: true, ..Self::default() },
             "history" => Self { history: true, ..Self::default() },
             "environment" => Self { environment: true, ..Self::default() },
+            "budget" => Self { budget: true, ..Self::default() },
             "depth" | "session" => Self::default(),
             "onBehalfOf" => Self { attributes: true, ..Self::default() },
             _ => Self::ALL,
@@ -108,6 +112,7 @@ impl BitOr for Needs {
             attributes: self.attributes | other.attributes,
             history: self.history | other.history,
             environment: self.environment | other.environment,
+            budget: self.budget | other.budget,
         }
     }
 }

@@ -30,6 +30,7 @@ pub struct Snapshot {
     tenant: TenantId,
     revision: Revision,
     environment: Arc<str>,
+    budget: Arc<str>,
     roles: HashTrieMapSync<String, CompiledRole>,
     /// The names of roles by their keys, which is all that the store says of a deleted one.
     role_names: HashTrieMapSync<Blind, String>,
@@ -83,6 +84,18 @@ impl Snapshot {
     #[must_use]
     pub fn environment(&self) -> &str {
         &self.environment
+    }
+
+    /// Returns these rights with the tenant's budget in a state: `context.budget` of policies.
+    #[must_use]
+    pub fn with_budget(self, state: &str) -> Self {
+        Self { budget: state.into(), ..self }
+    }
+
+    /// Returns how the tenant's budget stands: `WITHIN` unless it says otherwise.
+    #[must_use]
+    pub fn budget(&self) -> &str {
+        &self.budget
     }
 
     /// Tells whether any policy leaves something to a remote decision point. Otherwise nobody has to be asked.

@@ -9,8 +9,9 @@ use crate::{
     capture::{Capture, Captures},
     config_row::ConfigRow,
     key::{
-        CAPTURE, DISABLE_UNUSED_DAYS, ENVIRONMENT, Key, RUNTIME_MODE, SECOND_PERSON, SESSION_LIFETIME,
-        SESSION_TTL, TOKEN_CLAIMS, TOKEN_ISSUER, TOKEN_LIFETIME, UNUSED_DAYS, WEBHOOK_SECRET,
+        BUDGET_STATE, CAPTURE, DISABLE_UNUSED_DAYS, ENVIRONMENT, Key, RUNTIME_MODE, SECOND_PERSON,
+        SESSION_LIFETIME, SESSION_TTL, TOKEN_CLAIMS, TOKEN_ISSUER, TOKEN_LIFETIME, UNUSED_DAYS,
+        WEBHOOK_SECRET,
     },
 };
 
@@ -21,6 +22,7 @@ pub struct Config {
     session_ttl: Option<Duration>,
     session_lifetime: Option<Duration>,
     environment: Option<String>,
+    budget_state: Option<String>,
     runtime_mode: RuntimeMode,
     webhook_secret: Option<SecretString>,
     alone_in_emergencies: bool,
@@ -51,6 +53,7 @@ impl Config {
             session_ttl: seconds(SESSION_TTL),
             session_lifetime: seconds(SESSION_LIFETIME),
             environment: value(ENVIRONMENT).map(str::to_owned),
+            budget_state: value(BUDGET_STATE).map(str::to_owned),
             runtime_mode: match value(RUNTIME_MODE) {
                 Some("DEVELOPMENT") => RuntimeMode::Development,
                 _ => RuntimeMode::Strict,
@@ -91,6 +94,12 @@ impl Config {
     #[must_use]
     pub fn environment(&self) -> &str {
         self.environment.as_deref().unwrap_or("PRODUCTION")
+    }
+
+    /// Returns how the tenant's budget stands, as its cost system said last.
+    #[must_use]
+    pub fn budget_state(&self) -> &str {
+        self.budget_state.as_deref().unwrap_or("WITHIN")
     }
 
     /// Returns whether Runtimes may register their own tools.

@@ -33,6 +33,8 @@ pub(crate) const SESSION_TTL: &str = "sessions.default_ttl_seconds";
 pub(crate) const SESSION_LIFETIME: &str = "sessions.max_lifetime_seconds";
 /// What the tenant is used for, as policies see it.
 pub(crate) const ENVIRONMENT: &str = "policy.environment";
+/// How the tenant's budget stands, as policies see it.
+pub(crate) const BUDGET_STATE: &str = "budget.state";
 /// Whether Runtimes may register their own tools.
 pub(crate) const RUNTIME_MODE: &str = "runtime.mode";
 /// Whether a second person must approve an emergency override.
@@ -65,6 +67,12 @@ pub const KEYS: &[Key] = &[
         description: "What the audit log keeps of arguments and results, by tool: a JSON object such as {\"*\": \"DIGEST\", \"pay\": \"CONTENT\"}; SUMMARY for the rest.",
         default: "{}",
         form: Form::Captures,
+    },
+    Key {
+        name: BUDGET_STATE,
+        description: "What policies read as context.budget: WITHIN, WARNING or EXCEEDED. A cost system sets it; the Host does not compute it.",
+        default: "WITHIN",
+        form: Form::Choice(&["WITHIN", "WARNING", "EXCEEDED"]),
     },
     Key {
         name: SECOND_PERSON,

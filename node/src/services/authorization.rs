@@ -239,7 +239,7 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         let subjects = HashMap::from([(principal.id, aesp_call::subject(&principal))]);
         let parts = Parts { policies, subjects, ..Parts::default() };
         let policy = Snapshot::from_parts(principal.tenant, view.revision, parts).map_err(Error::from)?;
-        let policy = policy.in_environment(view.policy.environment());
+        let policy = policy.in_environment(view.policy.environment()).with_budget(view.policy.budget());
         let decision = self.decide(&policy, &view, &principal, &asked).await?;
         self.0.access.still(&granted).await?;
         Ok(Response::new(describe(decision)))

@@ -118,7 +118,8 @@ async fn a_file_with_a_rule_in_cel_is_applied_and_follows_the_environment() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("small.json"), example).unwrap();
     let path = folder.path().to_str().unwrap();
-    run(&["policy", "apply", path, "--activate"]).await;
+    run(&["policy", "apply", path]).await;
+    run(&["policy", "activate", "small"]).await;
     run(&["policy", "diff", path]).await;
 
     let session = world.session().await.unwrap();
@@ -128,6 +129,19 @@ async fn a_file_with_a_rule_in_cel_is_applied_and_follows_the_environment() {
     assert!(denied.message().contains("large payments"), "{denied}");
     run(&["tenant", "config", "set", "policy.environment", "STAGING"]).await;
     session.call("pay", json!({ "amount": 5_000 })).await.unwrap();
+
+    // Policies follow what a cost system says of the budget in the same way.
+    let thrift = r#"forbid(principal, action == AESP::Action::"tool.invoke", resource)
+        when { context.budget == "EXCEEDED" };"#;
+    let tests = r#"test = [{ name = "spent", budget = "EXCEEDED", expect = "forbid" }]"#;
+    let file = folder.path().join("thrift.cedar");
+    fs::write(&file, thrift).unwrap();
+    fs::write(folder.path().join("thrift.tests.toml"), tests).unwrap();
+    run(&["policy", "apply", file.to_str().unwrap()]).await;
+    run(&["policy", "activate", "thrift"]).await;
+    session.call("pay", json!({ "amount": 5 })).await.unwrap();
+    run(&["tenant", "config", "set", "budget.state", "EXCEEDED"]).await;
+    refused(session.call("pay", json!({ "amount": 5 })).await, &[ErrorCode::PolicyViolation]);
 }
 
 #[tokio::test]

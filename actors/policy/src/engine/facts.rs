@@ -18,7 +18,10 @@ pub(super) const MEMBERS: [(&str, &str); 5] = [
         "type id tenant owner name version effects risk classification tags development \
          days toTenant region tool recipient",
     ),
-    ("context", "now hour weekday environment depth sourceIp session onBehalfOf authentication arguments"),
+    (
+        "context",
+        "now hour weekday environment budget depth sourceIp session onBehalfOf authentication arguments",
+    ),
     ("history", "tools tags classifications total lastMinute lastHour lastDay last"),
 ];
 
@@ -54,6 +57,7 @@ pub(super) fn of(case: &Case<'_>) -> Result<Value, String> {
             "hour": now.hour(),
             "weekday": now.weekday().number_from_monday(),
             "environment": case.snapshot.environment(),
+            "budget": case.snapshot.budget(),
             "depth": given.depth,
             "sourceIp": given.source_ip,
             "session": given.session.map(|id| id.to_string()),

@@ -85,6 +85,7 @@ impl Snapshot {
                 tenant,
                 revision: Revision(0),
                 environment: PRODUCTION.into(),
+                budget: "WITHIN".into(),
                 roles: HashTrieMapSync::default(),
                 role_names: HashTrieMapSync::default(),
                 assignments: HashTrieMapSync::default(),

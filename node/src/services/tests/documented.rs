@@ -10,7 +10,7 @@ use aesp_proto::Operations;
 
 const PAGE: &str = include_str!("../../../../docs/audit-events.md");
 /// Literals of the form of an action that are none.
-const OTHERS: [&str; 5] = ["cluster.secret", "peer.invalid", "runtime.mode", "tenant.example", "key.pem"];
+const OTHERS: [&str; 4] = ["cluster.secret", "peer.invalid", "tenant.example", "key.pem"];
 
 fn sources(folder: &Path, out: &mut Vec<PathBuf>) {
     for entry in fs::read_dir(folder).unwrap() {
@@ -59,7 +59,9 @@ fn every_action_is_in_the_table_of_events() {
         let found = literals(&fs::read_to_string(&file).unwrap());
         actions.extend(found.into_iter().filter(|text| {
             let object = text.split('.').next().unwrap_or_default();
-            objects.contains(object) && !OTHERS.contains(&text.as_str())
+            objects.contains(object)
+                && !OTHERS.contains(&text.as_str())
+                && aesp_tenant::Key::find(text).is_err()
         }));
     }
     // Those of the cluster are made of the notices' names.
