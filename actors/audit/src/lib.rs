@@ -73,3 +73,4 @@ pub use sealed_check::{SealedLog, SealedLogs};
 pub use tail::{Found, ReadFrom, Tail, find, tail};
 pub use trace::TraceId;
 pub use verify::{Against, Broken, Report, Trust, verify, verify_with};
+pub use view::ERASED_AT;

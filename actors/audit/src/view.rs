@@ -16,7 +16,7 @@ use crate::leaf::sealed_aad;
 /// Where [`AuditEvent::metadata`] says why the sensitive fields are empty.
 const SEALED_BECAUSE: &str = "aesp.sealed";
 /// Where [`AuditEvent::metadata`] says when they were erased, in milliseconds since 1970.
-const ERASED_AT: &str = "aesp.erased_at_ms";
+pub const ERASED_AT: &str = "aesp.erased_at_ms";
 /// Keys that are looked for at the same time.
 const AT_ONCE: usize = 256;
 /// Where [`AuditEvent::metadata`] has the digests.

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use tokio_util::task::TaskTracker;
 
 use crate::{
-    Access, Ask, Caller, Views, access::event_of, admitted::Admitted, drift::Drift, room::Room,
+    Access, Ask, Caller, Views, access::event_of, admitted::Admitted, decided, drift::Drift, room::Room,
     validated::Standing,
 };
 
@@ -248,6 +248,7 @@ impl Calls {
         event.details.resource = format!("tool:{}", admitted.request.tool);
         event.details.correlation_id.clone_from(&admitted.request.correlation_id);
         event.details.invocation_id = admitted.request.invocation.as_str().to_owned();
+        decided::on_circumstances(&mut event, admitted);
         event
     }
 }

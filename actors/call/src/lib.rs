@@ -41,7 +41,7 @@ pub use authenticate::Authenticator;
 pub use caller::{Caller, Means, Shown, Source};
 pub use calls::{Calls, MayAct, Parts as CallParts, RunningCalls};
 pub use consult::Ask;
-pub use decided::POLICY_ARGUMENTS;
+pub use decided::{AUTHENTICATION, BEHALF_AUTHENTICATION, DEPTH, POLICY_ARGUMENTS};
 pub use error::{Error, tenant_access_denied};
 pub use late::Late;
 pub use request::{CallRequest, InvocationId, session_id};

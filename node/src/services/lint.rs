@@ -86,7 +86,7 @@ impl Lint {
             }
             call.note(past, decision.verdict());
         });
-        let Looked { replayed, not_replayable, cut, oldest_ms } = looked.await?;
+        let Looked { replayed, not_replayable, cut, oldest_ms, .. } = looked.await?;
         let idle = policies.iter().filter(|policy| {
             decides_calls(policy) && !alone.contains(&policy.id.to_string()) && replayed > 0
         });

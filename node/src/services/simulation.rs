@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use aesp_audit::{Filter, Query};
-use aesp_call::{POLICY_ARGUMENTS, View};
-use aesp_identity::Principal;
+use aesp_audit::{ERASED_AT, Filter, Query};
+use aesp_call::{AUTHENTICATION, BEHALF_AUTHENTICATION, DEPTH, POLICY_ARGUMENTS, View};
+use aesp_identity::{Principal, Proof};
 use aesp_policy::{
-    Act, CallName, Decision, History, OwnedResource, Question, Request, Snapshot, Verdict, authorize,
-    authorize_both,
+    Act, CallName, Decision, History, OwnedAuthentication, OwnedResource, Question, Request, Snapshot,
+    Verdict, authorize, authorize_both,
 };
 use aesp_proto::{
-    Entropy, Error, PrincipalId, SessionId, Timestamp,
+    Entropy, Error, ErrorCode, PrincipalId, SessionId, Timestamp,
     v1::{AuditEvent, Outcome, PolicyDifference, SimulatePolicyRequest, SimulatePolicyResponse},
 };
 
@@ -56,6 +56,8 @@ pub(super) struct Looked {
     pub(super) replayed: u64,
     /// Calls of which the record does not say all that it takes.
     pub(super) not_replayable: u64,
+    /// Whether any of those were erased.
+    pub(super) erased: bool,
     /// Whether there are older ones.
     pub(super) cut: bool,
     /// The time of the oldest.
@@ -111,6 +113,7 @@ pub(super) async fn recorded(
             looked.oldest_ms = event.timestamp_ms;
             let Some(call) = Call::read(view, &event) else {
                 looked.not_replayable += 1;
+                looked.erased |= event.metadata.contains_key(ERASED_AT);
                 continue;
             };
             looked.replayed += 1;
@@ -142,7 +145,7 @@ pub(super) fn moment(ms: i64) -> Option<Timestamp> {
 /// Decides the calls in a range of time again: by the rights of `view`, and by `then`.
 ///
 /// # Errors
-/// As [`recorded`].
+/// As [`recorded`]; `STATE_CONFLICT` if erasure has left nothing to decide.
 pub(super) async fn replay(
     context: &Context,
     view: &View,
@@ -157,12 +160,32 @@ pub(super) async fn replay(
         let past = pasts.entry(call.own.session);
         compared.decide(call, past.or_insert_with(|| [(); 2].map(|()| looks_back.then(History::default))));
     });
-    let Looked { replayed, not_replayable, cut, oldest_ms } = looked.await?;
+    let Looked { replayed, not_replayable, erased, cut, oldest_ms } = looked.await?;
+    // "Nothing would change" would be a false comfort.
+    if erased && replayed == 0 {
+        let error =
+            Error::new(ErrorCode::StateConflict, "the records of the calls in this range were erased");
+        return Err(error.remedy("choose a later range; aesp audit destructions tells what is gone"));
+    }
     let Compared { changed, lines, .. } = compared;
-    let mut differences: Vec<_> = lines.into_values().collect();
+    let (differences, differences_left_out) = most_frequent(lines.into_values().collect());
+    Ok(SimulatePolicyResponse {
+        replayed,
+        changed,
+        not_replayable,
+        differences,
+        cut,
+        oldest_ms,
+        differences_left_out,
+    })
+}
+
+/// Returns the lines that fit in an answer, and how many do not.
+fn most_frequent(mut differences: Vec<PolicyDifference>) -> (Vec<PolicyDifference>, u64) {
+    let left_out = differences.len().saturating_sub(LINES);
     differences.sort_by_key(|line| std::cmp::Reverse(line.count));
     differences.truncate(LINES);
-    Ok(SimulatePolicyResponse { replayed, changed, not_replayable, differences, cut, oldest_ms })
+    (differences, left_out as u64)
 }
 
 impl Compared<'_> {
@@ -201,6 +224,12 @@ fn name_of(view: &View, id: PrincipalId) -> String {
     view.identity.principal(id).map(|found| found.name.to_string()).unwrap_or_default()
 }
 
+/// Reads how somebody had logged in, if the record has this field.
+fn login(event: &AuditEvent, field: &str) -> serde_json::Result<Option<OwnedAuthentication>> {
+    let proof = event.metadata.get(field).map(|json| serde_json::from_str::<Proof>(json)).transpose()?;
+    Ok(proof.map(|Proof { at, acr, amr }| OwnedAuthentication { at, acr, amr }))
+}
+
 impl Call {
     /// Nothing if the record does not say, or not any more, what policies would look at.
     pub(super) fn read(view: &View, event: &AuditEvent) -> Option<Self> {
@@ -215,7 +244,12 @@ impl Call {
             Some(serde_json::from_str(event.metadata.get(POLICY_ARGUMENTS)?).ok()?)
         };
         let resource = OwnedResource::from(&compiled.resource(tenant));
-        let by = |principal: &Principal, on_behalf_of| Question {
+        let depth: u32 = event.metadata.get(DEPTH).map_or(Ok(0), |depth| depth.parse()).ok()?;
+        let own_login = login(event, AUTHENTICATION).ok()?;
+        // An agent that acts for a person has one token for both; a Runtime and its caller each have their own.
+        let their_login =
+            login(event, if depth == 0 { AUTHENTICATION } else { BEHALF_AUTHENTICATION }).ok()?;
+        let by = |principal: &Principal, on_behalf_of, authentication| Question {
             principal: principal.id,
             principal_kind: principal.kind.as_str_name().to_owned(),
             tenant,
@@ -225,17 +259,17 @@ impl Call {
             now: Timestamp(event.timestamp_ms),
             source_ip: event.source_ip.parse().ok(),
             session: event.session_id.parse().ok(),
-            depth: 0,
+            depth,
             arguments: arguments.clone(),
             history: None,
-            authentication: None,
+            authentication,
         };
         let principal = view.identity.principal(event.principal_id.parse().ok()?)?;
         let (own, theirs) = match event.on_behalf_of.as_str() {
-            "" => (by(principal, None), None),
+            "" => (by(principal, None, own_login), None),
             other => {
                 let other = view.identity.principal(other.parse().ok()?)?;
-                (by(principal, Some(other.id)), Some(by(other, None)))
+                (by(principal, Some(other.id), own_login), Some(by(other, None, their_login)))
             }
         };
         Some(Self {
@@ -280,5 +314,17 @@ impl Call {
     /// Returns the session that it was made in.
     pub(super) fn session(&self) -> Option<SessionId> {
         self.own.session
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn differences_that_do_not_fit_are_the_rarest_and_are_counted() {
+        let lines = (1..=1_002).map(|count| PolicyDifference { count, ..PolicyDifference::default() });
+        let (listed, left_out) = most_frequent(lines.collect());
+        assert_eq!((listed.len(), listed[LINES - 1].count, left_out), (LINES, 3, 2));
     }
 }

@@ -142,6 +142,13 @@ async fn who_is_in_a_group_there_may_do_what_the_group_may_here() {
     let ann = with(&world.host, &ann.access_token);
     let session = ann.session(HOUR).await.unwrap();
     session.call("echo", json!({ "text": "x" })).await.unwrap();
+    // A simulation knows how she had logged in.
+    let text = r#"forbid(principal, action, resource)
+        when { context has authentication && context.authentication.amr.contains("otp") };"#;
+    let (tenant_id, policy_id) = (world.acme.id().to_owned(), "codes".to_owned());
+    let request = v1::SimulatePolicyRequest { tenant_id, policy_id, text: text.into(), ..Default::default() };
+    let told = world.administrator.policies().simulate_policy(request).await.unwrap().into_inner();
+    assert_eq!(told.changed, 1, "{told:?}");
     let bob = log_in(&world.host, &idp, "bob").await.unwrap();
     refused(with(&world.host, &bob.access_token).session(HOUR).await, &[ErrorCode::InsufficientPermissions]);
 

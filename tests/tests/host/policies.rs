@@ -2,12 +2,15 @@
 
 use std::{fs, path::Path};
 
-use aesp_sdk::{Client, ErrorCode, Session, v1::PolicyVisible};
+use aesp_sdk::{
+    Client, ErrorCode, Session,
+    v1::{self, PolicyVisible},
+};
 use aesp_tests::{Contract, Worker, World, command::json_of, object};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use crate::support::{fails, refused};
+use crate::support::{aesp_for, fails, refused};
 
 const NO_ECHO: &str = r#"@reason("echoes are loud")
 forbid(principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"echo");
@@ -32,6 +35,10 @@ fn policy(world: &World, tenant: &str, arguments: &[&str]) -> Command {
 
 async fn echoes(session: &Session) -> Result<Value, aesp_sdk::Error> {
     session.call("echo", json!({ "text": "x" })).await?.into_content()
+}
+
+async fn recorded(world: &World, action: &str) -> Vec<v1::AuditEvent> {
+    world.acme.events(v1::QueryEventsRequest { action: action.into(), ..Default::default() }).await.unwrap()
 }
 
 fn write(folder: &Path, name: &str, text: &str) -> String {
@@ -118,12 +125,12 @@ async fn nobody_locks_themselves_out_by_mistake() {
     };
     json_of(as_owner(&["apply", &file])).await.unwrap();
     assert!(fails(as_owner(&["activate", "closed"])).await.contains("taking it back"));
-    client.policies().list_policies(aesp_sdk::v1::ListPoliciesRequest::default()).await.unwrap();
+    client.policies().list_policies(v1::ListPoliciesRequest::default()).await.unwrap();
     json_of(as_owner(&["activate", "closed", "--even-if-locked-out"])).await.unwrap();
-    assert!(client.policies().list_policies(aesp_sdk::v1::ListPoliciesRequest::default()).await.is_err());
+    assert!(client.policies().list_policies(v1::ListPoliciesRequest::default()).await.is_err());
     // The platform's operators are not within it.
     json_of(policy(&world, "acme", &["delete", "closed"])).await.unwrap();
-    client.policies().list_policies(aesp_sdk::v1::ListPoliciesRequest::default()).await.unwrap();
+    client.policies().list_policies(v1::ListPoliciesRequest::default()).await.unwrap();
 }
 
 #[tokio::test]
@@ -214,4 +221,26 @@ async fn recorded_calls_are_decided_again_before_a_policy_decides() {
     as_author.env("AESP_API_KEY", &author.api_key);
     let said = fails(as_author).await;
     assert!(said.contains("INSUFFICIENT_PERMISSIONS"), "{said}");
+
+    // A range has its own calls only: here the refused one, or those before it.
+    let last = recorded(&world, "tool.invoke").await.iter().map(|event| event.timestamp_ms).max().unwrap();
+    for (start_ms, end_ms, calls) in [(last - 1, 0, 1), (0, last - 1, 5)] {
+        let (tenant_id, policy_id) = (world.acme.id().to_owned(), "large".to_owned());
+        let request =
+            v1::SimulatePolicyRequest { tenant_id, policy_id, start_ms, end_ms, ..Default::default() };
+        let told = world.administrator.policies().simulate_policy(request).await.unwrap().into_inner();
+        assert_eq!(told.replayed, calls, "{told:?}");
+    }
+
+    // What was erased proves nothing of a version.
+    let erase = ["audit", "erase", "--principal", "assistant", "--reason", "asked for it"];
+    json_of(aesp_for(&world, &erase)).await.unwrap();
+    json_of(policy(&world, "acme", &["apply", &write(folder.path(), "loud.cedar", NO_ECHO)])).await.unwrap();
+    let said = fails(policy(&world, "acme", &["simulate", "loud"])).await;
+    assert!(said.contains("were erased"), "{said}");
+    let versions = json_of(policy(&world, "acme", &["versions", "loud"])).await.unwrap();
+    assert_eq!(versions["versions"][0]["stage"], "VALIDATED");
+    echoes(&session).await.unwrap();
+    let told = json_of(policy(&world, "acme", &["simulate", "loud"])).await.unwrap();
+    assert_eq!((&told["changed"], &told["not_replayable"]), (&json!(1), &json!(6)), "{told}");
 }

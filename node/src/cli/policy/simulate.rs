@@ -45,6 +45,10 @@ impl Simulate {
             told.not_replayable,
             if told.cut { "; there are older ones: --limit" } else { "" },
         ))?;
+        if told.differences_left_out > 0 {
+            let more = told.differences_left_out;
+            ctx.console.note(&format!("{more} rarer differences are not listed: choose a shorter range"))?;
+        }
         ctx.show_list("SimulatePolicyResponse", answer, "differences", COLUMNS)
     }
 }
