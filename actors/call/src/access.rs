@@ -32,6 +32,8 @@ pub struct Granted {
     permit: Permit,
     /// What it was decided by.
     view: Arc<View>,
+    /// What all of its records say.
+    fields: Vec<(String, String)>,
     entropy: Entropy,
 }
 
@@ -60,11 +62,19 @@ impl Granted {
         &self.action
     }
 
+    /// Has every record under this grant say more, whatever comes of it.
+    #[must_use]
+    pub fn noting(mut self, fields: Vec<(String, String)>) -> Self {
+        self.fields.extend(fields);
+        self
+    }
+
     /// Starts the record of what was done under this grant.
     #[must_use]
     pub fn event(&self, kind: EventType, outcome: Outcome, resource: impl Into<String>) -> Event {
         let mut event = event_of(&self.entropy, &self.caller, self.tenant, kind, &self.action, outcome);
         decided::by_permit(&mut event, &self.permit);
+        event.details.fields.extend_from_slice(&self.fields);
         event.details.resource = resource.into();
         event
     }
@@ -138,6 +148,7 @@ impl Access {
                         resource,
                         permit,
                         view,
+                        fields: Vec::new(),
                         entropy: self.entropy.clone(),
                     })
                 }

@@ -17,7 +17,8 @@ pub struct Canary {
 
 impl Canary {
     /// Tells whether a request is among those that the version is tried with.
-    pub(crate) fn takes(&self, policy: TokenId, principal: PrincipalId, session: Option<SessionId>) -> bool {
+    #[must_use]
+    pub fn takes(&self, policy: TokenId, principal: PrincipalId, session: Option<SessionId>) -> bool {
         if self.principals.contains(&principal) {
             return true;
         }

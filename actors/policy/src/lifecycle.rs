@@ -198,7 +198,7 @@ pub async fn activate_policy(
     Ok(policy)
 }
 
-/// Notes that a version was tried on recorded calls, if nothing more has become of it yet.
+/// Notes that a version was tried on recorded calls. That is its stage if nothing more has become of it yet.
 ///
 /// # Errors
 /// The store's.
@@ -211,9 +211,12 @@ pub async fn note_simulation(
 ) -> Result<(), Error> {
     let key = PolicyVersion::key(policy, version);
     let known = tx.get::<PolicyVersion>(tenant, &key).await?;
-    if known.is_some_and(|known| known.stage() == Stage::Validated) {
-        step(tx, tenant, policy, version, Stage::Simulated, change).await?;
+    let Some(mut known) = known.filter(|known| !known.simulated) else { return Ok(()) };
+    known.simulated = true;
+    if known.stage() == Stage::Validated {
+        known.step(Stage::Simulated, change);
     }
+    tx.put(tenant, &key, &known).await?;
     Ok(())
 }
 
@@ -255,6 +258,7 @@ async fn try_version(
     if tx.scan_all::<StoredCanary>(tenant, vec![]).await?.len() > MAX_CANARIES {
         return Err(Error::TooMany { what: "canaries", limit: MAX_CANARIES });
     }
+    chosen.shadowed |= canary.shadow;
     policy.canary = Some(canary);
     chosen.step(Stage::Canary, change);
     tx.put(tenant, &PolicyVersion::key(policy.id, &chosen.version), chosen).await?;

@@ -139,6 +139,12 @@ pub struct PolicyVersion {
     /// What became of it, in order; never empty.
     pub steps: Vec<Step>,
     pub(crate) schema: u64,
+    /// Whether it was ever tried on recorded calls.
+    #[serde(default)]
+    pub simulated: bool,
+    /// Whether it ever ran in shadow.
+    #[serde(default)]
+    pub shadowed: bool,
 }
 
 /// A step in the life of a version.
@@ -175,6 +181,8 @@ impl PolicyVersion {
             comment: comment.to_owned(),
             steps: vec![Step { stage, at: change.at, by: change.by }],
             schema: schema_fingerprint(),
+            simulated: false,
+            shadowed: false,
         })
     }
 
@@ -188,6 +196,8 @@ impl PolicyVersion {
             steps: vec![Step { stage: Stage::Active, at: policy.created_at, by: policy.created_by }],
             // It is validated anew.
             schema: 0,
+            simulated: false,
+            shadowed: false,
         })
     }
 

@@ -9,9 +9,9 @@ use crate::{
     capture::{Capture, Captures},
     config_row::ConfigRow,
     key::{
-        BUDGET_STATE, CAPTURE, DISABLE_UNUSED_DAYS, ENVIRONMENT, Key, RUNTIME_MODE, SECOND_PERSON,
-        SESSION_LIFETIME, SESSION_TTL, TOKEN_CLAIMS, TOKEN_ISSUER, TOKEN_LIFETIME, UNUSED_DAYS,
-        WEBHOOK_SECRET,
+        BUDGET_STATE, CAPTURE, DISABLE_UNUSED_DAYS, ENVIRONMENT, Key, POLICY_STAGES, RUNTIME_MODE,
+        SECOND_PERSON, SESSION_LIFETIME, SESSION_TTL, TOKEN_CLAIMS, TOKEN_ISSUER, TOKEN_LIFETIME,
+        UNUSED_DAYS, WEBHOOK_SECRET,
     },
 };
 
@@ -23,6 +23,7 @@ pub struct Config {
     session_lifetime: Option<Duration>,
     environment: Option<String>,
     budget_state: Option<String>,
+    requires_policy_stages: bool,
     runtime_mode: RuntimeMode,
     webhook_secret: Option<SecretString>,
     alone_in_emergencies: bool,
@@ -54,6 +55,7 @@ impl Config {
             session_lifetime: seconds(SESSION_LIFETIME),
             environment: value(ENVIRONMENT).map(str::to_owned),
             budget_state: value(BUDGET_STATE).map(str::to_owned),
+            requires_policy_stages: value(POLICY_STAGES) == Some("REQUIRED"),
             runtime_mode: match value(RUNTIME_MODE) {
                 Some("DEVELOPMENT") => RuntimeMode::Development,
                 _ => RuntimeMode::Strict,
@@ -100,6 +102,12 @@ impl Config {
     #[must_use]
     pub fn budget_state(&self) -> &str {
         self.budget_state.as_deref().unwrap_or("WITHIN")
+    }
+
+    /// Tells whether versions of policies must be simulated and run in shadow before they decide.
+    #[must_use]
+    pub fn requires_policy_stages(&self) -> bool {
+        self.requires_policy_stages
     }
 
     /// Returns whether Runtimes may register their own tools.

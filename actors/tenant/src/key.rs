@@ -33,6 +33,8 @@ pub(crate) const SESSION_TTL: &str = "sessions.default_ttl_seconds";
 pub(crate) const SESSION_LIFETIME: &str = "sessions.max_lifetime_seconds";
 /// What the tenant is used for, as policies see it.
 pub(crate) const ENVIRONMENT: &str = "policy.environment";
+/// Whether versions of policies must be simulated and run in shadow before they decide.
+pub(crate) const POLICY_STAGES: &str = "policy.stages";
 /// How the tenant's budget stands, as policies see it.
 pub(crate) const BUDGET_STATE: &str = "budget.state";
 /// Whether Runtimes may register their own tools.
@@ -91,6 +93,12 @@ pub const KEYS: &[Key] = &[
         description: "What policies read as context.environment: PRODUCTION, STAGING, TEST or DEVELOPMENT.",
         default: "PRODUCTION",
         form: Form::Choice(&["PRODUCTION", "STAGING", "TEST", "DEVELOPMENT"]),
+    },
+    Key {
+        name: POLICY_STAGES,
+        description: "Whether a version of a policy must be simulated, then run in shadow, before it decides: REQUIRED or NOT_REQUIRED.",
+        default: "NOT_REQUIRED",
+        form: Form::Choice(&["REQUIRED", "NOT_REQUIRED"]),
     },
     Key {
         name: RUNTIME_MODE,

@@ -76,9 +76,19 @@ pub(crate) enum Policy {
         even_if_locked_out: bool,
     },
     /// End a canary, or put in force again what was before.
-    Rollback { policy: String },
+    Rollback {
+        policy: String,
+        /// Also if you could not activate policies afterwards.
+        #[arg(long)]
+        even_if_locked_out: bool,
+    },
     /// Delete one with all its versions.
-    Delete { policy: String },
+    Delete {
+        policy: String,
+        /// Also if you could not activate policies afterwards.
+        #[arg(long)]
+        even_if_locked_out: bool,
+    },
     /// Say why something was decided, or what would be decided now.
     Explain(Explain),
     /// Find rules that can't matter or give too much, and, in the recorded calls, policies that never mattered and rights that nobody used.
@@ -169,12 +179,17 @@ impl Policy {
             }
             Self::Simulate(simulate) => simulate.run(ctx).await,
             Self::Lint(lint) => lint.run(ctx).await,
-            Self::Rollback { policy: policy_id } => {
-                let request = v1::RollbackPolicyRequest { tenant_id, policy_id, expected_version: None };
+            Self::Rollback { policy: policy_id, even_if_locked_out } => {
+                let request = v1::RollbackPolicyRequest {
+                    tenant_id,
+                    policy_id,
+                    expected_version: None,
+                    even_if_locked_out,
+                };
                 ctx.show("Policy", policies.rollback_policy(request).await?)
             }
-            Self::Delete { policy: policy_id } => {
-                let request = v1::DeletePolicyRequest { tenant_id, policy_id };
+            Self::Delete { policy: policy_id, even_if_locked_out } => {
+                let request = v1::DeletePolicyRequest { tenant_id, policy_id, even_if_locked_out };
                 ctx.show("DeletePolicyResponse", policies.delete_policy(request).await?)
             }
             Self::Explain(explain) => explain.run(ctx).await,

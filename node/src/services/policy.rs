@@ -1,11 +1,11 @@
+mod precautions;
+mod records;
+
 use aesp_call::Granted;
 use aesp_governance::Sort;
-use aesp_policy::{
-    Canary, Change, OwnedAuthentication, OwnedResource, Policy, PolicyVersion, Proposal, Question,
-    StoredPolicy, Verdict, Version,
-};
+use aesp_policy::{Canary, Change, Policy, PolicyVersion, Proposal, StoredPolicy, Version};
 use aesp_proto::{
-    Error, ErrorCode, TenantId, TokenId,
+    Error, TenantId, TokenId,
     v1::{
         ActivatePolicyRequest, CreatePolicyRequest, DeletePolicyRequest, DeletePolicyResponse,
         GetPolicyRequest, ListPoliciesRequest, ListPoliciesResponse, ListPolicyVersionsRequest,
@@ -18,6 +18,10 @@ use aesp_storage::Transaction;
 use serde_json::json;
 use tonic::{Request, Response, Status};
 
+use self::{
+    precautions::missing_stage,
+    records::{fields, tried_with},
+};
 use super::{Context, enter, governed, simulation};
 
 /// The Cedar policies of a tenant.
@@ -29,42 +33,27 @@ impl Policies {
         Change { by: granted.caller().principal_id(), at: self.0.clock.now(), seen }
     }
 
-    /// Refuses a version that its author could not take back again.
-    async fn keeps_author(&self, granted: &Granted, id: TokenId, text: String) -> Result<(), Error> {
-        let caller = granted.caller();
-        // Operators of the platform have their rights from there.
-        if caller.tenant() != granted.tenant() {
-            return Ok(());
-        }
-        let (now, author) = (self.0.clock.now(), caller.principal_id());
-        let view = self.0.views.get(granted.tenant()).await?;
-        let stored = StoredPolicy::new(id, "", text, author, now)?;
-        let question = Question {
-            principal: author,
-            principal_kind: caller.principal().kind.as_str_name().to_owned(),
-            tenant: caller.tenant(),
-            on_behalf_of: None,
-            action: "policy.activate".into(),
-            resource: OwnedResource::Tenant(granted.tenant()),
-            now,
-            source_ip: caller.source().ip,
-            session: None,
-            depth: 0,
-            arguments: None,
-            history: None,
-            authentication: caller.proof().map(|proof| OwnedAuthentication {
-                at: proof.at,
-                acr: proof.acr.clone(),
-                amr: proof.amr.clone(),
-            }),
-        };
-        let after = view.policy.with_policy(&stored);
-        let decision = aesp_policy::authorize(&after, &self.0.entropy, &question.as_request());
-        if decision.verdict() == Verdict::Permit {
-            return Ok(());
-        }
-        Err(Error::new(ErrorCode::StateConflict, "this version would keep you from taking it back")
-            .remedy("leave your own role out of it, or activate it with --even-if-locked-out"))
+    async fn find(&self, granted: &Granted, named: &str) -> Result<Policy, Error> {
+        let (tenant, named) = (granted.tenant(), named.to_owned());
+        let found = self.0.store.run(move |tx| {
+            let named = named.clone();
+            Box::pin(async move { Ok::<_, Error>(aesp_policy::find_policy(tx, tenant, &named).await?) })
+        });
+        found.await
+    }
+
+    async fn find_version(
+        &self,
+        granted: &Granted,
+        named: &str,
+        version: Option<Version>,
+    ) -> Result<(Policy, PolicyVersion), Error> {
+        let (tenant, named) = (granted.tenant(), named.to_owned());
+        let found = self.0.store.run(move |tx| {
+            let (named, version) = (named.clone(), version.clone());
+            Box::pin(async move { chosen(tx, tenant, &named, version.as_ref()).await })
+        });
+        found.await
     }
 }
 
@@ -79,8 +68,12 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, author, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
         let CreatePolicyRequest { name, description, text, .. } = entry.message;
+        let version = Some(Version::new(1, 0, 0));
         let proposal = Proposal { name, description, text, ..Proposal::default() };
         let (id, resource) = (TokenId::random(&self.0.entropy), format!("policy:{}", proposal.name));
+        let granted = granted.noting(fields(id, version.as_ref(), None));
+        let in_order = self.in_order(&granted, Some("apply")).await;
+        self.0.checked(&granted, &resource, in_order).await?;
         let kept = self.keeps_author(&granted, id, proposal.text.clone()).await;
         self.0.checked(&granted, &resource, kept).await?;
         let wanted = governed::known(Sort::Policy, &proposal.name, json!({ "text": proposal.text }));
@@ -113,9 +106,13 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             guard_rail: asked.guard_rail,
         };
         let (id, tenant) = (TokenId::random(&self.0.entropy), granted.tenant());
-        let proposed = self.0.commit(&granted, resource, move |tx| {
+        let proposed = self.commit(&granted, &resource, move |tx| {
             let proposal = proposal.clone();
-            Box::pin(async move { Ok(aesp_policy::propose_policy(tx, tenant, id, &proposal, change).await?) })
+            Box::pin(async move {
+                let (policy, version) =
+                    aesp_policy::propose_policy(tx, tenant, id, &proposal, change).await?;
+                Ok((fields(policy.id, Some(&version.version), None), (policy, version)))
+            })
         });
         let (policy, version) = proposed.await?;
         let failed_tests = aesp_policy::run_tests(&version.text, &version.tests).map_err(Error::from)?;
@@ -129,26 +126,29 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
-        let (named, resource) = (asked.policy_id.clone(), format!("policy:{}", asked.policy_id));
+        let (tenant, resource) = (granted.tenant(), format!("policy:{}", asked.policy_id));
         let rollout = version(&asked.version).and_then(|version| {
             let canary = asked.canary.as_ref().map(Canary::from_wire).transpose()?;
             Ok((version, canary))
         });
         let (version, canary) = self.0.checked(&granted, &resource, rollout).await?;
-        let (tenant, looked_for) = (granted.tenant(), named.clone());
-        let found = self.0.store.run(move |tx| {
-            let (named, version) = (looked_for.clone(), version.clone());
-            Box::pin(async move { chosen(tx, tenant, &named, version.as_ref()).await })
-        });
-        let (policy, chosen) = self.0.checked(&granted, &resource, found.await).await?;
-        if canary.is_none() && !asked.even_if_locked_out && !policy.guard_rail {
-            let kept = self.keeps_author(&granted, policy.id, chosen.text.clone()).await;
+        let found = self.find_version(&granted, &asked.policy_id, version).await;
+        let (policy, chosen) = self.0.checked(&granted, &resource, found).await?;
+        let granted = granted.noting(fields(policy.id, Some(&chosen.version), canary.as_ref()));
+        let in_order = self.in_order(&granted, missing_stage(&policy, &chosen, canary.as_ref())).await;
+        self.0.checked(&granted, &resource, in_order).await?;
+        if !asked.even_if_locked_out && !policy.guard_rail {
+            let author = granted.caller().principal_id();
+            let taken =
+                canary.as_ref().is_none_or(|canary| !canary.shadow && canary.takes(policy.id, author, None));
+            // Who is left out of this canary may have had their right from the one before.
+            let text = if taken { &chosen.text } else { &policy.text };
+            let kept = self.keeps_author(&granted, policy.id, text.clone()).await;
             self.0.checked(&granted, &resource, kept).await?;
         }
-        let tried_with = canary.as_ref().map(|canary| {
-            json!({ "percent": canary.percent, "principals": canary.principals, "shadow": canary.shadow })
-        });
-        let version = chosen.version;
+        let tried_with = canary.as_ref().map(tried_with);
+        // By its id: the name may be another policy's by then.
+        let (named, version) = (policy.id.to_string(), chosen.version);
         let content = json!({ "version": version.to_string(), "text": chosen.text, "canary": tried_with });
         let wanted = governed::known(Sort::Policy, &policy.name, content);
         let change = self.change(&granted, asked.expected_version);
@@ -190,6 +190,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             })
         });
         let (id, text, stored) = self.0.checked(&granted, &resource, found.await).await?;
+        let granted = granted.noting(id.map(|id| fields(id, stored.as_ref(), None)).unwrap_or_default());
         let id = id.unwrap_or_else(|| TokenId::random(&self.0.entropy));
         let change = self.change(&granted, None);
         let tried = StoredPolicy::new(id, "", text, change.by, change.at).map_err(Error::from);
@@ -219,11 +220,25 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, named) = (granted.tenant(), entry.message.policy_id);
         let change = self.change(&granted, entry.message.expected_version);
-        let rolled_back = self.0.change(&granted, format!("policy:{named}"), move |tx| {
+        let resource = format!("policy:{named}");
+        if !entry.message.even_if_locked_out {
+            let kept = self.rollback_keeps_author(&granted, &named).await;
+            self.0.checked(&granted, &resource, kept).await?;
+        }
+        let rolled_back = self.commit(&granted, &resource, move |tx| {
             let named = named.clone();
-            Box::pin(async move { Ok(aesp_policy::roll_back_policy(tx, tenant, &named, change).await?) })
+            Box::pin(async move {
+                let before = aesp_policy::find_policy(tx, tenant, &named).await?;
+                let ended = before.canary.map(|canary| canary.version).or(before.active);
+                let policy = aesp_policy::roll_back_policy(tx, tenant, &named, change).await?;
+                let mut fields = fields(policy.id, policy.active.as_ref(), None);
+                fields.extend(ended.map(|version| ("rolled_back".to_owned(), version.to_string())));
+                Ok((fields, policy))
+            })
         });
-        Ok(Response::new(rolled_back.await?.to_wire(tenant)))
+        let policy = rolled_back.await?;
+        self.0.apply(tenant).await?;
+        Ok(Response::new(policy.to_wire(tenant)))
     }
 
     async fn delete_policy(
@@ -233,22 +248,18 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, named) = (granted.tenant(), entry.message.policy_id);
-        let gone = named.clone();
-        let deleted = self.0.governed(
-            &granted,
-            format!("policy:{named}"),
-            move |tx| {
-                let named = gone.clone();
-                Box::pin(async move {
-                    let name = aesp_policy::find_policy(tx, tenant, &named).await?.name;
-                    Ok(vec![governed::change(Sort::Policy, &name, name.clone(), json!({ "deleted": name }))])
-                })
-            },
-            move |tx| {
-                let named = named.clone();
-                Box::pin(async move { Ok(aesp_policy::delete_policy(tx, tenant, &named).await?) })
-            },
-        );
+        let resource = format!("policy:{named}");
+        let found = self.find(&granted, &named).await;
+        let Policy { id, name, active, .. } = self.0.checked(&granted, &resource, found).await?;
+        let granted = granted.noting(fields(id, active.as_ref(), None));
+        if !entry.message.even_if_locked_out {
+            let kept = self.keeps_author(&granted, id, String::new()).await;
+            self.0.checked(&granted, &resource, kept).await?;
+        }
+        let wanted = governed::known(Sort::Policy, &name, json!({ "deleted": name }));
+        let deleted = self.0.governed(&granted, resource, wanted, move |tx| {
+            Box::pin(async move { Ok(aesp_policy::delete_policy(tx, tenant, &id.to_string()).await?) })
+        });
         deleted.await?;
         Ok(Response::new(DeletePolicyResponse {}))
     }

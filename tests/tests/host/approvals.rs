@@ -164,7 +164,7 @@ async fn what_was_approved_of_a_policy_is_what_decides() {
     decide(&reviewer, &world.acme, &approval, v1::ApprovalDecision::Approve).await.unwrap();
     assert_ne!(asked(create("echo").await), approval, "another text is another policy");
     create("shout").await.unwrap();
-    let request = v1::DeletePolicyRequest { tenant_id, policy_id: "quiet".into() };
+    let request = v1::DeletePolicyRequest { tenant_id, policy_id: "quiet".into(), even_if_locked_out: false };
     let deleted = administrator.policies().delete_policy(request).await;
     asked(deleted.map_err(|status| Error::from_status(&status)));
 }

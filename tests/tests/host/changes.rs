@@ -33,7 +33,11 @@ async fn a_change_that_fails_leaves_one_failure() {
     assert!(owner.authorization().create_role(request).await.is_err());
     assert_eq!(events(&world, "role.create", Outcome::Failure).await, 2);
 
-    let request = v1::DeletePolicyRequest { tenant_id: tenant_id.clone(), policy_id: "no id".into() };
+    let request = v1::DeletePolicyRequest {
+        tenant_id: tenant_id.clone(),
+        policy_id: "no id".into(),
+        even_if_locked_out: false,
+    };
     assert!(owner.policies().delete_policy(request).await.is_err());
     assert_eq!(events(&world, "policy.delete", Outcome::Failure).await, 1);
     let draft = v1::ContractDraft { parameters_json: "no JSON".into(), ..Contract::new("broken").0 };

@@ -54,8 +54,11 @@ async fn what_is_listed_can_be_called_and_what_can_be_called_is_listed() {
             seen[usize::from(listed)] += 1;
         }
         for number in 0..policies.len() {
-            let request =
-                DeletePolicyRequest { tenant_id: world.acme.id().into(), policy_id: format!("p{number}") };
+            let request = DeletePolicyRequest {
+                tenant_id: world.acme.id().into(),
+                policy_id: format!("p{number}"),
+                even_if_locked_out: false,
+            };
             world.administrator.policies().delete_policy(request).await.unwrap();
         }
     }

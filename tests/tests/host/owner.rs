@@ -523,9 +523,12 @@ impl Owned {
                 ..Default::default()
             }
             .encode_to_vec(),
-            "DeletePolicy" => {
-                v1::DeletePolicyRequest { tenant_id, policy_id: self.deleted.clone() }.encode_to_vec()
+            "DeletePolicy" => v1::DeletePolicyRequest {
+                tenant_id,
+                policy_id: self.deleted.clone(),
+                even_if_locked_out: false,
             }
+            .encode_to_vec(),
             "UpdatePolicy" => v1::UpdatePolicyRequest {
                 tenant_id,
                 name: "read".into(),
@@ -537,10 +540,13 @@ impl Owned {
                 v1::ActivatePolicyRequest { tenant_id, policy_id: self.read.clone(), ..Default::default() }
                     .encode_to_vec()
             }
-            "RollbackPolicy" => {
-                v1::RollbackPolicyRequest { tenant_id, policy_id: "rolled".into(), expected_version: None }
-                    .encode_to_vec()
+            "RollbackPolicy" => v1::RollbackPolicyRequest {
+                tenant_id,
+                policy_id: "rolled".into(),
+                expected_version: None,
+                even_if_locked_out: false,
             }
+            .encode_to_vec(),
             "ListPolicyVersions" => {
                 v1::ListPolicyVersionsRequest { tenant_id, policy_id: self.read.clone() }.encode_to_vec()
             }

@@ -125,12 +125,61 @@ async fn nobody_locks_themselves_out_by_mistake() {
     };
     json_of(as_owner(&["apply", &file])).await.unwrap();
     assert!(fails(as_owner(&["activate", "closed"])).await.contains("taking it back"));
+    assert!(fails(as_owner(&["activate", "closed", "--canary", "100"])).await.contains("taking it back"));
+    json_of(as_owner(&["activate", "closed", "--shadow"])).await.unwrap();
+    json_of(as_owner(&["activate", "closed", "--for", &world.agent.principal.principal_id])).await.unwrap();
     client.policies().list_policies(v1::ListPoliciesRequest::default()).await.unwrap();
     json_of(as_owner(&["activate", "closed", "--even-if-locked-out"])).await.unwrap();
     assert!(client.policies().list_policies(v1::ListPoliciesRequest::default()).await.is_err());
     // The platform's operators are not within it.
     json_of(policy(&world, "acme", &["delete", "closed"])).await.unwrap();
     client.policies().list_policies(v1::ListPoliciesRequest::default()).await.unwrap();
+
+    // Nor does who has the right from nothing but a policy take that away unawares.
+    for text in [NO_ECHO, "permit(principal, action, resource);"] {
+        json_of(as_owner(&["apply", &write(folder.path(), "open.cedar", text)])).await.unwrap();
+        json_of(as_owner(&["activate", "open"])).await.unwrap();
+    }
+    world.acme.revoke_role(&owner.principal.principal_id, "tenant-admin").await.unwrap();
+    for command in ["rollback", "delete"] {
+        assert!(fails(as_owner(&[command, "open"])).await.contains("taking it back"), "{command}");
+    }
+    json_of(as_owner(&["rollback", "open", "--even-if-locked-out"])).await.unwrap();
+}
+
+#[tokio::test]
+async fn required_stages_are_passed_in_order_and_each_is_on_record_with_its_version() {
+    let world = World::new().await.unwrap();
+    json_of(aesp_for(&world, &["tenant", "config", "set", "policy.stages", "REQUIRED"])).await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let file = write(folder.path(), "loud.cedar", NO_ECHO);
+    let run = async |arguments: &[&str]| json_of(policy(&world, "acme", arguments)).await.unwrap();
+    let too_soon = async |arguments: &[&str]| {
+        let said = fails(policy(&world, "acme", arguments)).await;
+        assert!(said.contains("before it decides"), "{arguments:?}: {said}");
+    };
+    too_soon(&["create", "loud", "--file", &file]).await;
+    for tool in ["echo", "shout"] {
+        run(&["apply", &write(folder.path(), "loud.cedar", &NO_ECHO.replace("echo", tool))]).await;
+        too_soon(&["activate", "loud", "--shadow"]).await;
+        run(&["simulate", "loud"]).await;
+        too_soon(&["activate", "loud", "--canary", "10"]).await;
+        too_soon(&["activate", "loud"]).await;
+        run(&["activate", "loud", "--shadow"]).await;
+        run(&["activate", "loud"]).await;
+    }
+    run(&["rollback", "loud"]).await;
+
+    let said = async |action: &str, field: &str| -> Vec<String> {
+        let events = recorded(&world, action).await;
+        let done = events.iter().rev().filter(|event| event.outcome() == v1::Outcome::Success);
+        done.filter_map(|event| event.metadata.get(field).cloned()).collect()
+    };
+    assert_eq!(said("policy.update", "version").await, ["1.0.0", "1.1.0"]);
+    assert_eq!(said("policy.simulate", "version").await, ["1.0.0", "1.1.0"]);
+    assert_eq!(said("policy.activate", "version").await, ["1.0.0", "1.0.0", "1.1.0", "1.1.0", "1.0.0"]);
+    assert_eq!(said("policy.activate", "rolled_back").await, ["1.1.0"]);
+    assert!(said("policy.activate", "canary").await[0].contains(r#""shadow":true"#));
 }
 
 #[tokio::test]

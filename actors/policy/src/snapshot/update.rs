@@ -168,6 +168,15 @@ impl Snapshot {
         then
     }
 
+    /// Returns these rights as they would be without a policy.
+    #[must_use]
+    pub fn without_policy(&self, id: TokenId) -> Self {
+        let mut then = self.clone();
+        then.set_policy(id, None);
+        then.set_canary(id, None);
+        then
+    }
+
     fn set_roles(&mut self, rows: Vec<(Blind, Option<Role>)>) -> Result<(), Error> {
         let (mut put, mut gone) = (Vec::new(), Vec::new());
         for (key, role) in rows {
