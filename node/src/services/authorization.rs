@@ -19,7 +19,7 @@ use aesp_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter, governed};
+use super::{Context, enter, explanation, governed};
 
 /// Roles, and what they decide.
 pub(crate) struct Authorization(pub(crate) Context);
@@ -116,8 +116,15 @@ impl Authorization {
     ) -> Result<AuthorizeActionResponse, Error> {
         let (principal, view) = self.0.principal(granted, &asked.principal_id).await?;
         let decision = self.decide(&view.policy, &view, &principal, asked).await?;
+        let mut changes = explanation::changes(&decision, asked);
+        if let Some(then) = explanation::without_forbids(&decision, &view.policy) {
+            let behind = explanation::changes(&self.decide(&then, &view, &principal, asked).await?, asked);
+            changes.extend(behind.iter().map(|change| format!("without these policies, {change}")));
+        }
         self.0.access.still(granted).await?;
-        Ok(describe(decision))
+        let mut answer = describe(decision);
+        answer.conditions.extend(changes);
+        Ok(answer)
     }
 }
 

@@ -21,6 +21,7 @@ pub(crate) mod decisions;
 mod directory;
 mod enrolment;
 mod everywhere;
+mod explanation;
 mod governance;
 mod governed;
 pub(crate) mod identity;

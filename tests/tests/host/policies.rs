@@ -222,6 +222,13 @@ async fn a_decision_is_explained_and_a_version_in_shadow_leaves_its_mark() {
         (&now["authorized"], &now["applied_policies"]),
         (&json!(false), &recorded["policy_violations"])
     );
+    let [change] = &now["conditions"].as_array().unwrap()[..] else { panic!("{now}") };
+    assert!(change.as_str().unwrap().contains(activated["policy_id"].as_str().unwrap()), "{now}");
+    world.acme.account("stranger", &["approver"]).await.unwrap();
+    let of_stranger = ["explain", "--principal", "stranger", "--resource", "tool:echo"];
+    let grant = "without these policies, a role or policy must grant tool.invoke on tool:echo";
+    let told = json_of(policy(&world, "acme", &of_stranger)).await.unwrap();
+    assert_eq!(told["conditions"], json!([change, grant]));
     json_of(policy(&world, "acme", &["delete", "loud"])).await.unwrap();
     assert_eq!(json_of(policy(&world, "acme", &ask)).await.unwrap()["authorized"], true);
 }
