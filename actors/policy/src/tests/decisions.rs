@@ -1,6 +1,6 @@
 use std::{net::IpAddr, time::Duration};
 
-use aesp_proto::{Entropy, ErrorCode, Revision, TenantId};
+use aesp_proto::{Entropy, ErrorCode, OverrideId, Revision, TenantId};
 use cedar_policy::Entities;
 
 use super::*;
@@ -291,6 +291,28 @@ fn what_two_parties_need_approved_is_asked_for_at_once() {
     assert!(matches!(both(1, &pending.demands[..1]), Decision::Pending(_)));
     assert_eq!(code(both(1, &pending.demands)), None);
     assert!(code(both(3, &[])).is_some(), "nobody is asked about what is refused anyway");
+}
+
+#[test]
+fn an_override_ends_at_guard_rails_and_at_its_tenant() {
+    let emergency = Some(OverrideId::from_bytes([7; 16]));
+    let policies = vec![policy(1, "forbid(principal, action, resource);")];
+    let guard_rails = vec![policy(2, r#"forbid(principal, action, resource == AESP::Tool::"b");"#)];
+    let parts = Parts { policies, guard_rails, ..Parts::default() };
+    let snapshot = Snapshot::from_parts(tenant(), Revision(7), parts).unwrap();
+    for (name, refusal) in [("a", None), ("b", Some(ErrorCode::PolicyViolation))] {
+        let mut asked = request(1, "tool.invoke", tool(name, &[], &[]));
+        asked.context.emergency = emergency;
+        assert_eq!(code(ask(&snapshot, &asked)), refusal, "{name}");
+    }
+    // Operators of the platform reach into tenants by their roles, but not by an override.
+    for (own, other) in [(tenant(), TenantId::PLATFORM), (TenantId::PLATFORM, tenant())] {
+        for (target, refusal) in [(own, None), (other, Some(ErrorCode::TenantAccessDenied))] {
+            let mut asked = request(1, "policy.delete", Resource::Tenant(target));
+            (asked.tenant, asked.context.emergency) = (own, emergency);
+            assert_eq!(code(ask(&Snapshot::empty(own), &asked)), refusal, "{own} in {target}");
+        }
+    }
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! What must end does end, also when the rights can't be read after the change.
 
 mod documented;
+mod lapses;
 mod unused;
 mod withheld;
 
