@@ -42,8 +42,7 @@ impl Running<'_> {
     pub(crate) async fn ask(&self, result: FunctionResult) -> Ending {
         let contract = &self.permitted.validated.contract;
         let asked = contract.check_asked(&result.content_json);
-        let tenant = self.permitted.validated.admitted.caller.tenant();
-        self.calls.conforms(self.holder.as_ref(), tenant, contract.contract().name(), asked.is_ok());
+        self.conforms(asked.is_ok());
         let mut asked = match asked {
             Ok(asked) => asked,
             Err(error) => {

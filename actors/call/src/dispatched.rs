@@ -275,8 +275,7 @@ impl Running<'_> {
         }
         let contract = &self.permitted.validated.contract;
         let checked = contract.check_result(&result.content_json);
-        let tenant = self.permitted.validated.admitted.caller.tenant();
-        self.calls.conforms(self.holder.as_ref(), tenant, contract.contract().name(), checked.is_ok());
+        self.conforms(checked.is_ok());
         match checked {
             Ok(_) => Ending::Answered(result),
             Err(error) => {
@@ -304,6 +303,7 @@ impl Running<'_> {
         // The last one may be no more than the end.
         let empty_end = chunk.is_final && chunk.payload.is_empty();
         if !empty_end && let Err(error) = contract.check_chunk(&chunk.payload) {
+            self.conforms(false);
             let error =
                 Error::new(ErrorCode::SchemaViolation, "a part of the stream does not satisfy the contract")
                     .remedy("report it to the owner of the tool")
@@ -311,6 +311,7 @@ impl Running<'_> {
             return Next::Ended(self.ended(error));
         }
         if chunk.is_final {
+            self.conforms(true);
             if !empty_end {
                 self.streamed.end(chunk);
             }

@@ -1,4 +1,6 @@
 //! Runtimes whose results leave the contract. One that does so again and again is given no more calls of the tool.
+//!
+//! Results that are withheld for their words, or are too large, don't count: a tool that repeats its arguments says what its caller likes.
 
 use std::sync::Arc;
 
@@ -7,54 +9,54 @@ use aesp_proto::{
     Error, TenantId,
     v1::{EventType, Outcome},
 };
-use aesp_runtime::Holder;
 use dashmap::DashMap;
 use tracing::warn;
 
-use crate::Calls;
+use crate::{Calls, dispatched::Running};
 
 /// After how many results in a row a Runtime is quarantined.
 const TOLERATED: u32 = 3;
 
-/// How many results of a Runtime have left the contract of a tool since the last one that did not.
+/// How many results of a Runtime have left a contract, by its digest, since the last one that did not.
 #[derive(Debug, Default)]
-pub(crate) struct Drift(DashMap<(Arc<str>, String), u32>);
+pub(crate) struct Drift(DashMap<(Arc<str>, [u8; 32]), u32>);
 
 impl Drift {
     /// Notes a result; tells whether it was one too many.
-    fn note(&self, identity: &Arc<str>, tool: &str, conforms: bool) -> bool {
-        // Almost always there is nothing to forget.
-        if conforms && self.0.is_empty() {
-            return false;
-        }
-        let key = (Arc::clone(identity), tool.to_owned());
+    fn note(&self, identity: &Arc<str>, contract: [u8; 32], conforms: bool) -> bool {
+        let key = (Arc::clone(identity), contract);
         if conforms {
             self.0.remove(&key);
             return false;
         }
-        let mut count = self.0.entry(key).or_default();
-        *count += 1;
-        *count == TOLERATED
+        *self.0.entry(key.clone()).or_default() += 1;
+        // The count begins anew, because a quarantine may fail, or be lifted.
+        self.0.remove_if(&key, |_, count| *count >= TOLERATED).is_some()
     }
 }
 
-impl Calls {
-    /// Notes whether the result of a Runtime satisfies the contract.
-    pub(crate) fn conforms(&self, holder: Option<&Holder>, tenant: TenantId, tool: &str, conforms: bool) {
-        if conforms && self.drift().0.is_empty() {
+impl Running<'_> {
+    /// Notes whether what the Runtime answered to this call, all in all, satisfies the contract.
+    pub(crate) fn conforms(&self, conforms: bool) {
+        // Almost always there is nothing to forget.
+        if conforms && self.calls.drift().0.is_empty() {
             return;
         }
-        let Some(identity) = holder.and_then(Holder::identity) else { return };
-        if self.drift().note(&identity, tool, conforms) {
-            let (calls, tool) = (self.clone(), tool.to_owned());
-            self.tasks().spawn(async move {
+        let Some(identity) = self.holder.as_ref().and_then(|holder| holder.identity()) else { return };
+        let validated = &self.permitted.validated;
+        let (tenant, contract) = (validated.admitted.caller.tenant(), validated.contract.contract());
+        if self.calls.drift().note(&identity, *contract.digest().as_bytes(), conforms) {
+            let (calls, tool) = (self.calls.clone(), contract.name().to_owned());
+            self.calls.tasks().spawn(async move {
                 if let Err(error) = calls.quarantine(&identity, tenant, &tool).await {
                     warn!(runtime = &*identity, tool, %error, "a Runtime that left its contract is not quarantined");
                 }
             });
         }
     }
+}
 
+impl Calls {
     /// Gives the Runtime no more calls of the tool, on any node, until it is registered again.
     async fn quarantine(&self, identity: &str, tenant: TenantId, tool: &str) -> Result<(), Error> {
         let mut event = Event::new(
@@ -87,10 +89,13 @@ mod tests {
     #[test]
     fn only_results_in_a_row_count_and_each_runtime_for_itself() {
         let (drift, one, other) = (Drift::default(), Arc::from("one"), Arc::from("other"));
-        assert!(!drift.note(&one, "t", false) && !drift.note(&one, "t", false));
-        assert!(!drift.note(&one, "t", true) && !drift.note(&other, "t", false));
-        assert!(!drift.note(&one, "t", false) && !drift.note(&one, "t", false));
-        assert!(drift.note(&one, "t", false), "the third in a row");
-        assert!(!drift.note(&one, "t", false), "told once");
+        let (old, new) = ([1; 32], [2; 32]);
+        assert!(!drift.note(&one, new, false) && !drift.note(&one, new, false));
+        assert!(!drift.note(&one, new, true) && !drift.note(&other, new, false));
+        for round in 0..2 {
+            assert!(!drift.note(&one, new, false) && !drift.note(&one, new, false));
+            assert!(!drift.note(&one, old, true), "another version makes up for nothing");
+            assert!(drift.note(&one, new, false), "the third in a row, in round {round}");
+        }
     }
 }

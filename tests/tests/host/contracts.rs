@@ -50,3 +50,36 @@ async fn a_runtime_that_leaves_the_contract_gets_no_more_calls_until_it_is_regis
     world.administrator.runtimes().register_runtime(request).await.unwrap();
     until("the Runtime is trusted again", async || Ok(count(json!(1)).await?)).await.unwrap();
 }
+
+#[tokio::test]
+async fn streams_that_begin_well_and_then_leave_the_contract_are_drift() {
+    let world = World::new().await.unwrap();
+    world.acme.offer(Contract::new("count").streams(&json!({ "type": "integer" }))).await.unwrap();
+    let runtime = world.runtime().unwrap().streaming_tool("count", async |_, _, mut parts| {
+        parts.send(&json!(1)).await?;
+        parts.send(&json!("two")).await?;
+        Ok(json!({}))
+    });
+    let _worker = Worker::start(runtime).await.unwrap();
+    let session = world.session().await.unwrap();
+    for _ in 0..3 {
+        let read = async {
+            let mut parts = session.call_stream("count", json!({})).await?;
+            while parts.next().await?.is_some() {}
+            Ok::<_, aesp_sdk::Error>(())
+        };
+        refused(read.await, &[ErrorCode::SchemaViolation]);
+    }
+    recorded(&world, "runtime.quarantine").await;
+}
+
+/// Waits until this is on record.
+async fn recorded(world: &World, action: &str) {
+    until("it is on record", async || {
+        let query = v1::QueryEventsRequest { action: action.into(), ..Default::default() };
+        anyhow::ensure!(!world.acme.events(query).await?.is_empty(), "no {action}");
+        Ok(())
+    })
+    .await
+    .unwrap();
+}
