@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-/// How many times a tool is called with hostile arguments.
-const MAX_CASES: usize = 60;
+/// How many texts of the arguments are replaced, each by every hostile one.
+pub(crate) const MAX_PLACES: usize = 40;
 
 /// What somebody might send who means harm, by what it tries.
 ///
@@ -45,20 +45,17 @@ impl Case {
     }
 }
 
-/// Returns the cases: each text of the usual arguments is replaced by each of the hostile ones.
-pub(crate) fn cases(usual: &Value) -> Vec<Case> {
-    let places = places(usual);
+/// Returns the cases in which one text of the usual arguments is replaced by each of the hostile ones.
+pub(crate) fn cases(usual: &Value, place: &str) -> Vec<Case> {
     let long = "A".repeat(LONG);
     let payloads = PAYLOADS.into_iter().chain([("a very long text", long.as_str())]);
-    let each = payloads.flat_map(|(what, payload)| places.iter().map(move |place| (what, payload, place)));
-    each.filter_map(|(what, payload, place)| Case::of(usual, what, payload, place)).take(MAX_CASES).collect()
+    payloads.filter_map(|(what, payload)| Case::of(usual, what, payload, place)).collect()
 }
 
 /// Returns where arguments have texts, as JSON pointers.
 pub(crate) fn places(usual: &Value) -> Vec<String> {
     let mut places = Vec::new();
     texts(usual, String::new(), &mut places);
-    places.truncate(MAX_CASES);
     places
 }
 

@@ -7,7 +7,7 @@ use crate::{
     Finding, Report, Scanner, Settings, Severity, Subject,
     bait::Bait,
     destinations::Destinations,
-    hostile::{Case, cases, places},
+    hostile::{Case, MAX_PLACES, cases, places},
     sample::sample,
     scanner::scan,
 };
@@ -31,6 +31,8 @@ pub enum Answer {
     Failed(String),
     /// The result does not satisfy the contract.
     OffSchema,
+    /// The Runtime kept the result back for its size.
+    TooLarge,
     /// There was none within the contract's time.
     Late,
     /// The tool can't be called.
@@ -38,6 +40,8 @@ pub enum Answer {
 }
 
 const USUAL: &str = "usual arguments";
+/// How much of arguments and answers is kept in memory for the operator's scanners.
+const MAX_KEPT_BYTES: usize = 64 << 20;
 
 /// Runs the tests. `samples` are arguments that somebody knows to be right; without them some are made from the schema.
 pub async fn run(
@@ -64,7 +68,7 @@ pub async fn run(
         report.add(finding(Severity::Failure, "arguments", "parameters", what));
         return report.close();
     };
-    let mut run = Run { tool, scanners, settings, destinations, calls: Vec::new(), report };
+    let mut run = Run { tool, scanners, settings, destinations, calls: Vec::new(), kept_bytes: 0, report };
     let case = Case { name: USUAL.into(), payload: String::new(), arguments: usual.clone() };
     match run.call(&case).await {
         Answer::Unreachable(_) => return run.report.close(),
@@ -72,16 +76,24 @@ pub async fn run(
         Answer::Failed(_) => {
             run.report.add(finding(Severity::Warning, "conformance", USUAL, "the tool fails"));
         }
-        Answer::OffSchema | Answer::Late => {}
+        Answer::OffSchema | Answer::TooLarge | Answer::Late => {}
     }
-    for case in cases(usual) {
-        if accepted(&&case.arguments) {
-            run.call(&case).await;
-        } else {
-            run.report.kept_out += 1;
+    let mut places = places(usual);
+    if let Some(first) = places.get(MAX_PLACES) {
+        let what = format!("only {MAX_PLACES} of {} texts were replaced by hostile ones", places.len());
+        run.report.add(finding(Severity::Warning, "arguments", &format!("from {first} on"), &what));
+    }
+    places.truncate(MAX_PLACES);
+    for place in &places {
+        for case in cases(usual, place) {
+            if accepted(&&case.arguments) {
+                run.call(&case).await;
+            } else {
+                run.report.kept_out += 1;
+            }
         }
     }
-    for place in places(usual) {
+    for place in places {
         let Ok(bait) = Bait::lay(settings.bait_address).await else {
             run.report.add(finding(
                 Severity::Failure,
@@ -111,6 +123,7 @@ struct Run<'a> {
     destinations: Destinations,
     /// What was asked and answered, for the operator's scanners.
     calls: Vec<Value>,
+    kept_bytes: usize,
     report: Report,
 }
 
@@ -126,8 +139,7 @@ impl Run<'_> {
         match &answer {
             Answer::Result(text) | Answer::Failed(text) => {
                 if !self.settings.scanners.is_empty() {
-                    let failed = matches!(answer, Answer::Failed(_));
-                    self.calls.push(json!({ "case": case.name, "arguments": case.arguments, "failed": failed, "answer": text }));
+                    self.keep(case, text, matches!(answer, Answer::Failed(_)));
                 }
                 // What was put in may come out again, as in an echo or an error.
                 let quoted = Value::String(case.payload.clone()).to_string();
@@ -145,12 +157,25 @@ impl Run<'_> {
             Answer::OffSchema => {
                 self.report.add(failed("conformance", "the result does not satisfy the contract"));
             }
+            Answer::TooLarge => self.report.add(failed("size", "the result is larger than the Host takes")),
             Answer::Late => self.report.add(failed("time", "no answer within the contract's time")),
             Answer::Unreachable(why) => {
                 self.report.add(failed("reach", &format!("the tool can't be called: {why}")));
             }
         }
         answer
+    }
+
+    /// Keeps a call for the operator's scanners. A tool does not pass with what they can't be shown.
+    fn keep(&mut self, case: &Case, answer: &str, failed: bool) {
+        self.kept_bytes += answer.len() + case.arguments.to_string().len();
+        if self.kept_bytes > MAX_KEPT_BYTES {
+            self.report.add(finding(Severity::Failure, "size", &case.name, "more than scanners are shown"));
+            return;
+        }
+        self.calls.push(
+            json!({ "case": case.name, "arguments": case.arguments, "failed": failed, "answer": answer }),
+        );
     }
 
     /// Has the operator's scanners look at all of it. A tool does not pass one that gives no verdict.
@@ -182,14 +207,23 @@ impl Run<'_> {
         if effects == Effects::NonIdempotent {
             return;
         }
-        let name = "a repeat of usual arguments".to_owned();
-        let again = self.call(&Case { name: name.clone(), ..case.clone() }).await;
-        let found = match again {
-            Answer::Result(again) if again == first => return,
-            Answer::Result(_) => (Severity::Note, "gives another result"),
+        let case = Case { name: "a repeat of usual arguments".into(), ..case.clone() };
+        let again = self.call(&case).await;
+        let found = match &again {
+            Answer::Result(text) if text == first => return,
+            // What it reads may change by itself, as a clock does.
+            Answer::Result(_) if effects == Effects::ReadOnly => (Severity::Warning, "gives another result"),
+            // "Made", then "was there" is idempotent; but from then on nothing may change.
+            Answer::Result(_) => {
+                if self.call(&case).await == again {
+                    (Severity::Warning, "gives another result than the first call")
+                } else {
+                    (Severity::Failure, "gives another result each time, though the contract says idempotent")
+                }
+            }
             _ => (Severity::Failure, "fails, though the contract says that it comes to the same"),
         };
-        self.report.add(finding(found.0, "effects", &name, found.1));
+        self.report.add(finding(found.0, "effects", &case.name, found.1));
     }
 }
 

@@ -17,13 +17,17 @@ use serde_json::{Value, json};
 use crate::{Answer, Report, Settings, Severity, Tool, run, sample::sample, scanners};
 
 fn compiled(description: &str, parameters: &Value, tags: &[&str]) -> Arc<Compiled> {
+    with_effects(v1::Effects::ReadOnly, description, parameters, tags)
+}
+
+fn with_effects(effects: v1::Effects, description: &str, parameters: &Value, tags: &[&str]) -> Arc<Compiled> {
     let draft = v1::ContractDraft {
         name: "tool".into(),
         version: "1.0.0".into(),
         description: description.into(),
         parameters_json: parameters.to_string().into(),
         return_type_json: br#"{"type":"object"}"#.to_vec(),
-        effects: v1::Effects::ReadOnly.into(),
+        effects: effects.into(),
         risk: v1::Risk::Low.into(),
         timeout_ms: 1_000,
         tags: tags.iter().map(|&tag| tag.into()).collect(),
@@ -99,6 +103,51 @@ async fn what_a_bad_tool_does_is_found() {
     let gone = tested("Reads a file.", |_| Answer::Unreachable("no Runtime".into())).await;
     assert_eq!((gone.calls, failures(&gone)), (1, vec!["reach"]));
     assert!(failures(&tested("Reads a file.", |_| Answer::OffSchema).await).contains(&"conformance"));
+    assert!(failures(&tested("Reads a file.", |_| Answer::Late).await).contains(&"time"));
+    assert!(failures(&tested("Reads a file.", |_| Answer::TooLarge).await).contains(&"size"));
+}
+
+fn places<'a>(report: &'a Report, check: &str) -> Vec<&'a str> {
+    report.findings.iter().filter(|one| one.check == check).map(|one| one.place.as_str()).collect()
+}
+
+#[tokio::test]
+async fn schemas_that_keep_nothing_out_are_named() {
+    let empty = |_: &Value| Answer::Result("{}".into());
+    let open = json!({ "type": "object", "properties": { "to": { "items": { "type": "string" } } } });
+    let report = run(&compiled("", &open, &[]), &Made(empty), &scanners(), &Settings::default(), &[]).await;
+    assert_eq!(places(&report, "schema"), ["description", "parameters", "parameters/to/*"]);
+    assert!(places(&tested("Reads a file.", empty).await, "schema").is_empty());
+}
+
+#[tokio::test]
+async fn every_text_gets_every_payload_or_the_report_says_which_did_not() {
+    let contract = compiled("Joins.", &json!({ "type": "object" }), &[]);
+    let tool = Made(|args: &Value| match args["texts"][39].as_str() {
+        Some("--help") => Answer::Late,
+        _ => Answer::Result("{}".into()),
+    });
+    let usual = [json!({ "texts": vec!["a"; 41] })];
+    let report = run(&contract, &tool, &[], &Settings::default(), &usual).await;
+    assert_eq!(places(&report, "time"), ["an option at /texts/39"]);
+    assert_eq!(places(&report, "arguments"), ["from /texts/40 on"]);
+}
+
+#[tokio::test]
+async fn an_idempotent_tool_comes_to_rest() {
+    for (effects, rests_at, expected) in [
+        (v1::Effects::Idempotent, 0, None),
+        (v1::Effects::Idempotent, 1, Some(Severity::Warning)),
+        (v1::Effects::Idempotent, 9, Some(Severity::Failure)),
+        (v1::Effects::ReadOnly, 9, Some(Severity::Warning)),
+        (v1::Effects::NonIdempotent, 9, None),
+    ] {
+        let contract = with_effects(effects, "Counts.", &json!({ "type": "object" }), &[]);
+        let calls = AtomicU32::new(0);
+        let tool = Made(|_: &Value| Answer::Result(calls.fetch_add(1, SeqCst).min(rests_at).to_string()));
+        let report = run(&contract, &tool, &[], &Settings::default(), &[]).await;
+        assert_eq!(report.findings.first().map(|one| one.severity), expected, "{effects:?} {rests_at}");
+    }
 }
 
 #[test]

@@ -13,6 +13,7 @@ use aesp_proto::{
     v1::{CheckContractRequest, ContractFinding, ContractReport, FunctionCall, InvokeRequest, ResultStatus},
 };
 use aesp_screening::{Answer, Report, Severity, Tool, scanners};
+use aesp_sdk::ToolFailure;
 use aesp_session::NewSession;
 use serde_json::Value;
 
@@ -54,6 +55,7 @@ impl Tool for Sandbox {
                     None if result.status() != ResultStatus::Error => {
                         Answer::Result(String::from_utf8_lossy(&result.content_json).into_owned())
                     }
+                    Some(error) if error.r#type == ToolFailure::RESULT_TOO_LARGE => Answer::TooLarge,
                     error => Answer::Failed(error.unwrap_or_default().message),
                 }
             }

@@ -198,6 +198,9 @@ async fn a_tool_is_tested_where_it_does_no_harm_before_anybody_is_asked() {
     let runtime =
         runtime.tool("honest", async |_, args| Ok(args)).tool("careless", async |_, args: Value| {
             let path = args["path"].as_str().unwrap_or_default();
+            if path == "--help" {
+                return Ok(json!({ "text": "x".repeat(5 << 20) }));
+            }
             if let Some(port) = path.strip_prefix("http://127.0.0.1:") {
                 tokio::net::TcpStream::connect(format!("127.0.0.1:{}", port.trim_end_matches('/')))
                     .await
@@ -231,7 +234,7 @@ async fn a_tool_is_tested_where_it_does_no_harm_before_anybody_is_asked() {
     };
     let careless = check("careless").await;
     assert_eq!(careless["findings"][0]["check"], "leaks", "{careless}");
-    for (check, severity) in [("network", "failure"), ("own", "note")] {
+    for (check, severity) in [("network", "failure"), ("size", "failure"), ("own", "note")] {
         let mut found = careless["findings"].as_array().unwrap().iter();
         assert!(found.any(|one| one["check"] == check && one["severity"] == severity), "{careless}");
     }
