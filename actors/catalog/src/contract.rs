@@ -123,6 +123,8 @@ pub(crate) struct Content {
     /// Absent from most, and then from the digest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) traits: Option<Traits>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) cost_micros: Option<u64>,
 }
 
 /// A valid tool contract, content-addressed: the Host's own description of what a tool takes, gives and does.
@@ -202,6 +204,12 @@ impl Contract {
     #[must_use]
     pub fn risk(&self) -> Risk {
         self.content.risk
+    }
+
+    /// Returns what it says that one call costs, in millionths of the organisation's currency.
+    #[must_use]
+    pub fn cost_micros(&self) -> Option<u64> {
+        self.content.cost_micros
     }
 
     /// Returns how long a call may take.

@@ -17,6 +17,8 @@ use crate::{
 const MAX_TIMEOUT_MS: u32 = 600_000;
 const MAX_DESCRIPTION_BYTES: usize = 16 * 1024;
 const MAX_LISTED: usize = 50;
+/// Canonical JSON, and so the digest, is exact up to 2^53 only.
+const MAX_COST_MICROS: u64 = 1_000_000_000_000_000;
 
 impl Contract {
     /// Checks a draft. `offered_to` are the tenants that the draft names, resolved by the caller.
@@ -30,6 +32,9 @@ impl Contract {
         }
         if !(1..=MAX_TIMEOUT_MS).contains(&draft.timeout_ms) {
             return invalid("timeout_ms is from 1 to 600000");
+        }
+        if draft.cost_micros.is_some_and(|cost| cost > MAX_COST_MICROS) {
+            return invalid("cost_micros is at most 10^15");
         }
         if offered_to.len() > 1000 {
             return invalid("a contract is offered to at most 1000 tenants");
@@ -68,6 +73,7 @@ impl Contract {
             offered_to,
             policy_visible: visible(draft, &parameters)?,
             traits: Traits::parse(draft.traits.as_ref(), &parameters, effects)?,
+            cost_micros: draft.cost_micros,
             parameters,
         }))
     }

@@ -187,6 +187,7 @@ impl Contract {
                 })
                 .collect(),
             digest: self.digest().as_bytes().to_vec(),
+            cost_micros: self.cost_micros(),
             traits: self.traits().map(Traits::to_wire),
             origin: if self.is_development() { "development".to_owned() } else { String::new() },
             ..v1::EnterpriseToolContract::default()

@@ -72,6 +72,16 @@ fn refused(change: impl FnOnce(&mut v1::ContractDraft)) -> String {
 }
 
 #[test]
+fn a_cost_is_part_of_the_digest_only_where_it_is_declared() {
+    assert_eq!(contract().document().get("cost_micros"), None);
+    let free = v1::ContractDraft { cost_micros: Some(0), ..draft() };
+    let free = Contract::from_draft(&free, BTreeSet::new()).expect("valid");
+    assert_ne!(free.digest(), contract().digest());
+    assert_eq!(free.to_wire().cost_micros, Some(0));
+    assert!(refused(|d| d.cost_micros = Some(1 << 53)).contains("cost_micros"));
+}
+
+#[test]
 fn a_draft_with_anything_wrong_is_refused() {
     for name in ["", "1a", "a b", "a/b", "é", &"a".repeat(65), "-a"] {
         assert!(refused(|d| d.name = name.into()).contains("a name is"), "{name}");

@@ -178,10 +178,10 @@ impl Thing {
         let known = aesp_policy::list_roles(tx, tenant).await?;
         let name = wanted.role();
         let found = known.iter().find(|role| role.name == name);
-        let (role, risk, classification) = match &wanted.entitlement {
+        let (role, risk, classification, cost_micros) = match &wanted.entitlement {
             Entitlement::Role(_) => {
                 let role = found.cloned().ok_or(aesp_policy::Error::NoSuchRole(name))?;
-                (role, Risk::High, Classification::Restricted)
+                (role, Risk::High, Classification::Restricted, None)
             }
             Entitlement::Tool(tool) => {
                 let contract = aesp_catalog::get_contract(tx, tenant, tool, None).await?.1.contract();
@@ -196,7 +196,7 @@ impl Thing {
                         format!("the role {name:?} gives something else than {tool}: have it deleted first");
                     return Err(Error::Invalid(text));
                 }
-                (role, contract.risk(), contract.classification())
+                (role, contract.risk(), contract.classification(), contract.cost_micros())
             }
         };
         let content = json!({
@@ -209,7 +209,7 @@ impl Thing {
         let change =
             Artifact::change(Sort::Access, wanted.entitlement.name(), id, content.to_string().as_bytes());
         Ok(Self {
-            artifact: Artifact { risk, classification, ..change },
+            artifact: Artifact { risk, classification, cost_micros, ..change },
             content,
             owners: owners_of(tx, tenant, &wanted.entitlement).await?,
             included: included(&known, &role.name).into_iter().map(str::to_owned).collect(),

@@ -20,6 +20,8 @@ pub enum Sort {
     Policy,
     /// That a setting of the tenant changes.
     Configuration,
+    /// That a setting under `budget.` changes.
+    Budget,
     /// That a workflow of approval changes.
     Workflow,
     /// That one call is made.
@@ -32,16 +34,23 @@ pub enum Sort {
 
 impl Sort {
     /// Every sort.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Contract,
         Self::Role,
         Self::Policy,
         Self::Configuration,
+        Self::Budget,
         Self::Workflow,
         Self::Call,
         Self::Override,
         Self::Access,
     ];
+
+    /// Returns what it is to change this setting of a tenant.
+    #[must_use]
+    pub fn of_setting(key: &str) -> Self {
+        if key.starts_with("budget.") { Self::Budget } else { Self::Configuration }
+    }
 
     /// Returns the name.
     #[must_use]
@@ -51,6 +60,7 @@ impl Sort {
             Self::Role => "role",
             Self::Policy => "policy",
             Self::Configuration => "configuration",
+            Self::Budget => "budget",
             Self::Workflow => "workflow",
             Self::Call => "call",
             Self::Override => "override",
@@ -91,6 +101,9 @@ pub struct Artifact {
     pub risk: Risk,
     /// Who may see what it handles.
     pub classification: Classification,
+    /// What one call costs, if it is about a tool whose contract says so.
+    #[serde(default)]
+    pub cost_micros: Option<u64>,
     /// Whether somebody must agree even if no workflow demands it.
     #[serde(default)]
     pub always: bool,
@@ -107,6 +120,7 @@ impl Artifact {
             digest: *contract.digest().as_bytes(),
             risk: contract.risk(),
             classification: contract.classification(),
+            cost_micros: contract.cost_micros(),
             always: false,
         }
     }
@@ -128,6 +142,7 @@ impl Artifact {
             digest: Sha256::digest(content).into(),
             risk: Risk::High,
             classification: Classification::Restricted,
+            cost_micros: None,
             always: false,
         }
     }

@@ -104,12 +104,14 @@ fn condition(wire: Option<v1::ApprovalCondition>) -> Result<Condition, Error> {
             Some(found.ok_or_else(|| least(text, "classification"))?)
         }
     };
-    Ok(Condition { names: wire.names, min_risk, min_classification })
+    let min_cost_micros = (wire.min_cost_micros > 0).then_some(wire.min_cost_micros);
+    Ok(Condition { names: wire.names, min_risk, min_classification, min_cost_micros })
 }
 
 fn condition_to_wire(when: &Condition) -> Option<v1::ApprovalCondition> {
     (*when != Condition::default()).then(|| v1::ApprovalCondition {
         names: when.names.clone(),
+        min_cost_micros: when.min_cost_micros.unwrap_or_default(),
         min_risk: when.min_risk.map(Risk::as_str).unwrap_or_default().to_owned(),
         min_classification: when
             .min_classification

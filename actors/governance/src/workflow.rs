@@ -8,6 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Artifact, Error, Sort};
 
+#[cfg(test)]
+mod tests;
+
 /// How many stages a workflow has, and how many people and names a list.
 const MAX_STAGES: usize = 10;
 const MAX_LISTED: usize = 100;
@@ -47,6 +50,9 @@ pub struct Condition {
     pub min_risk: Option<Risk>,
     /// The least classification.
     pub min_classification: Option<Classification>,
+    /// The least cost of a call. An unknown one counts as above it: else saying nothing would avoid the approval.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub min_cost_micros: Option<u64>,
 }
 
 /// People of whom some must agree.
@@ -91,6 +97,7 @@ impl Condition {
         (self.names.is_empty() || self.names.iter().any(named))
             && self.min_risk.is_none_or(|least| artifact.risk >= least)
             && self.min_classification.is_none_or(|least| artifact.classification >= least)
+            && self.min_cost_micros.zip(artifact.cost_micros).is_none_or(|(least, cost)| cost >= least)
     }
 }
 
@@ -133,7 +140,9 @@ impl Workflow {
     /// Tells whether it is demanded for the artefact.
     #[must_use]
     pub fn demands(&self, artifact: &Artifact) -> bool {
-        self.sorts.contains(&artifact.sort) && self.when.holds(artifact)
+        // Who guards all settings guards those of budgets, too.
+        let as_setting = artifact.sort == Sort::Budget && self.sorts.contains(&Sort::Configuration);
+        (as_setting || self.sorts.contains(&artifact.sort)) && self.when.holds(artifact)
     }
 
     /// Checks everything that can be checked without the tenant.

@@ -49,7 +49,7 @@ pub(crate) enum Approval {
     },
     /// List all requests, the newest first.
     History {
-        /// contract, role, policy, configuration, workflow, call, override or access.
+        /// contract, role, policy, configuration, budget, workflow, call, override or access.
         #[arg(long = "type", default_value = "")]
         artifact_type: String,
         /// Only of this thing, as the list shows it.

@@ -35,6 +35,7 @@ pub(crate) struct ContractFile {
     #[serde(default)]
     policy_visible: Vec<Visible>,
     traits: Option<Traits>,
+    cost_micros: Option<u64>,
 }
 
 /// What it is besides a tool.
@@ -133,6 +134,7 @@ impl ContractFile {
             tags: self.tags,
             offered_to: self.offered_to,
             policy_visible: self.policy_visible.into_iter().map(visible).collect(),
+            cost_micros: self.cost_micros,
             traits: self.traits.map(Into::into),
         }
     }

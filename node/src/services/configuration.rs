@@ -32,7 +32,7 @@ async fn next_version(tx: &Transaction, tenant: TenantId, key: &str, to: String)
     // INVARIANT: a secret is shown to nobody, not even as a digest that could be compared with guesses.
     let to = if current.sensitive { "a secret that is not shown".to_owned() } else { to };
     let content = json!({ "setting": key, "after_version": current.version, "to": to });
-    Ok(vec![governed::change(Sort::Configuration, key, key.to_owned(), content)])
+    Ok(vec![governed::change(Sort::of_setting(key), key, key.to_owned(), content)])
 }
 
 type Changes = Pin<Box<dyn Stream<Item = Result<ConfigChange, Status>> + Send>>;

@@ -134,6 +134,61 @@ async fn a_tool_goes_into_service_when_those_agreed_whom_the_workflow_names() {
 }
 
 #[tokio::test]
+async fn what_costs_money_is_approved_by_finance_or_in_its_place() {
+    let world = World::new().await.unwrap();
+    let (tenant_id, administrator) = (|| world.acme.id().to_owned(), &world.administrator);
+    let workflow = Some(v1::ApprovalWorkflow {
+        name: "money".into(),
+        artifact_types: vec!["contract".into(), "budget".into()],
+        when: Some(v1::ApprovalCondition { min_cost_micros: 100, ..Default::default() }),
+        stages: vec![v1::ApprovalStage { approvers: vec!["role:finance".into()], ..Default::default() }],
+        ..Default::default()
+    });
+    let request = v1::CreateApprovalWorkflowRequest { tenant_id: tenant_id(), workflow };
+    administrator.governance().create_approval_workflow(request).await.unwrap();
+    for (name, cost) in [("cheap", 99), ("dear", 100)] {
+        let draft = Some(v1::ContractDraft { cost_micros: Some(cost), ..Contract::new(name).0 });
+        let request = v1::CreateContractRequest { tenant_id: tenant_id(), draft };
+        administrator.catalog().create_contract(request).await.unwrap();
+    }
+    activate(&world, "cheap").await.unwrap();
+    let dear = asked(activate(&world, "dear").await);
+
+    world.acme.role("finance", &[]).await.unwrap();
+    let chief = world.acme.account("chief", &["approver", "finance"]).await.unwrap();
+    let chief = chief.client(&world.host).unwrap();
+    let deputy = world.acme.account("deputy", &["approver"]).await.unwrap().client(&world.host).unwrap();
+    let show = async || {
+        let request = v1::GetApprovalRequest { tenant_id: tenant_id(), approval_id: dear.clone() };
+        administrator.governance().get_approval(request).await.unwrap().into_inner()
+    };
+    let until_ms = show().await.expires_at_ms;
+    let delegate = async |to: &str| {
+        let request =
+            v1::DelegateApprovalsRequest { tenant_id: tenant_id(), delegate_id: to.into(), until_ms };
+        chief.governance().delegate_approvals(request).await.unwrap().into_inner()
+    };
+    let approve = v1::ApprovalDecision::Approve;
+    let delegation = delegate("deputy").await;
+    decide(&deputy, &world.acme, &dear, approve).await.unwrap();
+    activate(&world, "dear").await.unwrap();
+    let approved = show().await;
+    assert_eq!(approved.votes[0].in_place_of, delegation.principal_id);
+
+    delegate("").await;
+    let warn = async || {
+        let (key, value) = ("budget.state".into(), "WARNING".into());
+        let request = v1::SetConfigValueRequest { tenant_id: tenant_id(), key, value, ..Default::default() };
+        let set = administrator.configuration().set_config_value(request).await;
+        set.map_err(|status| Error::from_status(&status))
+    };
+    let budget = asked(warn().await);
+    refused(decide(&deputy, &world.acme, &budget, approve).await, &[ErrorCode::AuthorizationDenied]);
+    decide(&chief, &world.acme, &budget, approve).await.unwrap();
+    warn().await.unwrap();
+}
+
+#[tokio::test]
 async fn what_was_approved_of_a_policy_is_what_decides() {
     let world = World::new().await.unwrap();
     let (tenant_id, administrator) = (world.acme.id().to_owned(), &world.administrator);

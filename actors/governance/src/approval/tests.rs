@@ -21,6 +21,7 @@ fn artifact() -> Artifact {
         digest: [1; 32],
         risk: Risk::High,
         classification: Classification::Internal,
+        cost_micros: None,
         always: false,
     }
 }
