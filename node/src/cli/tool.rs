@@ -27,6 +27,9 @@ pub(crate) enum Tool {
         /// PUBLIC, INTERNAL, CONFIDENTIAL or RESTRICTED.
         #[arg(long, default_value = "")]
         classification: String,
+        /// Only those that somebody answers for: an account, role:NAME or group:SOURCE:GROUP.
+        #[arg(long, default_value = "")]
+        owner: String,
         #[command(flatten)]
         page: Page,
     },
@@ -163,7 +166,7 @@ impl Tool {
         let tenant_id = ctx.tenant();
         let mut catalog = ctx.client()?.catalog();
         let contract = match self {
-            Self::List { text, tag, classification: security_classification, page } => {
+            Self::List { text, tag, classification: security_classification, owner, page } => {
                 let page = page.into();
                 let request = v1::ListContractsRequest {
                     tenant_id,
@@ -171,6 +174,7 @@ impl Tool {
                     text,
                     tag,
                     security_classification,
+                    owner,
                     ..Default::default()
                 };
                 let answer = catalog.list_contracts(request).await?;

@@ -2,6 +2,7 @@ use std::collections::BTreeSet;
 
 use aesp_call::{Granted, tenant_access_denied};
 use aesp_catalog::{Contract, Deprecation, Import, Origin, StoredContract};
+use aesp_governance::Entitlement;
 use aesp_proto::{
     Error, TenantId, Timestamp,
     v1::{
@@ -14,7 +15,7 @@ use aesp_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter};
+use super::{Context, access::owner_of, enter};
 
 /// Tool contracts: drafts, activation, retirement.
 pub(crate) struct Catalog(pub(crate) Context);
@@ -36,6 +37,19 @@ impl Catalog {
             offered.insert(owner);
         }
         Ok(offered)
+    }
+
+    /// Returns what somebody answers for, to those who may know of owners.
+    async fn owned_by(&self, granted: &Granted, named: &str) -> Result<BTreeSet<Entitlement>, Error> {
+        let tenant = granted.tenant();
+        let granted = self.0.access.permit_tenant(granted.caller(), "access.list", tenant).await?;
+        let view = self.0.views.get(tenant).await?;
+        let read = self.0.read(&granted, "owners".into(), move |tx| {
+            Box::pin(async move { Ok(aesp_governance::list_owners(tx, tenant).await?) })
+        });
+        let known = read.await?;
+        let who = owner_of(&view, named, self.0.clock.now())?;
+        Ok(known.into_iter().filter(|row| !row.owners.is_disjoint(&who)).map(|row| row.entitlement).collect())
     }
 
     async fn import(
@@ -253,6 +267,10 @@ impl catalog_service_server::CatalogService for Catalog {
         });
         let mut all = read.await?;
         all.retain(|(owner, stored)| wanted(&asked, *owner, stored));
+        if !asked.owner.is_empty() {
+            let owned = self.owned_by(&granted, &asked.owner).await?;
+            all.retain(|(_, stored)| owned.contains(&Entitlement::Tool(stored.name().to_owned())));
+        }
         let more = all.len() > skip.saturating_add(limit);
         let shown = all.iter().skip(skip).take(limit).map(|(owner, stored)| stored.to_wire(*owner));
         Ok(Response::new(ListContractsResponse {

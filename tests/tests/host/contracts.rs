@@ -83,3 +83,55 @@ async fn recorded(world: &World, action: &str) {
     .await
     .unwrap();
 }
+
+#[tokio::test]
+async fn the_catalogue_is_searched_and_a_deprecated_tool_leaves_it_at_its_date() {
+    let world = World::new().await.unwrap();
+    let mut pay = Contract::new("pay");
+    pay.0.description = "Settles Invoices".into();
+    pay.0.tags = vec!["money".into()];
+    pay.0.security_classification = "RESTRICTED".into();
+    world.acme.offer(pay).await.unwrap();
+    world.acme.offer(Contract::new("mail")).await.unwrap();
+    world.acme.role("finance", &[]).await.unwrap();
+    world.acme.account("ada", &["finance"]).await.unwrap();
+    let aesp = async |line: &str| {
+        let mut command = world.host.command();
+        command.env("AESP_API_KEY", world.host.administrator_key());
+        command.args(["--tenant", world.acme.id()]).args(line.split(' '));
+        json_of(command).await.unwrap()
+    };
+    aesp("access set-owners --tool pay --owner role:finance").await;
+    for (filter, expected) in [
+        ("--text iNVOICE", "pay"),
+        ("--text pay", "pay"),
+        ("--tag money", "pay"),
+        ("--classification RESTRICTED", "pay"),
+        ("--owner role:finance", "pay"),
+        ("--owner ada", "pay"),
+        ("--owner role:auditor", ""),
+        ("--owner ada --text mail", ""),
+    ] {
+        let found = aesp(&format!("tool list {filter}")).await;
+        let names = found["contracts"].as_array().unwrap().iter().map(|one| one["name"].as_str().unwrap());
+        assert_eq!(names.collect::<String>(), expected, "{filter}");
+    }
+
+    let listed = async |status: v1::ContractStatus, owner: &str| {
+        let request = v1::ListContractsRequest {
+            tenant_id: world.acme.id().into(),
+            status: status.into(),
+            owner_tenant_id: owner.into(),
+            ..Default::default()
+        };
+        let found = world.administrator.catalog().list_contracts(request).await.unwrap().into_inner();
+        found.contracts.into_iter().map(|one| one.name).collect::<String>()
+    };
+    let activated = aesp("tool show pay").await["approved_at"].as_i64().unwrap();
+    aesp(&format!("tool deprecate mail 1.0.0 --reason old --retire-at {}", activated + 3_600_000)).await;
+    aesp(&format!("tool deprecate pay 1.0.0 --reason old --retire-at {}", activated + 3_000)).await;
+    recorded(&world, "contract.retire").await;
+    assert_eq!(listed(v1::ContractStatus::Retired, world.acme.id()).await, "pay");
+    assert_eq!(listed(v1::ContractStatus::Retired, "another").await, "");
+    assert_eq!(listed(v1::ContractStatus::Deprecated, "").await, "mail");
+}
