@@ -41,6 +41,8 @@ impl Ending {
         match self {
             Self::Answered(result) if result.error.is_none() => Outcome::Success,
             Self::Answered(_) | Self::Failed(_) | Self::Unknown(_) => Outcome::Failure,
+            // The arguments were checked before: it is the tool that left the schema.
+            Self::Refused(error) if error.code() == ErrorCode::SchemaViolation => Outcome::Failure,
             Self::Refused(error) if is_denial(error.code()) => Outcome::Denied,
             Self::Refused(_) => Outcome::Failure,
         }

@@ -191,6 +191,20 @@ pub(crate) fn covers(approval: &Approval, demand: &Demand) -> bool {
     demand.stages.iter().all(|stage| approval.stages.contains(stage))
 }
 
+/// Returns how long it took from the request to the last agreement, if the thing was approved and done.
+///
+/// # Errors
+/// [`Error::Store`].
+pub async fn time_to_approve_ms(
+    tx: &Transaction,
+    tenant: TenantId,
+    artifact: &Artifact,
+    now: Timestamp,
+) -> Result<Option<u64>, Error> {
+    let used = last(tx, tenant, artifact).await?.filter(|approval| approval.status(now) == Status::Used);
+    Ok(used.and_then(|used| u64::try_from(used.votes.last()?.at.0 - used.requested_at.0).ok()))
+}
+
 /// Returns the last request for the thing.
 pub(crate) async fn last(
     tx: &Transaction,

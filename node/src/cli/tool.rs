@@ -47,6 +47,9 @@ pub(crate) enum Tool {
         /// From then on: RFC 3339, or milliseconds since 1970.
         #[arg(long, value_parser = moment)]
         since: Option<i64>,
+        /// Before then.
+        #[arg(long, value_parser = moment)]
+        until: Option<i64>,
     },
     /// Show one: the active version unless one is given.
     Show {
@@ -185,9 +188,9 @@ impl Tool {
                 let contract = catalog.get_contract(request).await?.into_inner();
                 return ctx.console.value(&markdown(&contract).into());
             }
-            Self::Usage { tool, since } => {
-                let start_ms = since.unwrap_or_default();
-                let request = v1::GetToolUsageRequest { tenant_id, tool, start_ms, end_ms: 0 };
+            Self::Usage { tool, since, until } => {
+                let (start_ms, end_ms) = (since.unwrap_or_default(), until.unwrap_or_default());
+                let request = v1::GetToolUsageRequest { tenant_id, tool, start_ms, end_ms };
                 let answer = catalog.get_tool_usage(request).await?;
                 return ctx.show_list("GetToolUsageResponse", answer, "tools", USAGE);
             }

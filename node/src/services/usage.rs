@@ -1,17 +1,18 @@
 //! How tools are used, and how well they do: counted by the index of the audit log, and measured on the last calls.
 
+mod quality;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use aesp_audit::{Filter, Query};
+use aesp_governance::Artifact;
 use aesp_proto::{
     Error, PrincipalId, TenantId, Timestamp,
-    v1::{
-        AuditEvent, EventType, GetToolUsageRequest, GetToolUsageResponse, Outcome, ToolUsage,
-        ToolVersionUsage,
-    },
+    v1::{EventType, GetToolUsageRequest, GetToolUsageResponse, Outcome, ToolUsage},
 };
 use aesp_search::{GroupBy, Question};
 
+use self::quality::Quality;
 use super::{Context, Entry};
 
 /// Parts of a count that one answer adds up.
@@ -29,14 +30,6 @@ struct Count {
     succeeded: u64,
     failed: u64,
     denied: u64,
-}
-
-/// The last calls of one version.
-#[derive(Default)]
-struct Sample {
-    took_ms: Vec<u64>,
-    failed: u32,
-    off_schema: u32,
 }
 
 impl Context {
@@ -68,6 +61,17 @@ impl Context {
             counts.entry(name.clone()).or_default();
         }
         let mut samples = self.sampled(tenant, asked).await?;
+        let mut served: Vec<_> = view.catalog.all().collect();
+        served.retain(|compiled| counts.contains_key(compiled.contract().name()));
+        for compiled in served {
+            let contract = compiled.contract();
+            if let Some(took) = self.time_to_approve_ms(tenant, Artifact::contract(contract)).await? {
+                samples
+                    .entry(contract.name().to_owned())
+                    .or_default()
+                    .approved(contract.version().to_string(), took);
+            }
+        }
         let offered: BTreeSet<String> = self
             .runtimes
             .fulfilled(tenant)
@@ -76,7 +80,7 @@ impl Context {
             .collect();
         let tools = counts.into_iter().map(|(tool, count)| {
             let available = offered.contains(&tool);
-            let versions = samples.remove(&tool).unwrap_or_default().into_iter().map(version_usage).collect();
+            let (versions, hours) = samples.remove(&tool).unwrap_or_default().into_wire();
             ToolUsage {
                 state: state(&count, in_service.contains(&tool), available).into(),
                 callers: u32::try_from(count.callers.len()).unwrap_or(u32::MAX),
@@ -85,10 +89,22 @@ impl Context {
                 denied: count.denied,
                 available,
                 versions,
+                hours,
                 tool,
             }
         });
         Ok(GetToolUsageResponse { tools: tools.collect() })
+    }
+
+    async fn time_to_approve_ms(&self, tenant: TenantId, artifact: Artifact) -> Result<Option<u64>, Error> {
+        let now = self.clock.now();
+        let found = self.store.run(move |tx| {
+            let artifact = artifact.clone();
+            Box::pin(async move {
+                Ok::<_, Error>(aesp_governance::time_to_approve_ms(tx, tenant, &artifact, now).await?)
+            })
+        });
+        found.await
     }
 
     async fn counted(
@@ -131,7 +147,7 @@ impl Context {
         &self,
         tenant: TenantId,
         asked: &GetToolUsageRequest,
-    ) -> Result<BTreeMap<String, BTreeMap<String, Sample>>, Error> {
+    ) -> Result<BTreeMap<String, Quality>, Error> {
         let query = Query {
             start: moment(asked.start_ms),
             end: moment(asked.end_ms),
@@ -140,15 +156,14 @@ impl Context {
             limit: SAMPLE,
             ..Query::new(tenant)
         };
-        let mut samples = BTreeMap::<String, BTreeMap<String, Sample>>::new();
+        let mut samples = BTreeMap::<String, Quality>::new();
         for event in self.index.search(&query).await?.page.events {
             let Some((tool, version)) =
                 event.resource.strip_prefix("tool:").and_then(|it| it.split_once('@'))
             else {
                 continue;
             };
-            let of_tool = samples.entry(tool.to_owned()).or_default();
-            of_tool.entry(version.to_owned()).or_default().add(&event);
+            samples.entry(tool.to_owned()).or_default().add(version, &event);
         }
         Ok(samples)
     }
@@ -179,29 +194,6 @@ fn state(count: &Count, in_service: bool, available: bool) -> &'static str {
     }
 }
 
-impl Sample {
-    fn add(&mut self, event: &AuditEvent) {
-        self.failed += u32::from(event.outcome() != Outcome::Success);
-        self.off_schema += u32::from(event.reason.contains("does not satisfy"));
-        self.took_ms.extend(event.metadata.get("duration_ms").and_then(|took| took.parse::<u64>().ok()));
-    }
-}
-
-fn version_usage((version, mut sample): (String, Sample)) -> ToolVersionUsage {
-    sample.took_ms.sort_unstable();
-    let at = |percent: usize| {
-        sample.took_ms.get(sample.took_ms.len() * percent / 100).copied().unwrap_or_default()
-    };
-    ToolVersionUsage {
-        version,
-        calls: u32::try_from(sample.took_ms.len()).unwrap_or(u32::MAX),
-        failed: sample.failed,
-        schema_violations: sample.off_schema,
-        median_ms: at(50),
-        p95_ms: at(95),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -215,12 +207,5 @@ mod tests {
         assert_eq!(state(&count(90, 10), true, true), "healthy");
         assert_eq!(state(&count(90, 10), true, false), "unavailable");
         assert_eq!(state(&count(90, 10), false, false), "retired");
-    }
-
-    #[test]
-    fn percentiles_are_those_of_the_calls() {
-        let sample = Sample { took_ms: (1..=100).rev().collect(), failed: 2, off_schema: 1 };
-        let usage = version_usage(("1.0.0".into(), sample));
-        assert_eq!((usage.calls, usage.median_ms, usage.p95_ms), (100, 51, 96));
     }
 }

@@ -174,6 +174,11 @@ async fn what_costs_money_is_approved_by_finance_or_in_its_place() {
     activate(&world, "dear").await.unwrap();
     let approved = show().await;
     assert_eq!(approved.votes[0].in_place_of, delegation.principal_id);
+    let request =
+        v1::GetToolUsageRequest { tenant_id: tenant_id(), tool: "dear".into(), ..Default::default() };
+    let usage = administrator.catalog().get_tool_usage(request).await.unwrap().into_inner();
+    let took = approved.votes[0].at_ms.abs_diff(approved.requested_at_ms);
+    assert_eq!(usage.tools[0].versions[0].time_to_approve_ms, Some(took));
 
     delegate("").await;
     let warn = async || {

@@ -39,6 +39,8 @@ async fn a_runtime_that_leaves_the_contract_gets_no_more_calls_until_it_is_regis
     let usage = aesp(&["--tenant", world.acme.id(), "tool", "usage", "count"]).await;
     let version = &usage["tools"][0]["versions"][0];
     assert_eq!((&version["version"], &version["schema_violations"]), (&json!("1.0.0"), &json!(3)), "{usage}");
+    assert_eq!(usage["tools"][0]["denied"], 0, "the tool failed, nobody was refused: {usage}");
+    assert!(version["availability_percent"].as_u64().unwrap() < 100, "{usage}");
 
     let request = v1::RegisterRuntimeRequest {
         runtime_id: "worker".into(),
