@@ -17,13 +17,16 @@ use crate::{Calls, dispatched::Running};
 /// After how many results in a row a Runtime is quarantined.
 const TOLERATED: u32 = 3;
 
-/// How many results of a Runtime have left a contract, by its digest, since the last one that did not.
+/// A tenant, and the digest of a contract that it calls.
+type Served = (TenantId, [u8; 32]);
+
+/// How many results of a Runtime have left a contract since the last one that did not.
 #[derive(Debug, Default)]
-pub(crate) struct Drift(DashMap<(Arc<str>, [u8; 32]), u32>);
+pub(crate) struct Drift(DashMap<(Arc<str>, Served), u32>);
 
 impl Drift {
     /// Notes a result; tells whether it was one too many.
-    fn note(&self, identity: &Arc<str>, contract: [u8; 32], conforms: bool) -> bool {
+    fn note(&self, identity: &Arc<str>, contract: Served, conforms: bool) -> bool {
         let key = (Arc::clone(identity), contract);
         if conforms {
             self.0.remove(&key);
@@ -45,7 +48,7 @@ impl Running<'_> {
         let Some(identity) = self.holder.as_ref().and_then(|holder| holder.identity()) else { return };
         let validated = &self.permitted.validated;
         let (tenant, contract) = (validated.admitted.caller.tenant(), validated.contract.contract());
-        if self.calls.drift().note(&identity, *contract.digest().as_bytes(), conforms) {
+        if self.calls.drift().note(&identity, (tenant, *contract.digest().as_bytes()), conforms) {
             let (calls, tool) = (self.calls.clone(), contract.name().to_owned());
             self.calls.tasks().spawn(async move {
                 if let Err(error) = calls.quarantine(&identity, tenant, &tool).await {
@@ -57,7 +60,7 @@ impl Running<'_> {
 }
 
 impl Calls {
-    /// Gives the Runtime no more calls of the tool, on any node, until it is registered again.
+    /// Gives the Runtime no more calls of the tool by this tenant, on any node, until it is registered again.
     async fn quarantine(&self, identity: &str, tenant: TenantId, tool: &str) -> Result<(), Error> {
         let mut event = Event::new(
             &self.access().entropy,
@@ -72,7 +75,7 @@ impl Calls {
         let quarantined = self.recorder().record(move |tx| {
             let (identity, tool, mut event) = (identity.clone(), tool.clone(), event.clone());
             Box::pin(async move {
-                let ids = aesp_runtime::quarantine(tx, &identity, &tool).await?;
+                let ids = aesp_runtime::quarantine(tx, &identity, tenant, &tool).await?;
                 event.details.fields.push(("runtimes".into(), ids.join(", ")));
                 Ok::<_, Error>(((), vec![event]))
             })
@@ -89,7 +92,7 @@ mod tests {
     #[test]
     fn only_results_in_a_row_count_and_each_runtime_for_itself() {
         let (drift, one, other) = (Drift::default(), Arc::from("one"), Arc::from("other"));
-        let (old, new) = ([1; 32], [2; 32]);
+        let (old, new) = ((TenantId::PLATFORM, [1; 32]), (TenantId::PLATFORM, [2; 32]));
         assert!(!drift.note(&one, new, false) && !drift.note(&one, new, false));
         assert!(!drift.note(&one, new, true) && !drift.note(&other, new, false));
         for round in 0..2 {

@@ -122,6 +122,9 @@ impl Offers {
         let mut fulfilled = false;
         for &tenant in &terms.tenants {
             match wish.contract(tenant, directory) {
+                Ok(_) if terms.registration.is_quarantined(tenant, &wish.name) => {
+                    refused = "its results left this contract: have the Runtime registered again".into();
+                }
                 Ok(_) => fulfilled = true,
                 Err(reason) => refused = reason,
             }
@@ -211,6 +214,7 @@ impl Offers {
             session: tool.session,
             development: true,
         }));
+        granted.retain(|offer| !terms.registration.is_quarantined(offer.tenant, &offer.name));
         self.replace(granted)
     }
 

@@ -19,7 +19,7 @@ pub struct Registration {
     pub created_at: Timestamp,
     /// Whether it was revoked: no connection is accepted on it any more.
     pub revoked: bool,
-    /// The contracts that it may not fulfil because its results left them. Registering it again lifts that.
+    /// The contracts that it may not fulfil because its results left them: `TENANT/NAME`, or `NAME` for all tenants. Registering it again lifts that.
     pub quarantined: Vec<String>,
     /// SHA-256 over the public keys that its certificates may have, base64; empty for any key.
     pub key_pins: Vec<String>,
@@ -31,6 +31,11 @@ impl Registration {
     pub fn allows_contract(&self, name: &str) -> bool {
         self.contracts.iter().any(|allowed| allowed == "*" || allowed == name)
             && !self.quarantined.iter().any(|one| one == name)
+    }
+
+    /// Tells whether its results left this tenant's contract of that name.
+    pub(crate) fn is_quarantined(&self, tenant: TenantId, name: &str) -> bool {
+        !self.quarantined.is_empty() && self.quarantined.contains(&format!("{tenant}/{name}"))
     }
 
     /// Tells whether a certificate of this key may be the Runtime's.
@@ -93,6 +98,7 @@ impl Registrations {
                 && found.certificate_identity == identity
                 && found.tenants.contains(&tenant)
                 && found.allows_contract(contract)
+                && !found.is_quarantined(tenant, contract)
         })
     }
 
@@ -127,7 +133,11 @@ mod tests {
             zones: Vec::new(),
             created_at: Timestamp(0),
             revoked,
-            quarantined: if runtime_id == "any" { vec!["bad".into()] } else { Vec::new() },
+            quarantined: if runtime_id == "any" {
+                vec!["bad".into(), format!("{ACME}/off"), format!("{GLOBEX}/pay")]
+            } else {
+                Vec::new()
+            },
             key_pins: Vec::new(),
         }
     }
@@ -141,7 +151,8 @@ mod tests {
         ]
         .into_iter()
         .collect();
-        assert!(all.may_fulfil("spiffe://test/any", ACME, "pay"));
+        assert!(all.may_fulfil("spiffe://test/any", ACME, "pay"), "it left another tenant's contract");
+        assert!(!all.may_fulfil("spiffe://test/any", ACME, "off"), "it left this tenant's");
         assert!(all.may_fulfil("spiffe://test/one", ACME, "echo"));
         assert!(!all.may_fulfil("spiffe://test/any", ACME, "bad"), "it left this contract");
         assert!(!all.may_fulfil("spiffe://test/one", ACME, "pay"), "another contract");

@@ -108,14 +108,22 @@ pub async fn revoke(tx: &Transaction, runtime_id: &str) -> Result<Registration, 
 /// Takes a contract from every Runtime with this certificate identity, until it is registered again. Bumps the platform's revision.
 /// Returns their ids.
 ///
+/// INVARIANT T1: for one tenant only, which could else take a shared Runtime from the others by a contract that nothing satisfies.
+///
 /// # Errors
 /// The store's.
-pub async fn quarantine(tx: &Transaction, identity: &str, contract: &str) -> Result<Vec<String>, Error> {
+pub async fn quarantine(
+    tx: &Transaction,
+    identity: &str,
+    tenant: TenantId,
+    contract: &str,
+) -> Result<Vec<String>, Error> {
+    let contract = format!("{tenant}/{contract}");
     let rows = tx.scan_all::<RegistrationRow>(TenantId::PLATFORM, vec![]).await?;
     let mut ids = Vec::new();
     for mut row in rows.into_iter().filter(|row| !row.revoked && row.certificate_identity == identity) {
-        if !row.quarantined.iter().any(|one| one == contract) {
-            row.quarantined.push(contract.to_owned());
+        if !row.quarantined.contains(&contract) {
+            row.quarantined.push(contract.clone());
         }
         tx.put(TenantId::PLATFORM, &key(tx, &row.runtime_id).await?, &row).await?;
         ids.push(row.runtime_id);

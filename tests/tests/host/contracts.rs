@@ -35,7 +35,11 @@ async fn a_runtime_that_leaves_the_contract_gets_no_more_calls_until_it_is_regis
         json_of(command).await.unwrap()
     };
     let registered = aesp(&["runtime", "registrations"]).await;
-    assert_eq!(registered["registrations"][0]["quarantined"], json!(["count"]), "{registered}");
+    assert_eq!(
+        registered["registrations"][0]["quarantined"],
+        json!([format!("{}/count", world.acme.id())]),
+        "{registered}"
+    );
     let usage = aesp(&["--tenant", world.acme.id(), "tool", "usage", "count"]).await;
     let version = &usage["tools"][0]["versions"][0];
     assert_eq!((&version["version"], &version["schema_violations"]), (&json!("1.0.0"), &json!(3)), "{usage}");
