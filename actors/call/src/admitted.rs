@@ -15,6 +15,10 @@ use crate::{
 /// How deep Runtimes may call on behalf of a caller.
 const MAX_DEPTH: u32 = 4;
 
+/// The detail of a refusal that says that the call was not let into its session: this attempt did nothing. The same code comes
+/// without it when the session ends under a call that runs.
+pub const UNADMITTED: &str = "unadmitted";
+
 /// A call whose session is live and the caller's own, within the tenant's limits. Holds the tenant's call slot.
 #[derive(Debug)]
 pub(crate) struct Admitted {
@@ -46,7 +50,8 @@ impl Calls {
             return Err(refusal.into());
         }
         let within = if behalf.is_some() { Depth::Nested } else { Depth::Outermost };
-        let session = self.session_of(&caller, request.session, &owner, within).await?;
+        let session = self.session_of(&caller, request.session, &owner, within).await;
+        let session = session.map_err(|error| error.detail(UNADMITTED, true))?;
         let lasts = self.lasts(&view, &session, &request);
         let slot = self.tenants().admit_call(&view.tenant, lasts).await?;
         let place = self.room().take()?;

@@ -37,6 +37,7 @@ mod view;
 mod views;
 
 pub use access::{Access, Granted};
+pub use admitted::UNADMITTED;
 pub use authenticate::Authenticator;
 pub use caller::{Caller, Means, Shown, Source};
 pub use calls::{Calls, MayAct, Parts as CallParts, RunningCalls};

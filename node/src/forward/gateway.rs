@@ -15,7 +15,7 @@ use axum::{
 };
 use bytes::Bytes;
 use futures::StreamExt;
-use http::{Request, request::Parts};
+use http::{HeaderValue, Request, request::Parts};
 use prost::Message;
 use tokio::time::{Instant, sleep};
 use tokio_util::task::TaskTracker;
@@ -23,7 +23,7 @@ use tonic::Status;
 use tower::{Service, ServiceExt};
 
 use super::{
-    Forwarded, Metrics,
+    Forwarded, Metrics, REPEATED_HEADER,
     about::{About, Method, PREFIX_BYTES, about, method},
     answer::{Gathered, Passing},
     encoding::plain,
@@ -142,7 +142,12 @@ where
                 Place::Nowhere => Err(Again::because("no_owner")),
             };
             let again = match tried {
-                Ok(response) => return response,
+                Ok(mut response) => {
+                    if until.is_some() {
+                        response.headers_mut().insert(REPEATED_HEADER, HeaderValue::from_static("true"));
+                    }
+                    return response;
+                }
                 Err(again) => again,
             };
             self.gateway.metrics.again.with_label_values(&[again.reason]).inc();

@@ -16,6 +16,9 @@ pub(crate) use gateway::Forward;
 pub(crate) use metrics::Metrics;
 pub(crate) use owner::Owner;
 
+/// Marks an answer that is not that of the first attempt: whatever it says, an earlier one may have had its effect.
+pub(crate) const REPEATED_HEADER: &str = "aesp-repeated";
+
 /// Says of a request that another node passed it on. Nothing that comes from outside can say so.
 #[derive(Clone)]
 pub(crate) struct Forwarded {

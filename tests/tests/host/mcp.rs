@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use aesp_sdk::v1::{
-    BindCertificateRequest, CreatePolicyRequest, Outcome, QueryEventsRequest, Quotas,
-    UpdateTenantQuotasRequest,
+    BindCertificateRequest, CreatePolicyRequest, CreateSessionRequest, DestroySessionRequest, Outcome,
+    QueryEventsRequest, Quotas, UpdateTenantQuotasRequest,
 };
 use aesp_tests::{
     Contract, Trio, Worker, World,
@@ -165,6 +165,27 @@ async fn a_key_makes_a_call_once_and_the_number_of_a_message_does_not() {
     // Each of these messages had the id 1.
     let fresh = client.call("echo", args, json!({})).await.unwrap();
     assert_eq!(fresh["_meta"]["aesp/replayed"], Value::Null);
+}
+
+#[tokio::test]
+async fn a_call_goes_to_a_new_standing_session_only_if_it_had_not_begun() {
+    let world = World::new().await.unwrap();
+    let gate = Gate::new();
+    let _worker = Worker::start(gate.echo(world.runtime().unwrap())).await.unwrap();
+    let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
+    let grpc = world.agent.client(&world.host).unwrap();
+    let end = async || {
+        let standing = CreateSessionRequest { standing: true, ttl_seconds: 3_600, ..Default::default() };
+        let session_id = grpc.agent().create_session(standing).await.unwrap().into_inner().session_id;
+        grpc.agent().destroy_session(DestroySessionRequest { session_id, force: true }).await.unwrap();
+    };
+    client.ask("tools/list", json!({})).await.unwrap();
+    end().await;
+    let call = tokio::spawn(async move { client.call("echo", json!({ "text": "x" }), json!({})).await });
+    gate.arrival().await;
+    end().await;
+    let ended = soon("it does not come to the gate again", call).await.unwrap().unwrap().unwrap();
+    assert_eq!(ended["isError"], true, "{ended}");
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
+use aesp_call::UNADMITTED;
 use aesp_mcp::{Abilities, Call, Id, Level, Meta, Progress, Revision, Sought};
 use aesp_proto::{
     Error, ErrorCode, RequestId,
@@ -17,7 +18,7 @@ use dashmap::DashMap;
 use data_encoding::HEXLOWER;
 use futures::Stream;
 use quick_cache::sync::Cache;
-use tonic::Streaming;
+use tonic::{Status, Streaming};
 
 use super::{
     door::{Door, Visit},
@@ -25,7 +26,7 @@ use super::{
     sessions::agent,
     told::Target,
 };
-use crate::web::login::Visitor;
+use crate::{forward::REPEATED_HEADER, web::login::Visitor};
 
 /// Sessions whose clients said which log messages they want.
 const LEVELS: usize = 10_000;
@@ -125,7 +126,7 @@ impl Door {
         let told = meta.progress_token.is_some() || level.is_some();
         let parts = target.sought == Sought::Tool && told && visit.streams;
         let cancellable = self.running.keep(&visit, &request.invocation_id);
-        let begun = self.within(&visit.visitor, visit.named.as_deref(), |session_id| {
+        let begun = self.within(&visit.visitor, visit.named.as_deref(), unadmitted, |session_id| {
             let request = InvokeRequest { session_id, ..request.clone() };
             let mut agent = agent(&visit.visitor);
             async move {
@@ -171,32 +172,41 @@ impl Door {
         }
     }
 
-    /// Asks something in the session that a client works in, and once more if somebody has ended its standing one. Tells apart why there
-    /// is no session, and what came of asking.
+    /// Asks something in the session that a client works in, and once more if somebody has ended its standing one and the refused
+    /// request did nothing. Tells apart why there is no session, and what came of asking.
     pub(super) async fn within<T, F>(
         &self,
         visitor: &Visitor,
         named: Option<&str>,
+        did_nothing: fn(&Status) -> bool,
         ask: impl Fn(String) -> F,
     ) -> Result<Result<T, Error>, Error>
     where
-        F: Future<Output = Result<T, tonic::Status>>,
+        F: Future<Output = Result<T, Status>>,
     {
         let mut again = named.is_none();
         loop {
             let session = self.sessions.of(visitor, named).await?;
-            match ask(session.clone()).await.map_err(|status| Error::from_status(&status)) {
-                Err(error) if error.code() == ErrorCode::SessionInvalid => {
-                    self.sessions.forget(visitor, &session);
-                    // It ended before anything began: there will be another.
-                    if !std::mem::take(&mut again) {
-                        return Ok(Err(error));
-                    }
-                }
-                answered => return Ok(answered),
+            let status = match ask(session.clone()).await {
+                Ok(answer) => return Ok(Ok(answer)),
+                Err(status) => status,
+            };
+            let error = Error::from_status(&status);
+            if error.code() != ErrorCode::SessionInvalid {
+                return Ok(Err(error));
+            }
+            self.sessions.forget(visitor, &session);
+            // INVARIANT I1: another session knows nothing of what ran in this one.
+            if !std::mem::take(&mut again) || !did_nothing(&status) {
+                return Ok(Err(error));
             }
         }
     }
+}
+
+/// Tells whether a call was refused before anything of it began.
+pub(super) fn unadmitted(status: &Status) -> bool {
+    Error::from_status(status).told(UNADMITTED).is_some() && !status.metadata().contains_key(REPEATED_HEADER)
 }
 
 /// Names the call that answers what a tool asked in the one of this key: a call of its own, and the same each time that it is answered so.
@@ -218,4 +228,19 @@ pub(super) fn events_response(
 pub(super) fn event(json: &[u8]) -> Event {
     let text = String::from_utf8_lossy(json).replace(['\r', '\n'], " ");
     Event::default().data(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_first_attempt_that_was_not_let_in_did_nothing() {
+        let ended = || Error::new(ErrorCode::SessionInvalid, "ended");
+        assert!(!unadmitted(&ended().into()), "it may have ended under the call");
+        let mut refused = Status::from(ended().detail(UNADMITTED, true));
+        assert!(unadmitted(&refused));
+        refused.metadata_mut().insert(REPEATED_HEADER, "true".parse().unwrap());
+        assert!(!unadmitted(&refused), "the attempt before may have run");
+    }
 }

@@ -7,6 +7,7 @@ use axum::response::Response;
 use serde_json::{Value, json};
 
 use super::{
+    call::unadmitted,
     door::{Door, Visit, refused},
     sessions::agent,
 };
@@ -38,7 +39,7 @@ impl Door {
         });
         let call =
             FunctionCall { name: helper, args_json: arguments.to_string().into(), ..FunctionCall::default() };
-        let answered = self.within(&visit.visitor, named, |session_id| {
+        let answered = self.within(&visit.visitor, named, unadmitted, |session_id| {
             let request = InvokeRequest {
                 session_id,
                 invocation_id: RequestId::random(&self.front.context.entropy).to_string(),

@@ -262,7 +262,8 @@ impl Door {
         kind: ContractKind,
         page: Page,
     ) -> Result<ListToolsResponse, Error> {
-        let listed = self.within(visitor, named, |session_id| {
+        let only_reads = |_: &tonic::Status| true;
+        let listed = self.within(visitor, named, only_reads, |session_id| {
             let request = ListToolsRequest { session_id, page: Some(page.clone()), kind: kind.into() };
             let mut agent = agent(visitor);
             async move { agent.list_tools(request).await.map(tonic::Response::into_inner) }

@@ -111,6 +111,10 @@ impl Flow {
                 return None;
             }
             if let Err(error) = self.go_on().await {
+                // Or each call that streams would meet the same ended session.
+                if error.code() == ErrorCode::SessionInvalid {
+                    self.door.sessions.doubt(&self.visit.visitor);
+                }
                 self.end(self.visit.uncallable(&self.target, &error));
             }
         }

@@ -119,6 +119,11 @@ impl Sessions {
         self.renewed.remove(&(visitor.caller.principal_id(), session.to_owned()));
     }
 
+    /// Has the caller's standing session looked for anew.
+    pub(super) fn doubt(&self, visitor: &Visitor) {
+        self.standing.remove(&worker(visitor));
+    }
+
     /// Ends a client's session, with what runs in it.
     pub(super) async fn end(&self, visitor: &Visitor, session: &str) -> Result<(), Error> {
         self.forget(visitor, session);

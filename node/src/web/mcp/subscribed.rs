@@ -14,6 +14,7 @@ use tokio::{
 };
 
 use super::{
+    call::unadmitted,
     door::{Door, Visit, refused},
     sessions::agent,
 };
@@ -148,7 +149,7 @@ async fn listen(
 ) {
     loop {
         let call = FunctionCall { name: uri.clone(), ..FunctionCall::default() };
-        let begun = door.within(&visitor, session.as_deref(), |session_id| {
+        let begun = door.within(&visitor, session.as_deref(), unadmitted, |session_id| {
             let request = InvokeRequest {
                 session_id,
                 invocation_id: RequestId::random(&door.front.context.entropy).to_string(),
