@@ -322,12 +322,13 @@ pub(crate) async fn assemble(
     let guard = Guard::new(&context, forward.clone(), possessions);
     let guarded = routes.into_axum_router().layer(guard.clone());
     let front = Front::new(context.clone(), guard, Inside::new(guarded.clone()));
+    let conversations = front.conversations.clone();
     let https = web::router(front, config, &registry)?;
 
     let membership = match member {
         None => None,
         Some(member) => {
-            let owner = Owner::new(context.clone(), guarded.clone(), counters);
+            let owner = Owner::new(context.clone(), guarded.clone(), conversations, counters);
             let outside = Outside {
                 name: &config.node.name,
                 registry: &registry,

@@ -40,6 +40,7 @@ use crate::{
     guard::{CORRELATION_HEADER, TRACE_HEADER},
     services::Context,
     tls::PeerInfo,
+    web::Conversations,
 };
 
 /// The longest that a client may give a request.
@@ -55,13 +56,19 @@ struct Serving {
     context: Context,
     /// The services behind their guard, which authenticates the client again.
     services: Router,
+    conversations: Conversations,
     metrics: Metrics,
 }
 
 impl Owner {
     /// Creates the serving side over the guarded services.
-    pub(crate) fn new(context: Context, services: Router, metrics: Metrics) -> Self {
-        Self(Arc::new(Serving { context, services, metrics }))
+    pub(crate) fn new(
+        context: Context,
+        services: Router,
+        conversations: Conversations,
+        metrics: Metrics,
+    ) -> Self {
+        Self(Arc::new(Serving { context, services, conversations, metrics }))
     }
 
     /// Answers what the node `from` asks on the topic `forward`.
@@ -80,6 +87,10 @@ impl Owner {
             Ok(Some(Ask::LostCalls(ask))) => {
                 stream::once(async move { owner.lost_calls(ask).await.unwrap_or_else(failed) })
                     .flatten()
+                    .boxed()
+            }
+            Ok(Some(Ask::McpSession(ask))) => {
+                stream::once(async move { Ok(Bytes::from(owner.0.conversations.hear(&ask).encode_to_vec())) })
                     .boxed()
             }
             Ok(None) | Err(_) => failed(Error::invalid("this release does not know what is asked")),

@@ -29,6 +29,7 @@ use prometheus::Registry;
 
 pub(crate) use inside::Inside;
 use login::Logins;
+pub(crate) use mcp::Conversations;
 
 use crate::{Config, guard::Guard, services::Context, tls::PeerInfo};
 
@@ -39,12 +40,20 @@ pub(crate) struct Front {
     pub(crate) guard: Guard,
     /// The Host's own services, behind the guard.
     pub(crate) inside: Inside,
+    /// What other nodes tell of MCP clients comes here, too.
+    pub(crate) conversations: Conversations,
     logins: Arc<Logins>,
 }
 
 impl Front {
     pub(crate) fn new(context: Context, guard: Guard, inside: Inside) -> Self {
-        Self { context, guard, logins: Arc::new(Logins::new(inside.clone())), inside }
+        Self {
+            context,
+            guard,
+            logins: Arc::new(Logins::new(inside.clone())),
+            inside,
+            conversations: Conversations::new(),
+        }
     }
 }
 

@@ -42,6 +42,7 @@ mod mcp_conformance;
 mod mcp_exchange;
 mod mcp_hostile;
 mod mcp_newest;
+mod mcp_nodes;
 mod mcp_resources;
 mod mcp_servers;
 mod nested;

@@ -28,7 +28,7 @@ impl Deciding {
             decided.lock().unwrap().push(views.peek(tenant).unwrap().rights().tenant);
         });
         let metrics = Metrics::register(&Registry::new()).unwrap();
-        let owner = Owner::new(world.context.clone(), services, metrics);
+        let owner = Owner::new(world.context.clone(), services, Conversations::new(), metrics);
         Self { world, tenant, owner, by }
     }
 

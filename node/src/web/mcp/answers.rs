@@ -1,12 +1,9 @@
 use std::sync::Arc;
 
-use aesp_mcp::Id;
+use aesp_proto::v1::McpAnswer;
 use dashmap::DashMap;
 use serde_json::Value;
 use tokio::sync::oneshot;
-
-use super::sessions::Sessions;
-use crate::web::login::Visitor;
 
 /// What clients of sessions were asked and have not answered. Known at the node that asked. Cheap to clone.
 #[derive(Clone, Default)]
@@ -21,25 +18,11 @@ impl Answers {
         waiting
     }
 
-    /// Takes an answer: only a client that has the session can answer what it was asked there. Without a result it refuses, and whoever
-    /// asked hears that nothing comes.
-    pub(super) async fn take(
-        &self,
-        sessions: &Sessions,
-        visitor: &Visitor,
-        session: Option<&str>,
-        id: Id,
-        result: Option<&str>,
-    ) {
-        let (Some(session), Id::Text(id)) = (session, id) else { return };
-        let key = (session.to_owned(), id);
-        if !self.0.contains_key(&key) || sessions.of(visitor, Some(session)).await.is_err() {
-            return;
-        }
-        let answer = result.and_then(|result| serde_json::from_str(result).ok());
-        if let (Some((_, waiting)), Some(answer)) = (self.0.remove(&key), answer) {
-            // Who has left needs no answer.
-            drop(waiting.send(answer));
-        }
+    /// Takes an answer, and tells whether it was waited for. Without a result it refuses, and whoever asked hears that nothing comes.
+    pub(super) fn take(&self, session: &str, answer: &McpAnswer) -> bool {
+        let Some((_, waiting)) = self.0.remove(&(session.to_owned(), answer.id.clone())) else {
+            return false;
+        };
+        serde_json::from_str(&answer.result_json).is_ok_and(|result| waiting.send(result).is_ok())
     }
 }

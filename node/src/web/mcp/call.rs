@@ -4,7 +4,7 @@ use aesp_call::UNADMITTED;
 use aesp_mcp::{Abilities, Call, Id, Level, Meta, Progress, Revision, Sought};
 use aesp_proto::{
     Error, ErrorCode, RequestId,
-    v1::{CancelInvocationRequest, FunctionCall, InvokeRequest, InvokeResponse, InvokeStreamResponse},
+    v1::{FunctionCall, InvokeRequest, InvokeResponse, InvokeStreamResponse},
 };
 use aws_lc_rs::digest::{SHA256, digest};
 use axum::{
@@ -32,7 +32,7 @@ use crate::{forward::REPEATED_HEADER, web::login::Visitor};
 const LEVELS: usize = 10_000;
 const SILENCE: Duration = Duration::from_secs(15);
 
-/// The calls that clients of sessions may cancel, and what they want to hear of them. Known at the node that heard of it. Cheap to clone.
+/// The calls that clients of sessions may cancel, and what they want to hear of them. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct Running(Arc<Known>);
 
@@ -60,10 +60,12 @@ impl Running {
         Self(Arc::new(Known { calls: DashMap::new(), levels: Cache::new(LEVELS) }))
     }
 
-    pub(super) fn set_level(&self, session: Option<&str>, level: Level) {
-        if let Some(session) = session {
-            self.0.levels.insert(session.to_owned(), level);
-        }
+    pub(super) fn set_level(&self, session: &str, level: Level) {
+        self.0.levels.insert(session.to_owned(), level);
+    }
+
+    pub(super) fn level(&self, session: &str) -> Option<Level> {
+        self.0.levels.get(session)
     }
 
     /// Says that a request is answered by another call now.
@@ -79,18 +81,9 @@ impl Running {
         Cancellable { running: self.clone(), key }
     }
 
-    /// Cancels a call, if it runs. Whose session it is in is checked where every cancellation is.
-    pub(super) async fn cancel(&self, visitor: &Visitor, session: Option<&str>, id: Id) {
-        let Some(session_id) = session.map(str::to_owned) else { return };
-        let found = self.0.calls.get(&(session_id.clone(), id)).map(|invocation| invocation.clone());
-        let Some(invocation_id) = found else { return };
-        let request = CancelInvocationRequest { session_id, invocation_id };
-        if let Err(status) = agent(visitor).cancel_invocation(request).await {
-            tracing::debug!(
-                code = Error::from_status(&status).code().as_str_name(),
-                "a call was not cancelled"
-            );
-        }
+    /// Returns the call that answers a request, if its client waits here.
+    pub(super) fn find(&self, session: &str, id: Id) -> Option<String> {
+        self.0.calls.get(&(session.to_owned(), id)).map(|invocation| invocation.clone())
     }
 }
 
@@ -115,17 +108,20 @@ impl Door {
             }
             (None, Revision::Handshake) => Abilities::default(),
         };
-        let level = match visit.revision {
-            Revision::Stateless => meta.log_level,
-            Revision::Handshake => {
-                visit.named.as_ref().and_then(|session| self.running.0.levels.get(session))
+        let running = &self.front.conversations.running;
+        let level = match (&visit.named, visit.revision) {
+            (_, Revision::Stateless) => meta.log_level,
+            (Some(named), Revision::Handshake) => {
+                self.recall(named).await;
+                running.level(named)
             }
+            (None, Revision::Handshake) => None,
         };
         let request = self.request(&call, &meta);
         let target = Target { sought: call.sought, name: call.name, abilities };
         let told = meta.progress_token.is_some() || level.is_some();
         let parts = target.sought == Sought::Tool && told && visit.streams;
-        let cancellable = self.running.keep(&visit, &request.invocation_id);
+        let cancellable = running.keep(&visit, &request.invocation_id);
         let begun = self.within(&visit.visitor, visit.named.as_deref(), unadmitted, |session_id| {
             let request = InvokeRequest { session_id, ..request.clone() };
             let mut agent = agent(&visit.visitor);

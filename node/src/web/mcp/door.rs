@@ -7,7 +7,7 @@ use aesp_mcp::{
 };
 use aesp_proto::{
     Error, ErrorCode,
-    v1::{ContractKind, ListToolsRequest, ListToolsResponse, Page, ToolSummary},
+    v1::{ContractKind, ListToolsRequest, ListToolsResponse, Page, ToolSummary, mcp_session_ask::Said},
 };
 use axum::{
     body::{Body, Bytes, to_bytes},
@@ -19,13 +19,10 @@ use prometheus::Registry;
 use serde::Serialize;
 
 use super::{
-    answers::Answers,
-    call::Running,
     listen,
     metadata::challenge,
     metrics::Metrics,
     sessions::{Sessions, agent},
-    subscribed::Subscribed,
     threshold::host,
     told::Target,
 };
@@ -52,9 +49,6 @@ pub(super) struct Door {
     /// Who issues tokens.
     pub(super) issuer: String,
     pub(super) sessions: Sessions,
-    pub(super) running: Running,
-    pub(super) answers: Answers,
-    pub(super) subscribed: Subscribed,
     pub(super) listeners: Places,
     pub(super) metrics: Metrics,
     message_bytes: usize,
@@ -91,7 +85,7 @@ pub(super) async fn delete(State(door): State<Arc<Door>>, request: Request) -> R
     };
     match door.sessions.end(&visitor, session).await {
         Ok(()) => {
-            door.subscribed.forget(session);
+            door.front.conversations.subscribed.forget(session);
             StatusCode::NO_CONTENT.into_response()
         }
         Err(error) if error.code() == ErrorCode::SessionInvalid => StatusCode::NOT_FOUND.into_response(),
@@ -127,9 +121,6 @@ impl Door {
             threshold: Threshold::new(&config.mcp.hosts, &config.mcp.origins),
             issuer: config.tokens.issuer.clone(),
             sessions: Sessions::new(),
-            running: Running::new(),
-            answers: Answers::default(),
-            subscribed: Subscribed::new(),
             listeners: Places::new(metrics.listening.clone(), LISTENERS_A_TENANT, LISTENERS),
             metrics,
             message_bytes: config.limits.message_bytes as usize,
@@ -178,13 +169,15 @@ impl Door {
         let (id, method, params) = match Message::parse(&body) {
             Ok(Message::Request { id, method, params }) => (id, method, params),
             Ok(Message::Notification { method, params }) => {
-                if let Some(id) = Asked::cancelled(&method, params) {
-                    self.running.cancel(&visitor, headers.session, id).await;
+                if let (Some(session), Some(id)) = (headers.session, Asked::cancelled(&method, params)) {
+                    Box::pin(self.cancel(&visitor, session, id)).await;
                 }
                 return Ok(StatusCode::ACCEPTED.into_response());
             }
             Ok(Message::Response { id, result }) => {
-                self.answers.take(&self.sessions, &visitor, headers.session, id, result).await;
+                if let Some(session) = headers.session {
+                    Box::pin(self.answered(&visitor, session, id, result)).await;
+                }
                 return Ok(StatusCode::ACCEPTED.into_response());
             }
             Err((id, why)) => {
@@ -217,6 +210,7 @@ impl Door {
             Method::Initialize { abilities, .. } => {
                 let created = self.sessions.create(&visit.visitor, abilities).await;
                 let session = created.map_err(|error| visit.failed(&error))?;
+                self.front.conversations.followed.insert(session.clone(), ());
                 let mut response = visit.reply(&Initialized::new());
                 let session = HeaderValue::try_from(session).expect("an id is ASCII");
                 response.headers_mut().insert(SESSION_HEADER, session);
@@ -229,7 +223,10 @@ impl Door {
             }
             Method::SetLevel(level) => {
                 self.look(&visit).await?;
-                self.running.set_level(visit.named.as_deref(), level);
+                if let Some(session) = &visit.named {
+                    let said = Said::Level(serde_json::json!(level).to_string());
+                    Box::pin(self.relay(session, said, None)).await;
+                }
                 visit.reply(&empty())
             }
             Method::Complete(completing) => Box::pin(self.complete(&visit, &completing)).await?,

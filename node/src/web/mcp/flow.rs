@@ -2,7 +2,7 @@ use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use aesp_mcp::{Progress, Question, request};
 use aesp_proto::{
-    Error, ErrorCode, RequestId,
+    Error, ErrorCode,
     v1::{InvokeRequest, InvokeResponse, InvokeStreamResponse},
 };
 use axum::response::{Response, sse::Event};
@@ -94,8 +94,8 @@ impl Flow {
         let session = self.visit.named.clone().unwrap_or_default();
         let mut answers = Vec::new();
         for (name, asked) in &question.requests {
-            let id = format!("aesp-{}", RequestId::random(&self.door.front.context.entropy));
-            answers.push((name.clone(), self.door.answers.expect(&session, &id)));
+            let id = self.door.question_id();
+            answers.push((name.clone(), self.door.front.conversations.answers.expect(&session, &id)));
             self.waiting.push_back(event(request(&id, asked).as_bytes()));
         }
         self.asked = Some(Asked { question, answers });
@@ -165,7 +165,7 @@ impl Flow {
         self.rounds += 1;
         let inputs_json = asked.question.answered(answers);
         let invocation_id = answering(&self.request.invocation_id, &inputs_json);
-        self.door.running.renew(&self.visit, &invocation_id);
+        self.door.front.conversations.running.renew(&self.visit, &invocation_id);
         let request = InvokeRequest {
             session_id: self.visit.named.clone().unwrap_or_default(),
             invocation_id,

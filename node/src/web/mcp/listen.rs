@@ -72,6 +72,7 @@ pub(super) async fn get(State(door): State<Arc<Door>>, request: Request) -> Resp
     if door.sessions.of(&visitor, Some(session)).await.is_err() {
         return StatusCode::NOT_FOUND.into_response();
     }
+    door.recall(session).await;
     let everything = Filter {
         tools_list_changed: true,
         prompts_list_changed: true,
@@ -124,7 +125,7 @@ impl Listener {
             Opened::Session(session) => (Some(session), None),
             Opened::Request(id) => (None, Some(id)),
         };
-        let subscribed = session.as_deref().map(|session| door.subscribed.of(session));
+        let subscribed = session.as_deref().map(|session| door.front.conversations.subscribed.of(session));
         let mut updates = Updates::new(Arc::clone(&door), visitor.clone(), session);
         updates.follow(&wanted.resource_subscriptions.iter().cloned().collect());
         let waiting = VecDeque::new();

@@ -6,11 +6,13 @@
 mod answers;
 mod call;
 mod complete;
+mod conversations;
 mod door;
 mod flow;
 mod listen;
 mod metadata;
 mod metrics;
+mod relay;
 mod sessions;
 mod subscribed;
 mod threshold;
@@ -26,6 +28,7 @@ use prometheus::Registry;
 
 use super::Front;
 use crate::Config;
+pub(crate) use conversations::Conversations;
 use door::Door;
 
 /// Returns the routes of the door.

@@ -3,7 +3,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use aesp_mcp::{Refusal, Sought, empty};
 use aesp_proto::{
     Error, ErrorCode, RequestId,
-    v1::{ContractKind, FunctionCall, InvokeRequest},
+    v1::{ContractKind, FunctionCall, InvokeRequest, mcp_session_ask::Said},
 };
 use axum::response::Response;
 use quick_cache::sync::Cache;
@@ -16,6 +16,7 @@ use tokio::{
 use super::{
     call::unadmitted,
     door::{Door, Visit, refused},
+    relay::RELAYED_BYTES,
     sessions::agent,
 };
 use crate::web::login::Visitor;
@@ -29,7 +30,7 @@ const AGAIN: Duration = Duration::from_secs(2);
 
 type Uris = BTreeSet<String>;
 
-/// Of which resources the clients of sessions want to hear. Known at the node that heard of it.
+/// Of which resources the clients of sessions want to hear.
 pub(super) struct Subscribed(Cache<String, Arc<watch::Sender<Uris>>>);
 
 /// What is listened to for one client. Dropping it ends that.
@@ -51,6 +52,17 @@ impl Subscribed {
     /// Returns what a session's client wants to hear of, from now on.
     pub(super) fn of(&self, session: &str) -> watch::Receiver<Uris> {
         self.sender(session).subscribe()
+    }
+
+    /// Returns the same as it is now.
+    pub(super) fn now(&self, session: &str) -> Vec<String> {
+        self.0.get(session).map(|uris| uris.borrow().iter().cloned().collect()).unwrap_or_default()
+    }
+
+    pub(super) fn set(&self, session: &str, uri: &str, wanted: bool) {
+        self.sender(session).send_if_modified(|uris| {
+            if wanted { uris.len() < MOST && uris.insert(uri.to_owned()) } else { uris.remove(uri) }
+        });
     }
 
     fn sender(&self, session: &str) -> Arc<watch::Sender<Uris>> {
@@ -78,18 +90,22 @@ impl Door {
             )));
         };
         self.look(visit).await?;
+        if uri.len() > RELAYED_BYTES {
+            return Err(refuse(&Refusal::invalid_params(format!("a URI has at most {RELAYED_BYTES} bytes"))));
+        }
         if wanted
             && !self.tells(&visit.visitor, Some(session), &uri).await.map_err(|error| visit.failed(&error))?
         {
             return Err(refuse(&Refusal::unknown(Sought::Resource, &uri)));
         }
-        let subscribed = self.subscribed.sender(session);
-        if wanted && subscribed.borrow().len() >= MOST {
+        self.recall(session).await;
+        if wanted && self.front.conversations.subscribed.now(session).len() >= MOST {
             return Err(refuse(&Refusal::invalid_params(format!(
                 "a session hears of at most {MOST} resources"
             ))));
         }
-        subscribed.send_if_modified(|uris| if wanted { uris.insert(uri) } else { uris.remove(&uri) });
+        let said = if wanted { Said::Subscribe(uri) } else { Said::Unsubscribe(uri) };
+        self.relay(session, said, None).await;
         Ok(visit.reply(&empty()))
     }
 

@@ -1,0 +1,110 @@
+//! What the client of a session says reaches the node that needs it, wherever it was said.
+//!
+//! Calls go to the session's owner, but a stream stays at the node that its client is connected to: only that one can withhold a part at the
+//! last moment, and go on with another owner. So it is there that cancellations, answers, levels and subscriptions are needed.
+
+use std::time::Duration;
+
+use aesp_cluster::peer::Topic;
+use aesp_mcp::Id;
+use aesp_proto::{
+    Error, Incarnation, RequestId,
+    v1::{
+        CancelInvocationRequest, McpAnswer, McpSessionAsk, McpSessionFound, PeerAsk, mcp_session_ask::Said,
+        peer_ask::Ask,
+    },
+};
+use bytes::Bytes;
+use futures::{StreamExt, stream::FuturesUnordered};
+use prost::Message;
+use serde_json::json;
+use tokio::time::timeout;
+use tracing::debug;
+
+use super::{door::Door, sessions::agent};
+use crate::web::login::Visitor;
+
+/// How long another node may take to say that it has heard.
+const HEARD_WITHIN: Duration = Duration::from_secs(2);
+/// The longest id or URI that goes to all nodes, so that no client fills the links between them.
+pub(super) const RELAYED_BYTES: usize = 4_096;
+
+impl Door {
+    /// Draws the id of a question to a client. It names this node, where the answer is waited for.
+    pub(super) fn question_id(&self) -> String {
+        let context = &self.front.context;
+        format!("aesp-{}-{}", context.ownership.own().0, RequestId::random(&context.entropy))
+    }
+
+    /// Takes an answer: only a client that has the session can answer what it was asked there.
+    pub(super) async fn answered(&self, visitor: &Visitor, session: &str, id: Id, result: Option<&str>) {
+        let Id::Text(id) = id else { return };
+        let Some(node) = id.split('-').nth(1).and_then(|node| node.parse().ok()) else { return };
+        if self.sessions.of(visitor, Some(session)).await.is_ok() {
+            let answer = McpAnswer { id, result_json: result.unwrap_or_default().to_owned() };
+            self.relay(session, Said::Answer(answer), Some(Incarnation(node))).await;
+        }
+    }
+
+    /// Cancels a call, if it runs.
+    pub(super) async fn cancel(&self, visitor: &Visitor, session: &str, id: Id) {
+        let id = json!(id).to_string();
+        if id.len() > RELAYED_BYTES || self.sessions.of(visitor, Some(session)).await.is_err() {
+            return;
+        }
+        let Some(call) = self.relay(session, Said::RequestId(id), None).await else { return };
+        let request =
+            CancelInvocationRequest { session_id: session.to_owned(), invocation_id: call.invocation_id };
+        if let Err(status) = agent(visitor).cancel_invocation(request).await {
+            debug!(code = Error::from_status(&status).code().as_str_name(), "a call was not cancelled");
+        }
+    }
+
+    /// Asks once for what a session's client has said before: this node may not have been there then.
+    pub(super) async fn recall(&self, session: &str) {
+        let conversations = &self.front.conversations;
+        if self.front.context.others.peers().is_none() || conversations.followed.get(session).is_some() {
+            return;
+        }
+        if let Some(known) = Box::pin(self.relay(session, Said::Recall(true), None)).await {
+            conversations.adopt(session, &known);
+        }
+        conversations.followed.insert(session.to_owned(), ());
+    }
+
+    /// Tells this node and then the others, or `only` one, until one has what is looked for.
+    ///
+    /// INVARIANT: the caller has checked whose session it is. The other nodes take its word.
+    pub(super) async fn relay(
+        &self,
+        session: &str,
+        said: Said,
+        only: Option<Incarnation>,
+    ) -> Option<McpSessionFound> {
+        let ask = McpSessionAsk { session_id: session.to_owned(), said: Some(said) };
+        let here = self.front.conversations.hear(&ask);
+        if here.found {
+            return Some(here);
+        }
+        let peers = self.front.context.others.peers()?;
+        let payload = Bytes::from(PeerAsk { ask: Some(Ask::McpSession(ask)) }.encode_to_vec());
+        let mut nodes = peers.connected().borrow().to_vec();
+        nodes.retain(|node| only.is_none_or(|only| only == *node));
+        let mut answers = FuturesUnordered::new();
+        for node in nodes {
+            let answer = peers.request(node, Topic::Forward, payload.clone());
+            answers.push(async move {
+                let heard = timeout(HEARD_WITHIN, answer.ok()?.one()).await.ok()?.ok()?;
+                McpSessionFound::decode(heard).ok()
+            });
+        }
+        while let Some(answer) = answers.next().await {
+            match answer {
+                Some(known) if known.found => return Some(known),
+                Some(_) => {}
+                None => debug!("a node did not hear what the client of an mcp session said"),
+            }
+        }
+        None
+    }
+}
