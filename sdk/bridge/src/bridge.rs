@@ -3,10 +3,7 @@ use std::{collections::BTreeMap, time::Duration};
 use aesp_proto::Entropy;
 use aesp_sdk::{Runtime, RuntimeBuilder, RuntimeHandle};
 use futures::future::join_all;
-use tokio::{
-    sync::watch,
-    time::{Instant, sleep},
-};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
@@ -16,7 +13,8 @@ use crate::{
     pass::tool,
     personal::Personal,
     selection::{Offered, Selection},
-    server::{End, Event, Server},
+    server::{End, Server},
+    supervisor::Supervisor,
 };
 
 /// A server that is bridged, and how.
@@ -35,6 +33,8 @@ pub struct BridgeOptions {
     pub restart_base: Duration,
     /// The longest such pause. A server that lasted longer starts from the shortest again.
     pub restart_longest: Duration,
+    /// How often the server is asked what it has, and how long it may be silent then beyond its calls.
+    pub look_every: Duration,
     /// The source of jitter.
     pub entropy: Entropy,
 }
@@ -50,6 +50,7 @@ impl BridgeOptions {
             exchange: None,
             restart_base: Duration::from_millis(200),
             restart_longest: Duration::from_secs(30),
+            look_every: Duration::from_secs(30),
             entropy: Entropy::from_system(),
         }
     }
@@ -75,17 +76,6 @@ pub(crate) struct Line {
     pub(crate) shared: watch::Receiver<Option<End>>,
     /// The servers of those who bring a credential.
     pub(crate) personal: Option<Personal>,
-}
-
-struct Supervisor {
-    /// Tells it from the others of the bridge.
-    number: usize,
-    options: BridgeOptions,
-    handle: RuntimeHandle,
-    line: watch::Sender<Option<End>>,
-    personal: Option<Personal>,
-    names: Names,
-    offered: BTreeMap<String, Offered>,
 }
 
 /// A server whose Runtime is not there yet.
@@ -130,8 +120,7 @@ impl Bridge {
             };
             let line = watch::Sender::new(server.as_ref().map(Server::end));
             let shown_in = options.shown_in.clone();
-            let personal = shown_in
-                .map(|shown_in| Personal::new(options.upstream.clone(), shown_in, options.exchange.clone()));
+            let personal = shown_in.map(|shown_in| Personal::new(&options, shown_in));
             let way = Line { shared: line.subscribe(), personal: personal.clone() };
             runtime = runtime.tools(offered.iter().map(|(name, behind)| tool(name, behind, way.clone())));
             begun.push(Begun { options, server, offered, line, personal });
@@ -171,113 +160,5 @@ impl Bridge {
         let all = servers.into_iter().map(|(supervisor, server)| supervisor.supervise(server, stop.clone()));
         let (outcome, _) = tokio::join!(serving, join_all(all));
         outcome.map_err(Error::from)
-    }
-}
-
-impl Supervisor {
-    /// Keeps a server running until told to stop, and the offered tools in step with it.
-    async fn supervise(mut self, begun: Option<Server>, stop: CancellationToken) {
-        let mut server = match begun {
-            Some(server) => server,
-            None => tokio::select! {
-                started = self.restart(false) => started,
-                () = stop.cancelled() => return,
-            },
-        };
-        loop {
-            let started = Instant::now();
-            if !self.attend(&mut server, &stop).await {
-                self.line.send_replace(None);
-                server.stop().await;
-                return;
-            }
-            self.line.send_replace(None);
-            warn!(program = self.options.upstream.name(), "mcp server ended, it is started again");
-            let lasted = started.elapsed() >= self.options.restart_longest;
-            tokio::select! {
-                again = self.restart(lasted) => server = again,
-                () = stop.cancelled() => return,
-            }
-        }
-    }
-
-    /// Attends to a server that runs; returns whether it ended by itself.
-    async fn attend(&mut self, server: &mut Server, stop: &CancellationToken) -> bool {
-        loop {
-            let event = tokio::select! {
-                () = stop.cancelled() => return false,
-                event = server.next() => event,
-            };
-            if matches!(event, Event::Ended) {
-                return true;
-            }
-            if let Err(error) = self.synchronise(server).await {
-                warn!(%error, "the changed tools could not be listed");
-            }
-        }
-    }
-
-    async fn restart(&mut self, lasted: bool) -> Server {
-        let mut failures = u32::from(!lasted);
-        loop {
-            sleep(self.pause(failures)).await;
-            let attempt = async {
-                let server = Server::start(&self.options.upstream).await?;
-                self.synchronise(&server).await?;
-                Ok::<_, Error>(server)
-            };
-            match attempt.await {
-                Ok(server) => {
-                    self.line.send_replace(Some(server.end()));
-                    return server;
-                }
-                Err(error) => {
-                    warn!(%error, failures, "mcp server could not be started again");
-                    self.withdraw_all();
-                    failures += 1;
-                }
-            }
-        }
-    }
-
-    /// Returns between half and all of the pause that is due, so that many bridges do not start at once.
-    fn pause(&self, failures: u32) -> Duration {
-        let full =
-            self.options.restart_base.saturating_mul(1 << failures.min(20)).min(self.options.restart_longest);
-        let half = full / 2;
-        let spread = u64::try_from(half.as_micros()).unwrap_or(u64::MAX).max(1);
-        half + Duration::from_micros(self.options.entropy.below(spread))
-    }
-
-    /// Offers what the server has now and withdraws what it has no longer. A tool that is another under its old name is offered as that: the
-    /// Host refuses it until its contract is made anew.
-    async fn synchronise(&mut self, server: &Server) -> Result<(), Error> {
-        let now = self.names.claim(self.number, self.options.selection.apply(&server.list().await?));
-        let is_same = |name: &String, before: &Offered| now.get(name) == Some(before);
-        let gone: Vec<_> = self
-            .offered
-            .iter()
-            .filter(|(name, before)| !is_same(name, before))
-            .map(|(name, _)| name.clone())
-            .collect();
-        let new = now.iter().filter(|(name, behind)| self.offered.get(*name) != Some(behind));
-        let way = Line { shared: self.line.subscribe(), personal: self.personal.clone() };
-        let new: Vec<_> = new.map(|(name, behind)| tool(name, behind, way.clone())).collect();
-        if !gone.is_empty() {
-            warn!(program = self.options.upstream.name(), tools = ?gone, "the mcp server has these tools no longer, or has changed them");
-            self.handle.withdraw(&gone, "the MCP server no longer has them, or has changed them");
-        }
-        if !new.is_empty() {
-            self.handle.offer(new);
-        }
-        self.offered = now;
-        Ok(())
-    }
-
-    fn withdraw_all(&mut self) {
-        let all: Vec<_> = std::mem::take(&mut self.offered).into_keys().collect();
-        if !all.is_empty() {
-            self.handle.withdraw(&all, "the MCP server does not start");
-        }
     }
 }

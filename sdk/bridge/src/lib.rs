@@ -8,6 +8,7 @@ mod convert;
 mod desk;
 mod error;
 mod exchange;
+mod inventory;
 mod late;
 mod list;
 mod listener;
@@ -17,7 +18,9 @@ mod personal;
 mod selection;
 mod server;
 mod stderr;
+mod supervisor;
 mod upstream;
+mod workload;
 
 pub use aesp_mcp::Abilities;
 pub use bridge::{Bridge, BridgeOptions};

@@ -1,6 +1,6 @@
 //! What the Host calls, passed on to the server behind it. When a call's future is dropped, the server hears that it was cancelled.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use aesp_mcp::Feature;
 use aesp_sdk::{CallContext, Chunks, Tool, ToolFailure};
@@ -23,8 +23,15 @@ const RESTART_WAIT: Duration = Duration::from_secs(5);
 
 pub(crate) type Outcome = Result<Value, ToolFailure>;
 
+/// The way to a server, for the one thing that was offered under this fingerprint.
+struct Pinned {
+    line: Line,
+    fingerprint: String,
+}
+
 /// Makes the tool that passes calls on to the server.
 pub(crate) fn tool(name: &str, behind: &Offered, line: Line) -> Tool {
+    let line = Arc::new(Pinned { line, fingerprint: behind.fingerprint.clone() });
     let (original, completes) = (behind.original.clone(), behind.completes.clone());
     let tool = match behind.feature {
         Feature::Tool => {
@@ -53,9 +60,10 @@ pub(crate) fn tool(name: &str, behind: &Offered, line: Line) -> Tool {
 }
 
 /// Returns our end of the line to the server: the caller's own, if there is one for it.
-async fn server(context: &CallContext, line: &Line) -> Result<End, ToolFailure> {
+async fn server(context: &CallContext, pinned: &Pinned) -> Result<End, ToolFailure> {
+    let Pinned { line, fingerprint } = pinned;
     if let (Some(personal), Some(credential)) = (&line.personal, &context.credential) {
-        return personal.end(credential).await;
+        return personal.end(context, credential, fingerprint).await;
     }
     let unavailable = || {
         ToolFailure::of_type(
@@ -80,7 +88,7 @@ fn object(args: Value) -> Result<Map<String, Value>, ToolFailure> {
     Ok(args)
 }
 
-async fn call(context: CallContext, original: String, args: Value, line: Line) -> Outcome {
+async fn call(context: CallContext, original: String, args: Value, line: Arc<Pinned>) -> Outcome {
     let args = object(args)?;
     let server = server(&context, &line).await?;
     tracing::debug!(tool = original, dispatch = %context.dispatch_id, "call is passed to the mcp server");
@@ -97,7 +105,7 @@ async fn call(context: CallContext, original: String, args: Value, line: Line) -
     server.attend(&context, begun.boxed()).await
 }
 
-async fn prompt(context: CallContext, original: String, args: Value, line: Line) -> Outcome {
+async fn prompt(context: CallContext, original: String, args: Value, line: Arc<Pinned>) -> Outcome {
     let args = object(args)?;
     let server = server(&context, &line).await?;
     let mut request = GetPromptRequestParams::new(original).with_arguments(args);
@@ -140,7 +148,7 @@ async fn complete(
     context: CallContext,
     completes: BTreeMap<String, (Feature, String)>,
     args: Value,
-    line: Line,
+    line: Arc<Pinned>,
 ) -> Outcome {
     let of = match completes.get(&text(&args, "contract")) {
         Some((Feature::Prompt, name)) => Reference::for_prompt(name),

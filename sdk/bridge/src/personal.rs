@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use aesp_sdk::ToolFailure;
+use aesp_sdk::{CallContext, ToolFailure};
 use secrecy::{ExposeSecret, SecretString};
 use sha2::{Digest, Sha256};
 use tokio::{
@@ -17,7 +17,7 @@ use tokio_util::task::AbortOnDropHandle;
 use tracing::warn;
 
 use crate::{
-    Error, Exchange, Upstream,
+    BridgeOptions, Error, Exchange, Upstream,
     server::{End, Server},
 };
 
@@ -37,6 +37,7 @@ struct Known {
     /// The header or variable that shows the credential.
     shown_in: String,
     exchange: Option<Exchange>,
+    look_every: Duration,
     servers: Mutex<HashMap<Key, Held>>,
 }
 
@@ -66,19 +67,41 @@ impl Held {
 }
 
 impl Personal {
-    pub(crate) fn new(upstream: Upstream, shown_in: String, exchange: Option<Exchange>) -> Self {
-        Self(Arc::new(Known { upstream, shown_in, exchange, servers: Mutex::default() }))
+    pub(crate) fn new(options: &BridgeOptions, shown_in: String) -> Self {
+        let BridgeOptions { upstream, exchange, look_every, .. } = options.clone();
+        Self(Arc::new(Known { upstream, shown_in, exchange, look_every, servers: Mutex::default() }))
     }
 
-    /// Returns our end of the line to the caller's own server.
-    pub(crate) async fn end(&self, credential: &SecretString) -> Result<End, ToolFailure> {
-        let key = Sha256::digest(credential.expose_secret()).into();
-        let server = self.held(key)?;
-        match server.get_or_try_init(|| self.0.start(key, credential)).await {
-            Ok(started) => Ok(started.end().keeping(Arc::clone(&server))),
-            Err(error) => {
-                warn!(program = self.0.upstream.name(), %error, "mcp server does not start for a caller");
-                let message = "the MCP server does not start with your credential; the tool did not run";
+    /// Returns our end of the line to the caller's own server, if that has what was offered under this fingerprint.
+    pub(crate) async fn end(
+        &self,
+        context: &CallContext,
+        credential: &SecretString,
+        fingerprint: &str,
+    ) -> Result<End, ToolFailure> {
+        let key: Key = Sha256::digest(credential.expose_secret()).into();
+        let (server, program) = (self.held(key)?, self.0.upstream.name());
+        let started = server.get_or_try_init(|| self.0.start(key, credential)).await.map_err(|error| {
+            warn!(program, %error, "mcp server does not start for a caller");
+            let message = "the MCP server does not start with your credential; the tool did not run";
+            ToolFailure::of_type(ToolFailure::UNAVAILABLE, message)
+        })?;
+        let end = started.end().keeping(Arc::clone(&server));
+        if end.continues(context) {
+            return Ok(end);
+        }
+        match Box::pin(started.has(fingerprint, self.0.look_every)).await {
+            Some(true) => Ok(end),
+            Some(false) => {
+                warn!(program, fingerprint, "a caller's mcp server lacks a tool, or has changed it");
+                let message = "with your credential the MCP server lacks this tool, or has changed it";
+                Err(ToolFailure::of_type(ToolFailure::NOT_FOUND, message))
+            }
+            None => {
+                warn!(program, "a caller's mcp server does not list its tools, it is replaced");
+                // Calls that run keep it until they end.
+                self.0.servers().retain(|_, held| !Arc::ptr_eq(&held.server, &server));
+                let message = "the MCP server does not say which tools it has; the tool did not run";
                 Err(ToolFailure::of_type(ToolFailure::UNAVAILABLE, message))
             }
         }
@@ -158,7 +181,8 @@ mod tests {
 
     #[tokio::test]
     async fn the_longest_idle_makes_room_and_none_that_is_in_use() {
-        let personal = Personal::new(McpCommand::new(["false"]).unwrap().into(), "TOKEN".into(), None);
+        let personal =
+            Personal::new(&BridgeOptions::new(McpCommand::new(["false"]).unwrap()), "TOKEN".into());
         let mut running: Vec<_> =
             (0..=u8::MAX).take(MOST).map(|number| personal.held([number; 32]).unwrap()).collect();
         let newcomer = [u8::MAX; 32];

@@ -4,9 +4,10 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use aesp_mcp::Abilities;
 use aesp_sdk::CallContext;
-use futures::future::BoxFuture;
+use futures::{FutureExt as _, future::BoxFuture};
 use http::{HeaderName, HeaderValue};
 use rmcp::{
+    ClientCacheConfig,
     model::{ErrorCode, InputResponses, ProtocolVersion, ServerCapabilities},
     service::{
         ClientLifecycleMode, Peer, QuitReason, RoleClient, ServiceError, serve_client_with_lifecycle_and_ct,
@@ -19,14 +20,17 @@ use rmcp::{
 use secrecy::ExposeSecret;
 use serde_json::{Value, json};
 use tokio::{
-    sync::{Notify, OnceCell, broadcast},
+    sync::{Mutex, Notify, OnceCell, broadcast},
     task::{JoinError, JoinHandle},
     time::timeout,
 };
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tracing::{debug, warn};
 
-use crate::{Error, Upstream, desk::Desk, listener::Listener, pass::Outcome, stderr};
+use crate::{
+    Error, Upstream, desk::Desk, inventory::Inventory, listener::Listener, pass::Outcome, stderr,
+    workload::Workload,
+};
 
 /// How long a server may take to introduce itself and to list its tools.
 const START_LIMIT: Duration = Duration::from_secs(30);
@@ -45,6 +49,7 @@ pub(crate) struct End {
     pub(crate) updated: broadcast::Sender<String>,
     /// Where calls wait for what it asks; only if it may ask, and asks while it works.
     desk: Option<Desk>,
+    workload: Workload,
     /// Keeps a caller's own server for as long as something goes on there.
     _kept: Option<Arc<OnceCell<Server>>>,
 }
@@ -68,10 +73,17 @@ impl End {
         (Some(answers.responses.clone().into_iter().collect()), answers.state.clone())
     }
 
+    /// Tells whether a call only brings the answer that the server waits for within an earlier one.
+    pub(crate) fn continues(&self, context: &CallContext) -> bool {
+        self.desk.is_some() && context.answers.state.is_some()
+    }
+
     /// Waits until the server has done what is asked of it.
     pub(crate) async fn attend(&self, context: &CallContext, begun: BoxFuture<'static, Outcome>) -> Outcome {
+        let working = self.workload.begin();
         match &self.desk {
-            Some(desk) => desk.attend(context, begun).await,
+            // The server is at it also while it waits for its caller's answer.
+            Some(desk) => desk.attend(context, begun.inspect(move |_| drop(working)).boxed()).await,
             None => begun.await,
         }
     }
@@ -85,6 +97,7 @@ pub(crate) struct Server {
     stop: DropGuard,
     program: String,
     may_ask: Abilities,
+    inventory: Mutex<Inventory>,
 }
 
 /// What happens to a server by itself.
@@ -172,7 +185,15 @@ impl Server {
             .await
             .map_err(|_| Error::Silent { program: program.clone(), limit: START_LIMIT })?
             .map_err(|source| Error::Handshake { program: program.clone(), source: Box::new(source) })?;
-        let mut end = End { peer: service.peer().clone(), updated, desk: None, _kept: None };
+        // A list from the library's cache would hide that the server has changed, or fails.
+        service.peer().set_response_cache_config(ClientCacheConfig::disabled()).await;
+        let mut end = End {
+            peer: service.peer().clone(),
+            updated,
+            desk: None,
+            workload: Workload::default(),
+            _kept: None,
+        };
         end.desk = (may_ask != Abilities::default() && !end.is_newest()).then_some(desk);
         Ok(Self {
             end,
@@ -181,6 +202,7 @@ impl Server {
             stop: stop.drop_guard(),
             program,
             may_ask,
+            inventory: Mutex::default(),
         })
     }
 
@@ -197,7 +219,23 @@ impl Server {
             .map_err(|source| Error::List { program: self.program.clone(), source })
     }
 
-    async fn everything(&self) -> Result<Value, ServiceError> {
+    /// See [`Inventory::has`].
+    pub(crate) async fn has(&self, fingerprint: &str, period: Duration) -> Option<bool> {
+        self.inventory.lock().await.has(self, fingerprint, period).await
+    }
+
+    /// Tells, once, whether it has said that it has something else.
+    pub(crate) fn has_changed(&self) -> bool {
+        self.changed.notified().now_or_never().is_some()
+    }
+
+    /// Waits for the calls that it works on now.
+    pub(crate) async fn done(&self) {
+        self.end.workload.done().await;
+    }
+
+    /// As [`list`](Self::list), however long it takes.
+    pub(crate) async fn everything(&self) -> Result<Value, ServiceError> {
         let peer = &self.end.peer;
         let capabilities = peer.peer_info().map(|info| info.capabilities.clone()).unwrap_or_default();
         let mut list = json!({

@@ -3,6 +3,7 @@
 mod peers;
 #[path = "../../rust/tests/stub/mod.rs"]
 mod stub;
+mod supervision;
 
 use std::{
     fs,
