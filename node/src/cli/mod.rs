@@ -91,6 +91,9 @@ enum Command {
     /// Contracts of tools.
     #[command(subcommand)]
     Tool(tool::Tool),
+    /// Make drafts of contracts from what others declare; the same as `tool import`.
+    #[command(subcommand)]
+    Import(tool::Import),
     /// What accounts may do.
     #[command(subcommand)]
     Role(role::Role),
@@ -206,6 +209,7 @@ async fn run(cli: Cli, build: Build) -> Result<(), Failure> {
         Command::Dev(command) => Box::pin(command.run(&ctx)).await,
         Command::Tenant(command) => command.run(&ctx).await,
         Command::Tool(command) => command.run(&ctx).await,
+        Command::Import(command) => command.run(&ctx).await,
         Command::Role(command) => command.run(&ctx).await,
         Command::Access(command) => command.run(&ctx).await,
         Command::Approval(command) => command.run(&ctx).await,

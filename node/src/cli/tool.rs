@@ -256,7 +256,7 @@ impl Tool {
 }
 
 impl Import {
-    async fn run(self, ctx: &Context) -> Result<(), Failure> {
+    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let tenant_id = ctx.tenant();
         let mut catalog = ctx.client()?.catalog();
         let answer = match self {

@@ -111,6 +111,10 @@ async fn foreign_names_pages_and_messages_come_no_further_than_the_door() {
         let shared = response.headers().get("access-control-allow-origin").is_some();
         assert_eq!(shared, status == 200, "{name}: {value}");
     }
+    let mut older = body.clone();
+    older["params"]["protocolVersion"] = json!("2025-06-18");
+    let offered: Value = client.post().json(&older).send().await.unwrap().json().await.unwrap();
+    assert_eq!(offered["result"]["protocolVersion"], "2025-11-25", "{offered}");
     let form =
         client.post().header("content-type", "text/plain").body(body.to_string()).send().await.unwrap();
     assert_eq!(form.status(), 415);
@@ -118,9 +122,12 @@ async fn foreign_names_pages_and_messages_come_no_further_than_the_door() {
     let long =
         client.post().json(&json!({ "jsonrpc": "2.0", "id": 1, "method": long })).send().await.unwrap();
     assert_eq!(long.status(), 413);
-    for (body, code) in
-        [("[]", -32_600), ("{", -32_700), (r#"{"jsonrpc":"2.0","id":null,"method":"tools/list"}"#, -32_600)]
-    {
+    for (body, code) in [
+        ("[]", -32_600),
+        (r#"[{"jsonrpc":"2.0","id":1,"method":"tools/list"}]"#, -32_600),
+        ("{", -32_700),
+        (r#"{"jsonrpc":"2.0","id":null,"method":"tools/list"}"#, -32_600),
+    ] {
         let request = client.post().header("content-type", "application/json");
         let response = request.header("mcp-protocol-version", STATELESS).body(body).send().await.unwrap();
         assert_eq!(response.status(), 400, "{body}");

@@ -27,7 +27,7 @@ for line in sys.stdin:
     elif ask["method"] == "tools/list":
         answer = {"tools": tools}
     else:
-        answer = {"content": [{"type": "text", "text": os.environ.get("TOKEN", "nobody's") + ", " + network()}]}
+        answer = {"content": [{"type": "text", "text": os.environ.get("TOKEN", "nobody's") + ", " + network() + ", " + os.environ["SHARED"]}]}
     print(json.dumps({"jsonrpc": "2.0", "id": ask["id"], "result": answer}), flush=True)
 "#;
 
@@ -47,8 +47,7 @@ async fn the_command_line_imports_confines_and_runs_a_server_with_its_callers_cr
     };
     let administrator = world.host.administrator_key();
     let server = file("server.py", SERVER);
-    let asked =
-        ["tool", "import", "mcp", "--prefix", "my_", "--may-ask", "elicitation", "--from-server", "--"];
+    let asked = ["import", "mcp", "--prefix", "my_", "--may-ask", "elicitation", "--from-server", "--"];
     let imported = aesp(administrator, &[&asked[..], &["python3", &server]].concat()).await;
     let drafts = imported["drafts"].as_array().unwrap();
     assert_eq!(drafts.len(), 2, "it has more tools for who can be asked: {imported}");
@@ -64,8 +63,10 @@ async fn the_command_line_imports_confines_and_runs_a_server_with_its_callers_cr
     let documented = format!("{{\"name\"{}", documented.split_once("```").unwrap().0);
     aesp(administrator, &["tool", "create", "-f", &file("handbook.json", &documented)]).await;
 
+    let shared = file("shared", "by reference");
     let servers = format!(
-        "[[servers]]\ncommand = [\"python3\", {server:?}]\nprefix = \"my_\"\nnetwork = false\ncredential_in = \"TOKEN\"\n"
+        "[[servers]]\ncommand = [\"python3\", {server:?}]\nprefix = \"my_\"\nnetwork = false\ncredential_in = \"TOKEN\"\n\
+         secrets = {{ SHARED = \"file:{shared}\" }}\n"
     );
     let mut bridge = world.host.command();
     bridge.env("AESP_CLIENT_CERT", &world.certificate.certificate);
@@ -76,7 +77,7 @@ async fn the_command_line_imports_confines_and_runs_a_server_with_its_callers_cr
     aesp(&world.agent.api_key, &["credential", "set", "tools", "-f", &file("token", "s3cr3t\n")]).await;
     let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
     let read = calls(&client, "my_read", json!({})).await;
-    assert_eq!(read["content"][0]["text"], "s3cr3t, no network", "{read}");
+    assert_eq!(read["content"][0]["text"], "s3cr3t, no network, by reference", "{read}");
     let listed = aesp(&world.agent.api_key, &["credential", "list"]).await;
     assert!(listed.to_string().contains("tools") && !listed.to_string().contains("s3cr3t"), "{listed}");
 }

@@ -82,6 +82,17 @@ async fn an_administrator_pages_and_compares() {
         rest.request(Method::GET, "/v1/tenants/globex").header(header::IF_NONE_MATCH, tenant.header("etag"));
     let known = Answer::read(known.send().await.unwrap()).await.unwrap();
     assert_eq!((known.status, known.body), (StatusCode::NOT_MODIFIED, Value::Null));
+
+    let setting = "/v1/config/sessions.default_ttl_seconds";
+    let set = |value: &str| {
+        rest.request(Method::PUT, setting).json(&json!({ "tenant_id": "globex", "value": value }))
+    };
+    assert_eq!(set("600").send().await.unwrap().status(), 200);
+    let read = rest.get(&format!("{setting}?tenant_id=globex")).await.unwrap();
+    for (value, status) in [("700", 200), ("800", 412)] {
+        let changed = set(value).header(header::IF_MATCH, read.header("etag")).send().await.unwrap();
+        assert_eq!(changed.status(), status, "{value}");
+    }
 }
 
 #[tokio::test]
