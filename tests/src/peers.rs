@@ -76,6 +76,9 @@ pub fn sdk_python() -> anyhow::Result<PathBuf> {
 /// # Errors
 /// When it can't be built.
 pub async fn install_python_sdk(folder: &Path) -> anyhow::Result<()> {
+    // Each build generates into the same sources, and tests run side by side.
+    let turn = std::fs::File::open(concat!(env!("CARGO_MANIFEST_DIR"), "/../sdk/python/pyproject.toml"))?;
+    turn.lock()?;
     let mut pip = Command::new(sdk_python()?);
     pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check"]);
     pip.args(["--no-deps", "--no-build-isolation", "--target"]).arg(folder);

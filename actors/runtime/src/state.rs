@@ -225,12 +225,15 @@ impl<R> State<R> {
         available.retain(|contract| terms.registration.allows_contract(&contract.name));
         available.sort_by(|a, b| (&a.name, &a.version, &a.digest).cmp(&(&b.name, &b.version, &b.digest)));
         available.dedup();
+        let develops = matches!(terms.tenants[..], [tenant] if self.directory.development(tenant));
+        let mode = develops.then(|| ("runtime.mode".to_owned(), "DEVELOPMENT".to_owned()));
         let response = AnnounceRuntimeResponse {
             connection_id: self.id.to_string(),
             available_contracts: available,
             correlation_id: self.id.to_string(),
             negotiated_level: terms.level.into(),
             enabled_features: terms.features.clone(),
+            feature_config: mode.into_iter().collect(),
             negotiated_version: VERSION.to_owned(),
             available_features: FEATURES.map(str::to_owned).to_vec(),
             lease_ms: millis(self.limits.lease),

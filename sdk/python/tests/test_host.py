@@ -8,10 +8,12 @@ import sys
 from pathlib import Path
 
 import pytest
-from greeter import greet
+from greeter import count, greet
+from stub import soon
 
 import aesp
 from aesp import AespError, sync
+from aesp.testing import DevelopmentHost
 
 SOURCE = Path(aesp.__file__).parents[1]
 
@@ -32,6 +34,20 @@ async def test_a_function_becomes_a_governed_tool(host, greeter):
         assert stream.result.content is None
         assert (await session.call("outer")).content == "Hello, you!"
         assert (await session.run(greet, {"name": "here"})).content["text"] == "Hello, here!"
+
+
+@pytest.mark.usefixtures("host")  # Skipped with it.
+async def test_in_development_a_function_is_called_without_a_contract():
+    with DevelopmentHost(greet) as host:
+        runtime = host.runtime()
+        runtime.register("", count)
+        run = asyncio.create_task(runtime.run())
+        await soon(runtime.until(lambda status: len(status.registered) == 2))
+        async with host.client() as client, client.session() as session:
+            assert (await session.call("greet", {"name": "Ada"})).content["text"] == "Hello, Ada!"
+            assert [n async for n in session.stream("count", {"to": 2})] == [0, 1]
+        runtime.drain()
+        await soon(run)
 
 
 async def test_a_blocking_agent(host, greeter):

@@ -60,6 +60,7 @@ export class Link {
   #held: { readonly since: number; readonly call: ToolCall }[] = [];
   #patience: NodeJS.Timeout | undefined;
   #rejections = 0;
+  readonly #develops: boolean;
   /** The heartbeat that was sent after the word that it leaves; once answered, no call is on its way any more. */
   #leaving: bigint | undefined;
   #lastWordAnswered = false;
@@ -79,6 +80,7 @@ export class Link {
     });
     this.#lease = new Lease(announced.leaseMs, performance.now(), Math.random());
     this.#heartbeatMs = announced.heartbeatMs || DEFAULT_HEARTBEAT_MS;
+    this.#develops = announced.featureConfig["runtime.mode"] === "DEVELOPMENT";
     void this.ended.then(() => this.#close());
     this.#introduce(announced.connectionId);
   }
@@ -280,7 +282,11 @@ export class Link {
     const fulfilled = [...status.fulfilled].filter((tool) => !refused.some((name) => sameTool(name, tool)));
     const rejected = [...status.rejected].filter(([name]) => !answer.fulfilled.some((tool) => sameTool(name, tool)));
     for (const { name, reason } of answer.rejected) {
-      if (status.rejected.get(name) !== reason) console.warn(`the Host does not let this Runtime fulfil ${name}: ${reason}`);
+      const tool = this.shared.tools.get(name);
+      if (this.#develops && tool && !status.rejected.has(name)) {
+        console.warn(`DEVELOPMENT: ${name} is served under its own draft: ${reason}`);
+        this.send(this.shared.registration("", new Map([[name, tool]])));
+      } else if (status.rejected.get(name) !== reason) console.warn(`the Host does not let this Runtime fulfil ${name}: ${reason}`);
       rejected.push([name, reason]);
     }
     this.shared.board.change({ fulfilled: new Set([...fulfilled, ...answer.fulfilled]), rejected: new Map(rejected) });
@@ -296,6 +302,7 @@ export class Link {
   #registered(answer: RegisterToolsResponse): void {
     const { registered, notRegistered } = this.shared.board.status;
     const refused = new Map(answer.rejected.map(({ name, reason }) => [name, reason]));
+    for (const [name, reason] of refused) console.warn(`the Host does not register ${name}: ${reason}`);
     this.shared.board.change({
       registered: new Set([...[...registered].filter((name) => !refused.has(name)), ...answer.registered]),
       notRegistered: new Map([...[...notRegistered].filter(([name]) => !answer.registered.includes(name)), ...refused]),

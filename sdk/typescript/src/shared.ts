@@ -79,7 +79,8 @@ export class Shared {
 
   #tool(call: ToolCall): Tool | undefined {
     const { name = "", version = "" } = call.call ?? {};
-    const own = this.registered.get(call.sessionId)?.get(name);
+    // Under no session is what every session has.
+    const own = this.registered.get(call.sessionId)?.get(name) ?? this.registered.get("")?.get(name);
     return own ?? this.tools.get(`${name}@${version}`) ?? this.tools.get(name);
   }
 
@@ -154,6 +155,8 @@ export class Shared {
 
   offer(tools: readonly Tool[]): void {
     for (const tool of tools) this.tools.set(tool.offeredAs, tool);
+    const rejected = [...this.board.status.rejected].filter(([name]) => !tools.some((tool) => tool.offeredAs === name));
+    this.board.change({ rejected: new Map(rejected) });
     this.#tellAll(this.fulfill(tools.map((tool) => tool.offeredAs)));
   }
 

@@ -13,6 +13,7 @@ import { Runtime, type RuntimeOptions } from "./runtime.js";
 import { contractFile, type Tool } from "./tool.js";
 
 const TENANT = "test";
+const LISTENERS = ["grpc", "https", "metrics"].flatMap((name) => [`--listen-${name}`, "127.0.0.1:0"]);
 
 /**
  * A Host with one tenant, in which the contracts of some tools are active, and an agent who may call every tool.
@@ -23,6 +24,8 @@ export class Host {
   readonly #folder = mkdtempSync(join(tmpdir(), "aesp-test-"));
   readonly #pki = join(this.#folder, "data/pki");
   readonly #environment: NodeJS.ProcessEnv = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("AESP_")));
+  #ca = join(this.#pki, "ca.pem");
+  #worker = { id: "worker", certificate: join(this.#pki, "worker.pem"), key: join(this.#pki, "worker.key") };
   #node: ChildProcess | undefined;
   /** Where it takes gRPC. */
   url = "";
@@ -31,13 +34,23 @@ export class Host {
 
   private constructor(private readonly tools: readonly Tool[]) {}
 
-  static async start(...tools: readonly Tool[]): Promise<Host> {
+  static start(...tools: readonly Tool[]): Promise<Host> {
     const host = new Host(tools);
+    return host.#after(host.#start());
+  }
+
+  /** Starts `aesp dev` instead: no contract is active, and a Runtime's tools are called under their own drafts. Its tenant is `dev`. */
+  static development(...tools: readonly Tool[]): Promise<Host> {
+    const host = new Host(tools);
+    return host.#after(host.#develop());
+  }
+
+  async #after(start: Promise<void>): Promise<Host> {
     try {
-      await host.#start();
-      return host;
+      await start;
+      return this;
     } catch (error) {
-      await host.stop();
+      await this.stop();
       throw error;
     }
   }
@@ -50,13 +63,13 @@ export class Host {
 
   /** Returns a client that is the agent. */
   client(options: ClientOptions = {}): Client {
-    return new Client({ endpoints: [this.url], ca: join(this.#pki, "ca.pem"), apiKey: this.apiKey, ...options });
+    return new Client({ endpoints: [this.url], ca: this.#ca, apiKey: this.apiKey, ...options });
   }
 
   /** Returns a Runtime with the tools. */
   runtime(options: RuntimeOptions = {}): Runtime {
-    const [ca, certificate, key] = ["ca.pem", "worker.pem", "worker.key"].map((file) => join(this.#pki, file));
-    return new Runtime("worker", this.tools, { endpoints: [this.url], ca, certificate, key, ...options });
+    const { id, certificate, key } = this.#worker;
+    return new Runtime(id, this.tools, { endpoints: [this.url], ca: this.#ca, certificate, key, ...options });
   }
 
   /** Runs the command line as the platform's administrator, and returns what it answers. */
@@ -70,8 +83,7 @@ export class Host {
   }
 
   async #start(): Promise<void> {
-    const listeners = ["grpc", "https", "metrics"].flatMap((name) => [`--listen-${name}`, "127.0.0.1:0"]);
-    const made = this.command(["init", "--data-dir", join(this.#folder, "data"), ...listeners]);
+    const made = this.command(["init", "--data-dir", join(this.#folder, "data"), ...LISTENERS]);
     const config = String(made["config"]);
     this.#node = spawn(binary(), ["node", "--config", config], { env: this.#environment, stdio: ["ignore", "ignore", "pipe"] });
     this.url = `https://localhost:${await port(this.#node)}`;
@@ -89,6 +101,20 @@ export class Host {
     // So that tools may call others.
     this.#account("worker");
     this.command(["account", "bind-certificate", "worker", "--identity", identity, "--tenant", TENANT]);
+  }
+
+  async #develop(): Promise<void> {
+    // What it stores goes with our folder, however it ends.
+    const env = { ...this.#environment, TMPDIR: this.#folder };
+    const node = spawn(binary(), ["dev", "--output", "json", ...LISTENERS], { env, stdio: ["ignore", "pipe", "inherit"] });
+    await once(node, "spawn");
+    this.#node = node;
+    const ready = await createInterface({ input: node.stdout })[Symbol.asyncIterator]().next();
+    if (ready.done) throw new Error("aesp dev ended: see its standard error");
+    const told = JSON.parse(ready.value).environment;
+    [this.url, this.apiKey, this.#ca] = [told.AESP_ENDPOINT, told.AESP_API_KEY, told.AESP_CA];
+    this.#worker = { id: told.AESP_RUNTIME_ID, certificate: told.AESP_CLIENT_CERT, key: told.AESP_CLIENT_KEY };
+    Object.assign(this.#environment, { AESP_ENDPOINT: this.url, AESP_CA: this.#ca, AESP_API_KEY: told.AESP_ADMINISTRATOR_API_KEY });
   }
 
   #account(name: string): string {

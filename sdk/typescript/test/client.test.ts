@@ -109,3 +109,26 @@ test("what can't be used is refused at once, with the next step", () => {
     assert.throws(() => new Client({ endpoints, ...options }), { code: "CONFIGURATION_ERROR" });
   }
 });
+
+test("a token is renewed before it ends, and by the key when that is refused", { timeout: 20_000 }, async (t) => {
+  const host = await node();
+  host.refreshToken = "first";
+  const session = await client([host]).resume("ses_1");
+  const shown = async () => {
+    await session.call("echo", {});
+    return host.of("Invoke").at(-1)?.token;
+  };
+  const now = performance.now.bind(performance);
+  let ahead = 50 * 60_000;
+  t.mock.method(performance, "now", () => now() + ahead);
+  assert.equal(await shown(), "Bearer login-1", "nobody waits for the renewal");
+  while ((await shown()) !== "Bearer renewed") t.signal.throwIfAborted();
+
+  host.refusals.set("RefreshToken", [refusal("INVALID_CREDENTIALS", {})]);
+  ahead += 61 * 60_000;
+  assert.equal(await shown(), "Bearer login-2");
+  assert.deepEqual(
+    host.of("RefreshToken").map(({ what }) => what),
+    ["first", "second"],
+  );
+});

@@ -53,6 +53,31 @@ test("a function becomes a governed tool", async () => {
   assert.deepEqual((await session.run(greet, ada)).content, { text: "Hello, Ada!" });
 });
 
+test("in development a function is called without a contract", { timeout: 60_000 }, async (t) => {
+  const host = await Host.development(greet);
+  const [runtime, client] = [host.runtime(), host.client()];
+  const run = runtime.run();
+  t.after(async () => {
+    client.close();
+    runtime.drain();
+    await run;
+    await host.stop();
+  });
+  const [own, other] = [await client.session(), await client.session()];
+  const named = (name: string) =>
+    tool(
+      { name, description: "Says its name.", parameters: { type: "object" }, returns: { type: "string" }, effects: "read_only" },
+      () => name,
+    );
+  runtime.register("", named("everywhere"));
+  runtime.register(own.id, named("here"));
+  await runtime.until(({ registered }) => registered.size === 3);
+  assert.deepEqual((await other.call("greet", ada)).content, { text: "Hello, Ada!" });
+  assert.equal((await other.call("everywhere", {})).content, "everywhere");
+  assert.equal((await own.call("here", {})).content, "here");
+  await assert.rejects(other.call("here", {}), { code: "TOOL_NOT_FOUND" });
+});
+
 test("OpenAI, Anthropic, Gemini and LangChain call it", async () => {
   const said = '{"text":"Hello, Ada!"}';
   const parameters = greet.contract.parameters;

@@ -78,6 +78,8 @@ export class Stub {
   readonly #runtimes = new EventEmitter();
   readonly #arrivals = on(this.#runtimes, "runtime");
   url = "";
+  /** What a login gives for its renewal. */
+  refreshToken = "";
 
   static async start(pki: Pki): Promise<Stub> {
     const stub = new Stub();
@@ -89,7 +91,14 @@ export class Stub {
       return create(InvokeResponseSchema, { invocationId, result, eventId: "evt" });
     });
     stub.#unary(EnterpriseAuthenticationService.method.authenticateServiceAccount, "apiKey", () =>
-      create(TokenResponseSchema, { accessToken: `login-${stub.of("AuthenticateServiceAccount").length}`, expiresInSeconds: 3600 }),
+      create(TokenResponseSchema, {
+        accessToken: `login-${stub.of("AuthenticateServiceAccount").length}`,
+        refreshToken: stub.refreshToken,
+        expiresInSeconds: 3600,
+      }),
+    );
+    stub.#unary(EnterpriseAuthenticationService.method.refreshToken, "refreshToken", () =>
+      create(TokenResponseSchema, { accessToken: "renewed", refreshToken: "second", expiresInSeconds: 3600 }),
     );
     stub.#add(RuntimeService.method.connect, (stream: ServerDuplexStream<RuntimeFrame, HostFrame>) => {
       stub.#runtimes.emit("runtime", new Peer(stream));

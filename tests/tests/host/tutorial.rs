@@ -49,7 +49,10 @@ async fn the_tutorial_does_what_it_says() {
     let folder = tempfile::tempdir().unwrap();
     let (script, expected) = script(TUTORIAL, folder.path());
     assert!(expected.len() > 8, "the tutorial lost its commands");
-    let programs = [aesp_binary().unwrap(), peers::server("mcp-server-time").unwrap()];
+    let sdk = tempfile::tempdir().unwrap();
+    peers::install_python_sdk(sdk.path()).await.unwrap();
+    let programs =
+        [aesp_binary().unwrap(), peers::sdk_python().unwrap(), peers::server("mcp-server-time").unwrap()];
     let own = programs.iter().filter_map(|program| program.parent().map(Path::to_owned));
     let path = env::var_os("PATH").unwrap_or_default();
     // Ends the whole group when the time is over.
@@ -58,6 +61,7 @@ async fn the_tutorial_does_what_it_says() {
         .current_dir(folder.path())
         .env("PATH", env::join_paths(own.chain(env::split_paths(&path))).unwrap())
         .env("AESP_PROFILE", folder.path().join("no-profile.toml"))
+        .env("PYTHONPATH", sdk.path())
         .env("TMPDIR", folder.path())
         .stdin(Stdio::null());
     let output = bash.output().await.unwrap();

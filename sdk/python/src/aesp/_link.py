@@ -72,6 +72,7 @@ class Link:
         self._held: list[tuple[float, wire.ToolCall]] = []
         self._patience: asyncio.TimerHandle | None = None
         self._rejections = 0
+        self._develops = announced.feature_config.get("runtime.mode") == "DEVELOPMENT"
         # The heartbeat that was sent after the word that it leaves; once answered, no call is on its way any more.
         self._leaving: int | None = None
         self._last_word_answered = False
@@ -120,8 +121,8 @@ class Link:
         shared.links[self.generation] = self
         if shared.drain_reason is None:
             self.send(shared.fulfill(shared.tools))
-            for session_id in shared.registered:
-                self.send(shared.registration(session_id))
+            for session_id, tools in shared.registered.items():
+                self.send(shared.registration(session_id, tools.values()))
         for result in shared.ledger.redeliver(self.generation, shared.links.__contains__):
             self.send(RuntimeFrame(result=result))
         if shared.drain_reason is not None:
@@ -273,7 +274,11 @@ class Link:
             status.fulfilled.add(name)
         for refused in answer.rejected:
             status.fulfilled = {tool for tool in status.fulfilled if not same_tool(refused.name, tool)}
-            if status.rejected.get(refused.name) != refused.reason:
+            tool = self._shared.tools.get(refused.name)
+            if self._develops and tool and refused.name not in status.rejected:
+                log.info("DEVELOPMENT: %s is served under its own draft: %s", refused.name, refused.reason)
+                self.send(self._shared.registration("", [tool]))
+            elif status.rejected.get(refused.name) != refused.reason:
                 log.warning("the Host does not let this Runtime fulfil %s: %s", refused.name, refused.reason)
             status.rejected[refused.name] = refused.reason
         self._shared.board.changed()

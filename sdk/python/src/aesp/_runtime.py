@@ -117,7 +117,7 @@ class Runtime:
         self._shared.withdraw(names, reason)
 
     def register(self, session_id: str, *tools: Tool[..., Any]) -> None:
-        """Registers tools with their own contracts for one session. Only a tenant in DEVELOPMENT mode allows that.
+        """Registers tools with their own contracts for one session, or with "" for all. Only a tenant in DEVELOPMENT mode allows that.
 
         `RuntimeStatus.registered` and `not_registered` tell what the Host says.
         """

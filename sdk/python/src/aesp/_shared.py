@@ -89,7 +89,8 @@ class Shared:
 
     def _tool(self, call: ToolCall) -> Tool[..., Any] | None:
         name, version = call.call.name, call.call.version
-        own = self.registered.get(call.session_id, {}).get(name)
+        # Under no session is what every session has.
+        own = self.registered.get(call.session_id, {}).get(name) or self.registered.get("", {}).get(name)
         return own or self.tools.get(f"{name}@{version}") or self.tools.get(name)
 
     def _ended(self, generation: int, call: ToolCall, timer: asyncio.TimerHandle | None, task: asyncio.Task[bytes]) -> None:
@@ -167,6 +168,8 @@ class Shared:
         """Adds tools and offers them to every node that is connected."""
         offered = {tool.offered_as: tool for tool in tools}
         self.tools.update(offered)
+        for name in offered:
+            self.board.status.rejected.pop(name, None)
         self._tell_all(self.fulfill(offered))
 
     def withdraw(self, names: Iterable[str], reason: str) -> None:
@@ -189,11 +192,11 @@ class Shared:
     def register(self, session_id: str, tools: Iterable[Tool[..., Any]]) -> None:
         """Adds tools with their own contracts for one session, in DEVELOPMENT mode."""
         self.registered.setdefault(session_id, {}).update({tool.contract.name: tool for tool in tools})
-        self._tell_all(self.registration(session_id))
+        self._tell_all(self.registration(session_id, self.registered[session_id].values()))
 
-    def registration(self, session_id: str) -> RuntimeFrame:
+    def registration(self, session_id: str, tools: Iterable[Tool[..., Any]]) -> RuntimeFrame:
         """Returns what registers a session's tools."""
-        drafts = [tool.contract.to_wire() for tool in self.registered[session_id].values()]
+        drafts = [tool.contract.to_wire() for tool in tools]
         own = RegisterTools(runtime_id=self.announcement.runtime_id, tools=drafts, session_id=session_id)
         return RuntimeFrame(register=own)
 

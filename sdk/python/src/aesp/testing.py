@@ -28,25 +28,27 @@ if TYPE_CHECKING:
     from aesp._tool import Tool
 
 TENANT = "test"
+_LISTENERS = [flag for name in ("grpc", "https", "metrics") for flag in (f"--listen-{name}", "127.0.0.1:0")]
 
 
 class Host:
     """A Host with one tenant, in which the contracts of `tools` are active, and an agent who may call every tool."""
+
+    tenant = TENANT
 
     def __init__(self, *tools: Tool[..., Any]) -> None:
         self._tools = tools
         self._folder = Path(tempfile.mkdtemp(prefix="aesp-test-"))
         self._environment = {name: value for name, value in os.environ.items() if not name.startswith("AESP_")}
         self._node: subprocess.Popen[str] | None = None
+        pki = self._folder / "data/pki"
+        self._worker = ("worker", pki / "worker.pem", pki / "worker.key")
+        self.ca = pki / "ca.pem"
+        """The authority of its certificate."""
         self.url = ""
         """Where it takes gRPC."""
         self.api_key = ""
         """The agent's."""
-
-    @property
-    def ca(self) -> Path:
-        """The authority of its certificate."""
-        return self._folder / "data/pki/ca.pem"
 
     def client(self, **options: Any) -> Client:
         """Returns a client that is the agent. `options` are those of `aesp.Client`."""
@@ -54,16 +56,15 @@ class Host:
 
     def runtime(self, *tools: Tool[..., Any], **options: Any) -> Runtime:
         """Returns a Runtime with these tools, or all. `options` are those of `aesp.Runtime`."""
-        certificate = self.ca.with_name("worker.pem")
-        key = certificate.with_suffix(".key")
-        return Runtime("worker", *(tools or self._tools), endpoints=[self.url], ca=self.ca, certificate=certificate, key=key, **options)
+        name, certificate, key = self._worker
+        return Runtime(name, *(tools or self._tools), endpoints=[self.url], ca=self.ca, certificate=certificate, key=key, **options)
 
     def offer(self, *tools: Tool[..., Any]) -> None:
         """Makes the contracts of tools active."""
         for tool in tools:
             contract = tool.contract
-            self.command("tool", "create", "--tenant", TENANT, "--file", "-", text=json.dumps(contract.to_file()))
-            self.command("tool", "activate", contract.name, contract.version, "--tenant", TENANT)
+            self.command("tool", "create", "--tenant", self.tenant, "--file", "-", text=json.dumps(contract.to_file()))
+            self.command("tool", "activate", contract.name, contract.version, "--tenant", self.tenant)
 
     def command(self, *arguments: str, text: str = "") -> dict[str, Any]:
         """Runs the command line as the platform's administrator, and returns what it answers."""
@@ -95,8 +96,7 @@ class Host:
         shutil.rmtree(self._folder, ignore_errors=True)
 
     def _start(self) -> None:
-        listeners = [flag for name in ("grpc", "https", "metrics") for flag in (f"--listen-{name}", "127.0.0.1:0")]
-        made = self.command("init", "--data-dir", str(self._folder / "data"), *listeners)
+        made = self.command("init", "--data-dir", str(self._folder / "data"), *_LISTENERS)
         config = str(self._folder / "data/aesp.toml")
         log = self._folder / "node.log"
         with log.open("w") as written, log.open() as read:
@@ -131,6 +131,25 @@ class Host:
                 address: str = json.loads(line)["grpc"]
                 return address.rpartition(":")[2]
         raise RuntimeError(f"the node ended: {said}")
+
+
+class DevelopmentHost(Host):
+    """`aesp dev`: no contract is active, and a Runtime's tools are called under their own drafts."""
+
+    tenant = "dev"
+
+    def _start(self) -> None:
+        command = (_binary(), "dev", "--output", "json", *_LISTENERS)
+        # What it stores goes with our folder, however it ends.
+        environment = {**self._environment, "TMPDIR": str(self._folder)}
+        self._node = subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True)  # noqa: S603 - ours.
+        ready = self._node.stdout and self._node.stdout.readline()
+        if not ready:
+            raise RuntimeError("aesp dev ended: see its standard error")
+        told = json.loads(ready)["environment"]
+        self.url, self.api_key, self.ca = told["AESP_ENDPOINT"], told["AESP_API_KEY"], Path(told["AESP_CA"])
+        self._worker = (told["AESP_RUNTIME_ID"], Path(told["AESP_CLIENT_CERT"]), Path(told["AESP_CLIENT_KEY"]))
+        self._environment |= {"AESP_ENDPOINT": self.url, "AESP_CA": str(self.ca), "AESP_API_KEY": told["AESP_ADMINISTRATOR_API_KEY"]}
 
 
 def _binary() -> str:
