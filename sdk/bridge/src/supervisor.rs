@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// How long tools stay offered of which the server has said that some are others now.
-const ANNOUNCED_LIMIT: Duration = Duration::from_secs(2);
+const ANNOUNCED_LIMIT: Duration = Duration::from_secs(5);
 /// Longer than it takes to kill a server.
 const STOP_LIMIT: Duration = Duration::from_secs(20);
 const UNLISTED: &str = "the MCP server does not say which tools it has";

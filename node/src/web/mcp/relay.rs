@@ -63,7 +63,10 @@ impl Door {
     /// Asks once for what a session's client has said before: this node may not have been there then.
     pub(super) async fn recall(&self, session: &str) {
         let conversations = &self.front.conversations;
-        if self.front.context.others.peers().is_none() || conversations.followed.get(session).is_some() {
+        // A node that has just started asks when it has links.
+        let linked =
+            self.front.context.others.peers().is_some_and(|peers| !peers.connected().borrow().is_empty());
+        if !linked || conversations.followed.get(session).is_some() {
             return;
         }
         if let Some(known) = Box::pin(self.relay(session, Said::Recall(true), None)).await {
