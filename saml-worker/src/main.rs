@@ -8,19 +8,11 @@
 //! wrap.
 
 mod confine;
-mod decrypt;
-mod logout;
-mod metadata;
-mod response;
-mod sign;
-mod signature;
-#[cfg(test)]
-mod tests;
-mod xml;
 
 use std::io::{Read as _, Write as _};
 
-use aesp_saml_protocol::{Answer, MAX_BYTES, Question};
+use aesp_saml_protocol::MAX_BYTES;
+use aesp_saml_worker::answer;
 use anyhow::{Context as _, ensure};
 
 fn main() -> anyhow::Result<()> {
@@ -33,14 +25,4 @@ fn main() -> anyhow::Result<()> {
     let answer = serde_json::to_vec(&answer(question))?;
     std::io::stdout().lock().write_all(&answer)?;
     Ok(())
-}
-
-fn answer(question: Question) -> Answer {
-    let answered = match question {
-        Question::Metadata { xml, entity_id } => metadata::read(&xml, &entity_id).map(Answer::Metadata),
-        Question::Response { message, trust, keys } => response::read(&message, &trust, &keys),
-        Question::Logout { message, trust } => logout::read(&message, &trust),
-        Question::Sign { xml, key } => sign::sign(&xml, &key).map(Answer::Signed),
-    };
-    answered.unwrap_or_else(Answer::Refused)
 }

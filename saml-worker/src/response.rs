@@ -82,7 +82,7 @@ fn answer(envelope: &Element, assertion: &Element, encrypted: bool) -> Result<An
     Ok(Answer::Response(Response { envelope, assertion }.into()))
 }
 
-fn assertion(assertion: &Element) -> Result<Assertion, Refusal> {
+pub(crate) fn assertion(assertion: &Element) -> Result<Assertion, Refusal> {
     version(assertion)?;
     let mut read = Assertion {
         id: assertion.need_attribute("ID")?.to_owned(),

@@ -298,3 +298,22 @@ async fn hostile_responses_let_nobody_in() {
     // None of them was refused because the whole was wrong.
     world.take(&Form { response: good, ..real }).await.unwrap();
 }
+
+#[tokio::test]
+async fn a_worker_that_hangs_is_given_up_and_killed() {
+    use std::{fs, os::unix::fs::PermissionsExt};
+
+    let folder = tempfile::tempdir().unwrap();
+    let program = folder.path().join("worker");
+    fs::write(&program, "#!/bin/sh\necho $$ >\"$0.pid\"\nexec /bin/sleep 60\n").unwrap();
+    fs::set_permissions(&program, fs::Permissions::from_mode(0o700)).unwrap();
+    let question = aesp_saml::Question::Metadata { xml: String::new(), entity_id: String::new() };
+    assert_eq!(Worker::new(program).ask(&question).await, Err(aesp_saml::Error::Slow));
+    let pid = fs::read_to_string(folder.path().join("worker.pid")).unwrap();
+    let ended = async {
+        while fs::read_link(format!("/proc/{}/exe", pid.trim())).is_ok() {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(10), ended).await.expect("it is killed");
+}
