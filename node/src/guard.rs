@@ -152,7 +152,12 @@ impl Guard {
 
     /// Authenticates the holder of a certificate that another node saw, by that node's word.
     async fn by_voucher(&self, gateway: Incarnation, word: &str, source: &Source) -> Result<Caller, Error> {
-        let vouched = self.tokens.vouched(word, gateway, self.clock.now()).map_err(Error::from);
+        let mut vouched = self.tokens.vouched(word, gateway, self.clock.now());
+        if vouched.is_err() {
+            Box::pin(self.authenticator.learn_key_of(word)).await?;
+            vouched = self.tokens.vouched(word, gateway, self.clock.now());
+        }
+        let vouched = vouched.map_err(Error::from);
         let certificate = vouched.map_err(|error| self.authenticator.refused(error, source, "voucher"))?;
         self.authenticator.by_certificate(&certificate, source.clone()).await
     }

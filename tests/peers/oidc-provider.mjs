@@ -4,8 +4,8 @@
 //
 // Its clients are `aesp` (people: codes and devices), `svc` (a program of its own) and `opaque` (a program whose tokens only the provider can
 // read). People are whom `login_hint` names; their claims are set by POST /__people. POST /__rotate signs with new keys from then on,
-// POST /__lie?what=… has the documents lie.
-import { generateKeyPairSync, randomUUID } from 'node:crypto';
+// POST /__lie?what=… has the documents lie, POST /__sign makes a token of any claims.
+import { generateKeyPairSync, randomUUID, sign } from 'node:crypto';
 import http from 'node:http';
 
 const { Provider } = await import(process.env.OIDC_PROVIDER);
@@ -113,6 +113,13 @@ const handle = async (request, response) => {
   if (url.pathname === '/__people') {
     people = { ...people, ...JSON.parse(await body(request)) };
     return response.end('ok');
+  }
+  if (url.pathname === '/__sign') {
+    const claims = { iss: issuer, aud: 'aesp', ...JSON.parse(await body(request)) };
+    const parts = [{ alg: 'RS256', kid: keys[0].kid }, claims];
+    const message = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+    const signature = sign('sha256', Buffer.from(message), { key: keys[0], format: 'jwk' });
+    return response.end(`${message}.${signature.toString('base64url')}`);
   }
   if (url.pathname === '/__lie') {
     lie = url.searchParams.get('what') ?? '';

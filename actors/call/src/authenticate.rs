@@ -49,14 +49,42 @@ impl Authenticator {
         token: &str,
         shown: Shown,
     ) -> Result<(Arc<Principal>, Option<Arc<Principal>>, Arc<aesp_identity::Claims>), Error> {
-        let claims = self.tokens.verify(token, self.clock.now())?;
-        if claims.key.is_some() && shown != Shown::Elsewhere && claims.key != shown.key() {
+        let claims = match self.tokens.verify(token, self.clock.now()) {
+            Err(aesp_identity::Error::Token(Refusal::UnknownKey)) => {
+                Box::pin(self.learn_key_of(token)).await?;
+                self.tokens.verify(token, self.clock.now())?
+            }
+            verified => verified?,
+        };
+        if claims.key.is_some() && shown != Shown::Elsewhere && claims.key != shown.held() {
             return Err(aesp_identity::Error::Token(Refusal::Bound).into());
         }
         let view = self.views.get(claims.tenant).await?;
         let principal = view.identity.check(&claims)?;
         let represented = claims.on_behalf_of.and_then(|one| view.identity.principal(one.principal));
         Ok((Arc::clone(principal), represented.cloned(), claims))
+    }
+
+    /// Loads the key of a token if another node has heard of a rotation sooner than this one. A made-up key costs one read.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn learn_key_of(&self, token: &str) -> Result<(), Error> {
+        let (tokens, token) = (Arc::clone(&self.tokens), token.to_owned());
+        let behind = self.store.run(move |tx| {
+            let (tokens, token) = (Arc::clone(&tokens), token.clone());
+            Box::pin(async move { tokens.is_behind(tx, &token).await })
+        });
+        if behind.await? {
+            // In a transaction of its own, which reads nothing before it is its turn.
+            let tokens = Arc::clone(&self.tokens);
+            let reloaded = self.store.run(move |tx| {
+                let tokens = Arc::clone(&tokens);
+                Box::pin(async move { tokens.reload(tx).await })
+            });
+            reloaded.await?;
+        }
+        Ok(())
     }
 
     /// Authenticates the holder of a verified client certificate.

@@ -12,6 +12,8 @@ pub enum Shown {
     Nothing,
     /// That its sender has this key.
     Key(ClientKey),
+    /// No proof, but its connection has this client certificate.
+    Certificate(ClientKey),
     /// The node where the request came in has looked.
     Elsewhere,
 }
@@ -21,6 +23,12 @@ impl Shown {
     #[must_use]
     pub fn key(self) -> Option<ClientKey> {
         if let Self::Key(key) = self { Some(key) } else { None }
+    }
+
+    /// Returns what a token may be bound to that is good for this request.
+    #[must_use]
+    pub fn held(self) -> Option<ClientKey> {
+        if let Self::Key(key) | Self::Certificate(key) = self { Some(key) } else { None }
     }
 }
 

@@ -1,4 +1,4 @@
-use std::sync::Arc;
+use std::{net::IpAddr, sync::Arc};
 
 use aesp_audit::Recorder;
 use aesp_cluster::Ownership;
@@ -72,13 +72,19 @@ impl Directories {
         Self(Arc::new(Inner { wiring, pools: DashMap::new() }))
     }
 
-    /// Has the directory that a name leads to say who somebody is.
+    /// Has the directory that a name leads to say who somebody is. Wrong passwords count against the address that they are `from`.
     ///
     /// # Errors
     /// [`Error::Refused`]; [`Error::Busy`] and [`Error::Away`] if it can't be asked; the store's.
-    pub async fn log_in(&self, tenant: TenantId, username: &str, password: &str) -> Result<Vouched, Error> {
+    pub async fn log_in(
+        &self,
+        tenant: TenantId,
+        username: &str,
+        password: &str,
+        from: Option<IpAddr>,
+    ) -> Result<Vouched, Error> {
         let began = Instant::now();
-        let vouched = self.vouch(tenant, username, password).await;
+        let vouched = self.vouch(tenant, username, password, from).await;
         let metrics = &self.0.wiring.metrics;
         metrics.login_seconds.observe(began.elapsed().as_secs_f64());
         let outcome = match &vouched {
@@ -91,7 +97,13 @@ impl Directories {
         vouched
     }
 
-    async fn vouch(&self, tenant: TenantId, username: &str, password: &str) -> Result<Vouched, Error> {
+    async fn vouch(
+        &self,
+        tenant: TenantId,
+        username: &str,
+        password: &str,
+        from: Option<IpAddr>,
+    ) -> Result<Vouched, Error> {
         let username = Username::parse(username).map_err(Error::Refused)?;
         let listed = self.0.wiring.store.run(move |tx| Box::pin(operate::list(tx, tenant))).await;
         let directories = match listed {
@@ -102,7 +114,7 @@ impl Directories {
         let directory = username.choose(&directories, |one| &one.settings).map_err(Error::Refused)?;
         let pool = self.pool(tenant, directory);
         let now = self.0.wiring.clock.now();
-        let person = login::log_in(&pool, &directory.name, username, password, now).await?;
+        let person = login::log_in(&pool, &directory.name, username, password, from, now).await?;
         Ok(Vouched { person, on_taken_name: directory.settings.taken_name.into() })
     }
 

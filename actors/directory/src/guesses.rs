@@ -1,57 +1,169 @@
-use std::time::Duration;
+//! Directories lock accounts themselves, everywhere in the organisation. Strangers must neither have them do it from here, nor keep the
+//! owner out by what prevents that.
 
+use std::{
+    collections::{HashMap, VecDeque},
+    convert::Infallible,
+    net::{IpAddr, Ipv6Addr},
+    sync::{Arc, Mutex, PoisonError, Weak},
+    time::Duration,
+};
+
+use aesp_outbound::Failure;
 use quick_cache::sync::Cache;
-use tokio::time::Instant;
+use sha2::{Digest, Sha256};
+use tokio::{sync::OnceCell, time::Instant};
 
-/// So many wrong passwords in a row, and a directory is not asked about an account for a while. Directories lock accounts themselves,
-/// everywhere in the organisation: strangers must not be able to have them do it from here.
+use crate::{Error, verdict::Verdict};
+
+/// So many wrong passwords in a row from one source, and a directory is not asked about the account for that source for a while.
 const ENOUGH: u32 = 5;
+/// The same for all sources together from which the account has not logged in: fewer than the ten at which directories commonly lock.
+const ENOUGH_OF_STRANGERS: u32 = 9;
 const PAUSE: Duration = Duration::from_secs(15 * 60);
 /// Accounts that are remembered, at each node and for each directory.
-const REMEMBERED: usize = 10_000;
+const REMEMBERED: usize = 100_000;
+/// Sources of right passwords that are remembered of an account.
+const FAMILIAR: usize = 8;
 
-/// Wrong passwords by account.
-pub(crate) struct Guesses(Cache<String, (u32, Instant)>);
+type Source = Option<IpAddr>;
+
+/// Wrong passwords by account and source.
+pub(crate) struct Guesses(Cache<String, Arc<Mutex<Account>>>);
+
+#[derive(Default)]
+struct Account {
+    /// How many, and when the last was. A password counts as wrong from before it is sent, so that a burst is no more than a row.
+    wrong: HashMap<Source, (u32, Instant)>,
+    familiar: VecDeque<Source>,
+    open: Vec<Weak<Guess>>,
+}
+
+/// A password on its way. Who brings the same one meanwhile shares the answer: a program's many logins are one guess.
+struct Guess {
+    source: Source,
+    digest: [u8; 32],
+    /// An error without a failure is [`Error::Busy`].
+    answer: OnceCell<Result<Option<Verdict>, Option<Failure>>>,
+}
 
 impl Guesses {
     pub(crate) fn new() -> Self {
         Self(Cache::new(REMEMBERED))
     }
 
-    /// Tells whether there were enough for the moment.
-    pub(crate) fn are_enough(&self, account: &str) -> bool {
-        self.recent(account) >= ENOUGH
+    /// Returns what `check` says of a password; nothing, without running it, if there were enough wrong ones.
+    pub(crate) async fn judge(
+        &self,
+        account: &str,
+        from: Source,
+        password: &str,
+        check: impl Future<Output = Result<Verdict, Error>>,
+    ) -> Result<Option<Verdict>, Error> {
+        let Ok(account) = self.0.get_or_insert_with(account, || Ok::<_, Infallible>(Arc::default()));
+        let account = || account.lock().unwrap_or_else(PoisonError::into_inner);
+        let source = from.map(network);
+        let guess = account().guess(source, Sha256::digest(password.as_bytes()).into());
+        let ask = async {
+            if !account().count(source) {
+                return Ok(None);
+            }
+            let verdict = check.await;
+            account().settle(source, verdict.as_ref().ok());
+            verdict.map(Some).map_err(|error| if let Error::Away(why) = error { Some(why) } else { None })
+        };
+        let answer = guess.answer.get_or_init(|| ask).await.clone();
+        answer.map_err(|failure| failure.map_or(Error::Busy, Error::Away))
+    }
+}
+
+impl Account {
+    fn guess(&mut self, source: Source, digest: [u8; 32]) -> Arc<Guess> {
+        self.open.retain(|guess| guess.upgrade().is_some_and(|guess| !guess.answer.initialized()));
+        let mut open = self.open.iter().filter_map(Weak::upgrade);
+        if let Some(same) = open.find(|guess| guess.source == source && guess.digest == digest) {
+            return same;
+        }
+        let guess = Arc::new(Guess { source, digest, answer: OnceCell::new() });
+        self.open.push(Arc::downgrade(&guess));
+        guess
     }
 
-    pub(crate) fn note(&self, account: &str, was_right: bool) {
-        if was_right {
-            self.0.remove(account);
-        } else {
-            self.0.insert(account.to_owned(), (self.recent(account) + 1, Instant::now()));
+    /// Counts one more, unless there were enough.
+    fn count(&mut self, source: Source) -> bool {
+        self.wrong.retain(|_, (count, last)| *count > 0 && last.elapsed() < PAUSE);
+        let own = self.wrong.get(&source).map_or(0, |(count, _)| *count);
+        let strangers = self.wrong.iter().filter(|(source, _)| !self.familiar.contains(source));
+        let of_strangers: u32 = strangers.map(|(_, (count, _))| count).sum();
+        let may = own < ENOUGH && (of_strangers < ENOUGH_OF_STRANGERS || self.familiar.contains(&source));
+        if may {
+            self.wrong.insert(source, (own + 1, Instant::now()));
+        }
+        may
+    }
+
+    fn settle(&mut self, source: Source, verdict: Option<&Verdict>) {
+        match verdict {
+            Some(Verdict::Wrong(_)) => {}
+            Some(Verdict::Right) => {
+                self.wrong.remove(&source);
+                self.familiar.retain(|known| *known != source);
+                self.familiar.push_front(source);
+                self.familiar.truncate(FAMILIAR);
+            }
+            // Nobody has learned anything, and an outage must not lock people out.
+            Some(Verdict::None(_)) | None => {
+                self.wrong.entry(source).and_modify(|(count, _)| *count = count.saturating_sub(1));
+            }
         }
     }
+}
 
-    fn recent(&self, account: &str) -> u32 {
-        self.0.get(account).filter(|(_, last)| last.elapsed() < PAUSE).map_or(0, |(count, _)| count)
+/// Whoever has one address of IPv6 has the other ones of its /64, too.
+fn network(address: IpAddr) -> IpAddr {
+    match address.to_canonical() {
+        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() & (u128::MAX << 64)).into(),
+        address => address,
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use futures::future::join_all;
+
     use super::*;
+    use crate::Refusal;
+
+    /// Tells whether the directory's verdict was heard.
+    async fn tries(guesses: &Guesses, machine: u8, password: String) -> bool {
+        let check = async {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            match password.as_str() {
+                "right" => Ok(Verdict::Right),
+                "busy" => Err(Error::Busy),
+                _ => Ok(Verdict::Wrong(Refusal::WrongPassword)),
+            }
+        };
+        let from = Some(IpAddr::from([10, 0, 0, machine]));
+        matches!(guesses.judge("alice", from, &password, check).await, Ok(Some(_)))
+    }
 
     #[tokio::test(start_paused = true)]
-    async fn who_guesses_has_to_wait_and_nobody_else() {
+    async fn who_guesses_has_to_wait_and_not_the_owner() {
         let guesses = Guesses::new();
+        let heard = |all: Vec<bool>| all.into_iter().map(u32::from).sum::<u32>();
+        let right = |machine| tries(&guesses, machine, "right".into());
+        assert_eq!(heard(join_all((0..50).map(|n| tries(&guesses, 1, format!("{n}")))).await), ENOUGH);
+        assert!(!right(1).await);
+        assert_eq!(heard(join_all((0..50).map(|_| right(2))).await), 50);
+
+        let many = join_all((10..60).map(|machine| tries(&guesses, machine, "wrong".into()))).await;
+        assert_eq!(heard(many), ENOUGH_OF_STRANGERS - ENOUGH);
         for _ in 0..ENOUGH {
-            assert!(!guesses.are_enough("alice"));
-            guesses.note("alice", false);
+            tries(&guesses, 2, "busy".into()).await;
         }
-        assert!(guesses.are_enough("alice") && !guesses.are_enough("bob"));
+        assert!(right(2).await && !right(3).await);
         tokio::time::advance(PAUSE).await;
-        assert!(!guesses.are_enough("alice"));
-        guesses.note("alice", false);
-        guesses.note("alice", true);
-        assert_eq!(guesses.recent("alice"), 0);
+        assert!(right(1).await);
     }
 }

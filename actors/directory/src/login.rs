@@ -1,3 +1,5 @@
+use std::net::IpAddr;
+
 use aesp_identity::{Person, SourceName};
 use aesp_proto::Timestamp;
 use ldap3::{Scope, ldap_escape};
@@ -16,6 +18,7 @@ pub(crate) async fn log_in(
     source: &SourceName,
     username: Username<'_>,
     password: &str,
+    from: Option<IpAddr>,
     now: Timestamp,
 ) -> Result<Person, Error> {
     if password.is_empty() {
@@ -26,16 +29,14 @@ pub(crate) async fn log_in(
         pool.check(&nobody, password).await?;
         return Err(Error::Refused(Refusal::Unknown));
     };
-    if pool.guesses.are_enough(&entry.dn) {
+    let check = Box::pin(pool.check(&entry.dn, password));
+    let Some(verdict) = pool.guesses.judge(&entry.dn, from, password, check).await? else {
         pool.check(&nobody, password).await?;
         return Err(Error::Refused(Refusal::Locked));
-    }
-    match pool.check(&entry.dn, password).await? {
-        Verdict::Right => pool.guesses.note(&entry.dn, true),
-        Verdict::Wrong(refusal) => {
-            pool.guesses.note(&entry.dn, false);
-            return Err(Error::Refused(refusal));
-        }
+    };
+    match verdict {
+        Verdict::Right => {}
+        Verdict::Wrong(refusal) => return Err(Error::Refused(refusal)),
         Verdict::None(why) => return Err(aesp_outbound::Failure::new(aesp_outbound::Cause::Busy, why).into()),
     }
     let person = describe(pool, source, &entry, now).await?;

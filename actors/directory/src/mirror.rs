@@ -3,7 +3,7 @@ use std::{
     sync::Arc,
 };
 
-use aesp_identity::{GroupName, Person, SourceName};
+use aesp_identity::{GroupName, Person, PrincipalName, SourceName};
 use aesp_proto::Timestamp;
 
 use crate::{
@@ -105,6 +105,15 @@ impl Mirror {
             }
         }
         touched
+    }
+
+    /// Returns the users who have one of these names, and have it alone.
+    pub(crate) fn called(&self, names: &HashSet<&PrincipalName>) -> Vec<&str> {
+        let mut found: HashMap<&PrincipalName, Option<&str>> = HashMap::new();
+        for (id, user) in self.users.iter().filter(|(_, user)| names.contains(user.name())) {
+            found.entry(user.name()).and_modify(|one| *one = None).or_insert(Some(&**id));
+        }
+        found.into_values().flatten().collect()
     }
 
     /// Returns when somebody's account ends by itself.

@@ -1,7 +1,7 @@
 use std::collections::HashMap;
 
-use aesp_identity::{Person, SourceName, Update};
-use aesp_proto::{TenantId, v1::PrincipalStatus};
+use aesp_identity::{Person, PrincipalName, SourceName, Update};
+use aesp_proto::{PrincipalId, TenantId, v1::PrincipalStatus};
 use aesp_storage::{Mark, Store};
 
 use crate::Error;
@@ -11,6 +11,10 @@ use crate::Error;
 pub(crate) struct People {
     /// By the ids of their entries.
     pub(crate) known: HashMap<String, Person>,
+    /// People whom only other systems have told of so far.
+    pub(crate) others: HashMap<PrincipalId, PrincipalName>,
+    /// Whether one of those may have an entry that nobody has looked for.
+    pub(crate) unmatched: bool,
     mark: Option<Mark>,
 }
 
@@ -34,7 +38,13 @@ impl People {
         let mut written = Vec::new();
         // A principal is revoked and never deleted, and keeps its persons.
         for principal in update.principals().filter_map(|(_, principal)| principal) {
+            self.others.remove(&principal.id);
             let Some(person) = principal.persons.iter().find(|person| person.source == *source) else {
+                let is_person = principal.persons.first().is_some_and(|person| !person.machine);
+                if is_person && principal.status != PrincipalStatus::PrincipalRevoked {
+                    self.others.insert(principal.id, principal.name.clone());
+                    self.unmatched = true;
+                }
                 continue;
             };
             if principal.status == PrincipalStatus::PrincipalRevoked {

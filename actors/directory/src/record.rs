@@ -66,6 +66,10 @@ impl Standing {
 }
 
 impl User {
+    pub(crate) fn name(&self) -> &PrincipalName {
+        &self.name
+    }
+
     pub(crate) fn key(&self) -> Key {
         self.key
     }

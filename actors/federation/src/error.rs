@@ -103,7 +103,7 @@ impl From<Error> for aesp_proto::Error {
                 "have the provider send only the groups that are assigned to the application"
             }
             Error::Refused(Refusal::Bound) => {
-                "connect with the client certificate that the token was given for"
+                "show the client certificate or the key (DPoP) that the token was given for"
             }
             Error::Refused(_) => "log in at the identity provider again; the Host's log says what was wrong",
             Error::Declined(_) => "log in again, or ask the administrators of the identity provider",

@@ -1,6 +1,6 @@
 use std::{sync::Arc, time::Duration};
 
-use aesp_identity::{OnTakenName, Person, Proof, ProviderLogin, SourceName};
+use aesp_identity::{ClientKey, OnTakenName, Person, Proof, ProviderLogin, SourceName, Statement};
 use aesp_keys::Secrets;
 use aesp_outbound::{Cause, Failure, url};
 use aesp_proto::{Clock, Entropy, TenantId, Timestamp};
@@ -61,6 +61,10 @@ pub struct Arrival {
     pub session: Duration,
     /// Its login at the provider, if that can be ended from here.
     pub came_of: Option<ProviderLogin>,
+    /// When the provider said so; nothing if it was asked just now, as a directory is.
+    pub statement: Option<Statement>,
+    /// What the provider's token is bound to, and so the Host's tokens will be.
+    pub key: Option<ClientKey>,
 }
 
 /// A login that goes on in a browser.
@@ -124,8 +128,8 @@ pub struct LoggedOut {
     pub source: SourceName,
     /// What it calls the person.
     pub external_id: String,
-    /// The message that says so, and when it was made, if it counts once.
-    pub(crate) message: Option<(String, Timestamp)>,
+    /// The message that says so, and when it was made. It counts once.
+    pub(crate) message: (String, Timestamp),
 }
 
 impl Federation {
@@ -137,8 +141,8 @@ impl Federation {
 
     /// Finds out for whom a provider's token stands: an id token for this Host's client, or an access token for one of the audiences.
     ///
-    /// `named` is needed for tokens that only their provider can read. `certificate` is the SHA-256 (base64url) of the client certificate of
-    /// the connection, which tokens may be bound to.
+    /// `named` is needed for tokens that only their provider can read. `shown` is the client's certificate or key, which tokens may be
+    /// bound to. The login lasts no longer than the token would be taken.
     ///
     /// # Errors
     /// [`Error::Refused`]; [`Error::Unknown`], the same for a tenant that does not exist; [`Error::Away`]; the store's.
@@ -147,7 +151,7 @@ impl Federation {
         tenant: TenantId,
         token: &str,
         named: Option<&SourceName>,
-        certificate: Option<&str>,
+        shown: Option<ClientKey>,
     ) -> Result<Arrival, Error> {
         let (providers, _) = self.providers(tenant).await?;
         let mut providers = providers.into_iter().filter(|provider| provider.saml.is_none());
@@ -159,12 +163,25 @@ impl Federation {
         let provider = provider.filter(|provider| named.is_none_or(|name| provider.name == *name));
         let Some(provider) = provider else { return self.counted(Err(Refusal::Issuer.into())) };
         let client = self.client(tenant, provider)?;
-        let claims = if issuer_of(token).is_ok() {
-            self.verified(&client, token, Purpose::Login { bound: certificate }).await
+        let signed = issuer_of(token).is_ok();
+        let claims = if signed {
+            self.verified(&client, token, Purpose::Login { bound: shown }).await
         } else {
-            self.introspected(&client, token, certificate).await
+            self.introspected(&client, token, shown).await
         };
-        self.counted(claims.and_then(|claims| self.arrival(&client.provider, &claims)))
+        self.counted(claims.and_then(|claims| {
+            let (provider, now) = (&client.provider, self.now());
+            let mut arrival = self.arrival(provider, &claims)?;
+            // Nobody could tell a token without a date from one of before a logout, unless the provider has just been asked.
+            let at = time(&claims, "iat")?.or((!signed).then_some(now)).ok_or(Refusal::Malformed)?;
+            arrival.statement = Some(Statement { at, reusable: true });
+            arrival.key = claims.get("cnf").and(shown);
+            if let Some(end) = time(&claims, "exp")? {
+                let end = Timestamp(end.0.saturating_add(provider.leeway_ms()));
+                arrival.session = arrival.session.min(end.since(now));
+            }
+            Ok(arrival)
+        }))
     }
 
     /// Begins a login in a browser that ends at `redirect_uri`, by the hand of whoever has the secret of `code_challenge`.
@@ -313,7 +330,9 @@ impl Federation {
         let (client, _) = self.choose(tenant, Some(named)).await?;
         let claims = self.verified(&client, token, Purpose::Logout).await?;
         let external_id = claims.text("sub").ok_or(Refusal::Nobody)?.to_owned();
-        Ok(LoggedOut { source: named.clone(), external_id, message: None })
+        let id = claims.text("jti").ok_or(Refusal::Malformed)?.to_owned();
+        let issued = time(&claims, "iat")?.ok_or(Refusal::Malformed)?;
+        Ok(LoggedOut { source: named.clone(), external_id, message: (id, issued) })
     }
 
     /// Asks a provider for what it says of itself, whatever is known of it already.
@@ -422,7 +441,7 @@ impl Federation {
         &self,
         client: &Arc<Client>,
         token: &str,
-        certificate: Option<&str>,
+        shown: Option<ClientKey>,
     ) -> Result<Claims, Error> {
         let known = client.known().await?;
         let endpoint = known.metadata.introspection_endpoint.as_deref();
@@ -438,7 +457,7 @@ impl Federation {
         if !audiences.contains(&provider.client_id) && audiences.is_disjoint(&provider.audiences) {
             return Err(Refusal::Audience.into());
         }
-        check_binding(&claims, certificate)?;
+        check_binding(&claims, shown)?;
         Ok(claims)
     }
 
@@ -470,6 +489,8 @@ impl Federation {
             on_taken_name: provider.on_taken_name,
             session: Duration::from_secs(provider.session_seconds),
             came_of: None,
+            statement: Some(Statement { at: time(claims, "iat")?.unwrap_or(self.now()), reusable: false }),
+            key: None,
         })
     }
 
@@ -493,6 +514,10 @@ pub struct Tested {
     pub device: bool,
     /// Whether it says what opaque tokens are worth.
     pub introspection: bool,
+}
+
+fn time(claims: &Claims, name: &str) -> Result<Option<Timestamp>, Refusal> {
+    Ok(claims.seconds(name)?.map(|seconds| Timestamp(seconds.saturating_mul(1_000))))
 }
 
 fn scope(provider: &Provider) -> String {

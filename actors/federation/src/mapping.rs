@@ -121,10 +121,11 @@ fn is_machine(claims: &Claims) -> bool {
         || claims.get("kubernetes.io").is_some()
 }
 
-/// Returns how and when the person logged in at the provider; a token that does not say is as old as itself.
+/// Returns how and when the person logged in at the provider. If a token does not say when, it was long ago: providers make new
+/// tokens for weeks without asking the person anything.
 pub(crate) fn proof(claims: &Claims, now: Timestamp) -> Result<Proof, Refusal> {
-    let at = claims.seconds("auth_time")?.or(claims.seconds("iat")?);
-    let at = at.map_or(now, |seconds| Timestamp(seconds.saturating_mul(1_000)).min(now));
+    let at = claims.seconds("auth_time")?;
+    let at = at.map_or(Timestamp(0), |seconds| Timestamp(seconds.saturating_mul(1_000)).min(now));
     let amr = claims.texts(&"amr".parse().map_err(|_| Refusal::Malformed)?).unwrap_or_default();
     Ok(Proof { at, acr: claims.text("acr").map(str::to_owned), amr: amr.into_iter().take(16).collect() })
 }

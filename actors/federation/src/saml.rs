@@ -10,7 +10,7 @@ mod send;
 
 use std::{sync::Arc, time::Duration};
 
-use aesp_identity::{Proof, SourceName};
+use aesp_identity::{Proof, SourceName, Statement};
 use aesp_outbound::{Cause, Failure};
 use aesp_proto::{TenantId, Timestamp};
 use aesp_saml::{
@@ -129,6 +129,8 @@ impl Federation {
             on_taken_name: provider.on_taken_name,
             session: waiting.ends_at.since(now).min(Duration::from_secs(provider.session_seconds)),
             came_of: waiting.came_of,
+            statement: Some(Statement { at: waiting.issued_at, reusable: false }),
+            key: None,
         })
     }
 
@@ -193,6 +195,7 @@ impl Federation {
             state: attempt.as_ref().map(|attempt| attempt.state.clone()).unwrap_or_default(),
             person: provider.mapping.person(&provider.name, &claims)?,
             proof: proof(&assertion, now),
+            issued_at: Timestamp(assertion.issued_at),
             ends_at: assertion.session_ends_at.map_or(Timestamp(i64::MAX), Timestamp),
             came_of: logout::remembered(&provider.name, &assertion),
         };
@@ -281,7 +284,7 @@ impl<'a> At<'a> {
 }
 
 fn proof(assertion: &Assertion, now: Timestamp) -> Proof {
-    let at = assertion.authenticated_at.unwrap_or(assertion.issued_at);
+    let at = assertion.authenticated_at.unwrap_or(0);
     let acr = assertion.context.clone().filter(|context| context.len() <= 256);
     Proof { at: Timestamp(at).min(now), acr, amr: Vec::new() }
 }

@@ -1,3 +1,4 @@
+use aesp_identity::ClientKey;
 use aesp_proto::Timestamp;
 use jsonwebtoken::{Algorithm, Header, Validation, decode, decode_header, errors::ErrorKind};
 
@@ -8,13 +9,15 @@ const MAX_TOKEN_BYTES: usize = 32 * 1024;
 const LOGOUT: &str = "http://schemas.openid.net/event/backchannel-logout";
 /// How long ago a logout may have happened that is heard of now.
 const LOGOUT_LIFE_SECONDS: i64 = 600;
+// INVARIANT: a logout is remembered for as long as it is believed, with the greatest leeway.
+const _: () = assert!(LOGOUT_LIFE_SECONDS.unsigned_abs() + 300 <= aesp_saml::KEPT.as_secs());
 
 /// What a token is presented for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Purpose<'a> {
-    /// To become tokens of the Host: an id token for the client, or an access token for one of the audiences. `bound` is the SHA-256 of the
-    /// client certificate of whoever presents it (base64url).
-    Login { bound: Option<&'a str> },
+    /// To become tokens of the Host: an id token for the client, or an access token for one of the audiences. `bound` is what whoever
+    /// presents it has shown.
+    Login { bound: Option<ClientKey> },
     /// The answer to a login that was begun here, with its nonce if it had one.
     Answer { nonce: Option<&'a str> },
     /// To end the sessions of somebody who logged out at the provider.
@@ -106,9 +109,12 @@ fn check_time(
     let leeway = provider.leeway_ms();
     let issued = claims.seconds("iat")?;
     let ends = match (claims.seconds("exp")?, purpose) {
-        (Some(ends), _) => ends,
         // Older ones have no end of their own.
-        (None, Purpose::Logout) => issued.ok_or(Refusal::Malformed)?.saturating_add(LOGOUT_LIFE_SECONDS),
+        (ends, Purpose::Logout) => {
+            let latest = issued.ok_or(Refusal::Malformed)?.saturating_add(LOGOUT_LIFE_SECONDS);
+            ends.unwrap_or(latest).min(latest)
+        }
+        (Some(ends), _) => ends,
         (None, _) => return Err(Refusal::Malformed),
     };
     if now.0 >= at(ends).saturating_add(leeway) {
@@ -151,14 +157,14 @@ fn check_purpose(claims: &Claims, provider: &Provider, purpose: Purpose<'_>) -> 
     }
 }
 
-/// Checks that whoever presents a token that is bound to a certificate has shown that certificate. Tokens that are bound to other keys are
-/// refused: nobody could prove them here.
+/// Checks that whoever presents a token that is bound to a certificate or key has shown that one.
 ///
-/// Source: RFC 8705 §3.
-pub(crate) fn check_binding(claims: &Claims, shown: Option<&str>) -> Result<(), Refusal> {
+/// Source: RFC 8705 §3, RFC 9449 §6.
+pub(crate) fn check_binding(claims: &Claims, shown: Option<ClientKey>) -> Result<(), Refusal> {
     let Some(confirmation) = claims.get("cnf") else { return Ok(()) };
-    let wanted = confirmation.get("x5t#S256").and_then(|thumbprint| thumbprint.as_str());
-    if wanted.is_some() && wanted == shown { Ok(()) } else { Err(Refusal::Bound) }
+    let (member, thumbprint) = shown.ok_or(Refusal::Bound)?.confirmation();
+    let wanted = confirmation.get(member).and_then(serde_json::Value::as_str);
+    if wanted == Some(thumbprint.as_str()) { Ok(()) } else { Err(Refusal::Bound) }
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@ use std::time::Duration;
 use aesp_proto::{PrincipalId, TenantId, Timestamp, TokenId};
 use serde::{Deserialize, Serialize};
 
-use crate::{ClientKey, Principal, Proof, Refusal};
+use crate::{ClientKey, Principal, Proof, Refusal, client_key::Confirmation};
 
 /// How far the clocks of the node that issued a token and of the one that verifies it may differ.
 pub(crate) const LEEWAY: Duration = Duration::from_secs(5);
@@ -32,7 +32,7 @@ pub struct Claims {
     pub generation: u64,
     /// How the login that it descends from was proven (`auth_time`, `acr`, `amr`), where another system says so.
     pub proof: Option<Proof>,
-    /// The key without which it is worth nothing (`cnf.jkt`). Whether it was shown is for whoever takes the token.
+    /// The key without which it is worth nothing (`cnf`). Whether it was shown is for whoever takes the token.
     pub key: Option<ClientKey>,
 }
 
@@ -99,14 +99,6 @@ pub(crate) struct WireClaims {
     pub(crate) cnf: Option<Confirmation>,
 }
 
-/// What the bearer of a token must have.
-///
-/// Source: RFC 7800 §3.1, RFC 9449 §6.1.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Confirmation {
-    jkt: ClientKey,
-}
-
 /// Who acts for the subject of a token.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Actor {
@@ -137,7 +129,7 @@ impl WireClaims {
             auth_time: proof.map(|proof| to_seconds(proof.at)),
             acr: proof.and_then(|proof| proof.acr.clone()),
             amr: proof.map(|proof| proof.amr.clone()).unwrap_or_default(),
-            cnf: claims.key.map(|jkt| Confirmation { jkt }),
+            cnf: claims.key.map(Confirmation),
         }
     }
 
@@ -164,7 +156,7 @@ impl WireClaims {
             family: self.fam,
             generation,
             proof: self.auth_time.map(|at| Proof { at: from_seconds(at), acr, amr }),
-            key: self.cnf.map(|confirmation| confirmation.jkt),
+            key: self.cnf.map(|confirmation| confirmation.0),
         }
     }
 }

@@ -78,6 +78,12 @@ impl KeySet {
         &self.jwks
     }
 
+    /// Returns the key that a token names, unless it is among these.
+    pub(crate) fn lacks(&self, token: &str) -> Option<TokenId> {
+        let id: TokenId = decode_header(token).ok()?.kid?.parse().ok()?;
+        (!self.verifying.contains_key(&id)).then_some(id)
+    }
+
     pub(crate) fn sign(&self, purpose: Purpose, claims: &impl Serialize) -> Result<Zeroizing<String>, Error> {
         let (id, key) = self.active.as_ref().ok_or(Error::NoSigningKey)?;
         let mut header = Header::new(Algorithm::EdDSA);

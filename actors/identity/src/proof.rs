@@ -9,7 +9,7 @@ use crate::SourceName;
 /// Source: OpenID Connect Core §2, RFC 8176, RFC 9470.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Proof {
-    /// When (`auth_time`).
+    /// When (`auth_time`); 0 if the provider does not say.
     #[serde(rename = "auth_time")]
     pub at: Timestamp,
     /// The class of the authentication (`acr`).

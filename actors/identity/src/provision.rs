@@ -79,8 +79,9 @@ pub async fn provision(
 ) -> Result<Provisioned, Error> {
     person.check()?;
     let key = key_of(tx, tenant, &person.source, &person.external_id).await?;
-    if let Some(known) = tx.get::<PersonRow>(tenant, &key).await? {
-        return update(tx, tenant, known.principal, person, on_taken).await;
+    let known = tx.get::<PersonRow>(tenant, &key).await?.unwrap_or_default();
+    if let Some(id) = known.principal {
+        return update(tx, tenant, id, person, on_taken).await;
     }
     let (id, row, change) = match owner(tx, tenant, &person.name).await? {
         None => (PrincipalId::random(entropy), new_row(person, person.name.clone(), now), Change::Created),
@@ -112,7 +113,7 @@ pub async fn provision(
         let blind = tx.blind(tenant, PrincipalNameRow::KIND, row.name.as_str()).await?;
         tx.put(tenant, &blind, &PrincipalNameRow { principal: id }).await?;
     }
-    tx.put(tenant, &key, &PersonRow { principal: id }).await?;
+    tx.put(tenant, &key, &PersonRow { principal: Some(id), ..known }).await?;
     tx.put(tenant, &id, &row).await?;
     tx.bump_revision(tenant).await?;
     Ok(Provisioned { principal: Principal::from_row(tenant, id, row), change })
@@ -129,9 +130,10 @@ pub async fn find_person(
     external_id: &str,
 ) -> Result<Option<Principal>, Error> {
     let key = key_of(tx, tenant, source, external_id).await?;
-    let Some(known) = tx.get::<PersonRow>(tenant, &key).await? else { return Ok(None) };
-    let row = tx.get::<PrincipalRow>(tenant, &known.principal).await?;
-    Ok(row.map(|row| Principal::from_row(tenant, known.principal, row)))
+    let known = tx.get::<PersonRow>(tenant, &key).await?;
+    let Some(id) = known.and_then(|known| known.principal) else { return Ok(None) };
+    let row = tx.get::<PrincipalRow>(tenant, &id).await?;
+    Ok(row.map(|row| Principal::from_row(tenant, id, row)))
 }
 
 /// Logs a person in that another system has just vouched for. If it has a login there that can be ended, that is remembered for
@@ -230,7 +232,7 @@ async fn owner(
     Ok(tx.get::<PrincipalNameRow>(tenant, &blind).await?.map(|row| row.principal))
 }
 
-async fn key_of(
+pub(crate) async fn key_of(
     tx: &Transaction,
     tenant: TenantId,
     source: &SourceName,

@@ -2,7 +2,7 @@ use aesp_proto::{PrincipalId, TenantId, Timestamp, TokenId};
 use aesp_storage::Transaction;
 
 use crate::{
-    Error, Grant, Principal, RefreshTerms, RefreshToken, Refusal,
+    ClientKey, Error, Grant, Principal, RefreshTerms, RefreshToken, Refusal,
     fingerprint::Fingerprint,
     login::{find_row, keys_or_decoy},
     revocation::end_family,
@@ -77,7 +77,8 @@ pub async fn refresh(
     if row.key.is_some() && row.key != lifetime.key {
         return Err(Error::Credentials(Refusal::Bound));
     }
-    row.key = lifetime.key;
+    // Who merely connects with a certificate has not asked for tokens that end with it.
+    row.key = row.key.or(lifetime.key.filter(|key| matches!(key, ClientKey::Dpop(_))));
     let next = RefreshToken::new(tenant, id, token.secret().successor()?);
     row.current = Fingerprint::of(&keys, &next);
     row.generation += 1;

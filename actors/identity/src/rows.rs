@@ -88,9 +88,16 @@ pub(crate) struct PrincipalNameRow {
 }
 
 /// Which principal acts for a person of another system, by the blind index of `SOURCE:ID`.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct PersonRow {
-    pub(crate) principal: PrincipalId,
+    /// Nobody, if the person logged out there before it was ever here.
+    pub(crate) principal: Option<PrincipalId>,
+    /// When its provider made the newest statement that was heard, in whole seconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) stated_at: Option<Timestamp>,
+    /// Statements up to then let nobody in, in whole seconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) void_until: Option<Timestamp>,
 }
 
 /// An API key, by its id.

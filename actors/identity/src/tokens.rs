@@ -1,6 +1,6 @@
 use std::{fmt, sync::Arc, time::Duration};
 
-use aesp_proto::{Entropy, Incarnation, Timestamp, TokenId};
+use aesp_proto::{Entropy, Incarnation, TenantId, Timestamp, TokenId};
 use aesp_storage::Transaction;
 use arc_swap::ArcSwap;
 use aws_lc_rs::digest::{SHA256, digest};
@@ -15,6 +15,7 @@ use crate::{
     claims::{Represented, WireClaims, issuer_of, whole_seconds},
     key_set::{KeySet, Purpose},
     keys,
+    rows::{SigningKeyRow, SigningKeyState},
     voucher::Voucher,
 };
 
@@ -148,6 +149,16 @@ impl Tokens {
         Ok(())
     }
 
+    /// Tells whether a token names a key that signs by now and that this node has not loaded yet.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn is_behind(&self, tx: &Transaction, token: &str) -> Result<bool, Error> {
+        let Some(id) = self.keys.load().lacks(token) else { return Ok(false) };
+        let row = tx.get::<SigningKeyRow>(TenantId::PLATFORM, &id).await?;
+        Ok(row.is_some_and(|row| row.state != SigningKeyState::Retired))
+    }
+
     /// Issues an access token for a principal that has just proven who it is.
     ///
     /// # Errors
@@ -163,7 +174,7 @@ impl Tokens {
         self.sign(Claims { family, ..self.claims(principal, &style, entropy, now) }, &style)
     }
 
-    /// Issues the access token that goes with a login or refresh.
+    /// Issues the access token that goes with a login or refresh, and does not outlive the login.
     ///
     /// # Errors
     /// As [`Tokens::issue`].
@@ -176,7 +187,8 @@ impl Tokens {
     ) -> Result<AccessToken, Error> {
         let (family, proof, key) = (Some(grant.family), grant.proof.clone(), grant.key);
         let claims = self.claims(&grant.principal, style, entropy, now);
-        self.sign(Claims { family, proof, key, ..claims }, style)
+        let expires_at = claims.expires_at.min(whole_seconds(grant.refresh_expires_at));
+        self.sign(Claims { family, proof, key, expires_at, ..claims }, style)
     }
 
     /// Issues an access token by which `actor` acts for the subject of another one, no longer than that one lives. It ends with the

@@ -106,7 +106,7 @@ impl Authentication {
     async fn by_refresh(&self, source: &Source, text: &str) -> Result<TokenResponse, Error> {
         let token: RefreshToken = text.parse().map_err(|_| malformed())?;
         let (tenant, now) = (token.tenant(), self.0.clock.now());
-        let terms = RefreshTerms { key: source.shown.key(), ..RefreshTerms::default() };
+        let terms = RefreshTerms { key: source.shown.held(), ..RefreshTerms::default() };
         let granted =
             self.event(source, tenant, EventType::Authentication, "authentication.refresh", Outcome::Success);
         let alert =
@@ -172,7 +172,7 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
             (Some(Method::ApiKeyWithCode(login)), _) => self.by_code(&source, &login).await,
             (Some(Method::UsernamePassword(login)), _) => self.by_password(&source, &tenant_id, &login).await,
             (Some(Method::OauthToken(token)), _) => {
-                self.by_provider_token(&source, &peer, (&tenant_id, &provider), &token).await
+                self.by_provider_token(&source, (&tenant_id, &provider), &token).await
             }
             (Some(Method::Certificate(_)), None) => {
                 Err(Error::new(ErrorCode::CertificateInvalid, "the connection has no client certificate"))
@@ -308,6 +308,10 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
                     Box::pin(async move {
                         let principal = aesp_identity::find(tx, tenant, &named).await?;
                         aesp_identity::revoke_all(tx, tenant, principal.id).await?;
+                        for person in &principal.persons {
+                            let (source, id) = (&person.source, &person.external_id);
+                            aesp_identity::void_statements(tx, tenant, source, id, now).await?;
+                        }
                         Ok(())
                     })
                 })

@@ -17,7 +17,6 @@ use aesp_proto::{
 };
 use aesp_session::{Origin, Scope};
 use aesp_tenant::Place;
-use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
 use tonic::Request;
 
 use super::{Context, Entry, authentication::Authentication, context::source};
@@ -130,24 +129,17 @@ fn provider(named: &str) -> Result<Option<SourceName>, Error> {
     }
 }
 
-/// Returns the SHA-256 of the connection's client certificate as tokens that are bound to one write it.
-fn thumbprint(peer: &PeerInfo) -> Option<String> {
-    let digest = HEXLOWER.decode(peer.identity.as_ref()?.fingerprint.as_bytes()).ok()?;
-    Some(BASE64URL_NOPAD.encode(&digest))
-}
-
 impl Authentication {
     /// Logs in whoever a provider's token stands for.
     pub(super) async fn by_provider_token(
         &self,
         source: &Source,
-        peer: &PeerInfo,
         (tenant, named): (&str, &str),
         token: &str,
     ) -> Result<TokenResponse, Error> {
         let tenant = self.0.tenant_of_stranger(tenant).await?;
-        let (named, bound) = (provider(named)?, thumbprint(peer));
-        let arrival = self.0.federation.token(tenant, token, named.as_ref(), bound.as_deref()).await?;
+        let named = provider(named)?;
+        let arrival = self.0.federation.token(tenant, token, named.as_ref(), source.shown.held()).await?;
         self.issue(&self.arrive(source, tenant, arrival).await?).await
     }
 
@@ -159,7 +151,7 @@ impl Authentication {
         login: &UsernamePassword,
     ) -> Result<TokenResponse, Error> {
         let tenant = self.0.tenant_of_stranger(tenant).await?;
-        let vouched = self.0.directories.log_in(tenant, &login.username, &login.password).await;
+        let vouched = self.0.directories.log_in(tenant, &login.username, &login.password, source.ip).await;
         let vouched = vouched.map_err(|error| {
             // Why, is for those who look after the Host; whoever tries names out hears the same of all.
             tracing::info!(%tenant, %error, correlation_id = source.correlation_id, "a login at a directory came to nothing");
@@ -168,14 +160,16 @@ impl Authentication {
         let proof = Proof { at: self.0.clock.now(), acr: None, amr: vec!["pwd".into()] };
         let (person, on_taken_name) = (vouched.person, vouched.on_taken_name);
         let session = RefreshTerms::default().total;
-        let arrival = Arrival { person, proof, on_taken_name, session, came_of: None };
+        let arrival =
+            Arrival { person, proof, on_taken_name, session, came_of: None, statement: None, key: None };
         self.issue(&self.arrive(source, tenant, arrival).await?).await
     }
 
     /// Makes somebody for whom a provider vouches a principal, or brings it up to date, and begins its login: in one transaction with the
     /// records.
     async fn arrive(&self, source: &Source, tenant: TenantId, arrival: Arrival) -> Result<Grant, Error> {
-        let (now, entropy, key) = (self.0.clock.now(), self.0.entropy.clone(), source.shown.key());
+        let (now, entropy) = (self.0.clock.now(), self.0.entropy.clone());
+        let key = arrival.key.or(source.shown.key());
         let event = |kind, action| self.event(source, tenant, kind, action, Outcome::Success);
         let login = event(EventType::Authentication, "authentication.login");
         let provided = event(EventType::ConfigurationChange, "principal.provision");
@@ -183,7 +177,11 @@ impl Authentication {
             let (arrival, entropy) = (arrival.clone(), entropy.clone());
             let (mut login, mut provided) = (login.clone(), provided.clone());
             Box::pin(async move {
-                let Arrival { person, proof, on_taken_name, session, came_of } = arrival;
+                let Arrival { person, proof, on_taken_name, session, came_of, statement, .. } = arrival;
+                let person = match statement {
+                    Some(statement) => statement.weigh(tx, tenant, person).await?,
+                    None => person,
+                };
                 let usual = RefreshTerms::default();
                 let lifetime = RefreshTerms { idle: usual.idle.min(session), total: session, key };
                 let known =
@@ -414,7 +412,9 @@ impl Authentication {
         let (entropy, now) = (&self.0.entropy, self.0.clock.now());
         let represented = self.0.views.get(tenant).await?.identity.principal(subject.principal).cloned();
         let style = self.0.token_style(represented.as_deref().unwrap_or(caller.principal())).await?;
-        let actor = (caller.principal(), caller.source().shown.key());
+        // A bound token buys no unbound one.
+        let bound = if let Means::Token(claims) = caller.means() { claims.key } else { None };
+        let actor = (caller.principal(), bound.or(caller.source().shown.key()));
         let issued = self.0.tokens.issue_delegated(&subject, actor, &style, entropy, now)?;
         let resource = format!("principal:{}", subject.principal);
         let mut event = granted.event(EventType::Authentication, Outcome::Success, resource);

@@ -101,8 +101,7 @@ impl Acceptor {
             return Err(reason);
         }
         self.metrics.handshakes.with_label_values(&[self.protocol.name(), "accepted"]).inc();
-        let peer =
-            PeerInfo { remote: Some(remote), identity: shown.map(|s| s.identity), ..PeerInfo::default() };
+        let peer = PeerInfo::new(remote, shown.map(|s| s.identity));
         let gauge = self.metrics.connections.with_label_values(&[self.protocol.name()]);
         Ok(Connection::new(stream, peer, registered, permit, gauge))
     }

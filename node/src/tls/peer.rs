@@ -1,6 +1,7 @@
 use std::{net::SocketAddr, sync::Arc};
 
 use aesp_call::Shown;
+use aesp_identity::ClientKey;
 use aesp_pki::{key_pin, serial_text};
 use aesp_proto::Timestamp;
 use data_encoding::HEXLOWER;
@@ -17,6 +18,14 @@ pub struct PeerInfo {
     pub identity: Option<Arc<PeerIdentity>>,
     /// What this request shows of a key of its sender's.
     pub shown: Shown,
+}
+
+impl PeerInfo {
+    pub(super) fn new(remote: SocketAddr, identity: Option<Arc<PeerIdentity>>) -> Self {
+        let digest = identity.as_ref().and_then(|known| HEXLOWER.decode(known.fingerprint.as_bytes()).ok());
+        let key = digest.and_then(|digest| digest.try_into().ok()).map(ClientKey::Certificate);
+        Self { remote: Some(remote), identity, shown: key.map_or(Shown::Nothing, Shown::Certificate) }
+    }
 }
 
 /// What a verified client certificate says.

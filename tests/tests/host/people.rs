@@ -1,5 +1,8 @@
 //! People and programs of an organisation's identity provider, a real one, at a real Host.
 
+mod brought;
+mod own;
+
 use std::{process::Stdio, sync::Arc, time::Duration};
 
 use aesp_sdk::{
@@ -7,7 +10,7 @@ use aesp_sdk::{
     v1::{self, authenticate_user_request::Method},
 };
 use aesp_tests::{
-    HOUR, Host, Tenant, Trio, World,
+    HOUR, Host, McpClient, Tenant, Trio, World,
     command::json_of,
     oidc::{self, OidcProvider},
     peers, soon, until,
@@ -161,6 +164,15 @@ async fn who_is_in_a_group_there_may_do_what_the_group_may_here() {
     assert!(aesp("logout").status().await.unwrap().success());
     assert!(json_of(aesp("whoami")).await.is_err());
     assert!(!std::fs::read_to_string(&profile).unwrap().contains("token"), "nothing is left of it");
+
+    let mut login = aesp("login --tenant acme --device");
+    let mut login = login.stdout(Stdio::null()).stderr(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
+    let mut said = BufReader::new(login.stderr.take().unwrap()).lines();
+    let line = soon("a code is shown", said.next_line()).await.unwrap().unwrap().unwrap();
+    let address = line.split(' ').find(|word| word.starts_with("http")).expect(&line);
+    idp.browse(address, "ann").await.unwrap();
+    assert!(soon("the command ends", login.wait()).await.unwrap().unwrap().success());
+    assert_eq!(json_of(aesp("whoami")).await.unwrap()["principal"]["name"], "ann");
 }
 
 /// The provider knows nothing of roles that must not be together.
@@ -407,5 +419,10 @@ async fn a_client_that_nobody_knows_logs_its_person_in() {
     let elsewhere = http.get(back_here.clone()).send().await.unwrap();
     assert_eq!(elsewhere.status(), StatusCode::BAD_REQUEST, "another browser did not begin it");
     let answered = next(&http.get(back_here).header(COOKIE, cookies).send().await.unwrap());
-    assert_eq!(who(&redeem(&answered).await).await.unwrap(), "ann");
+    let tokens = redeem(&answered).await;
+    assert_eq!(who(&tokens).await.unwrap(), "ann");
+    let _worker = world.echo().await.unwrap();
+    let mcp = McpClient::new(&world.host, tokens["access_token"].as_str(), None).unwrap();
+    let listed = mcp.ask("tools/list", json!({})).await.unwrap();
+    assert_eq!(listed["result"]["tools"][0]["name"], "echo", "{listed}");
 }

@@ -58,6 +58,9 @@ impl Lane {
             }
             changes.extend(self.compare_one(id, away, now));
         }
+        if !away {
+            changes.extend(self.joining(now));
+        }
         let accepted = self.directory.accepted_at > self.state.accepted_at;
         let (losses, people) = (&mut self.compared.losses, self.people.known.len());
         if accepted || self.brake.lets(losses.len(), people, now) {
@@ -85,12 +88,26 @@ impl Lane {
             self.people.catch_up(&self.work.wiring.store, self.tenant, &self.directory.name).await?;
         self.state.people = self.people.known.len() as u64;
         let mut due = self.mirror.take_touched();
+        self.people.unmatched |= due.iter().any(|id| !self.people.known.contains_key(id));
         due.extend(written.into_iter().chain(self.compared.put_off.drain()));
         if away != self.compared.away || now >= self.compared.good_until {
             (self.compared.away, self.compared.good_until) = (away, now.plus(EVERYBODY));
             due.extend(self.people.known.keys().cloned());
         }
         Ok(due)
+    }
+
+    /// Returns the entries of people who came in by another system. They may never bring a password, and must leave all the same.
+    fn joining(&mut self, now: Timestamp) -> Vec<Person> {
+        let on_taken: OnTakenName = self.directory.settings.taken_name.into();
+        let unmatched = std::mem::take(&mut self.people.unmatched);
+        if on_taken != OnTakenName::Join || !unmatched || self.people.others.is_empty() {
+            return Vec::new();
+        }
+        let nested = self.directory.settings.nested != Nested::Direct;
+        let ids = self.mirror.called(&self.people.others.values().collect());
+        let new = ids.into_iter().filter(|id| !self.people.known.contains_key(*id));
+        new.filter_map(|id| self.mirror.person(&self.directory.name, id, nested, now)).map(bounded).collect()
     }
 
     /// Returns what somebody becomes at once; a loss is noted for the brake instead.
@@ -108,9 +125,7 @@ impl Lane {
         }
         let vanished = told.is_none();
         let wanted = match told {
-            Some(person) if !away && person.groups.len() <= GROUPS => person,
-            // With more than a person may have here, nobody can say which count.
-            Some(person) if !away => Person { active: false, groups: BTreeSet::new(), ..person },
+            Some(person) if !away => bounded(person),
             // What it was in says nothing about who may come back.
             _ => Person { active: false, ..known.clone() },
         };
@@ -159,6 +174,15 @@ impl Lane {
     }
 }
 
+/// With more groups than a person may have here, nobody can say which count.
+fn bounded(person: Person) -> Person {
+    if person.groups.len() <= GROUPS {
+        person
+    } else {
+        Person { active: false, groups: BTreeSet::new(), ..person }
+    }
+}
+
 /// Has a principal become what its directory says.
 async fn provide_one(
     tx: &Transaction,
@@ -168,14 +192,21 @@ async fn provide_one(
     entropy: &Entropy,
     now: Timestamp,
 ) -> Result<Option<(Change, Event)>, Error> {
-    let Some(before) = aesp_identity::find_person(tx, tenant, &person.source, &person.external_id).await?
-    else {
+    let before = aesp_identity::find_person(tx, tenant, &person.source, &person.external_id).await?;
+    if before.is_none() && on_taken != OnTakenName::Join {
         return Ok(None);
+    }
+    let provided = match aesp_identity::provision(tx, tenant, person, on_taken, entropy, now).await {
+        // One who can't be joined must not hold up the others.
+        Err(aesp_identity::Error::NameOfAnother) => return Ok(None),
+        provided => provided?,
     };
-    let before: BTreeSet<String> = before.groups().collect();
-    let provided = aesp_identity::provision(tx, tenant, person, on_taken, entropy, now).await?;
     let principal = provided.principal();
     let after: BTreeSet<String> = principal.groups().collect();
+    let before: BTreeSet<String> = match before {
+        Some(before) => before.groups().collect(),
+        None => after.difference(&person.groups().collect()).cloned().collect(),
+    };
     let mut event =
         Event::new(entropy, tenant, EventType::ConfigurationChange, "directory.person", Outcome::Success);
     event.principal = Some(principal.id);

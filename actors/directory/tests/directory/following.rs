@@ -237,3 +237,47 @@ async fn a_part_is_not_taken_for_the_whole_and_who_can_only_read_pages_polls() {
     ldap.change(&format!("dn: uid=alice,{PEOPLE}\nchangetype: delete\n")).await.unwrap();
     world.until("alice is gone", "alice", |one| !one.is_active()).await;
 }
+
+#[tokio::test]
+async fn who_only_comes_by_a_provider_follows_a_directory_that_joins() {
+    let ldap = match Ldap::open(&person("alice")).await {
+        Ok(ldap) => ldap,
+        Err(error) => return skip(&error.to_string()),
+    };
+    let mut world = World::new().await;
+    world.add("corp", &ldap, "taken_name = 'join'").await;
+    world.follow();
+    let mut vouched = world.vouch("alice", PASSWORD).await.unwrap();
+    vouched.person.source = "okta".parse().unwrap();
+    world.provide(vouched).await;
+    world.until("her entry is found", "alice", |one| one.persons.len() == 2 && one.is_active()).await;
+    let lock = "add: pwdAccountLockedTime\npwdAccountLockedTime: 000001010000Z";
+    ldap.change(&format!("dn: uid=alice,{PEOPLE}\nchangetype: modify\n{lock}\n")).await.unwrap();
+    assert!(world.until("she is disabled", "alice", |one| !one.is_active()).await < SOON);
+}
+
+#[tokio::test]
+async fn attributes_are_followed_and_referrals_are_not() {
+    let elsewhere = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    elsewhere.set_nonblocking(true).unwrap();
+    let referral = format!(
+        "dn: ou=far,{PEOPLE}\nobjectClass: referral\nobjectClass: extensibleObject\nou: far\nref: ldap://{}/dc=far\n\n",
+        elsewhere.local_addr().unwrap()
+    );
+    let ldap = match Ldap::open(&person("alice")).await {
+        Ok(ldap) => ldap,
+        Err(error) => return skip(&error.to_string()),
+    };
+    ldap.change(&referral).await.unwrap();
+    let mut world = World::new().await;
+    world.add("corp", &ldap, "attributes = { family = 'sn' }").await;
+    world.log_in("alice").await;
+    assert_eq!(world.principal("alice").await.persons[0].attributes["family"], "x");
+    world.follow();
+    world.until_state("everything is known", |state| state.users == 1).await;
+    ldap.change(&format!("dn: uid=alice,{PEOPLE}\nchangetype: modify\nreplace: sn\nsn: Lee\n"))
+        .await
+        .unwrap();
+    world.until("she has married", "alice", |one| one.persons[0].attributes["family"] == "Lee").await;
+    assert!(elsewhere.accept().is_err(), "somebody followed the referral");
+}

@@ -76,6 +76,8 @@ async fn openldap_says_who_somebody_is_and_in_which_groups() {
     for username in ["bob", "EX\\bob"] {
         assert!(matches!(world.vouch(username, PASSWORD).await, Err(Error::Refused(Refusal::Locked))));
     }
+    let elsewhere = Some(std::net::Ipv4Addr::LOCALHOST.into());
+    world.directories.log_in(world.tenant(), "bob", PASSWORD, elsewhere).await.expect("nor keeps him out");
 }
 
 #[tokio::test]

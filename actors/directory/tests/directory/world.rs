@@ -118,12 +118,15 @@ impl World {
     }
 
     pub(crate) async fn vouch(&self, username: &str, password: &str) -> Result<Vouched, Error> {
-        self.directories.log_in(self.tenant, username, password).await
+        self.directories.log_in(self.tenant, username, password, None).await
     }
 
     /// Logs somebody in and makes a principal of it, as a node does; returns its groups.
     pub(crate) async fn log_in(&self, username: &str) -> BTreeSet<String> {
-        let vouched = self.vouch(username, PASSWORD).await.unwrap();
+        self.provide(self.vouch(username, PASSWORD).await.unwrap()).await
+    }
+
+    pub(crate) async fn provide(&self, vouched: Vouched) -> BTreeSet<String> {
         let (tenant, entropy) = (self.tenant, self.entropy.clone());
         let provided = self.run(move |tx| {
             let (vouched, entropy) = (vouched.clone(), entropy.clone());

@@ -30,6 +30,9 @@ pub(crate) struct Waiting {
     pub(crate) state: String,
     pub(crate) person: Person,
     pub(crate) proof: Proof,
+    /// When the provider said so.
+    #[serde(default)]
+    pub(crate) issued_at: Timestamp,
     /// When its login at the provider ends.
     pub(crate) ends_at: Timestamp,
     /// That login.

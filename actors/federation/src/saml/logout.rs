@@ -45,13 +45,15 @@ pub(super) fn remembered(source: &SourceName, assertion: &Assertion) -> Option<P
 }
 
 impl LoggedOut {
-    /// Has the provider's word count, once. It belongs into the transaction that ends the logins: if that fails, a browser may bring it again.
+    /// Has the provider's word count, once: what it stated of the person before lets nobody in any more.
+    /// It belongs into the transaction that ends the logins: if that fails, a browser may bring it again.
     ///
     /// # Errors
     /// [`Error::Refused`] if it has counted before; the store's.
     pub async fn count(&self, tx: &Transaction, tenant: TenantId, now: Timestamp) -> Result<(), Error> {
-        let Some((id, issued)) = &self.message else { return Ok(()) };
-        use_once(tx, tenant, (&self.source, id), *issued, now).await
+        let (id, issued) = &self.message;
+        use_once(tx, tenant, (&self.source, id), *issued, now).await?;
+        Ok(aesp_identity::void_statements(tx, tenant, &self.source, &self.external_id, *issued).await?)
     }
 }
 
@@ -136,7 +138,7 @@ impl Federation {
         let left = LoggedOut {
             source: provider.name.clone(),
             external_id: logout.name_id.value,
-            message: Some((logout.id, issued)),
+            message: (logout.id, issued),
         };
         Ok(Left::There(left, answered))
     }

@@ -128,9 +128,14 @@ fn hostile_claims_are_refused() {
     for nonce in [json!("other"), Value::Null] {
         assert_eq!(check(&header(), &with(claims(), "nonce", nonce), ANSWER), Err(Refusal::Nonce));
     }
-    let bound = with(claims(), "cnf", json!({ "x5t#S256": "thumb" }));
-    assert_eq!(check(&header(), &bound, Purpose::Login { bound: Some("thumb") }), Ok(()));
-    assert_eq!(check(&header(), &bound, Purpose::Login { bound: Some("other") }), Err(Refusal::Bound));
+    let keys = [ClientKey::Certificate([1; 32]), ClientKey::Dpop([1; 32]), ClientKey::Dpop([2; 32])];
+    for (member, right) in [("x5t#S256", keys[0]), ("jkt", keys[1])] {
+        let bound = with(claims(), "cnf", json!({ member: BASE64URL_NOPAD.encode(&[1; 32]) }));
+        for key in keys {
+            let checked = check(&header(), &bound, Purpose::Login { bound: Some(key) });
+            assert_eq!(checked.err(), (key != right).then_some(Refusal::Bound), "{member}: {key}");
+        }
+    }
 }
 
 #[test]
