@@ -3,7 +3,7 @@ use std::{convert::Infallible, sync::Arc, time::Duration};
 use aesp_call::{Caller, View};
 use aesp_cluster::peer::{Answer, PeerError};
 use aesp_proto::{
-    Error, ErrorCode,
+    Error, ErrorCode, SessionId,
     v1::{ForwardedHead, InvokeRequest, forwarded_part::Part},
 };
 use axum::{body::Body, response::Response};
@@ -64,6 +64,7 @@ impl Gathered {
 pub(super) struct Passing {
     pub(super) gateway: Arc<Gateway>,
     pub(super) caller: Caller,
+    pub(super) session: SessionId,
     /// The request.
     pub(super) body: Bytes,
     /// The rights that the parts were last passed on by.
@@ -111,30 +112,34 @@ impl Passing {
         }))
     }
 
-    /// Lets a part out if the right to it still holds at this moment.
+    /// Lets a part out if its session lives and the right to it still holds at this moment.
     ///
     /// INVARIANT R1: the owner permitted it before it was on its way.
     async fn permitted(&mut self) -> Result<(), Error> {
         let context = &self.gateway.context;
-        if !context.cluster.lease().is_held() {
-            return Err(lost());
-        }
-        if !self.gateway.changed(&self.caller, self.rights.as_ref()) {
-            return Ok(());
-        }
-        let now = context.views.peek(self.caller.tenant());
-        let request = message(&self.body).and_then(|message| InvokeRequest::decode(message).ok());
-        let request = request.ok_or_else(|| Error::invalid("the request can't be read"))?;
-        match context.calls.may_pass_on(&self.caller, request).await {
-            Ok(()) => {
-                self.rights = now;
-                Ok(())
+        // Until no right has changed while it was decided.
+        let refusal = loop {
+            // The end of a session moves no revision, so only the store can tell of it here.
+            let lives = context.sessions.lives(self.caller.tenant(), self.session).await?;
+            if !context.cluster.lease().is_held() {
+                return Err(lost());
             }
-            Err(error) => {
-                self.gateway.metrics.forwarded.with_label_values(&["withheld"]).inc();
-                Err(self.gateway.withhold(&self.caller, "tool.invoke", error).await)
+            if !lives {
+                break Error::from(aesp_session::Error::Invalid);
             }
-        }
+            if !self.gateway.changed(&self.caller, self.rights.as_ref()) {
+                return Ok(());
+            }
+            let now = context.views.peek(self.caller.tenant());
+            let request = message(&self.body).and_then(|message| InvokeRequest::decode(message).ok());
+            let request = request.ok_or_else(|| Error::invalid("the request can't be read"))?;
+            match context.calls.may_pass_on(&self.caller, request).await {
+                Ok(()) => self.rights = now,
+                Err(error) => break error,
+            }
+        };
+        self.gateway.metrics.forwarded.with_label_values(&["withheld"]).inc();
+        Err(self.gateway.withhold(&self.caller, "tool.invoke", refusal).await)
     }
 }
 

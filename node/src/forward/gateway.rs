@@ -203,11 +203,14 @@ where
             Ok(_) => return self.lost(),
             Err(broken) => return self.broken(broken),
         };
-        if self.method.streams {
+        if self.method.streams
+            && let About::Session(session) | About::Within(session, _) = self.about
+        {
             self.count("answered");
             let passing = Passing {
                 gateway: Arc::clone(&self.gateway),
                 caller: self.caller.clone(),
+                session,
                 body: self.body.clone(),
                 rights,
                 parts,

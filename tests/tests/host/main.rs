@@ -27,6 +27,7 @@ mod engines;
 mod every_rpc;
 mod frames;
 mod full_disk;
+mod gateways;
 mod history;
 mod intruders;
 mod isolation;
