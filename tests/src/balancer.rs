@@ -31,27 +31,32 @@ impl Balancer {
         }
     }
 
-    /// Starts haproxy: connections go through it as they are, to the node with the fewest, and a node whose `/readyz` says no
-    /// gets none.
+    /// Starts haproxy: it ends the client's TLS, and each request goes over HTTP/2 to the node with the fewest of those whose
+    /// `/readyz` says yes.
     async fn haproxy(trio: &Trio) -> anyhow::Result<Self> {
         let port = free_port()?;
+        let issued = trio.site.issue(&["node", "balancer", "--host", "localhost"]).await?;
+        let (bundle, ca) = (trio.site.folder().join("haproxy.pem"), trio.site.ca());
+        fs::write(&bundle, [fs::read(&issued.certificate)?, fs::read(&issued.key)?].concat())?;
+        let (bundle, ca) = (bundle.display(), ca.display());
         let mut config = format!(
             "global
   maxconn 4096
 defaults
-  mode tcp
+  mode http
   timeout connect 1s
   timeout client 300s
   timeout server 300s
   timeout check 1s
   option redispatch
 frontend agents
-  bind 127.0.0.1:{port}
+  bind 127.0.0.1:{port} ssl crt {bundle} alpn h2
   default_backend nodes
 backend nodes
   balance leastconn
   option httpchk GET /readyz
   default-server check inter 200ms fall 2 rise 1 on-marked-down shutdown-sessions
+  default-server ssl alpn h2 verify required ca-file {ca} sni str(localhost) no-check-ssl
 "
         );
         for (number, node) in trio.nodes.iter().enumerate() {

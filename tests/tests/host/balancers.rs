@@ -25,13 +25,11 @@ async fn survives_a_killed_node_behind(kind: &str) {
     for number in 0..30 {
         call(format!("{number}")).await.with_context(|| format!("call {number} through {kind}")).unwrap();
     }
-    if kind == "envoy" {
-        let mut forwarded = 0.0;
-        for node in &trio.nodes {
-            forwarded += scrape(node, RPCS).await.unwrap();
-        }
-        assert!(forwarded >= 5.0, "its requests went to one node: {forwarded} were forwarded");
+    let mut forwarded = 0.0;
+    for node in &trio.nodes {
+        forwarded += scrape(node, RPCS).await.unwrap();
     }
+    assert!(forwarded >= 5.0, "its requests went to one node: {forwarded} were forwarded");
 
     trio.nodes[0].process().kill().await.unwrap();
     until("a call is answered again", async || call("again".into()).await).await.unwrap();

@@ -1,15 +1,22 @@
-use aesp_sdk::{Credentials, Session};
-use aesp_tests::{HOUR, Host, Trio, Worker, soon};
+use std::sync::{
+    Arc,
+    atomic::{AtomicU32, Ordering},
+};
+
+use aesp_sdk::{Credentials, Session, v1::Effects};
+use aesp_tests::{Contract, HOUR, Host, Trio, Worker, soon};
 use serde_json::json;
 use tokio::{sync::watch, task::JoinHandle, time::Instant};
 use tokio_util::sync::CancellationToken;
 
 /// Calls for a session of each node, one after the other, by clients that go to whichever node answers. A call that fails ends
-/// its caller.
+/// its caller. Every second call is of a tool that must not run twice.
 pub(crate) struct Load {
     callers: Vec<JoinHandle<Result<u32, String>>>,
     counts: watch::Receiver<Vec<u32>>,
     enough: CancellationToken,
+    /// How often that tool ran.
+    paid: Arc<AtomicU32>,
     _workers: Vec<Worker>,
 }
 
@@ -17,8 +24,16 @@ impl Load {
     /// Connects a Runtime to each node, which goes to another one when its own is away, and begins to call.
     pub(crate) async fn start(trio: &Trio) -> Self {
         let all: Vec<_> = trio.nodes.iter().map(Host::endpoint).collect();
-        let workers =
-            trio.workers(|runtime| runtime.endpoints(all.clone()).tool("echo", async |_, args| Ok(args)));
+        trio.offer(Contract::new("pay").effects(Effects::NonIdempotent)).await.unwrap();
+        let paid = Arc::new(AtomicU32::new(0));
+        let workers = trio.workers(|runtime| {
+            let paid = Arc::clone(&paid);
+            let runtime = runtime.endpoints(all.clone()).tool("echo", async |_, args| Ok(args));
+            runtime.tool("pay", move |_, args| {
+                paid.fetch_add(1, Ordering::SeqCst);
+                async move { Ok(args) }
+            })
+        });
         let workers = workers.await.unwrap();
         let mut sessions = Vec::new();
         for node in 0..trio.nodes.len() {
@@ -38,7 +53,7 @@ impl Load {
         let callers = callers
             .map(|(at, session)| tokio::spawn(call(session, at, made.clone(), enough.clone())))
             .collect();
-        Self { callers, counts, enough, _workers: workers }
+        Self { callers, counts, enough, paid, _workers: workers }
     }
 
     /// Waits until every caller has been answered some more times.
@@ -58,10 +73,14 @@ impl Load {
     /// Ends it; every call must have been answered.
     pub(crate) async fn end(self) {
         self.enough.cancel();
+        let mut payments = 0;
         for caller in self.callers {
             let calls = soon("the caller ends", caller).await.unwrap().unwrap();
-            assert!(calls.expect("no call fails") > 0);
+            let calls = calls.expect("no call fails");
+            assert!(calls > 0);
+            payments += calls / 2;
         }
+        assert_eq!(self.paid.load(Ordering::SeqCst), payments, "not every payment was made once");
     }
 }
 
@@ -71,10 +90,11 @@ async fn call(
     made: watch::Sender<Vec<u32>>,
     enough: CancellationToken,
 ) -> Result<u32, String> {
-    let mut calls = 0;
+    let mut calls = 0_u32;
     while !enough.is_cancelled() {
         let begun = Instant::now();
-        let answer = session.call("echo", json!({ "text": format!("{calls}") })).await;
+        let tool = if calls.is_multiple_of(2) { "echo" } else { "pay" };
+        let answer = session.call(tool, json!({ "text": format!("{calls}") })).await;
         if let Err(error) = answer.and_then(aesp_sdk::CallResult::into_content) {
             return Err(format!("caller {at}: call {calls} failed after {:?}: {error}", begun.elapsed()));
         }

@@ -44,18 +44,16 @@ async fn a_call_with_effects_is_not_repeated_and_can_be_settled() {
     world.acme.offer(Contract::new("job").effects(Effects::NonIdempotent)).await.unwrap();
     let (first, second) = (Gate::new(), Gate::new());
     let dying = job(&world, "first", &first).await;
-    let _other = job(&world, "second", &second).await;
     let session = world.session().await.unwrap();
     let call = session
         .call("job", json!({}))
         .with_invocation_id("payment")
         .timeout(std::time::Duration::from_secs(3));
     let call = tokio::spawn(async move { call.await });
-    tokio::select! {
-        () = first.arrival() => {}
-        // The other one got it: let it finish, there is nothing to lose then.
-        () = second.arrival() => { second.open(); soon("ends", call).await.unwrap().unwrap().unwrap(); return; }
-    }
+    first.arrival().await;
+    // It would answer at once, if it were given the call.
+    second.open();
+    let _other = job(&world, "second", &second).await;
     drop(dying);
     let error = refused(soon("the call ends", call).await.unwrap().unwrap(), &[ErrorCode::OutcomeUnknown]);
     assert!(error.remediation().is_some());
