@@ -125,6 +125,13 @@ pub(crate) enum Account {
         #[arg(long)]
         identity: String,
     },
+    /// Let a certificate act as the account no longer, on any node. The account's tokens end, too.
+    UnbindCertificate {
+        account: String,
+        /// The SPIFFE id or DNS name in the certificate.
+        #[arg(long)]
+        identity: String,
+    },
 }
 
 impl Account {
@@ -217,6 +224,10 @@ impl Account {
             Self::BindCertificate { account: principal_id, identity: certificate_identity } => {
                 let request = v1::BindCertificateRequest { tenant_id, principal_id, certificate_identity };
                 ctx.show("Principal", identity.bind_certificate(request).await?)
+            }
+            Self::UnbindCertificate { account: principal_id, identity: certificate_identity } => {
+                let request = v1::UnbindCertificateRequest { tenant_id, principal_id, certificate_identity };
+                ctx.show("Principal", identity.unbind_certificate(request).await?)
             }
         }
     }

@@ -298,6 +298,27 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         Ok(Response::new(bound.await?))
     }
 
+    async fn unbind_certificate(
+        &self,
+        request: Request<v1::UnbindCertificateRequest>,
+    ) -> Result<Response<v1::Principal>, Status> {
+        let entry = enter(request)?;
+        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, asked) = (granted.tenant(), entry.message);
+        let named = format!("principal:{}", asked.principal_id);
+        let identity = asked.certificate_identity.parse::<CertificateIdentity>();
+        let identity = self.0.checked(&granted, &named, identity).await?;
+        let unbound = self.0.change(&granted, named, move |tx| {
+            let (named, identity) = (asked.principal_id.clone(), identity.clone());
+            Box::pin(async move {
+                let id = aesp_identity::find(tx, tenant, &named).await?.id;
+                let principal = aesp_identity::unbind_certificate(tx, tenant, id, &identity).await?;
+                wire(tx, tenant, &principal).await
+            })
+        });
+        Ok(Response::new(unbound.await?))
+    }
+
     async fn list_principals(
         &self,
         request: Request<ListPrincipalsRequest>,

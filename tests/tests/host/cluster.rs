@@ -66,6 +66,16 @@ async fn a_session_is_used_through_every_node() {
     let elsewhere = trio.through(1, &own).await.unwrap();
     elsewhere.close(false).await.unwrap();
     refused(own.call("echo", json!({ "text": "late" })).send().await, &[ErrorCode::SessionInvalid]);
+
+    let session = by_certificate.session(HOUR).await.unwrap();
+    let mut unbind = trio.nodes[1].command();
+    unbind.env("AESP_API_KEY", trio.site.administrator_key()).args(["--tenant", "acme", "account"]);
+    unbind.args(["unbind-certificate", "assistant", "--identity", &person.identity]);
+    aesp_tests::command::json_of(unbind).await.unwrap();
+    refused(
+        session.call("echo", json!({ "text": "unbound" })).send().await,
+        &[ErrorCode::CertificateInvalid],
+    );
 }
 
 #[tokio::test]

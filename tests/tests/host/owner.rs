@@ -100,6 +100,9 @@ fn review(tenant_id: &str, due_at_ms: i64) -> v1::BeginReviewRequest {
     }
 }
 
+/// An identity that is bound from the start.
+const BOUND: &str = "spiffe://test/person/bound";
+
 fn ok<T>(answer: Result<tonic::Response<T>, tonic::Status>) -> T {
     answer.map_err(|status| Error::from_status(&status)).unwrap().into_inner()
 }
@@ -328,6 +331,12 @@ impl Owned {
         for id in &mut reviews {
             *id = ok(owner.access_reviews().begin_review(review(&tenant_id, until_ms)).await).review_id;
         }
+        let bind = v1::BindCertificateRequest {
+            tenant_id: tenant_id.clone(),
+            principal_id: victim.principal.principal_id.clone(),
+            certificate_identity: BOUND.into(),
+        };
+        ok(world.administrator.identity().bind_certificate(bind).await);
         let (session, victim) = (session.id().to_owned(), victim.principal.principal_id);
         Self {
             world,
@@ -667,6 +676,10 @@ impl Owned {
                 certificate_identity: self.identity.clone(),
             }
             .encode_to_vec(),
+            "UnbindCertificate" => {
+                v1::UnbindCertificateRequest { tenant_id, principal_id, certificate_identity: BOUND.into() }
+                    .encode_to_vec()
+            }
             "ListPrincipals" => v1::ListPrincipalsRequest { tenant_id, r#type: 0, page }.encode_to_vec(),
             "GetPrincipalDetails" => {
                 v1::GetPrincipalDetailsRequest { tenant_id, principal_id }.encode_to_vec()

@@ -110,6 +110,14 @@ async fn no_kind_of_revocation_returns_before_a_silent_node_is_dead() {
         reason: "found unsafe".into(),
     };
     let runtime = v1::RevokeRuntimeRequest { runtime_id: "worker".into() };
+    let bind = v1::BindCertificateRequest {
+        tenant_id: acme.id().into(),
+        principal_id: other.clone(),
+        certificate_identity: "spiffe://test/person/other".into(),
+    };
+    administrator.identity().bind_certificate(bind.clone()).await.unwrap();
+    let v1::BindCertificateRequest { tenant_id, principal_id, certificate_identity } = bind;
+    let binding = v1::UnbindCertificateRequest { tenant_id, principal_id, certificate_identity };
     trio.nodes[2].process().kill().await.unwrap();
     let ended = async || Ok(agent.agent().destroy_session(session.clone()).await?);
     tokio::join!(
@@ -121,7 +129,8 @@ async fn no_kind_of_revocation_returns_before_a_silent_node_is_dead() {
         outlasts(&administrator, "contract", async {
             administrator.catalog().retire_contract(contract).await
         }),
-        outlasts(&administrator, "certificate", async {
+        outlasts(&administrator, "certificate", async { owner.identity().unbind_certificate(binding).await }),
+        outlasts(&administrator, "registration", async {
             administrator.runtimes().revoke_runtime(runtime).await
         }),
     );
