@@ -105,7 +105,7 @@ mod tests {
             lease_ms: 2_000,
             applied: RightsPosition(9),
             wall: Timestamp(1_700_000_000_000),
-            load: Load { sessions: 2, calls: 1 },
+            load: Load { sessions: 2, calls: 1, runtimes: None },
             birth: String::new(),
             locality: Locality::default(),
         };

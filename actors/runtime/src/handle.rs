@@ -213,6 +213,12 @@ impl Runtimes {
         self.shared.list(tenant)
     }
 
+    /// Returns how many connections of Runtimes serve at this node.
+    #[must_use]
+    pub fn serving_connections(&self) -> usize {
+        self.shared.serving_connections()
+    }
+
     /// Closes the connections of a Runtime whose registration ended, and returns their number.
     pub async fn close_registration(&self, runtime_id: &str) -> usize {
         self.shared.close_registration(runtime_id).await

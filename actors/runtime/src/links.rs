@@ -33,6 +33,10 @@ impl Shared {
         listed
     }
 
+    pub(crate) fn serving_connections(&self) -> usize {
+        self.select(|link| link.serving.load(Ordering::Acquire)).len()
+    }
+
     pub(crate) async fn close_registration(&self, runtime_id: &str) -> usize {
         let error = || Refusal::new(ErrorCode::PermissionDenied, "the Runtime's registration was revoked");
         self.close(self.select(|link| link.runs(runtime_id)), error).await

@@ -47,7 +47,7 @@ impl Announcement {
             state: node.get(STATE).and_then(MemberState::from_name).unwrap_or_default(),
             peers: peers.unwrap_or_default().to_owned(),
             fulfilment: number(node, FULFILMENT),
-            load: Load { sessions: number(node, SESSIONS), calls: number(node, CALLS) },
+            load: Load { sessions: number(node, SESSIONS), calls: number(node, CALLS), runtimes: None },
         }
     }
 }

@@ -63,7 +63,7 @@ fn announcement(number: u64) -> Announcement {
         state: MemberState::Joining,
         peers: format!("10.0.0.{number}:9444"),
         fulfilment: number,
-        load: Load { sessions: 1, calls: 2 },
+        load: Load { sessions: 1, calls: 2, runtimes: None },
     }
 }
 

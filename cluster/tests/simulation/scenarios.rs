@@ -434,7 +434,7 @@ async fn the_machine_s_own_clock_will_do() {
         async fn hand_over(&self, _: ShardId, _: Duration) {}
         fn lose(&self, _: &[ShardId]) {}
         fn load(&self) -> Load {
-            Load { sessions: 3, calls: 1 }
+            Load { sessions: 3, calls: 1, runtimes: None }
         }
     }
     let context = Context {

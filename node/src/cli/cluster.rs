@@ -11,6 +11,7 @@ const COLUMNS: &[&str] = &[
     "lease_age_ms",
     "sessions",
     "calls",
+    "runtimes",
     "behind",
     "version",
     "protocol",

@@ -29,6 +29,10 @@ impl aesp_cluster::Duties for Duties {
 
     fn load(&self) -> Load {
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
-        Load { sessions: count(self.0.sessions.in_memory()), calls: count(self.0.calls.in_flight()) }
+        Load {
+            sessions: count(self.0.sessions.in_memory()),
+            calls: count(self.0.calls.in_flight()),
+            runtimes: Some(count(self.0.runtimes.serving_connections())),
+        }
     }
 }

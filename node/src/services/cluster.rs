@@ -106,7 +106,7 @@ fn wire(node: NodeStatus) -> ClusterNode {
         skew_ms: node.skew_ms,
         alive: node.alive,
         damaged: node.damaged,
-        runtimes: None,
+        runtimes: node.load.runtimes,
         protocol: node.protocol,
         datacenter: node.locality.datacenter,
         zone: node.locality.zone,
@@ -121,17 +121,12 @@ impl cluster_service_server::ClusterService for Nodes {
         let entry = enter(request)?;
         let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
         let own = self.0.cluster.own();
-        let connected = small(self.0.runtimes.list(None).len());
         let status = self.status().await;
         self.0.read(&granted, "cluster".into(), |_| Box::pin(async { Ok(()) })).await?;
-        let nodes = status?.into_iter().map(|node| {
-            let runtimes = (node.incarnation == own).then_some(connected);
-            ClusterNode { runtimes, ..wire(node) }
-        });
         Ok(Response::new(ClusterStatus {
             cluster_id: self.0.cluster.id().to_owned(),
             answered_by: own.0,
-            nodes: nodes.collect(),
+            nodes: status?.into_iter().map(wire).collect(),
         }))
     }
 

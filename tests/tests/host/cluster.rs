@@ -351,8 +351,9 @@ async fn operators_see_the_nodes_and_drain_them() {
         let said = String::from_utf8_lossy(&output.stderr).into_owned();
         (output.status.code(), serde_json::from_slice::<Value>(&output.stdout).unwrap_or_default(), said)
     };
-    until("every node has applied every right", async || {
-        ensure!(nodes(&trio.administrator).await?.iter().all(|node| node.behind == 0), "not yet");
+    until("every node has applied every right and told of its Runtime", async || {
+        let seen = nodes(&trio.administrator).await?;
+        ensure!(seen.iter().all(|node| node.behind == 0 && node.runtimes == Some(1)), "{seen:?}");
         Ok(())
     })
     .await
