@@ -124,8 +124,12 @@ mod tests {
     #[test]
     fn a_look_from_before_the_change_strikes_nobody_off() {
         let everybody = BTreeSet::from([Incarnation(1), Incarnation(2)]);
-        let look =
-            |rights| View { nodes: BTreeMap::new(), shards: Vec::new(), rights: RightsPosition(rights) };
+        let look = |rights| View {
+            nodes: BTreeMap::new(),
+            shards: Vec::new(),
+            rights: RightsPosition(rights),
+            refused: Default::default(),
+        };
         let mut waiting = everybody.clone();
         strike(&mut waiting, &look(4), RightsPosition(5));
         assert_eq!(waiting, everybody, "the look may be older than the nodes that it does not know");

@@ -92,6 +92,8 @@ pub(crate) struct Inner {
     pub(crate) id: String,
     /// What this node's row says that no other node's does, also not on a copy of the store.
     pub(crate) birth: String,
+    /// Of the secrets that this node has now.
+    pub(crate) fingerprints: watch::Sender<Vec<String>>,
     pub(crate) seams: Seams,
     pub(crate) lease: Lease,
     pub(crate) ownership: Ownership,
@@ -157,6 +159,12 @@ impl Cluster {
     #[must_use]
     pub fn birth(&self) -> &str {
         &self.inner().birth
+    }
+
+    /// Says in this node's row, from the next renewal on, that it has the secrets of these fingerprints.
+    pub fn rotate(&self, fingerprints: Vec<String>) {
+        self.inner().fingerprints.send_replace(fingerprints);
+        self.inner().wakes.renew.notify_one();
     }
 
     /// Returns who owns which shard as this node sees it; nothing is its own before it serves.

@@ -31,6 +31,8 @@ pub struct Options {
     pub endpoint: String,
     /// Where it runs.
     pub locality: Locality,
+    /// The fingerprints of the cluster's secrets that it starts with; none for a node that is alone.
+    pub fingerprints: Vec<String>,
     /// How long the node may act after it began to renew its lease.
     pub lease: Duration,
     /// How long what runs in a shard may go on before the shard is handed over.
@@ -48,6 +50,7 @@ impl Options {
             version: env!("CARGO_PKG_VERSION").into(),
             endpoint: String::new(),
             locality: Locality::default(),
+            fingerprints: Vec::new(),
             lease: Duration::from_secs(2),
             grace: Duration::from_secs(20),
             skew: Duration::from_secs(1),

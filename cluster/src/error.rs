@@ -36,6 +36,14 @@ pub enum JoinError {
         /// The lone node.
         name: String,
     },
+    /// Give this node the cluster's secret, or its cluster a store of its own.
+    #[error(
+        "node {name} uses this store with another cluster's secret; correct store.path or cluster.secret_file"
+    )]
+    OtherCluster {
+        /// A living node.
+        name: String,
+    },
     /// Set the clock.
     #[error("this node's clock is {skew_ms} ms off the cluster's; synchronise it and start again")]
     ClockSkewed {
@@ -52,9 +60,10 @@ impl JoinError {
     #[must_use]
     pub fn code(&self) -> ErrorCode {
         match self {
-            Self::NameTaken { .. } | Self::NotAlone { .. } | Self::LoneNodeLives { .. } => {
-                ErrorCode::StateConflict
-            }
+            Self::NameTaken { .. }
+            | Self::NotAlone { .. }
+            | Self::LoneNodeLives { .. }
+            | Self::OtherCluster { .. } => ErrorCode::StateConflict,
             Self::ClockSkewed { .. } => ErrorCode::ServiceUnavailable,
             Self::Store(error) => error.code(),
         }
@@ -64,7 +73,7 @@ impl JoinError {
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {
-            Self::NotAlone { .. } => false,
+            Self::NotAlone { .. } | Self::OtherCluster { .. } => false,
             Self::NameTaken { .. } | Self::LoneNodeLives { .. } | Self::ClockSkewed { .. } => true,
             Self::Store(error) => error.is_retryable(),
         }

@@ -20,6 +20,7 @@ use crate::{
     look::View,
     moves::declare_dead,
     observer::LONGEST_LEASE,
+    refused_joins::RefusedJoins,
     rows::{ID, NodeRow, Setting},
     skew::Skew,
 };
@@ -37,16 +38,26 @@ enum Obstacle {
     Clustered,
     /// The other one is alone, this node would not be.
     Lone,
+    /// The other one has secrets, and nobody has one of this node's.
+    OtherCluster,
+}
+
+/// Tells whether none of the rows names a secret of this node. One that does is enough: a member that was forgotten in a rotation
+/// must not keep the others from starting again.
+fn is_stranger<'a>(rows: impl Iterator<Item = &'a NodeRow>, options: &Options) -> bool {
+    !rows.flat_map(|row| &row.fingerprints).any(|known| options.fingerprints.contains(known))
 }
 
 impl Obstacle {
-    fn find(row: &NodeRow, options: &Options) -> Option<Self> {
+    fn find(row: &NodeRow, options: &Options, stranger: bool) -> Option<Self> {
         if row.name == options.name {
             Some(Self::SameName)
         } else if options.endpoint.is_empty() {
             Some(Self::Clustered)
         } else if row.endpoint.is_empty() {
             Some(Self::Lone)
+        } else if stranger && !row.fingerprints.is_empty() {
+            Some(Self::OtherCluster)
         } else {
             None
         }
@@ -58,6 +69,7 @@ impl Obstacle {
             Self::SameName => JoinError::NameTaken { name, node },
             Self::Clustered => JoinError::NotAlone { name },
             Self::Lone => JoinError::LoneNodeLives { name },
+            Self::OtherCluster => JoinError::OtherCluster { name },
         }
     }
 }
@@ -76,7 +88,13 @@ impl Cluster {
         let eyes = Eyes::default();
         let mut joining =
             Joining { context: &context, options: &options, seams: &seams, own, birth: &birth, eyes };
-        let joined = joining.run().await?;
+        let joined = match joining.run().await {
+            Ok(joined) => joined,
+            Err(error) => {
+                RefusedJoins::count(store, &error).await;
+                return Err(error);
+            }
+        };
         let eyes = joining.eyes;
         let lease = Lease::new(Arc::clone(&seams.steady));
         let inner = Inner {
@@ -90,6 +108,7 @@ impl Cluster {
             waiting: watch::Sender::new(0),
             intent: watch::Sender::new(Intent::Join),
             skew: watch::Sender::new(Skew::default()),
+            fingerprints: watch::Sender::new(options.fingerprints.clone()),
             late: AtomicU64::new(0),
             settled: AtomicBool::new(false),
             wakes: Wakes::default(),
@@ -158,14 +177,17 @@ impl Joining<'_> {
     /// Tells whether nothing stands in the way. Nodes that do and are silent for too long are declared dead.
     async fn is_clear(&mut self, view: &View, now: Duration) -> Result<bool, JoinError> {
         let mut clear = true;
+        let stranger = is_stranger(view.rows().map(|(_, row)| row), self.options);
         for (node, row) in view.rows() {
-            let Some(obstacle) = Obstacle::find(row, self.options) else { continue };
+            let Some(obstacle) = Obstacle::find(row, self.options, stranger) else { continue };
             clear = false;
             if self.eyes.observer.lives(node) {
                 let name = row.name.clone();
                 self.notice(match obstacle {
                     Obstacle::SameName => Notice::IdentityContested { name, node },
-                    Obstacle::Clustered | Obstacle::Lone => Notice::StoreContested { name, node },
+                    Obstacle::Clustered | Obstacle::Lone | Obstacle::OtherCluster => {
+                        Notice::StoreContested { name, node }
+                    }
                 });
                 return Err(obstacle.into_error(node, &row.name));
             }
@@ -175,7 +197,7 @@ impl Joining<'_> {
         }
         for (node, bytes) in self.eyes.observer.silent(now) {
             let Some(row) = view.row(node) else { continue };
-            if Obstacle::find(row, self.options).is_some() {
+            if Obstacle::find(row, self.options, stranger).is_some() {
                 let at = self.context.clock.now();
                 if declare_dead(&self.context.store, node, &bytes, self.own, at).await? {
                     self.context.metrics.deaths.inc();
@@ -215,6 +237,7 @@ impl Joining<'_> {
             load: Load::default(),
             birth: self.birth.to_owned(),
             locality: self.options.locality.clone(),
+            fingerprints: self.options.fingerprints.clone(),
         };
         let id = HEXLOWER.encode(&self.context.entropy.bytes());
         write(&self.context.store, self.own, &row, &id, self.options).await
@@ -241,7 +264,8 @@ async fn write(
                 // With a conflict: of two that want to join at once, one sees the other.
                 let others = tx.find_all::<NodeRow>(TenantId::PLATFORM).await?;
                 let mut rows = others.iter().filter_map(|(_, found)| found.row.as_ref().ok());
-                if rows.any(|other| Obstacle::find(other, options).is_some()) {
+                let stranger = is_stranger(rows.clone(), options);
+                if rows.any(|other| Obstacle::find(other, options, stranger).is_some()) {
                     return Ok(None);
                 }
                 let key = ID.to_owned();

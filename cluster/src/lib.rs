@@ -35,6 +35,7 @@ mod ownership;
 pub mod peer;
 mod placement;
 mod refusal;
+mod refused_joins;
 mod renew;
 mod rights;
 mod rows;

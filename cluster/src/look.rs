@@ -3,13 +3,14 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use aesp_proto::{Incarnation, ShardId, TenantId};
 use aesp_storage::{RightsPosition, ShardRow, Store, Transaction};
 use bytes::Bytes;
-use futures::future::{try_join, try_join3};
+use futures::future::{try_join, try_join4};
 
 use crate::{
     MemberState,
     observer::Observer,
     peer::Peer,
     placement::{Member, Placed},
+    refused_joins::RefusedJoins,
     rows::NodeRow,
 };
 
@@ -22,6 +23,7 @@ pub(crate) struct View {
     pub(crate) shards: Vec<Option<ShardRow>>,
     /// The end of the log of changed rights.
     pub(crate) rights: RightsPosition,
+    pub(crate) refused: RefusedJoins,
 }
 
 /// The nodes as the store showed them at one moment: as much of a [`View`] as a barrier has to know.
@@ -62,8 +64,14 @@ impl View {
 
     async fn read(tx: &Transaction) -> Result<Self, aesp_storage::Error> {
         let nodes = tx.glance_all::<NodeRow>(TenantId::PLATFORM);
-        let (nodes, shards, rights) = try_join3(nodes, tx.shard_rows(), tx.glance_rights_position()).await?;
-        Ok(Self { nodes: named(nodes), shards: shards.into_iter().map(Result::ok).collect(), rights })
+        let (nodes, shards, rights, refused) =
+            try_join4(nodes, tx.shard_rows(), tx.glance_rights_position(), RefusedJoins::read(tx)).await?;
+        Ok(Self {
+            nodes: named(nodes),
+            shards: shards.into_iter().map(Result::ok).collect(),
+            rights,
+            refused,
+        })
     }
 
     pub(crate) fn row(&self, node: Incarnation) -> Option<&NodeRow> {

@@ -26,6 +26,8 @@ pub struct Metrics {
     pub(crate) apply_failures: IntCounter,
     pub(crate) skew_ms: IntGauge,
     pub(crate) damaged_rows: IntGauge,
+    /// By `reason`; the same at every node.
+    pub(crate) refused_joins: IntGaugeVec,
     /// By `notice`.
     pub(crate) notices: IntCounterVec,
 }
@@ -37,7 +39,7 @@ impl Metrics {
     /// If the registry has some of these names already.
     pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
         let metrics = Self::new()?;
-        let all: [Box<dyn Collector>; 17] = [
+        let all: [Box<dyn Collector>; 18] = [
             Box::new(metrics.nodes.clone()),
             Box::new(metrics.shards.clone()),
             Box::new(metrics.renewals.clone()),
@@ -54,6 +56,7 @@ impl Metrics {
             Box::new(metrics.apply_failures.clone()),
             Box::new(metrics.skew_ms.clone()),
             Box::new(metrics.damaged_rows.clone()),
+            Box::new(metrics.refused_joins.clone()),
             Box::new(metrics.notices.clone()),
         ];
         for metric in all {
@@ -108,6 +111,13 @@ impl Metrics {
             damaged_rows: IntGauge::new(
                 "aesp_cluster_damaged_rows",
                 "Rows of the cluster that can't be read.",
+            )?,
+            refused_joins: IntGaugeVec::new(
+                Opts::new(
+                    "aesp_cluster_refused_joins",
+                    "Nodes that could not join, as the store counts them.",
+                ),
+                &["reason"],
             )?,
             notices: by("aesp_cluster_notices_total", "What an operator should know of.", "notice")?,
         })

@@ -171,6 +171,7 @@ mod tests {
             load: Load::default(),
             birth: String::new(),
             locality: Locality::default(),
+            fingerprints: Vec::new(),
         };
         let row = &row;
         store

@@ -70,7 +70,7 @@ pub enum Notice {
         /// The other incarnation, or this one.
         node: Incarnation,
     },
-    /// This node can't join: it would be alone with a store that a cluster uses, or a lone node uses the store.
+    /// This node can't join: it would be alone with a store that a cluster uses, or a lone node or another cluster uses the store.
     StoreContested {
         /// The other node's name.
         name: String,

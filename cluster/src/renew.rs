@@ -202,6 +202,7 @@ impl Inner {
             load,
             birth: self.birth.clone(),
             locality: self.options.locality.clone(),
+            fingerprints: self.fingerprints.borrow().clone(),
         };
         Attempt {
             own: self.own,

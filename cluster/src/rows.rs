@@ -31,6 +31,9 @@ pub(crate) struct NodeRow {
     /// Where the node runs. Absent in rows of nodes that were not told, and of releases that don't know it.
     #[serde(default, skip_serializing_if = "Locality::is_unknown")]
     pub(crate) locality: Locality,
+    /// Of the cluster's secrets that the node has. Absent in rows of lone nodes, and of releases that don't tell.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) fingerprints: Vec<String>,
 }
 
 impl NodeRow {
@@ -108,6 +111,7 @@ mod tests {
             load: Load { sessions: 2, calls: 1, runtimes: None },
             birth: String::new(),
             locality: Locality::default(),
+            fingerprints: Vec::new(),
         };
         let text = r#"{"name":"a","beat":3,"state":"serving","endpoint":"a:9444","version":"0.1.0","lease_ms":2000,"applied":9,"wall":1700000000000,"load":{"sessions":2,"calls":1}}"#;
         assert_eq!(serde_json::to_string(&row).unwrap(), text);

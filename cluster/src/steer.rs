@@ -90,6 +90,7 @@ impl Inner {
             let gauge = self.context.metrics.nodes.with_label_values(&[state.name()]);
             gauge.set(i64::try_from(count).unwrap_or(i64::MAX));
         }
+        view.refused.show(&self.context.metrics);
         self.views.send_replace(Arc::new(view));
     }
 

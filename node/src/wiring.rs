@@ -414,6 +414,7 @@ async fn join(
     let mut options = aesp_cluster::Options::new(config.node.name.as_str());
     options.version = env!("CARGO_PKG_VERSION").to_owned();
     options.endpoint = member.map(Member::endpoint).unwrap_or_default();
+    options.fingerprints = member.map(Member::fingerprints).unwrap_or_default();
     options.locality = config.node.locality();
     if let Some(section) = &config.cluster {
         options.lease = section.lease();

@@ -1,6 +1,7 @@
 use std::fmt;
 
 use aws_lc_rs::hkdf;
+use data_encoding::HEXLOWER;
 use xaes_256_gcm::{
     Key, Nonce, Tag, Xaes256Gcm,
     aead::{AeadInOut, KeyInit},
@@ -26,6 +27,18 @@ impl Secrets {
         let secrets: Vec<_> = secrets.into_iter().map(Zeroizing::new).collect();
         let long = secrets.iter().all(|secret| secret.len() >= SHORTEST_SECRET_BYTES);
         (!secrets.is_empty() && long).then_some(Self(secrets))
+    }
+
+    /// Returns a name for each secret that gives nothing of it away.
+    #[must_use]
+    pub fn fingerprints(&self) -> Vec<String> {
+        let salt = hkdf::Salt::new(hkdf::HKDF_SHA256, b"aesp cluster fingerprint 1");
+        let fingerprints = self.0.iter().map(|secret| {
+            let mut fingerprint = [0; 8];
+            expand(&salt.extract(secret), &[b"secret"], &mut fingerprint);
+            HEXLOWER.encode(&fingerprint)
+        });
+        fingerprints.collect()
     }
 
     /// Derives the keys for one cluster.

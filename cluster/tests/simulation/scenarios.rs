@@ -460,3 +460,18 @@ async fn the_machine_s_own_clock_will_do() {
     assert_eq!(cluster.drain().await, 0);
     cluster.leave().await;
 }
+
+#[test]
+fn another_secret_is_refused_while_the_cluster_lives_and_taken_when_it_is_dead() {
+    play(&[], async |mut world| {
+        let with =
+            |name: &str, secret: &str| Options { fingerprints: vec![secret.into()], ..World::options(name) };
+        world.start_as("a", with("a", "old"));
+        world.until("it serves", async |world| world.rests(&["a"]).await).await;
+        world.start_as("b", with("b", "new"));
+        failed(&world, "b", "another cluster's secret").await;
+        world.kill("a");
+        world.start_as("c", with("c", "new"));
+        world.until("the store is free", async |world| world.rests(&["c"]).await).await;
+    });
+}

@@ -1,6 +1,6 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use aesp_cluster::{gossip::Gossip, peer::LiveTls};
+use aesp_cluster::{Cluster, gossip::Gossip, peer::LiveTls};
 use aesp_proto::Clock;
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
@@ -19,6 +19,7 @@ pub(super) struct Follow {
     pub(super) clock: Arc<dyn Clock>,
     pub(super) live: LiveTls,
     pub(super) gossip: Arc<Gossip>,
+    pub(super) cluster: Cluster,
 }
 
 impl Follow {
@@ -59,6 +60,7 @@ impl Follow {
             match read_secrets(&self.secret) {
                 Ok(secrets) => {
                     self.gossip.rotate(&secrets);
+                    self.cluster.rotate(secrets.fingerprints());
                     info!("secrets of the gossip loaded");
                 }
                 Err(error) => error!(

@@ -55,6 +55,11 @@ impl Member {
         if self.section.advertise.is_empty() { self.at.to_string() } else { self.section.advertise.clone() }
     }
 
+    /// Returns what tells its cluster from another one on the same store.
+    pub(crate) fn fingerprints(&self) -> Vec<String> {
+        self.secrets.fingerprints()
+    }
+
     /// Begins to gossip and to link up with the nodes that the store knows.
     ///
     /// # Errors
@@ -109,7 +114,14 @@ impl Member {
         let gossip = Arc::new(Gossip::start(context, options, first).await?);
         info!(peers = %at, cluster = cluster.id(), incarnation = cluster.own().0, "linked to the cluster");
 
-        let files = Follow { tls, secret: section.secret_file, clock, live, gossip: Arc::clone(&gossip) };
+        let files = Follow {
+            tls,
+            secret: section.secret_file,
+            clock,
+            live,
+            gossip: Arc::clone(&gossip),
+            cluster: cluster.clone(),
+        };
         tokio::spawn(files.run(closing));
         Ok(Membership { links: Links { gossip, peers }, at })
     }

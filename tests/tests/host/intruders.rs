@@ -58,6 +58,7 @@ async fn a_second_node_of_a_name_does_not_start_and_the_first_one_goes_on() {
     let before = balanced(&administrator, 1).await.unwrap();
     let error = site.node("n1").await.err().expect("two nodes have one name");
     assert!(format!("{error:#}").contains("give this node a name of its own"), "{error:#}");
+    counted(&first, "aesp_cluster_refused_joins{reason=\"identity_contested\"}").await;
     let event = recorded(&administrator, "cluster.identity_contested", "").await;
     assert_eq!(event.metadata.get("name").map(String::as_str), Some("n1"), "{event:?}");
     let after = balanced(&administrator, 1).await.unwrap();
@@ -119,17 +120,25 @@ async fn a_node_on_a_copy_of_the_store_is_found_out_though_it_has_everything_els
 }
 
 #[tokio::test]
-async fn a_node_of_another_cluster_on_the_same_store_owns_nothing_twice_and_is_told_of() {
+async fn a_node_of_another_cluster_on_the_same_store_is_refused_and_with_the_secret_owns_nothing_twice() {
     let (site, other) = (Site::cluster(Vec::new()).await.unwrap(), Site::cluster(Vec::new()).await.unwrap());
     let first = site.node("n1").await.unwrap();
     let administrator = first.administrator().unwrap();
     balanced(&administrator, 1).await.unwrap();
     // Its authority and its secret are others; by mistake its store is this one.
     let data = site.folder().join("data");
-    let mistaken = [
+    let mut mistaken = vec![
         format!("store.path=lmdb:{}", data.join("store").display()),
         format!("keys.master_key_file={}", data.join("master.key").display()),
     ];
+    let error = other.node_with("n2", &mistaken).await.err().expect("two clusters share a store");
+    assert!(format!("{error:#}").contains("another cluster's secret"), "{error:#}");
+    counted(&first, "aesp_cluster_refused_joins{reason=\"store_contested\"}").await;
+    recorded(&administrator, "cluster.store_contested", "").await;
+    assert_eq!(scrape(&first, "aesp_cluster_shards_handed_over_total").await.unwrap(), 0.0);
+
+    // With the secret it is a member, whose certificate nobody takes.
+    mistaken.push(format!("cluster.secret_file={}", data.join("cluster.secret").display()));
     let foreign = other.node_with("n2", &mistaken).await.unwrap();
     for host in [&first, &foreign] {
         counted(host, "aesp_cluster_notices_total{notice=\"node_unreachable\"}").await;
@@ -143,9 +152,7 @@ async fn a_node_of_another_cluster_on_the_same_store_owns_nothing_twice_and_is_t
     // The younger one dials, and looks at the other's certificate first.
     counted(&foreign, "aesp_peer_refused_total{reason=\"unknown_authority\"}").await;
     counted(&first, "aesp_peer_refused_total").await;
-    counted(&first, "aesp_gossip_rejected_datagrams_total").await;
     recorded(&administrator, "cluster.peer", "unknown_authority").await;
-    recorded(&administrator, "cluster.gossip", "").await;
     // The store is the truth for both: each shard has one owner, and both say the same.
     let seen = nodes(&administrator).await.unwrap();
     assert_eq!(seen.iter().map(|node| node.shards).sum::<u32>(), SHARDS, "{seen:?}");
@@ -222,6 +229,7 @@ async fn a_node_whose_clock_is_hours_off_does_not_join_and_says_why() {
         let said = off.line("it says why", |line| line.contains("synchronise it").then_some(())).await;
         said.unwrap();
     }
+    counted(&first, "aesp_cluster_refused_joins{reason=\"clock_skewed\"}").await;
     let event = recorded(&administrator, "cluster.clock_skewed", "").await;
     let skew: i64 = event.metadata["skew_ms"].parse().unwrap();
     assert!((10_700_000..10_900_000).contains(&skew.abs()), "{event:?}");

@@ -251,6 +251,9 @@ async fn the_secret_is_rotated_under_running_nodes_and_the_old_one_is_no_good_in
     // Gossip decides nothing: the node renews its lease, and keeps what is its own.
     let seen = nodes(&administrator).await.unwrap();
     assert!(seen.len() == 3 && named(&seen, "n3").unwrap().shards > 0, "{seen:?}");
+    // The rows tell of the new secret, and the forgotten node keeps nobody out who has it.
+    secrets.nodes[1].process().stop().await.unwrap();
+    secrets.nodes[1].restart().await.unwrap();
     drop(secrets.site);
 }
 
