@@ -112,6 +112,8 @@ pub(crate) struct History {
     pub(crate) calls: Vec<Call>,
     pub(crate) changes: Vec<Change>,
     pub(crate) revocations: Vec<Revocation>,
+    /// Sessions of an account that may call nothing but `look`.
+    pub(crate) readers: Vec<Arc<str>>,
     pub(crate) sightings: Vec<Sighting>,
     /// The size and root of each checkpoint of the tenant's log that any node showed.
     pub(crate) checkpoints: BTreeSet<(u64, Vec<u8>)>,
@@ -167,6 +169,11 @@ impl Recorder {
     /// Makes the session's calls count for availability.
     pub(crate) fn serves(&self, session: &Arc<str>) {
         self.edit(|history| drop(history.served.insert(Arc::clone(session), Vec::new())));
+    }
+
+    /// Notes that nothing but `look` may run in the session.
+    pub(crate) fn reader(&self, session: &Arc<str>) {
+        self.edit(|history| history.readers.push(Arc::clone(session)));
     }
 
     pub(crate) fn change(&self, role: String, exists: bool) {

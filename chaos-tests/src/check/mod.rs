@@ -7,6 +7,7 @@ mod forks;
 mod limits;
 mod loss;
 mod owners;
+mod permits;
 mod revocation;
 #[cfg(test)]
 mod sample;
@@ -39,6 +40,8 @@ pub(crate) enum Invariant {
     S1,
     /// An answer belongs to the call that it answers.
     T1,
+    /// No dispatch without a permit.
+    Z1,
     /// A log has one history: never two different checkpoints of one size.
     Fork,
     /// A blocked sink delays itself only, and misses nothing.
@@ -81,6 +84,7 @@ pub(crate) fn all(evidence: &Evidence) -> Vec<Violation> {
         loss::check,
         revocation::check,
         owners::check,
+        permits::check,
         limits::check,
     ];
     checks.into_iter().flat_map(|check| check(evidence, &index)).collect()

@@ -192,7 +192,7 @@ pub(crate) const ALL: [Scenario; 25] = [
         Nodes::Three,
         false,
     ),
-    scenario("mixture", "anything at any time", Kind::Mixture, Nodes::Any, true),
+    scenario("mixture", "anything at any time, several faults at once", Kind::Mixture, Nodes::Any, true),
 ];
 
 /// Finds a scenario by its name.

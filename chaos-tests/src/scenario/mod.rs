@@ -4,6 +4,7 @@ mod audit;
 mod catalogue;
 mod field;
 mod inside;
+mod overlap;
 mod plays;
 
 use std::time::Duration;

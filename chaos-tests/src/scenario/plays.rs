@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Context;
 use tokio::{task::block_in_place, time::Instant};
 
-use super::{Kind, LEASE, audit, field::Field, inside};
+use super::{Kind, LEASE, audit, field::Field, inside, overlap::Overlap};
 use crate::{
     check::{Invariant, Violation},
     topology::Weather,
@@ -287,7 +287,7 @@ async fn worsen_links(field: &mut Field<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Does any of it.
+/// Does any of it, while other things are broken.
 async fn mix(field: &mut Field<'_>) -> anyhow::Result<()> {
     let mut choices =
         vec![Kind::KillNode, Kind::KillRuntime, Kind::FreezeNode, Kind::FreezeRuntime, Kind::RollingRestart];
@@ -311,8 +311,10 @@ async fn mix(field: &mut Field<'_>) -> anyhow::Result<()> {
         choices.push(Kind::KillTwo);
     }
     let (kind, node) = (field.one_of(&choices), field.pick(field.topology.nodes.len()));
+    let overlap = Overlap::begin(field, kind).await?;
     match kind {
-        Kind::ActorCrashes => Box::pin(inside::crash_some(field)).await,
-        _ => Box::pin(once(kind, field, node)).await,
+        Kind::ActorCrashes => Box::pin(inside::crash_some(field)).await?,
+        _ => Box::pin(once(kind, field, node)).await?,
     }
+    overlap.end(field).await
 }

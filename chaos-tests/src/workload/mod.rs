@@ -55,6 +55,8 @@ pub(crate) struct Load {
 pub(crate) struct Ground {
     pub(crate) tenant: Tenant,
     pub(crate) account: Account,
+    /// One that may only look, and tries every tool.
+    reader: Account,
     /// One that is always at its limits.
     pub(crate) crowded: Crowded,
 }
@@ -68,8 +70,10 @@ impl Ground {
         }
         tenant.role(CALLER, &["*"]).await?;
         let account = tenant.account("assistant", &[CALLER]).await?;
+        tenant.role("looker", &["tool:look"]).await?;
+        let reader = tenant.account("reader", &["looker"]).await?;
         let crowded = Crowded::prepare(administrator, &format!("{name}-crowd")).await?;
-        Ok(Self { tenant, account, crowded })
+        Ok(Self { tenant, account, reader, crowded })
     }
 
     /// Returns the ids of both tenants.
@@ -107,13 +111,7 @@ impl Workload {
             let born = load.born.get(n % load.born.len().max(1)).copied().unwrap_or(0);
             let called = load.called.get(n % load.called.len().max(1)).copied().unwrap_or(0);
             let client = access.client(ground.credentials(), born)?;
-            let session = persist(&stop, async || {
-                let request = CreateSessionRequest { ttl_seconds: SESSION_SECONDS, ..Default::default() };
-                Ok(client.agent().create_session(request).await?.into_inner().session_id)
-            });
-            let session = session.await.context("no session could be made in time")?;
-            let session: Arc<str> =
-                session.map_err(|code| anyhow::anyhow!("no session: {}", code.as_str_name()))?.into();
+            let session = open(&client, &stop).await?;
             recorder.serves(&session);
             let clients = match clients.entry((called, n % CONNECTIONS)) {
                 Entry::Occupied(made) => Arc::clone(made.get()),
@@ -134,6 +132,19 @@ impl Workload {
                 tasks.spawn(agent.run());
             }
         }
+        let clients = access.clients(&Credentials::ApiKey(ground.reader.api_key.as_str().into()), 0)?;
+        let reader = Agent {
+            // At another node than it is called through, where there is one.
+            session: open(&clients[clients.len() - 1], &stop).await?,
+            clients,
+            name: "r".into(),
+            pace: load.pace,
+            random: Entropy::from_seed(seed ^ 0x4EAD),
+            recorder: recorder.clone(),
+            stop: stop.clone(),
+        };
+        recorder.reader(&reader.session);
+        tasks.spawn(reader.run());
         let administrator = access.administrator()?;
         let tenant_id = ground.tenant.id().to_owned();
         tasks.spawn(administrator::run(
@@ -182,4 +193,14 @@ impl Workload {
         while self.tasks.join_next().await.is_some() {}
         self.recorder
     }
+}
+
+/// Makes a session, and returns its id.
+async fn open(client: &Client, stop: &CancellationToken) -> anyhow::Result<Arc<str>> {
+    let session = persist(stop, async || {
+        let request = CreateSessionRequest { ttl_seconds: SESSION_SECONDS, ..Default::default() };
+        Ok(client.agent().create_session(request).await?.into_inner().session_id)
+    });
+    let session = session.await.context("no session could be made in time")?;
+    Ok(session.map_err(|code| anyhow::anyhow!("no session: {}", code.as_str_name()))?.into())
 }
