@@ -2,7 +2,7 @@ use std::time::Duration;
 
 use aesp_sdk::{
     Session,
-    v1::{AssignRoleRequest, RevokeRoleRequest},
+    v1::{AssignRoleRequest, DrainNodeRequest, RevokeRoleRequest},
 };
 use aesp_tests::{Certificate, Contract, HOUR, Host, Tenant, Trio, Worker, World, platform};
 use anyhow::ensure;
@@ -21,6 +21,9 @@ const TIMES: usize = 50;
 /// How many calls the tenants' one Runtime takes at a time, and how long each takes it.
 const SLOTS: u32 = 16;
 const WORK: Duration = Duration::from_millis(10);
+/// For how long calls go on around a drain, and in how many sessions of the drained node.
+const AROUND_DRAIN: Duration = Duration::from_secs(4);
+const DRAINED_SESSIONS: usize = 24;
 
 /// What three nodes do, on one machine.
 #[derive(Clone, Debug, Serialize)]
@@ -35,6 +38,16 @@ pub(crate) struct Cluster {
     pub(crate) quiet_tenant_alone_p95_us: u64,
     pub(crate) quiet_tenant_beside_burst_p95_us: u64,
     pub(crate) burst_calls_per_second: f64,
+    pub(crate) drain: Drain,
+}
+
+/// What callers notice of a node that hands over all its shards.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Drain {
+    pub(crate) took_ms: f64,
+    pub(crate) calls: u64,
+    pub(crate) failed: u64,
+    pub(crate) longest_call_us: u64,
 }
 
 /// Measures three nodes, each part for about `length`; `revocations` are made one after the other.
@@ -52,8 +65,10 @@ pub(crate) async fn measure(length: Duration, revocations: usize) -> anyhow::Res
     let own_p50_us = median(&sessions[0], length / 2).await?;
     let forwarded_p50_us = median(&elsewhere, length / 2).await?;
     let revoked = revoke(&trio, revocations).await?;
-    drop(workers);
     let fair = Fair::measure(&trio, length).await?;
+    // Last, for the node takes no shards again.
+    let drain = drain(&trio).await?;
+    drop(workers);
     Ok(Cluster {
         one_node_calls_per_second,
         three_nodes_calls_per_second: three,
@@ -65,6 +80,7 @@ pub(crate) async fn measure(length: Duration, revocations: usize) -> anyhow::Res
         quiet_tenant_alone_p95_us: fair.alone_p95_us,
         quiet_tenant_beside_burst_p95_us: fair.beside_p95_us,
         burst_calls_per_second: fair.burst,
+        drain,
     })
 }
 
@@ -121,6 +137,38 @@ async fn revoke(trio: &Trio, times: usize) -> anyhow::Result<Histogram<u64>> {
         took.saturating_record(u64::try_from(begun.elapsed().as_micros())?);
     }
     Ok(took)
+}
+
+/// Drains a node whose sessions are called without a break, through all nodes.
+async fn drain(trio: &Trio) -> anyhow::Result<Drain> {
+    let mut sessions = Vec::new();
+    for number in 0..DRAINED_SESSIONS {
+        let own = trio.session(0).await?;
+        sessions.push(trio.through(number % trio.nodes.len(), &own).await?);
+    }
+    let lead = AROUND_DRAIN / 8;
+    let draining = async {
+        tokio::time::sleep(lead).await;
+        let begun = Instant::now();
+        let drained = trio.administrator.cluster().drain_node(DrainNodeRequest { node: "n1".into() }).await?;
+        ensure!(drained.into_inner().shards_left == 0, "the node has kept shards");
+        anyhow::Ok(begun.elapsed())
+    };
+    let args = json!({ "text": "x" });
+    let calling = load::run(&sessions, "echo", &args, sessions.len(), AROUND_DRAIN);
+    let (seen, took) = tokio::try_join!(calling, draining)?;
+    if lead + took > seen.took {
+        crate::report::say("  the calls ended before the drain did");
+    }
+    if let Some(why) = &seen.why {
+        crate::report::say(&format!("  {} calls failed, one with {why}", seen.failed));
+    }
+    Ok(Drain {
+        took_ms: took.as_secs_f64() * 1e3,
+        calls: seen.latencies.len(),
+        failed: seen.failed,
+        longest_call_us: seen.latencies.max(),
+    })
 }
 
 /// A tenant's latency while another wants fifty times its share of one Runtime, through all nodes.

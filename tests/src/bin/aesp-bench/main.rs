@@ -103,7 +103,7 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
     report::say("many Runtime connections");
     report.many_runtimes(many::runtimes(1_000 / scale).await?);
     report::say("many sessions");
-    report.many_sessions(many::sessions(100_000 / scale).await?);
+    report.many_sessions(many::sessions(100_000 / scale, !arguments.quick).await?);
     report::say("three nodes");
     report.cluster(cluster::measure(length, 200 / scale).await?);
     report.write(&arguments.out)?;

@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use aesp_sdk::v1::ListRuntimesRequest;
-use aesp_tests::{Contract, Worker, procfs, until};
+use aesp_tests::{Contract, Worker, procfs, scrape, until};
 use anyhow::ensure;
 use futures::{StreamExt, TryStreamExt, stream};
 use serde::Serialize;
@@ -13,6 +13,9 @@ const RUNTIMES: usize = 3;
 const CLIENTS: usize = 4;
 /// How often the slow tool is called by each caller, about.
 const ROUNDS: u32 = 4;
+/// After how long without use a session leaves the Host's memory.
+const IDLE: Duration = Duration::from_secs(60);
+const IN_MEMORY: &str = "aesp_session_actors";
 
 /// What many calls in flight added to a slow tool.
 #[derive(Clone, Debug, Serialize)]
@@ -34,13 +37,17 @@ pub(crate) struct ManyRuntimes {
     pub(crate) host_kib_per_connection: f64,
 }
 
-/// What sessions cost of which one in a hundred is in use.
+/// What sessions cost: with one in a hundred in use, with all idle in memory, and when they have left it.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct ManySessions {
     pub(crate) sessions: usize,
     pub(crate) active: usize,
     pub(crate) created_per_second: f64,
     pub(crate) host_mib: f64,
+    /// As the Host counts them: on a slow machine the first have left before the last was used.
+    pub(crate) idle_in_memory: f64,
+    pub(crate) idle_host_mib: f64,
+    pub(crate) passivated_host_mib: Option<f64>,
 }
 
 /// Keeps `in_flight` calls of a tool under way that takes `tool_seconds`, each caller at a time of its own.
@@ -107,8 +114,9 @@ pub(crate) async fn runtimes(connections: usize) -> anyhow::Result<ManyRuntimes>
     Ok(ManyRuntimes { connections, seconds_to_connect, host_kib_per_connection })
 }
 
-/// Creates so many sessions, calls in one of a hundred, and tells how much memory the Host has then.
-pub(crate) async fn sessions(sessions: usize) -> anyhow::Result<ManySessions> {
+/// Creates so many sessions, calls in one of a hundred and then in all, and tells how much memory the Host has each time.
+/// With `passivation` also a minute later.
+pub(crate) async fn sessions(sessions: usize, passivation: bool) -> anyhow::Result<ManySessions> {
     let (mut host, tenant, account, certificate) = governed::host().await?;
     tenant.offer(Contract::new("rest")).await?;
     let pid = host.process().id();
@@ -119,11 +127,36 @@ pub(crate) async fn sessions(sessions: usize) -> anyhow::Result<ManySessions> {
     let create = stream::iter(0..sessions).map(async |_| client.session(governed::HOUR).await);
     let created: Vec<_> = create.buffer_unordered(256).try_collect().await?;
     let created_per_second = sessions as f64 / begun.elapsed().as_secs_f64();
-    let active: Vec<_> = created.into_iter().step_by(100).collect();
+    let active: Vec<_> = created.iter().step_by(100).collect();
     for session in &active {
         session.call("rest", json!({})).await?;
     }
-    let host_mib = procfs::private_bytes(pid)? as f64 / f64::from(1 << 20);
+    let mib = || procfs::private_bytes(pid).map(|bytes| bytes as f64 / f64::from(1 << 20));
+    let host_mib = mib()?;
+    let calls = stream::iter(&created).map(|session| session.call("rest", json!({})).send());
+    calls.buffer_unordered(256).map_ok(drop).try_collect::<()>().await?;
+    // The Host counts them once a second.
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    let (idle_in_memory, idle_host_mib) = (scrape(&host, IN_MEMORY).await?, mib()?);
+    let mut passivated_host_mib = None;
+    if passivation {
+        tokio::time::sleep(IDLE).await;
+        until("all sessions have left memory", async || {
+            let left = scrape(&host, IN_MEMORY).await?;
+            ensure!(left == 0.0, "{left} are there");
+            Ok(())
+        })
+        .await?;
+        passivated_host_mib = Some(mib()?);
+    }
     drop(worker);
-    Ok(ManySessions { sessions, active: active.len(), created_per_second, host_mib })
+    Ok(ManySessions {
+        sessions,
+        active: active.len(),
+        created_per_second,
+        host_mib,
+        idle_in_memory,
+        idle_host_mib,
+        passivated_host_mib,
+    })
 }

@@ -131,6 +131,10 @@ impl Report {
                 "{} sessions ({:.0}/s created), {} in use: {:.0} MiB of the Host's memory in all",
                 seen.sessions, seen.created_per_second, seen.active, seen.host_mib
             ));
+            say(&format!("{:.0} of them idle in memory: {:.0} MiB", seen.idle_in_memory, seen.idle_host_mib));
+            if let Some(mib) = seen.passivated_host_mib {
+                say(&format!("all of them passivated: {mib:.0} MiB"));
+            }
         }
         if let Some(seen) = &self.cluster {
             show_cluster(seen);
@@ -165,6 +169,13 @@ fn show_cluster(seen: &Cluster) {
         seen.revocations,
         ms(seen.revocation_p50_us),
         ms(seen.revocation_p99_us)
+    ));
+    say(&format!(
+        "a node drained under load in {:.0} ms: the longest of {} calls took {:.1} ms, {} failed",
+        seen.drain.took_ms,
+        seen.drain.calls,
+        ms(seen.drain.longest_call_us),
+        seen.drain.failed
     ));
     say(&format!(
         "a tenant beside one at 50 times its share ({:.0} calls/s): p95 {:.1} ms, alone {:.1} ms",
