@@ -176,6 +176,10 @@ kinds! {
     LOG_KEY = 0x0079;
     /// The leaf of an event, by the event's id.
     LOG_LEAF = 0x007A;
+    /// How far the chain of a writer is sealed.
+    LOG_CHAIN = 0x007B;
+    /// Where the times of a tenant's log go back.
+    AUDIT_TIMELINE = 0x007C;
     /// A key that signed, in another store, a part of a log that is here.
     AUDIT_FOREIGN_KEY = 0x007F;
     /// How far a tenant's index of its audit log is.

@@ -129,7 +129,7 @@ pub(crate) fn batch(
     Ok((open, ChainEnd { last_sequence, head: head(&proof.batch) }))
 }
 
-fn check_signature(proof: &AuditBatchProof, keys: &[PublicKey]) -> Result<(), &'static str> {
+pub(crate) fn check_signature(proof: &AuditBatchProof, keys: &[PublicKey]) -> Result<(), &'static str> {
     let key = keys.iter().find(|key| key.id().as_slice() == proof.key_id);
     let key = key.ok_or("the batch is signed by an unknown key")?;
     let root = proven_root(proof).ok_or("the path of the batch does not fit its place")?;

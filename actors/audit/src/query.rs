@@ -10,7 +10,7 @@ use prost::Message;
 use crate::{
     Error, Filter, cursor,
     rows::{self, Position},
-    shelf,
+    shelf, timeline,
     view::{self, Keys},
 };
 
@@ -111,13 +111,14 @@ impl Query {
         }
     }
 
-    async fn range(&self, tx: &Transaction, after: Option<Position>) -> Result<Range, Error> {
+    async fn range(&self, tx: &Transaction, after: Option<Position>, in_order: bool) -> Result<Range, Error> {
         let prefix = rows::events(self.tenant);
         let mut range = Range::prefix(&prefix).reverse(self.newest_first).snapshot(true);
         let key = |position: &[u8]| [prefix.as_slice(), position].concat();
         match (after, self.newest_first) {
             (Some(position), true) => range.end = key(&position),
             (Some(position), false) => range.start = key(&[position.as_slice(), &[0]].concat()),
+            (None, _) if !in_order => {}
             (None, true) => {
                 if let Some(end) = self.end {
                     range.end = shelf::seek(tx, self.tenant, end.plus(DISORDER)).await?;
@@ -167,17 +168,30 @@ pub async fn query_in(tx: &Transaction, query: &Query, span: Span) -> Result<Pag
     let after = query.after()?;
     let limit = query.page_events();
     let mut keys = Keys::load(tx, query.tenant).await?;
-    let mut range = query.range(tx, after).await?;
-    span.bound(query.tenant, &mut range);
+    let parts = timeline::spans(tx, query.tenant, query.start, query.end).await?;
+    let in_order = parts.is_none();
+    let mut whole = query.range(tx, after, in_order).await?;
+    span.bound(query.tenant, &mut whole);
+    // What is left to read, the next last.
+    let mut ranges = Vec::new();
+    for part in parts.unwrap_or_else(|| vec![Span::default()]) {
+        let mut range = whole.clone();
+        part.bound(query.tenant, &mut range);
+        ranges.push(range);
+    }
+    ranges.retain(|range| range.start < range.end);
+    if !query.newest_first {
+        ranges.reverse();
+    }
     let (mut page, mut rows_read, mut bytes_read) = (Page::default(), 0, 0);
-    loop {
+    while let Some(mut range) = ranges.pop() {
         let rows = shelf::range(tx, query.tenant, range.clone().limit(READ_ROWS)).await?;
         let last = rows.len() < READ_ROWS;
         let leaves = rows.iter().map(|(_, value)| AuditLeaf::decode(value.as_ref()));
         let leaves = leaves.collect::<Result<Vec<_>, _>>().map_err(|_| Error::Damaged("an event"))?;
         keys.learn(tx, leaves.iter().filter(|leaf| query.filter.admits_leaf(leaf))).await?;
         for ((key, value), leaf) in rows.iter().zip(leaves) {
-            if query.is_past(Timestamp(leaf.timestamp_ms)) {
+            if in_order && query.is_past(Timestamp(leaf.timestamp_ms)) {
                 return Ok(page);
             }
             page.events.extend(query.admit(&leaf, &keys));
@@ -189,13 +203,15 @@ pub async fn query_in(tx: &Transaction, query: &Query, span: Span) -> Result<Pag
                 return Ok(page);
             }
         }
-        let Some((key, _)) = rows.last().filter(|_| !last) else { return Ok(page) };
+        let Some((key, _)) = rows.last().filter(|_| !last) else { continue };
         if query.newest_first {
             range.end = key.to_vec();
         } else {
             range.start = [key.as_ref(), &[0]].concat();
         }
+        ranges.push(range);
     }
+    Ok(page)
 }
 
 impl Span {

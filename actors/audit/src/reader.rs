@@ -13,7 +13,7 @@ use crate::{
     Error, Query, Span,
     query::DISORDER,
     rows::{self, Position},
-    shelf,
+    shelf, timeline,
     view::{self, Keys},
 };
 
@@ -116,6 +116,12 @@ pub async fn place_before(
     tenant: TenantId,
     at: Timestamp,
 ) -> Result<Option<Position>, Error> {
+    if let Some(spans) = timeline::spans(tx, tenant, Some(at), None).await? {
+        return match spans.first() {
+            Some(first) => Ok(first.after),
+            None => end_of_log(tx, tenant).await,
+        };
+    }
     let disorder = i64::try_from(DISORDER.as_millis()).unwrap_or(i64::MAX);
     let key = shelf::seek(tx, tenant, Timestamp(at.0.saturating_sub(disorder))).await?;
     match rows::position(&key) {

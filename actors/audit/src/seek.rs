@@ -1,4 +1,4 @@
-use aesp_proto::{Timestamp, v1::AuditLeaf};
+use aesp_proto::{TenantId, Timestamp, v1::AuditLeaf};
 use aesp_storage::{Range, Transaction};
 use bytes::Bytes;
 use prost::Message;
@@ -6,14 +6,20 @@ use prost::Message;
 use crate::{
     Error,
     rows::{self, Position},
+    shelf,
 };
 
 /// Returns the key in `range` of about the first event at or after `at`, or the range's end: by halving, for times grow
-/// along the log but for the little that several writers put them out of order.
-pub(crate) async fn seek(tx: &Transaction, range: &Range, at: Timestamp) -> Result<Vec<u8>, Error> {
+/// along the log but for the little that several writers put them out of order. Looks at the shelf of `shelved`, too.
+pub(crate) async fn seek(
+    tx: &Transaction,
+    shelved: Option<TenantId>,
+    range: &Range,
+    at: Timestamp,
+) -> Result<Vec<u8>, Error> {
     let one = |reverse| range.clone().limit(1).reverse(reverse).snapshot(true);
-    let first = tx.range_raw(one(false)).await?;
-    let last = tx.range_raw(one(true)).await?;
+    let first = read(tx, shelved, one(false)).await?;
+    let last = read(tx, shelved, one(true)).await?;
     let (Some((first, _)), Some((last, _))) = (first.first(), last.first()) else {
         return Ok(range.end.clone());
     };
@@ -24,7 +30,7 @@ pub(crate) async fn seek(tx: &Transaction, range: &Range, at: Timestamp) -> Resu
     while low < high {
         let middle = low + (high - low) / 2;
         let probe = Range::new(key(middle), key(high)).limit(1).snapshot(true);
-        match tx.range_raw(probe).await?.first() {
+        match read(tx, shelved, probe).await?.first() {
             None => high = middle,
             Some((found, leaf)) => {
                 let leaf = AuditLeaf::decode(leaf.as_ref()).map_err(|_| Error::Damaged("an event"))?;
@@ -37,6 +43,17 @@ pub(crate) async fn seek(tx: &Transaction, range: &Range, at: Timestamp) -> Resu
         }
     }
     Ok(key(low))
+}
+
+async fn read(
+    tx: &Transaction,
+    shelved: Option<TenantId>,
+    range: Range,
+) -> Result<Vec<(Bytes, Bytes)>, Error> {
+    match shelved {
+        Some(tenant) => shelf::range(tx, tenant, range).await,
+        None => Ok(tx.range_raw(range).await?),
+    }
 }
 
 fn number(key: &Bytes) -> Result<u128, Error> {

@@ -10,7 +10,7 @@ use tokio::{
 use tracing::{error, info, warn};
 
 use crate::{
-    Error, Metrics, Options,
+    DISORDER, Error, Metrics, Options,
     append::{Appended, Batch, Chains, Stop},
     key::NodeKey,
     queue::Queue,
@@ -93,6 +93,12 @@ impl Writer {
 
     /// Commits the units, less those that fail by themselves; what does not fit goes back to the front of the queue.
     async fn commit(&mut self, mut units: Units) {
+        // Within a chain time never goes back: after a clock that was far ahead it would stand still.
+        if self.chains.last_timestamp.since(self.clock.now()) > DISORDER {
+            warn!("the clock was set back; the audit writer's chains begin anew");
+            Arc::make_mut(&mut self.chains).last_timestamp = Timestamp::default();
+            self.retire();
+        }
         let mut taken_out = Units::new();
         while !units.is_empty() {
             match self.attempt(&units).await {

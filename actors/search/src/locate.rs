@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use aesp_audit::{DISORDER, Position, Query};
+use aesp_audit::{DISORDER, Position, Query, timeline};
 use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::Transaction;
 
@@ -19,6 +19,12 @@ pub(crate) async fn in_time(
     end: Option<Timestamp>,
     segments: u64,
 ) -> Result<Range<u64>, Error> {
+    if let Some(spans) = timeline::spans(tx, tenant, start, end).await? {
+        let (Some(from), Some(to)) = (spans.first(), spans.last()) else { return Ok(segments..segments) };
+        let low = first(tx, tenant, 0..segments, |row| Some(row.last.0) > from.after).await?;
+        let high = first(tx, tenant, low..segments, |row| row.after.map(|place| place.0) >= to.upto).await?;
+        return Ok(low..high);
+    }
     let low = match start {
         None => 0,
         Some(start) => first(tx, tenant, 0..segments, |row| row.newest.plus(DISORDER) >= start).await?,

@@ -1,8 +1,8 @@
 //! What a step adds to a log. Pure.
 
 use aesp_audit::Position;
-use aesp_merkle::{Edge, Tile, leaf_hash};
-use aesp_proto::{EventId, v1::AuditLeaf};
+use aesp_merkle::{Edge, Hash, Tile, leaf_hash};
+use aesp_proto::{EventId, Timestamp, v1::AuditLeaf};
 use bytes::Bytes;
 use prost::Message;
 
@@ -18,6 +18,10 @@ pub(crate) struct Growth {
     pub(crate) bundles: Vec<(u64, Position)>,
     /// Events with their leaves.
     pub(crate) leaves: Vec<(EventId, u64)>,
+    /// The leaf hash of each event.
+    pub(crate) hashes: Vec<(Position, Hash)>,
+    /// The time of each.
+    pub(crate) times: Vec<(Position, Timestamp)>,
 }
 
 /// Appends the events to the edge.
@@ -28,11 +32,14 @@ pub(crate) fn grow(edge: &mut Edge, events: &[(Position, Bytes)]) -> Growth {
         if index.is_multiple_of(BUNDLE) {
             growth.bundles.push((index / BUNDLE, *position));
         }
-        // A leaf that is none is sealed as it is: the log says what is there. Nobody finds it by its id.
-        let id =
-            AuditLeaf::decode(leaf.clone()).ok().and_then(|leaf| EventId::from_slice(&leaf.event_id).ok());
-        growth.leaves.extend(id.map(|id| (id, index)));
-        edge.push(leaf_hash(leaf), &mut growth.tiles);
+        // A leaf that is none was signed by no writer, which its hash shows.
+        if let Ok(leaf) = AuditLeaf::decode(leaf.clone()) {
+            growth.leaves.extend(EventId::from_slice(&leaf.event_id).ok().map(|id| (id, index)));
+            growth.times.push((*position, Timestamp(leaf.timestamp_ms)));
+        }
+        let hash = leaf_hash(leaf);
+        growth.hashes.push((*position, hash));
+        edge.push(hash, &mut growth.tiles);
     }
     growth.tiles.extend(edge.tiles());
     growth

@@ -7,6 +7,7 @@
 //!
 //! The [`platform`] log is another such tree, over the heads of all of them: what witnesses see.
 
+mod chains;
 mod error;
 mod grow;
 mod key;

@@ -31,6 +31,9 @@ pub(crate) struct State {
     pub(crate) behind: bool,
     /// The signed checkpoint of this size.
     pub(crate) checkpoint: String,
+    /// Whether the writers' chains were followed from the first leaf on: one that is not known must then begin.
+    #[serde(default)]
+    pub(crate) chained: bool,
 }
 
 impl Row for State {
@@ -47,8 +50,9 @@ impl State {
         sealed_at: Timestamp,
         behind: bool,
         checkpoint: String,
+        chained: bool,
     ) -> Self {
-        Self { log_id, size, last: HEXLOWER.encode(&last), sealed_at, behind, checkpoint }
+        Self { log_id, size, last: HEXLOWER.encode(&last), sealed_at, behind, checkpoint, chained }
     }
 
     /// Returns the position of the last leaf.

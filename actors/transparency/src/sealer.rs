@@ -7,7 +7,7 @@ use std::{
 use aesp_audit::{
     Event, Recorder, checkpoints,
     checkpoints::{Head, Kept},
-    events,
+    events, timeline,
 };
 use aesp_cluster::Fence;
 use aesp_follow::{Advance, Follower};
@@ -22,7 +22,7 @@ use data_encoding::HEXLOWER;
 use tracing::{error, warn};
 
 use crate::{
-    Error, LogKeys, Metrics,
+    Error, LogKeys, Metrics, chains,
     grow::grow,
     platform,
     rows::{self, State, Tree},
@@ -222,6 +222,9 @@ impl Step {
             rows::put_leaf(tx, self.tenant, *event, log_epoch, *index)?;
         }
         let log_id = before.as_ref().map_or_else(|| self.new_log.clone(), |state| state.log_id.clone());
+        Box::pin(chains::follow(tx, self.tenant, &log_id, before.as_ref(), &growth.hashes)).await?;
+        timeline::extend(tx, self.tenant, &growth.times).await?;
+        let chained = before.as_ref().is_none_or(|state| state.chained);
         let head = Checkpoint { origin: rows::origin(&log_id), size: edge.size(), root: edge.root() };
         let note = LogKeys::note(tx, &head).await?;
         if let Some(state) = before.filter(|state| self.replaces(state)) {
@@ -231,7 +234,7 @@ impl Step {
         checkpoints::keep(tx, self.tenant, &kept)?;
         platform::announce(tx, self.tenant, &head).await?;
         let (last, _) = found.last().expect("there is a first");
-        let state = State::new(log_id, (head.size, *last), self.now, behind, kept.note);
+        let state = State::new(log_id, (head.size, *last), self.now, behind, kept.note, chained);
         tx.put(self.tenant, &log_epoch, &state).await?;
         let next = if behind { Advance::More } else { Advance::AtEnd };
         Ok(Sealed { leaves: found.len() as u64, next })

@@ -1,7 +1,7 @@
 //! Which part of a log shows the events of a time range, and what leads from there to the signed roots.
 
 use aesp_audit::{
-    DISORDER, Position, Section, TimeRange, checkpoints, checkpoints::Head, events, place_before,
+    DISORDER, Position, Section, TimeRange, checkpoints, checkpoints::Head, events, place_before, timeline,
 };
 use aesp_merkle::proof::Needs;
 use aesp_proto::{EventId, TenantId, v1::AuditLeaf};
@@ -33,7 +33,12 @@ impl Log {
 
 async fn section(tx: &Transaction, tenant: TenantId, range: TimeRange) -> Result<Section, Error> {
     let (_, newest) = State::newest(tx, tenant).await?.ok_or(Error::Empty)?;
-    let before = place_before(tx, tenant, range.start).await?;
+    let spans = timeline::spans(tx, tenant, Some(range.start), range.end).await?.unwrap_or_default();
+    let before = match spans.first() {
+        Some(first) => first.after,
+        None => place_before(tx, tenant, range.start).await?,
+    };
+    let upto = spans.last().and_then(|last| last.upto);
     let witness = match before {
         Some(before) => events::last_until(tx, tenant, before).await?,
         None => None,
@@ -57,19 +62,24 @@ async fn section(tx: &Transaction, tenant: TenantId, range: TimeRange) -> Result
         first: Some(first),
         head: Head { log_epoch, size },
         before,
-        end: end(tx, tenant, range).await?,
+        end: end(tx, tenant, range, upto).await?,
     })
 }
 
-/// Returns the first checkpoint that covers a later event than the range has, with the place of its last leaf.
+/// Returns the first checkpoint that covers a later event than the range has, with the place of its last leaf. In a log whose times
+/// go back, `upto` is the last event that may be of the range.
 async fn end(
     tx: &Transaction,
     tenant: TenantId,
     range: TimeRange,
+    upto: Option<Position>,
 ) -> Result<Option<(checkpoints::Kept, Position)>, Error> {
     let Some(end) = range.end else { return Ok(None) };
     // As far behind as events may be out of order; place_before looks as far ahead.
-    let before = place_before(tx, tenant, end.plus(DISORDER).plus(DISORDER)).await?;
+    let before = match upto {
+        Some(_) => upto,
+        None => place_before(tx, tenant, end.plus(DISORDER).plus(DISORDER)).await?,
+    };
     let Some((_, later)) = events::after(tx, tenant, before, 1, usize::MAX).await?.pop() else {
         return Ok(None);
     };

@@ -92,6 +92,15 @@ impl Alerts {
         let (rules, _) = compile(tenant, text)?;
         let (mut play, mut run) = (Play::new(tenant, rules, from), DryRun::default());
         let mut at = ReadFrom::About(from);
+        let spans = self.inner.homes.store.run(move |tx| {
+            Box::pin(aesp_audit::timeline::spans(
+                tx,
+                tenant,
+                Some(from),
+                Some(Timestamp(to.0.saturating_add(1))),
+            ))
+        });
+        let upto = spans.await?.map(|spans| spans.last().and_then(|last| last.upto));
         'log: loop {
             let read = self
                 .inner
@@ -104,7 +113,7 @@ impl Alerts {
                 let Ok(event) = event else { continue };
                 let when = Timestamp(event.timestamp_ms);
                 // Writers' clocks may differ by a little; events far behind the end are behind it all.
-                if when > to.plus(aesp_audit::DISORDER) {
+                if upto.map_or(when > to.plus(aesp_audit::DISORDER), |upto| Some(position) > upto) {
                     break 'log;
                 }
                 if when < from || when > to {

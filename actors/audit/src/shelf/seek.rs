@@ -15,7 +15,7 @@ pub(crate) async fn seek(tx: &Transaction, tenant: TenantId, at: Timestamp) -> R
     let shelved = bundles(tx, tenant).await?;
     // Those before it have nothing but what is too old.
     let Some((_, bundle)) = shelved.into_iter().find(|(_, bundle)| bundle.last_at >= at) else {
-        return seek::seek(tx, &all, at).await;
+        return seek::seek(tx, None, &all, at).await;
     };
     let opened = open(tx, &bundle).await?;
     let events = opened.range(&all);

@@ -368,10 +368,13 @@ async fn time_never_goes_backwards_within_a_writer() {
     let tenant = world.tenant().await;
     let (recorder, _duty) = world.recorder().await;
     recorder.append(vec![world.event(tenant, "a")]).await.unwrap();
-    world.clock.set(Timestamp(5));
-    recorder.append(vec![world.event(tenant, "b")]).await.unwrap();
+    for time in [990_000, 9_000_000, 1_001_000] {
+        world.clock.set(Timestamp(time));
+        recorder.append(vec![world.event(tenant, "b")]).await.unwrap();
+    }
     let page = query(&world.store, &Query::new(tenant)).await.unwrap();
     assert_eq!(page.events[1].timestamp_ms, 1_000_000);
+    assert_eq!(page.events[3].timestamp_ms, 1_001_000, "a clock that is set right begins another chain");
     world.verified(tenant).await;
 }
 

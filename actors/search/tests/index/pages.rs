@@ -1,4 +1,4 @@
-use aesp_audit::{Error as AuditError, Query};
+use aesp_audit::{Error as AuditError, Query, Span, read_span, timeline};
 use aesp_proto::Timestamp;
 use aesp_search::{Error, Step};
 use aesp_storage::Error as StoreError;
@@ -92,4 +92,44 @@ async fn without_its_keys_a_tenants_log_is_read_as_far_as_it_can_be() {
     assert!(world.found(&sealed).await.is_empty());
     assert!(!world.index.status(tenant).await.unwrap().0.usable);
     assert_eq!(world.index.advance(tenant, world.fence).await.unwrap(), Step::AtEnd);
+}
+
+#[tokio::test]
+async fn clocks_that_step_hide_no_event() {
+    let minute = |number: i64| Timestamp(START + number * 60_000);
+    // Once, and more often than runs are told apart.
+    for (steps, events) in [(1, 40), (40, 2)] {
+        let world = World::new().await;
+        world.record(40).await;
+        for step in 0..steps {
+            for at in [9_000, 30 + step] {
+                world.clock.set(minute(at));
+                world.record(events).await;
+            }
+        }
+        world.build().await;
+        let tenant = world.tenant;
+        let sealed = world.store.run(move |tx| {
+            Box::pin(async move {
+                let all = read_span(tx, tenant, Span::default(), 1_000).await?;
+                let times: Vec<_> =
+                    all.iter().map(|one| (one.position, Timestamp(one.leaf.timestamp_ms))).collect();
+                timeline::extend(tx, tenant, &times).await
+            })
+        });
+        sealed.await.unwrap();
+        for filter in world.filters().into_iter().take(2) {
+            for (start, end, newest_first) in
+                [(10, 50, false), (10, 50, true), (35, 45, false), (8_000, 9_010, true)]
+            {
+                let (start, end) = (minute(start), minute(end));
+                let query = Query { filter: filter.clone(), newest_first, limit: 20, ..world.query() };
+                let mut expected = world.in_log(&query).await;
+                expected.retain(|event| (start.0..end.0).contains(&event.timestamp_ms));
+                assert!(!expected.is_empty());
+                let query = Query { start: Some(start), end: Some(end), ..query };
+                assert_eq!(world.found(&query).await, expected, "{query:?}");
+            }
+        }
+    }
 }

@@ -159,3 +159,17 @@ async fn nothing_is_shown_of_a_log_that_was_never_sealed() {
     let range = TimeRange { start: Timestamp(1), end: None };
     assert!(matches!(world.log(tenant).section(range).await, Err(Error::Empty)));
 }
+
+#[tokio::test]
+async fn a_clock_that_was_ahead_hides_nothing_of_a_range() {
+    let sealed = sealed(6).await;
+    let ahead = (0..30).map(|number| 90_000 + number);
+    for seconds in ahead.chain([610, 620, 900, 1_200]) {
+        sealed.world.clock.set(sealed.range(seconds, None).start);
+        sealed.world.record(sealed.tenant, 1).await;
+        sealed.world.seal(&sealed.sealer, sealed.tenant, sealed.fence).await;
+    }
+    let export = sealed.export(560, Some(700)).await;
+    let shown = sealed.verified(&export, None).await.unwrap().range.unwrap();
+    assert_eq!((shown.events, shown.not_proven.len()), (5, 0), "{shown:?}");
+}

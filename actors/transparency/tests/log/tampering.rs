@@ -69,6 +69,49 @@ async fn a_changed_event_is_named() {
 }
 
 #[tokio::test]
+async fn what_is_changed_before_it_is_sealed_is_not_sealed() {
+    let sealed = sealed(7).await;
+    let Sealed { world, tenant, fence, sealer } = &sealed;
+    for _ in 0..3 {
+        world.record(*tenant, 1).await;
+    }
+    let events = world.rows(*tenant, Kind::AUDIT_EVENT).await.split_off(300);
+    let batches = world.rows(*tenant, Kind::AUDIT_BATCH).await.split_off(10);
+    let mut forged = batches[2].1.clone();
+    let in_signature = forged.len() - 20;
+    forged[in_signature] ^= 1;
+    for (changes, why) in [
+        (vec![(&events[1], Some(events[0].1.clone()))], "not those that were signed"),
+        (vec![(&events[1], None)], "not those that were signed"),
+        (vec![(&batches[1], None)], "its batch is missing"),
+        (vec![(&batches[2], None)], "its batch is missing"),
+        (vec![(&batches[2], Some(forged))], "the signature of the batch is wrong"),
+        (vec![(&events[1], None), (&batches[1], None)], "does not continue its chain"),
+    ] {
+        for (row, value) in &changes {
+            world.overwrite(row.0.clone(), value.clone()).await;
+        }
+        let refused = sealer.advance(*tenant, *fence).await.unwrap_err().to_string();
+        assert!(refused.contains(why), "{why}: {refused}");
+        for (row, _) in changes {
+            world.overwrite(row.0.clone(), Some(row.1.clone())).await;
+        }
+    }
+    assert_eq!((world.head(*tenant).await.unwrap().size, sealed.alerts().await), (300, 1));
+    sealed.seal_more().await.unwrap();
+
+    // No batch of the step leads to the first one of another writer.
+    let other = World::on(world.store.clone(), 8).await;
+    other.record(*tenant, 1).await;
+    for kind in [Kind::AUDIT_EVENT, Kind::AUDIT_BATCH] {
+        world.overwrite(world.rows(*tenant, kind).await.pop().unwrap().0, None).await;
+    }
+    other.record(*tenant, 1).await;
+    let refused = sealed.seal_more().await.unwrap_err();
+    assert!(refused.contains("number 2 instead of 1"), "{refused}");
+}
+
+#[tokio::test]
 async fn a_changed_tile_is_found_before_anything_is_signed_over_it() {
     let sealed = sealed(2).await;
     let (world, log) = (&sealed.world, sealed.world.log(sealed.tenant));

@@ -15,7 +15,7 @@ const PAGE_ROWS: usize = 1_000;
 const LEFT_OUT: [Kind; 3] = [Kind::REQUEST, Kind::NODE, Kind::DEAD_NODE];
 /// What is not exported of one tenant either: it is the nodes' of the cluster that it leaves, or nobody may use it elsewhere, or it is
 /// signed by that cluster and made anew from the log by the next.
-const LEFT_BEHIND: [Kind; 7] = [
+const LEFT_BEHIND: [Kind; 8] = [
     Kind::CREDITS,
     Kind::REFRESH_FAMILY,
     Kind::LOG_TILE,
@@ -23,6 +23,7 @@ const LEFT_BEHIND: [Kind; 7] = [
     Kind::LOG_STATE,
     Kind::LOG_CHECKPOINT,
     Kind::LOG_LEAF,
+    Kind::LOG_CHAIN,
 ];
 
 /// Reads every row in order. An engine that keeps no snapshot for long is read in several; two passes that read the same then
