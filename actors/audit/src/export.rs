@@ -3,7 +3,7 @@ use std::collections::{BTreeMap, VecDeque};
 use aesp_audit_receipt::head;
 use aesp_merkle::{Hash, leaf_hash};
 use aesp_proto::{
-    Clock, TenantId, WriterId,
+    Clock, TenantId, Timestamp, WriterId,
     v1::{AuditBatch, AuditBatchProof, AuditLeaf},
 };
 use aesp_storage::{Range, Store, Transaction};
@@ -21,6 +21,7 @@ use crate::{
         Trailer, View,
     },
     range_check::TimeRange,
+    resume::Resume,
     rows::{self, Commit, Position, past_commit as past},
     shelf,
     view::{self, Keys},
@@ -77,6 +78,11 @@ pub struct Export {
     leaves: Option<Leaves>,
     /// The last checkpoint when the export began: all that it covers is exported.
     sealed: Option<Kept>,
+    exported_at: Timestamp,
+    /// Parts that were made.
+    parts: u64,
+    /// Where an export that broke off goes on, until this one has come so far.
+    resume: Option<Resume>,
 }
 
 /// Counts the leaves of the trees, to put each checkpoint behind its last one.
@@ -148,10 +154,11 @@ impl Export {
                 })
             })
             .await?;
+        let exported_at = clock.now();
         let header = Header {
             format: line::FORMAT.to_owned(),
             tenant,
-            exported_at_ms: clock.now(),
+            exported_at_ms: exported_at,
             keys: keys.iter().map(|key| Base64(key.0.to_vec())).collect(),
             log_keys: None,
             certificates: None,
@@ -168,7 +175,22 @@ impl Export {
         let (header, trailer) = (Some(header), Some(trailer));
         let digest = Digest::default();
         let (after, range, leaves) = (None, None, None);
-        Ok(Self { store, tenant, key, header, range, end, after, trailer, digest, leaves, sealed })
+        Ok(Self {
+            store,
+            tenant,
+            key,
+            header,
+            range,
+            end,
+            after,
+            trailer,
+            digest,
+            leaves,
+            sealed,
+            exported_at,
+            parts: 0,
+            resume: None,
+        })
     }
 
     /// Exports no more than a part. To be called after [`Export::with_seals`].
@@ -213,6 +235,43 @@ impl Export {
         Ok(self)
     }
 
+    /// Goes on behind the part that had this cursor. To be called last before the first part is taken.
+    ///
+    /// The trailer signs every byte, so the parts before are made again; they come out empty.
+    ///
+    /// # Errors
+    /// [`Error::InvalidCursor`]; [`Export::next`] fails so if these parts are not the same any more.
+    pub fn resumed(mut self, cursor: &str) -> Result<Self, Error> {
+        let resume = Resume::decode(cursor, &self.key)?;
+        (self.exported_at, self.end) = (resume.exported_at, resume.end);
+        let kept = |(log_epoch, size, at, note)| Kept { head: Head { log_epoch, size }, at, note };
+        self.sealed = resume.sealed.clone().map(kept);
+        if let Some(header) = &mut self.header {
+            header.exported_at_ms = resume.exported_at;
+        }
+        if let Some(leaves) = &mut self.leaves {
+            leaves.newest.clone_from(&self.sealed);
+        }
+        self.resume = Some(resume);
+        Ok(self)
+    }
+
+    /// Returns what goes on behind the last part; empty after the trailer.
+    #[must_use]
+    pub fn cursor(&self) -> String {
+        if self.trailer.is_none() {
+            return String::new();
+        }
+        let here = || Resume {
+            exported_at: self.exported_at,
+            end: self.end,
+            sealed: self.sealed.clone().map(|kept| (kept.head.log_epoch, kept.head.size, kept.at, kept.note)),
+            parts: self.parts,
+            digest: self.digest.value(),
+        };
+        self.resume.clone().unwrap_or_else(here).encode(&self.key)
+    }
+
     /// Returns the next whole lines, or `None` after the trailer.
     ///
     /// # Errors
@@ -240,6 +299,14 @@ impl Export {
             self.left_over(&mut out).await?;
         }
         self.digest.update(&out);
+        self.parts += 1;
+        if self.resume.is_some() {
+            let reached = self.resume.take_if(|resume| resume.parts <= self.parts);
+            if !part.more || reached.is_some_and(|resume| resume.digest != self.digest.value()) {
+                return Err(Error::InvalidCursor);
+            }
+            out.clear();
+        }
         if part.more {
             self.trailer = Some(trailer);
         } else {
@@ -251,11 +318,11 @@ impl Export {
         Ok(Some(out.into()))
     }
 
-    /// Returns all parts as a stream, which ends after an error.
-    pub fn into_stream(self) -> impl Stream<Item = Result<Bytes, Error>> + Send {
+    /// Returns all parts with their cursors as a stream, which ends after an error.
+    pub fn into_stream(self) -> impl Stream<Item = Result<(Bytes, String), Error>> + Send {
         stream::try_unfold(self, |mut export| async move {
             let part = export.next().await?;
-            Ok(part.map(|part| (part, export)))
+            Ok(part.map(|part| ((part, export.cursor()), export)))
         })
     }
 

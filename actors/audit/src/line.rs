@@ -132,7 +132,7 @@ pub(crate) struct BatchLine {
 pub(crate) struct EventLine<V> {
     /// An encoded `AuditLeaf`.
     pub(crate) leaf: Base64,
-    /// For people; proves nothing.
+    /// For people; proven as far as the leaf has it in the open.
     pub(crate) view: V,
 }
 

@@ -21,6 +21,8 @@ pub struct SealedLog {
     pub root: Hash,
     /// Events of the log epoch in the export.
     pub events: u64,
+    /// What its checkpoints sign, by their sizes.
+    roots: BTreeMap<u64, Hash>,
 }
 
 /// The sealed logs by their log epoch.
@@ -38,6 +40,8 @@ pub(crate) struct Trees {
     logs: SealedLogs,
     /// What an earlier export shows.
     earlier: SealedLogs,
+    /// The largest size at which each tree had the root that is signed there.
+    met: BTreeMap<u32, u64>,
 }
 
 impl Trees {
@@ -46,8 +50,9 @@ impl Trees {
     }
 
     /// Begins behind the first leaves of a log. Whether these are its leaves the next checkpoint shows.
-    pub(crate) fn begin(&mut self, log_epoch: u32, leaves: Frontier) {
+    pub(crate) fn begin(&mut self, log_epoch: u32, leaves: Frontier) -> Result<(), Fault> {
         (self.log_epoch, self.first, self.leaves) = (log_epoch, leaves.size(), leaves);
+        self.meet()
     }
 
     /// Takes in of which log epoch the events are that follow.
@@ -68,14 +73,21 @@ impl Trees {
         if let Some(log) = self.logs.get_mut(&self.log_epoch) {
             log.events += 1;
         }
+        self.meet()
+    }
+
+    /// Compares the tree with the earlier export's checkpoint of this size, if it has one.
+    fn meet(&mut self) -> Result<(), Fault> {
         let size = self.leaves.size();
-        let sealed = self.earlier.get(&self.log_epoch).filter(|earlier| earlier.size == size);
-        if sealed.is_some_and(|earlier| earlier.root != self.leaves.root()) {
+        let sealed = self.earlier.get(&self.log_epoch).and_then(|earlier| earlier.roots.get(&size));
+        let Some(root) = sealed else { return Ok(()) };
+        if *root != self.leaves.root() {
             let why = format!(
                 "the first {size} events of the log are not those that the other export shows sealed"
             );
             return Err(why.as_str().into());
         }
+        self.met.insert(self.log_epoch, size);
         Ok(())
     }
 
@@ -115,10 +127,33 @@ impl Trees {
             first: self.first,
             root: head.root,
             events: head.size - self.first,
+            roots: BTreeMap::new(),
         });
+        log.roots.insert(head.size, head.root);
         log.checkpoints += 1;
         (log.size, log.root) = (head.size, head.root);
         Ok(())
+    }
+
+    /// As [`finish`](Self::finish) for a part of the log that is compared with an earlier export. A root stands for all leaves before it,
+    /// so the two must have met where the shorter ends; a part that goes `to_the_end` of the log is not the shorter.
+    pub(crate) fn finish_part(&self, to_the_end: bool) -> Result<SealedLogs, Fault> {
+        let end = |logs: &SealedLogs| logs.last_key_value().map(|(log_epoch, log)| (*log_epoch, log.size));
+        if to_the_end && end(&self.logs) < end(&self.earlier) {
+            return Err("the log is shorter than in the other export, or not sealed".into());
+        }
+        let mut both = self
+            .logs
+            .iter()
+            .filter_map(|(log_epoch, log)| {
+                let shorter = log.size.min(self.earlier.get(log_epoch)?.size);
+                Some(self.met.get(log_epoch).is_some_and(|met| *met >= shorter))
+            })
+            .peekable();
+        if both.peek().is_none() || !both.all(|met| met) {
+            return Err("it shares no checkpoint with the other export: it takes a proof of the Host to compare them (--online)".into());
+        }
+        Ok(self.logs.clone())
     }
 
     /// Returns what is sealed, once everything was read.

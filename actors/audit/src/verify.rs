@@ -13,6 +13,7 @@ use crate::{
     chain_check::{self, OpenBatch},
     line::{self, ChainEnd, Digest, EventLine, Header, Line, LogKeyLine, RangeLine, Trailer},
     log_key,
+    open_view::OpenView,
     range_check::{RangeCheck, RangeReport, TimeRange},
     sealed_check::{SealedLogs, Trees},
 };
@@ -69,7 +70,8 @@ pub struct Trust {
 /// What an export is compared with, and asked about.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Against<'a> {
-    /// An earlier export of the same log: each of its chains and what it shows sealed must be in this one.
+    /// An earlier export of the same log: each of its chains and what it shows sealed must be in this one. If this one is of a time
+    /// range, the two must overlap, and be of one tree as far as both go.
     pub earlier: Option<&'a Report>,
     /// Whether the events of this range are all that the log has of it.
     pub range: Option<TimeRange>,
@@ -204,7 +206,7 @@ impl Verifier {
         if self.complete {
             return Err("a line after the trailer".into());
         }
-        let line: Line = serde_json::from_slice(text)
+        let line: Line<OpenView> = serde_json::from_slice(text)
             .map_err(|error| Fault::from(format!("not a line of an export: {error}").as_str()))?;
         match (line, &self.header) {
             (Line::Header(header), None) => self.header(header, trust)?,
@@ -250,8 +252,15 @@ impl Verifier {
             }
             (Line::Trailer(trailer), Some((_, keys))) => {
                 close(&mut self.open)?;
-                self.meets_all()?;
-                self.sealed = self.trees.finish()?;
+                self.sealed = match self.part {
+                    Some((range, _)) if self.earlier.is_some() => {
+                        self.trees.finish_part(range.end.is_none())?
+                    }
+                    _ => {
+                        self.meets_all()?;
+                        self.trees.finish()?
+                    }
+                };
                 let keys = keys.clone();
                 return self.trailer(&trailer, text, &keys);
             }
@@ -301,11 +310,6 @@ impl Verifier {
 
     /// Takes in that the export is of a part of the log.
     fn range(&mut self, line: &RangeLine) -> Result<(), Fault> {
-        if self.earlier.is_some() {
-            return Err(
-                "an export of a time range can't be compared with another: export the whole log".into()
-            );
-        }
         let range = line.range();
         match self.asked {
             None => self.range = Some(RangeCheck::new(range)),
@@ -314,7 +318,7 @@ impl Verifier {
         }
         let before =
             line.frontier().ok_or("the hashes before the first leaf are not those of so many leaves")?;
-        self.trees.begin(line.log_epoch, before);
+        self.trees.begin(line.log_epoch, before)?;
         self.part = Some((range, line.log_epoch));
         Ok(())
     }
@@ -325,6 +329,10 @@ impl Verifier {
         let Some(earlier) = earlier.filter(|earlier| end.last_sequence >= earlier.last_sequence) else {
             return Ok(());
         };
+        // A part of the log may begin behind that place.
+        if self.part.is_some() && end.last_sequence > earlier.last_sequence {
+            return Ok(());
+        }
         if end == *earlier {
             self.met.insert(writer);
         } else if !self.met.contains(&writer) {
@@ -347,7 +355,7 @@ impl Verifier {
         })
     }
 
-    fn event<V>(&mut self, line: &EventLine<V>, tenant: TenantId) -> Result<(), Fault> {
+    fn event(&mut self, line: &EventLine<OpenView>, tenant: TenantId) -> Result<(), Fault> {
         self.events += 1;
         let leaf = AuditLeaf::decode(line.leaf.0.as_slice()).ok();
         let id = leaf.as_ref().and_then(|leaf| EventId::from_slice(&leaf.event_id).ok());
@@ -357,6 +365,9 @@ impl Verifier {
         };
         let sequence = Some(open.next_sequence());
         open.check(&line.leaf.0, leaf.as_ref(), tenant).map_err(|why| fault(sequence, why))?;
+        if leaf.as_ref().is_none_or(|leaf| OpenView::from(leaf) != line.view) {
+            return Err(fault(sequence, "the view of the event says something else than its leaf"));
+        }
         let timestamp = leaf.map_or(0, |leaf| leaf.timestamp_ms);
         let last = self.timestamps.entry(open.writer).or_insert(timestamp);
         if timestamp < *last {

@@ -5,6 +5,7 @@ mod manifest;
 mod retention;
 mod search;
 mod stats;
+mod tiles;
 
 use clap::Subcommand;
 
@@ -31,6 +32,8 @@ pub(crate) enum Audit {
     Stats(Box<stats::Stats>),
     /// Write the log of a tenant: as JSON Lines whole and with its proofs, or in a form that other programs read.
     Export(Box<export::Export>),
+    /// Write the sealed log into a folder as C2SP tlog-tiles lays it out.
+    Tiles(tiles::Tiles),
     /// Check an export offline: name the first event that was changed, removed, inserted or moved.
     Verify(Verify),
     /// Check receipts: that the Host acknowledged their events, and that the log still has them.
@@ -94,9 +97,10 @@ impl Audit {
             Self::Search(search) => search.run(ctx).await,
             Self::Stats(stats) => stats.run(ctx).await,
             Self::Export(export) => export.run(ctx).await,
+            Self::Tiles(tiles) => tiles.run(ctx).await,
             Self::Verify(verify) => match verify.manifest() {
                 Some(manifest) => manifest::verify(ctx, verify.file(), manifest, verify.keys()),
-                None => verify.run(ctx),
+                None => verify.run(ctx).await,
             },
             Self::VerifyReceipt(verify) => verify.run(ctx).await,
             Self::Index(index) => index.run(ctx).await,

@@ -5,6 +5,8 @@ use std::{
 };
 
 use aesp_audit::{Against, Broken, PublicKey, RangeReport, Report, TimeRange, Trust, Witness, verify_with};
+use aesp_merkle::{Hash, proof::is_consistent};
+use aesp_proto::v1;
 use clap::Args;
 use data_encoding::HEXLOWER_PERMISSIVE;
 use serde_json::json;
@@ -23,9 +25,12 @@ pub(crate) struct Verify {
     /// hand-overs connect with it, need not be given.
     #[arg(long = "log-key", value_name = "HEX", value_parser = public_key)]
     log_keys: Vec<PublicKey>,
-    /// An earlier export of the same log: everything in it must be in this one.
+    /// An earlier export of the same log: everything in it must be in this one, as far as this one goes.
     #[arg(long, value_name = "FILE")]
     against: Option<PathBuf>,
+    /// Compare the last checkpoints of the two by a proof of the Host: for exports of time ranges that do not overlap.
+    #[arg(long, requires = "against")]
+    online: bool,
     /// Ask whether the events of a time range are all that the log has of it. Without, that is asked of an export of a range about that.
     #[command(flatten)]
     times: Times,
@@ -54,13 +59,44 @@ impl Verify {
         &self.keys
     }
 
-    pub(crate) fn run(self, ctx: &Context) -> Result<(), Failure> {
+    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let trust = Trust { keys: self.keys, log_keys: self.log_keys };
         let range = self.times.range()?;
         let earlier =
             self.against.as_deref().map(|file| check(file, &trust, Against::default())).transpose()?;
+        if let Some(earlier) = earlier.as_ref().filter(|_| self.online) {
+            let report = check(&self.file, &trust, Against { earlier: None, range })?;
+            connect(ctx, earlier, &report).await?;
+            return show(ctx, &report);
+        }
         show(ctx, &check(&self.file, &trust, Against { earlier: earlier.as_ref(), range })?)
     }
+}
+
+/// Has the Host prove that the shorter of two trees is the beginning of the other. The roots are the exports': the Host is not believed.
+async fn connect(ctx: &Context, one: &Report, other: &Report) -> Result<(), Failure> {
+    let apart = |why: &str| {
+        let text = format!("the exports are not shown to be of one log: {why}");
+        Failure::local(text, "verify an export of the whole log against each of them")
+    };
+    let (from, to) = match (one.sealed.values().next_back(), other.sealed.values().next_back()) {
+        (Some(one), Some(other)) if one.origin == other.origin => {
+            if one.size <= other.size {
+                (one, other)
+            } else {
+                (other, one)
+            }
+        }
+        _ => return Err(apart("they do not end with checkpoints of one origin")),
+    };
+    let tenant_id = other.tenant.to_string();
+    let request = v1::GetConsistencyProofRequest { tenant_id, from_size: from.size, to_size: to.size };
+    let answer = ctx.client()?.audit().get_consistency_proof(request).await?.into_inner();
+    let proof: Option<Vec<Hash>> = answer.proof.iter().map(|hash| hash.as_slice().try_into().ok()).collect();
+    if proof.is_some_and(|proof| is_consistent((from.size, &from.root), (to.size, &to.root), &proof)) {
+        return Ok(());
+    }
+    Err(apart("the Host's proof does not lead from the one root to the other"))
 }
 
 /// Opens an export.

@@ -169,14 +169,21 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
             let section = self.log(granted.tenant()).section(range).await.map_err(Error::from)?;
             export = export.of_section(section);
         }
+        if !entry.message.cursor.is_empty() {
+            export = export.resumed(&entry.message.cursor).map_err(Error::from)?;
+        }
         // INVARIANT R1: an export ends with the right to it.
         let access = self.0.access.clone();
         let lines = export.into_stream().then(move |part| {
             let (access, granted) = (access.clone(), granted.clone());
             async move {
                 access.still(&granted).await?;
-                let json_lines = part.map_err(Error::from)?.to_vec();
-                Ok::<_, Error>(ExportAuditLogsResponse { json_lines, ..Default::default() })
+                let (lines, cursor) = part.map_err(Error::from)?;
+                Ok::<_, Error>(ExportAuditLogsResponse {
+                    json_lines: lines.to_vec(),
+                    cursor,
+                    ..Default::default()
+                })
             }
         });
         let mut ended = false;

@@ -1,4 +1,4 @@
-use std::{collections::BTreeMap, fs};
+use std::{collections::BTreeMap, fs, process::Stdio, time::Duration};
 
 use aesp_merkle::{Checkpoint, Coordinates, Hash, leaf_hash, proof::is_consistent, root_of_path};
 use aesp_sdk::{Client, Credentials, Error, ErrorCode, v1};
@@ -6,6 +6,11 @@ use aesp_tests::{Host, Tenant, Trio, World, nodes, platform, until};
 use anyhow::{Context, ensure};
 use data_encoding::HEXLOWER;
 use serde_json::json;
+use tokio::{
+    io::{AsyncBufReadExt, BufReader},
+    process::Command,
+    time::timeout,
+};
 
 use crate::support::{DENIALS, refused};
 
@@ -37,6 +42,13 @@ async fn report(client: &Client, tenant: &Tenant, events: usize) {
         event.set_outcome(v1::Outcome::Success);
         client.audit().log_event(v1::LogEventRequest { event: Some(event) }).await.unwrap();
     }
+}
+
+/// Begins `aesp audit` of the administrator, about the tenant.
+fn audit(world: &World) -> Command {
+    let mut command = world.host.command();
+    command.args(["--tenant", world.acme.id(), "audit"]).env("AESP_API_KEY", world.host.administrator_key());
+    command
 }
 
 fn hashes(all: &[Vec<u8>]) -> Vec<Hash> {
@@ -124,6 +136,7 @@ async fn an_export_verifies_with_the_log_key_alone_and_against_the_one_before() 
     let verify = async |args: &[&str]| {
         let mut command = world.host.command();
         command.args(["--output", "json", "audit", "verify"]).args(args);
+        command.env("AESP_API_KEY", world.host.administrator_key());
         let output = command.output().await.unwrap();
         let errors = String::from_utf8_lossy(&output.stderr).into_owned();
         (
@@ -138,6 +151,8 @@ async fn an_export_verifies_with_the_log_key_alone_and_against_the_one_before() 
     let report = report.unwrap_or_else(|| panic!("{errors}"));
     assert_eq!((&report["trusted"], &report["checkpoints_trusted"]), (&json!(true), &json!(true)));
     assert!(report["logs"][0]["size"].as_u64().unwrap() > 5, "{report}");
+    let (report, errors) = verify(&[late, "--log-key", &key, "--against", early, "--online"]).await;
+    assert!(report.is_some(), "{errors}");
     let (_, errors) = verify(&[early, "--log-key", &key, "--against", late]).await;
     assert!(errors.contains("the other export is the later one"), "{errors}");
     let (_, errors) = verify(&[late, "--log-key", &"ab".repeat(32)]).await;
@@ -196,6 +211,21 @@ async fn an_event_is_proven_on_the_command_line_and_by_rpc() {
     assert!(!proven && errors.contains("sealed events"), "{errors}");
 }
 
+#[tokio::test]
+async fn the_command_line_follows_the_log() {
+    let world = World::new().await.unwrap();
+    let mut command = audit(&world);
+    command.args(["search", "--follow", "--start", "2020-01-01T00:00:00Z"]);
+    let mut following = command.stdout(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
+    let mut lines = BufReader::new(following.stdout.take().unwrap()).lines();
+    // The second happens after the first was shown.
+    for _ in 0..2 {
+        report(&world.administrator, &world.acme, 1).await;
+        let shown = async { while !lines.next_line().await.unwrap().unwrap().contains("door.open") {} };
+        timeout(Duration::from_secs(30), shown).await.unwrap();
+    }
+}
+
 /// Sends a request to the HTTPS listener; returns the status, the head and the body.
 async fn get(host: &Host, path: &str, token: Option<&str>) -> (u16, String, Vec<u8>) {
     let bytes = until("there is an answer", async || host.get(path, token).await).await.unwrap();
@@ -238,6 +268,26 @@ async fn tiles_go_to_those_who_may_prove_and_make_up_the_signed_tree() {
         assert_eq!(leaves[first..].as_flattened(), tile);
     }
     assert_eq!(aesp_merkle::Tree::new(leaves).root(), sealed.root);
+    // The command writes the files that are served.
+    let folder = world.host.folder().join("tiles");
+    let output = audit(&world).args(["tiles", "-d"]).arg(&folder).output().await.unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let rest =
+        Checkpoint::glance(&fs::read_to_string(folder.join("checkpoint")).unwrap()).unwrap().size - 256;
+    let partial = [format!("tile/0/001.p/{rest}"), format!("tile/entries/001.p/{rest}")];
+    for path in ["tile/0/000", "tile/entries/000", "tile/1/000.p/1", &partial[0], &partial[1]] {
+        let (_, _, served) = get(&world.host, &format!("{base}/{path}"), Some(&token)).await;
+        assert!(fs::read(folder.join(path)).unwrap() == served, "{path}");
+    }
+    // An export that can't be put in its place is taken up behind its last part but one.
+    let file = world.host.folder().join("log.jsonl");
+    fs::create_dir(&file).unwrap();
+    assert!(!audit(&world).args(["export", "-f"]).arg(&file).output().await.unwrap().status.success());
+    fs::remove_dir(&file).unwrap();
+    for args in [&["export", "--resume", "-f"][..], &["verify"]] {
+        let output = audit(&world).args(args).arg(&file).output().await.unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
     for path in ["tile/0/999", "tile/0/0", "tile/entries/000.p/256", "nothing", "tile/9/000"] {
         let (status, _, body) = get(&world.host, &format!("{base}/{path}"), Some(&token)).await;
         assert_eq!(status, 404, "{path}: {}", String::from_utf8_lossy(&body));

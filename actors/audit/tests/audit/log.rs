@@ -462,3 +462,27 @@ async fn nothing_piles_up_while_the_store_stalls_for_a_minute() {
     assert_eq!(world.actions(tenant).await, ["before", "after"]);
     assert_eq!(world.verified(tenant).await.events, 2);
 }
+
+#[tokio::test]
+async fn an_export_that_broke_off_goes_on_as_the_same() {
+    let world = World::new();
+    let (tenant, other) = (world.tenant().await, world.tenant().await);
+    let (recorder, _duty) = world.recorder().await;
+    for _ in 0..260 {
+        recorder.append(vec![world.event(tenant, "a"), world.event(other, "a")]).await.unwrap();
+    }
+    let whole = world.export(tenant).await;
+    let open = async |tenant| Export::open(&world.store, world.clock.as_ref(), tenant).await.unwrap();
+    let mut first = open(tenant).await;
+    let mut file = first.next().await.unwrap().unwrap().to_vec();
+    let cursor = first.cursor();
+    world.clock.advance(Duration::from_secs(5));
+    recorder.append(vec![world.event(tenant, "later")]).await.unwrap();
+    let mut rest = open(tenant).await.resumed(&cursor).unwrap();
+    while let Some(part) = rest.next().await.unwrap() {
+        file.extend_from_slice(&part);
+    }
+    assert!(file == whole && rest.cursor().is_empty());
+    assert!(matches!(open(other).await.resumed(&cursor).unwrap().next().await, Err(Error::InvalidCursor)));
+    assert!(open(tenant).await.resumed(&format!("AAAAAAAA{}", &cursor[8..])).is_err());
+}

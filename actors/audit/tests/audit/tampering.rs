@@ -94,6 +94,14 @@ fn the_first_bad_event_is_named() {
     let broken = check(&changed).unwrap_err();
     assert_eq!((broken.line, broken.sequence), (line, Some(6)), "{broken}");
 
+    for (said, forged) in
+        [("OUTCOME_SUCCESS", "OUTCOME_DENIED"), (r#""view":{"#, r#""view":{"external":true,"#)]
+    {
+        changed[at] = text.replacen(said, forged, 1).into_bytes();
+        let broken = check(&changed).unwrap_err();
+        assert!(broken.line == line && broken.why.contains("view"), "{broken}");
+    }
+
     let mut removed = good.clone();
     removed.remove(at);
     let broken = check(&removed).unwrap_err();

@@ -173,3 +173,29 @@ async fn a_clock_that_was_ahead_hides_nothing_of_a_range() {
     let shown = sealed.verified(&export, None).await.unwrap().range.unwrap();
     assert_eq!((shown.events, shown.not_proven.len()), (5, 0), "{shown:?}");
 }
+
+#[tokio::test]
+async fn parts_that_overlap_are_compared() {
+    let (one, other) = (sealed(7).await, sealed(7).await);
+    // The same log for ten minutes, and then two.
+    other.world.clock.advance(Duration::from_secs(1));
+    for log in [&one, &other] {
+        log.world.record(log.tenant, 1).await;
+        log.world.seal(&log.sealer, log.tenant, log.fence).await;
+    }
+    let compared = async |earlier: Vec<u8>, log: &Sealed, start, end| {
+        let earlier = one.verified(&earlier, None).await.unwrap();
+        let against = Against { earlier: Some(&earlier), range: None };
+        let later = log.export(start, end).await;
+        verify_with(later.as_slice(), &log.world.trust().await, against)
+            .map(drop)
+            .map_err(|broken| broken.why)
+    };
+    let whole = one.world.export(one.tenant).await;
+    compared(whole.clone(), &one, 200, Some(300)).await.unwrap();
+    compared(one.export(100, Some(200)).await, &one, 200, Some(400)).await.unwrap();
+    let apart = compared(one.export(0, Some(30)).await, &one, 500, None).await.unwrap_err();
+    assert!(apart.contains("shares no checkpoint"), "{apart}");
+    let forked = compared(whole, &other, 500, None).await.unwrap_err();
+    assert!(forked.contains("other export") && !forked.contains("shares no"), "{forked}");
+}

@@ -1,6 +1,6 @@
 use std::{
     fs::{self, File, OpenOptions},
-    io::{self, BufRead, BufReader, BufWriter, Write},
+    io::{self, BufRead, BufReader, Write},
     path::{Path, PathBuf},
 };
 
@@ -13,6 +13,9 @@ use serde_json::json;
 
 use super::filter::{Filter, Times};
 use crate::cli::{context::Context, failure::Failure, progress};
+
+/// The ending of the file that says where an export goes on.
+const PROGRESS: &str = ".progress";
 
 #[derive(Args, Debug)]
 pub(crate) struct Export {
@@ -72,16 +75,17 @@ impl Export {
         if self.file == Path::new("-") {
             return to_stdout(ctx, request, self.manifest.as_deref()).await;
         }
-        if self.format == Format::JsonLines && !self.resume {
-            return with_proofs(ctx, request, &self.file).await;
+        let progress = beside(&self.file, PROGRESS);
+        let (request, written, _) = if self.resume { Progress::read(&self.file)? } else { (request, 0, 0) };
+        if !self.resume && progress.exists() {
+            fs::remove_file(&progress).map_err(|error| unwritable(&progress, &error))?;
         }
-        let beside = |ending: &str| {
-            let mut name = self.file.clone().into_os_string();
-            name.push(ending);
-            PathBuf::from(name)
-        };
-        let manifest = self.manifest.clone().unwrap_or_else(|| beside(".manifest"));
-        let mut parts = Parts { file: self.file.clone(), manifest, progress: beside(".progress") };
+        if request.format() == v1::AuditFormat::JsonLines {
+            let written = with_proofs(ctx, request, &self.file, written).await?;
+            return ctx.console.value(&json!({ "file": self.file, "bytes": written }));
+        }
+        let manifest = self.manifest.clone().unwrap_or_else(|| beside(&self.file, ".manifest"));
+        let mut parts = Parts { file: self.file.clone(), manifest, progress };
         parts.write(ctx, request, self.resume).await
     }
 }
@@ -108,23 +112,43 @@ async fn to_stdout(
 }
 
 /// Writes all that was asked for or nothing: the beginning of it would verify as a truncated one.
-async fn with_proofs(ctx: &Context, request: v1::ExportAuditLogsRequest, path: &Path) -> Result<(), Failure> {
-    let mut parts = ctx.client()?.audit().export_audit_logs(request).await?.into_inner();
-    let draft = path.with_extension("part");
-    let mut out = BufWriter::new(File::create(&draft).map_err(|error| unwritable(&draft, &error))?);
+/// Until then it lies in a draft, of which `written` bytes are there already. Returns the size.
+pub(super) async fn with_proofs(
+    ctx: &Context,
+    mut request: v1::ExportAuditLogsRequest,
+    path: &Path,
+    mut written: u64,
+) -> Result<u64, Failure> {
+    let mut parts = ctx.client()?.audit().export_audit_logs(request.clone()).await?.into_inner();
+    let (draft, progress) = (beside(path, ".part"), beside(path, PROGRESS));
+    let failed = |error: io::Error| unwritable(&draft, &error);
+    let mut out = OpenOptions::new().append(true).create(true).open(&draft).map_err(failed)?;
+    if out.metadata()?.len() < written {
+        let text = format!("{} is shorter than it was", draft.display());
+        return Err(Failure::local(text, "begin the export anew, without --resume"));
+    }
+    out.set_len(written).map_err(failed)?;
     let bar = progress::bytes("exported", None);
-    let mut written: u64 = 0;
+    let mut complete = false;
     while let Some(part) = parts.message().await? {
-        out.write_all(&part.json_lines).map_err(|error| unwritable(path, &error))?;
+        out.write_all(&part.json_lines).and_then(|()| out.sync_data()).map_err(failed)?;
         written += part.json_lines.len() as u64;
         bar.set_position(written);
+        complete = part.cursor.is_empty();
+        if !complete {
+            request.cursor = part.cursor;
+            Progress::note(&progress, &request, written, 0)?;
+        }
     }
-    out.flush().map_err(|error| unwritable(path, &error))?;
-    drop(out);
     bar.finish_and_clear();
-    File::open(&draft)?.sync_all()?;
+    if !complete {
+        return Err(Failure::local("the export broke off", "run the same command with --resume"));
+    }
     fs::rename(&draft, path).map_err(|error| unwritable(path, &error))?;
-    ctx.console.value(&json!({ "file": path, "bytes": written }))
+    if progress.exists() {
+        fs::remove_file(&progress).map_err(|error| unwritable(&progress, &error))?;
+    }
+    Ok(written)
 }
 
 /// The files of an export in parts: each part is on the disk before its line of the manifest is, and that before the progress.
@@ -143,6 +167,33 @@ struct Progress {
     /// Bytes of the file, and lines of the manifest, that are whole.
     bytes: u64,
     lines: usize,
+}
+
+impl Progress {
+    fn note(
+        path: &Path,
+        request: &v1::ExportAuditLogsRequest,
+        bytes: u64,
+        lines: usize,
+    ) -> Result<(), Failure> {
+        let progress = Self { request: BASE64.encode(&request.encode_to_vec()), bytes, lines };
+        let draft = path.with_extension("progress.part");
+        let write = || {
+            fs::write(&draft, serde_json::to_vec(&progress)?)?;
+            fs::rename(&draft, path)
+        };
+        write().map_err(|error| unwritable(path, &error))
+    }
+
+    /// Returns the request for the rest of the export into `file`, and the bytes and lines that are whole.
+    fn read(file: &Path) -> Result<(v1::ExportAuditLogsRequest, u64, usize), Failure> {
+        let nothing = || nothing_broke_off(file);
+        let progress = fs::read(beside(file, PROGRESS)).map_err(|_| nothing())?;
+        let progress: Self = serde_json::from_slice(&progress).map_err(|_| nothing())?;
+        let request = BASE64.decode(progress.request.as_bytes()).map_err(|_| nothing())?;
+        let request = v1::ExportAuditLogsRequest::decode(request.as_slice()).map_err(|_| nothing())?;
+        Ok((request, progress.bytes, progress.lines))
+    }
 }
 
 impl Parts {
@@ -174,7 +225,7 @@ impl Parts {
             lines += 1;
             complete = part.cursor.is_empty();
             request.cursor = part.cursor;
-            self.note(&request, written, lines)?;
+            Progress::note(&self.progress, &request, written, lines)?;
         }
         bar.finish_and_clear();
         if !complete {
@@ -196,38 +247,33 @@ impl Parts {
         Ok(file)
     }
 
-    fn note(&self, request: &v1::ExportAuditLogsRequest, bytes: u64, lines: usize) -> Result<(), Failure> {
-        let progress = Progress { request: BASE64.encode(&request.encode_to_vec()), bytes, lines };
-        let draft = self.progress.with_extension("progress.part");
-        let write = || {
-            fs::write(&draft, serde_json::to_vec(&progress)?)?;
-            fs::rename(&draft, &self.progress)
-        };
-        write().map_err(|error| unwritable(&self.progress, &error))
-    }
-
     /// Takes away what is not whole, and tells where to go on.
     fn resume(&self) -> Result<(v1::ExportAuditLogsRequest, u64, usize), Failure> {
-        let nothing = || {
-            let text = format!("there is no export into {} that broke off", self.file.display());
-            Failure::usage(text, "begin it without --resume")
-        };
-        let progress = fs::read(&self.progress).map_err(|_| nothing())?;
-        let progress: Progress = serde_json::from_slice(&progress).map_err(|_| nothing())?;
-        let request = BASE64.decode(progress.request.as_bytes()).map_err(|_| nothing())?;
-        let request = v1::ExportAuditLogsRequest::decode(request.as_slice()).map_err(|_| nothing())?;
+        let nothing = || nothing_broke_off(&self.file);
+        let (request, bytes, whole) = Progress::read(&self.file)?;
         let size = fs::metadata(&self.file).map_err(|_| nothing())?.len();
         let manifest = BufReader::new(File::open(&self.manifest).map_err(|_| nothing())?);
         let lines: Vec<String> =
-            manifest.lines().take(progress.lines).collect::<Result<_, _>>().map_err(|_| nothing())?;
-        if size < progress.bytes || lines.len() < progress.lines {
+            manifest.lines().take(whole).collect::<Result<_, _>>().map_err(|_| nothing())?;
+        if size < bytes || lines.len() < whole {
             let text = format!("{} or its manifest is shorter than it was", self.file.display());
             return Err(Failure::local(text, "begin the export anew, without --resume"));
         }
         let kept: String = lines.iter().map(|line| format!("{line}\n")).collect();
         fs::write(&self.manifest, kept).map_err(|error| unwritable(&self.manifest, &error))?;
-        Ok((request, progress.bytes, progress.lines))
+        Ok((request, bytes, whole))
     }
+}
+
+fn beside(file: &Path, ending: &str) -> PathBuf {
+    let mut name = file.as_os_str().to_owned();
+    name.push(ending);
+    name.into()
+}
+
+fn nothing_broke_off(file: &Path) -> Failure {
+    let text = format!("there is no export into {} that broke off", file.display());
+    Failure::usage(text, "begin it without --resume")
 }
 
 fn unwritable(path: &Path, error: &io::Error) -> Failure {

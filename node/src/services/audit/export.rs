@@ -32,9 +32,8 @@ pub(super) fn format(asked: &ExportAuditLogsRequest) -> Result<Option<Format>, E
         Ok(AuditFormat::Cef) => Some(Format::Cef),
         Ok(AuditFormat::Syslog) => Some(Format::Syslog),
     };
-    if format.is_none() && (asked.filter.is_some() || !asked.cursor.is_empty()) {
-        let text =
-            "JSON Lines prove that they are all events: a filter and a cursor are for the other formats";
+    if format.is_none() && asked.filter.is_some() {
+        let text = "JSON Lines prove that they are all events: a filter is for the other formats";
         return Err(Error::invalid(text));
     }
     Ok(format)
