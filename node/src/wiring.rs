@@ -274,6 +274,7 @@ pub(crate) async fn assemble(
     let context = Context {
         index: Index::new(store.clone(), searches.clone()),
         followers: Places::new(searches.followers, FOLLOWERS_A_TENANT, FOLLOWERS),
+        damage: services::Damage::default(),
         store,
         views,
         authenticator,

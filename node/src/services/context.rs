@@ -30,6 +30,7 @@ pub(crate) struct Context {
     pub(crate) index: Index,
     /// Who follows an audit log at this node.
     pub(crate) followers: Places,
+    pub(crate) damage: super::Damage,
     pub(crate) views: Views,
     pub(crate) authenticator: Authenticator,
     pub(crate) access: Access,

@@ -17,6 +17,7 @@ mod cluster;
 mod configuration;
 mod context;
 mod credentials;
+mod damage;
 pub(crate) mod decisions;
 mod directory;
 mod enrolment;
@@ -80,6 +81,7 @@ use aesp_proto::v1::{
 use tonic::{codec::CompressionEncoding, service::Routes};
 
 pub(crate) use context::{Context, Entry, enter, origin};
+pub(crate) use damage::Damage;
 pub(crate) use logins::callback;
 pub(crate) use page::{cursor, limit, optional, parse};
 pub(crate) use saml::MESSAGE_BYTES as SAML_BYTES;

@@ -122,7 +122,7 @@ impl platform_log_service_server::PlatformLogService for PlatformLogs {
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let log = self.platform_log().await;
-        Ok(Response::new(proofs::read(&self.0, &granted, "platform log", log).await?))
+        Ok(Response::new(proofs::read_platform(&self.0, &granted, "platform log", log).await?))
     }
 
     async fn get_head_proof(
@@ -132,7 +132,7 @@ impl platform_log_service_server::PlatformLogService for PlatformLogs {
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let proof = self.head_proof(granted.tenant(), entry.message.size).await;
-        Ok(Response::new(proofs::read(&self.0, &granted, "platform log head proof", proof).await?))
+        Ok(Response::new(proofs::read_platform(&self.0, &granted, "platform log head proof", proof).await?))
     }
 
     async fn get_platform_consistency_proof(
@@ -142,7 +142,9 @@ impl platform_log_service_server::PlatformLogService for PlatformLogs {
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let proof = self.consistency(&entry.message).await;
-        Ok(Response::new(proofs::read(&self.0, &granted, "platform log consistency proof", proof).await?))
+        Ok(Response::new(
+            proofs::read_platform(&self.0, &granted, "platform log consistency proof", proof).await?,
+        ))
     }
 
     async fn list_witnesses(
@@ -151,7 +153,7 @@ impl platform_log_service_server::PlatformLogService for PlatformLogs {
     ) -> Result<Response<ListWitnessesResponse>, Status> {
         let granted = self.operator(&enter(request)?).await?;
         let found = self.witnesses().await;
-        Ok(Response::new(proofs::read(&self.0, &granted, "witnesses", found).await?))
+        Ok(Response::new(proofs::read_platform(&self.0, &granted, "witnesses", found).await?))
     }
 
     async fn reset_witness(

@@ -4,7 +4,7 @@ use aesp_audit::PublicKey;
 use aesp_call::Granted;
 use aesp_merkle::Checkpoint;
 use aesp_proto::{
-    Error,
+    Error, TenantId,
     v1::{
         BatchKey, ConsistencyProof, EventType, GetConsistencyProofRequest, GetInclusionProofRequest,
         GetLogKeysResponse, InclusionProof, LogCheckpoint, LogKey as LogKeyWire, Outcome,
@@ -99,9 +99,31 @@ pub(super) async fn read<T>(
     what: &str,
     outcome: Result<T, Error>,
 ) -> Result<T, Error> {
+    record(context, granted, Some(granted.tenant()), what, outcome).await
+}
+
+/// As [`read`], of the platform log.
+pub(super) async fn read_platform<T>(
+    context: &Context,
+    granted: &Granted,
+    what: &str,
+    outcome: Result<T, Error>,
+) -> Result<T, Error> {
+    record(context, granted, None, what, outcome).await
+}
+
+async fn record<T>(
+    context: &Context,
+    granted: &Granted,
+    log: Option<TenantId>,
+    what: &str,
+    outcome: Result<T, Error>,
+) -> Result<T, Error> {
     let ended = if outcome.is_ok() { Outcome::Success } else { Outcome::Failure };
     let mut event = granted.event(EventType::DataAccess, ended, what);
-    if let Err(error) = &outcome {
+    let failure = outcome.as_ref().err();
+    if let Some(error) = failure {
+        context.note_damage(log, error).await;
         event.details.reason = error.code().as_str_name().to_owned();
     }
     context.recorder.append(vec![event]).await?;

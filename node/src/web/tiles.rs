@@ -74,7 +74,10 @@ async fn serve_platform(
             let headers = [(header::CONTENT_TYPE, part.content_type), (header::CACHE_CONTROL, part.cache)];
             (headers, part.bytes).into_response()
         }
-        Err(error) => problem(&error),
+        Err(error) => {
+            tiles.front.context.note_damage(None, &error).await;
+            problem(&error)
+        }
     }
 }
 
@@ -112,6 +115,9 @@ impl Tiles {
         let granted = self.front.context.grant_named(&caller, ACTION, tenant).await?;
         let log = Log::new(self.front.context.store.clone(), granted.tenant());
         let part = self.part(&log, &granted, path).await;
+        if let Err(error) = &part {
+            self.front.context.note_damage(Some(granted.tenant()), error).await;
+        }
         self.front.context.access.still(&granted).await?;
         // INVARIANT R1: a node that lost its place while it read hands nothing out.
         self.front.guard.check_lease()?;

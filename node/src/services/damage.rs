@@ -1,0 +1,67 @@
+//! Damage that is found while a sealed log is read. The sealer looks at a log's end alone, so nobody else would tell.
+
+use std::{
+    collections::HashMap,
+    error::Error as _,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use aesp_audit::Event;
+use aesp_proto::{
+    Error, TenantId,
+    v1::{EventType, Outcome},
+};
+use aesp_transparency::Error as LogError;
+use tokio::time::Instant;
+use tracing::{error, warn};
+
+use super::Context;
+
+/// How long it is not said again of a log, however often that is read.
+const QUIET: Duration = Duration::from_secs(3_600);
+
+/// When this node last told of damage, by log.
+#[derive(Clone, Default)]
+pub(crate) struct Damage(Arc<Mutex<HashMap<Option<TenantId>, Instant>>>);
+
+impl Damage {
+    fn told(&self) -> MutexGuard<'_, HashMap<Option<TenantId>, Instant>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn is_news(&self, log: Option<TenantId>) -> bool {
+        let mut told = self.told();
+        let news = told.get(&log).is_none_or(|at| at.elapsed() >= QUIET);
+        if news {
+            told.insert(log, Instant::now());
+        }
+        news
+    }
+}
+
+impl Context {
+    /// Records `log.damaged` if that is why the log of a tenant, or without one the platform log, could not be read.
+    pub(crate) async fn note_damage(&self, log: Option<TenantId>, failure: &Error) {
+        let Some(what) = damage(failure).filter(|_| self.damage.is_news(log)) else { return };
+        let resource = log.map_or_else(|| "platform-log".to_owned(), |tenant| format!("tenant:{tenant}"));
+        error!(resource, what, "what was read of a log is not what was signed");
+        let (kind, outcome) = (EventType::SecurityAlert, Outcome::Failure);
+        let mut event = Event::new(&self.entropy, TenantId::PLATFORM, kind, "log.damaged", outcome);
+        (event.details.resource, event.details.reason) = (resource, what);
+        if let Err(error) = self.recorder.append(vec![event]).await {
+            warn!(%error, "a damaged log is not on record");
+            self.damage.told().remove(&log);
+        }
+    }
+}
+
+fn damage(failure: &Error) -> Option<String> {
+    let source = failure.source()?;
+    if let Some(LogError::Damaged(what)) = source.downcast_ref() {
+        return Some(what.clone());
+    }
+    let error: &aesp_audit::Error = source.downcast_ref()?;
+    matches!(error, aesp_audit::Error::Damaged(_) | aesp_audit::Error::ShelfDamaged { .. })
+        .then(|| error.to_string())
+}
