@@ -1,7 +1,10 @@
 //! Sinks beside each other.
 
-use aesp_proto::{EventId, TenantId};
-use aesp_sinks::{Config, Kind, Severity};
+use std::sync::Arc;
+
+use aesp_audit::{Options, Query, Recorder, query};
+use aesp_proto::{Clock, EventId, ManualClock, SystemClock, TenantId, Timestamp};
+use aesp_sinks::{Config, Kind, Metrics, Severity};
 
 use crate::{
     fixture::{TENANT, World, sink, until},
@@ -38,6 +41,35 @@ async fn a_sink_that_is_blocked_delays_itself_alone_and_holds_little() {
     blocked.mend(Deed::status("200 OK", "", ""));
     until("the other has all", async || all_ids(&blocked).len() >= 1_000).await;
     assert_eq!(all_ids(&blocked)[..1_000], sent);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lag_is_measured_and_put_on_record() {
+    let (mut world, registry) = (World::new().await, prometheus::Registry::new());
+    world.metrics = Metrics::register(&registry).unwrap();
+    // An event that has waited for two minutes.
+    let clock = Arc::new(ManualClock::new(Timestamp(SystemClock.now().0 - 120_000)));
+    let started = Recorder::start(world.store.clone(), clock, world.entropy.clone(), Options::default());
+    let (late, _duty) = started.await.unwrap();
+    let punctual = std::mem::replace(&mut world.recorder, late);
+    let tenant = world.tenant().await;
+    world.log(tenant, &["tool.a"]).await;
+    world.recorder = punctual;
+    let raw = Raw::start(Vec::new(), Deed::Hang).await;
+    let _running = world.start(&[hook(&world, "soc", &raw)], &[tenant]).await;
+    let lag = || {
+        let text = prometheus::TextEncoder::new().encode_to_string(&registry.gather()).unwrap();
+        let line = text.lines().find(|line| line.starts_with("aesp_audit_sink_lag_seconds{"))?;
+        line.rsplit(' ').next()?.parse::<f64>().ok()
+    };
+    let told = async |action: &str| {
+        let events = query(&world.store, &Query::new(TENANT)).await.unwrap().events;
+        events.iter().filter(|event| event.action == action && event.resource == "audit-sink:soc").count()
+    };
+    until("it lags", async || told("sink.lagging").await == 1 && lag() >= Some(120.0)).await;
+    assert_eq!(told("sink.caught_up").await, 0);
+    raw.mend(Deed::status("200 OK", "", ""));
+    until("it has caught up", async || told("sink.caught_up").await == 1 && lag() < Some(10.0)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

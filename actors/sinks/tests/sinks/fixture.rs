@@ -23,7 +23,7 @@ pub(crate) struct World {
     pub(crate) shards: Ownership,
     pub(crate) folder: TempDir,
     pub(crate) metrics: Metrics,
-    entropy: Entropy,
+    pub(crate) entropy: Entropy,
 }
 
 /// One life of a node's sinks.

@@ -1,14 +1,20 @@
 //! On a folder, and on SeaweedFS, a real S3 server with an object lock.
 
-use std::{fs, io::Read, path::Path, process::Command, time::Duration};
+use std::{fs, io::Read, path::Path, process::Command, sync::Arc, time::Duration};
 
+use aesp_follow::Follower;
+use aesp_keys::Secrets;
+use aesp_proto::SystemClock;
 use aesp_sinks::{Config, Kind};
+use aesp_transparency::{Options, Sealer};
+use aesp_witness::{Anchor, Wiring, Witnessing};
 use flate2::read::GzDecoder;
 use object_store::{
     aws::{AwsAuthorizer, AwsCredential},
     client::{HttpClient, HttpRequest, HttpResponse},
 };
 use serde_json::Value;
+use tokio_util::sync::CancellationToken;
 
 use crate::{
     fixture::{TENANT, World, sink, until},
@@ -163,7 +169,45 @@ async fn on_s3_objects_are_locked_and_hold_every_event() {
         found.extend(events(&bytes).iter().map(|event| event["event_id"].as_str().unwrap().to_owned()));
     }
     assert_eq!(found[..20], sent);
-    let object = format!("/{BUCKET}/{}", names[0]);
+    is_locked(&server, &names[0]).await;
+    // The anchors of the platform log share the server, which is slow to start.
+    let anchor = Box::pin(anchor(&world, server.config(&world, "anchors"))).await;
+    is_locked(&server, &format!("anchors/{anchor}")).await;
+}
+
+/// Has the platform log anchored where this sink would write, and returns the anchor's name.
+async fn anchor(world: &World, Config { target, user, secret, .. }: Config) -> String {
+    let registry = prometheus::Registry::new();
+    let wiring = Wiring {
+        store: world.store.clone(),
+        ownership: world.shards.clone(),
+        recorder: world.recorder.clone(),
+        clock: Arc::new(SystemClock),
+        entropy: world.entropy.clone(),
+        secrets: Secrets::new(Vec::new()),
+        metrics: aesp_witness::Metrics::register(&registry).unwrap(),
+    };
+    let metrics = aesp_transparency::Metrics::register(&registry).unwrap();
+    let sealer = Sealer::new(
+        world.store.clone(),
+        world.recorder.clone(),
+        Arc::new(SystemClock),
+        world.entropy.clone(),
+        metrics,
+        Options::default(),
+    );
+    sealer.await.unwrap().advance(TENANT, world.shards.fence(TENANT.as_bytes()).unwrap()).await.unwrap();
+    let anchor = Anchor { target, user, secret, object_lock_days: 3, ..Anchor::default() };
+    let (witnessing, closing) =
+        (Witnessing::new(Vec::new(), 0, Some(anchor), wiring), CancellationToken::new());
+    witnessing.start(closing.clone());
+    until("it is anchored", async || witnessing.known().await.unwrap().1.is_some()).await;
+    closing.cancel();
+    witnessing.known().await.unwrap().1.unwrap().object
+}
+
+async fn is_locked(server: &Seaweed, name: &str) {
+    let object = format!("/{BUCKET}/{name}");
     let head = server.request("HEAD", &object, &[]).await.unwrap();
     let header = |name: &str| head.headers().get(name).unwrap().to_str().unwrap().to_owned();
     assert_eq!(header("x-amz-object-lock-mode"), "COMPLIANCE");
