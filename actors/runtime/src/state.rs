@@ -238,7 +238,6 @@ impl<R> State<R> {
             available_features: FEATURES.map(str::to_owned).to_vec(),
             lease_ms: millis(self.limits.lease),
             heartbeat_ms: millis(self.limits.heartbeat.min(self.limits.lease / BEATS_IN_LEASE)),
-            ..AnnounceRuntimeResponse::default()
         };
         self.calls.credits = terms.credits;
         self.terms = Some(terms);
