@@ -290,7 +290,9 @@ impl World {
 
     /// Returns how many rows a tenant has.
     pub(crate) async fn count(&self, tenant: TenantId) -> usize {
-        self.raw_rows(tenant.as_bytes()).await.len()
+        // The ring of changes is bounded by itself, and notes deletions too.
+        let ring = aesp_storage::row_key(tenant, aesp_storage::Kind::ROW_CHANGE, &[]);
+        self.raw_rows(tenant.as_bytes()).await.len() - self.raw_rows(&ring).await.len()
     }
 
     async fn raw_rows(&self, prefix: &[u8]) -> Vec<(Bytes, Bytes)> {
