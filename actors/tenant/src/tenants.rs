@@ -6,7 +6,10 @@ use std::{
 
 use aesp_proto::TenantId;
 use dashmap::DashMap;
-use tokio::time::{Instant, timeout_at};
+use tokio::{
+    task::yield_now,
+    time::{Instant, timeout_at},
+};
 
 use crate::{
     CallSlot, CountSessions, Error, Peers, RuntimeSlot, SessionSlot, Snapshot, Wiring,
@@ -145,6 +148,7 @@ impl Tenants {
     ) -> Result<(), Error> {
         let began = Instant::now();
         let mut waiting: Option<Waiting<'_>> = None;
+        let mut reported = false;
         let refused = loop {
             let heard = tenant.heard.notified();
             tokio::pin!(heard);
@@ -179,9 +183,16 @@ impl Tenants {
             if now >= began + PATIENCE {
                 break (place.limits[0], Refused::Unknown);
             }
+            if std::mem::take(&mut reported) {
+                // A home on this node answers at once, and perhaps only what others wait for. Until they have run and taken
+                // their answer it would give the same one again, and this would never let go of its thread.
+                yield_now().await;
+                continue;
+            }
             let report = tenant.holder().ask(&tenant.gate, now);
             if let Some(report) = report {
                 self.report(tenant, report);
+                reported = true;
             }
             // A message that was lost is sent again.
             timeout_at((now + RESEND).min(began + PATIENCE), heard).await.ok();

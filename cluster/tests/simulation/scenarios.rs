@@ -185,30 +185,31 @@ fn barriers_that_wait_look_at_the_store_together() {
     const BARRIERS: usize = 50;
     play(&["a", "b", "c"], async |world| {
         let snapshots = || world.process("a").engine.snapshots.load(Ordering::SeqCst);
-        let before = snapshots();
-        tokio::time::sleep(LEASE).await;
-        let quiet = snapshots() - before;
         let bump = world.truth.run(|tx| Box::pin(async move { tx.bump_revision(TenantId::PLATFORM).await }));
         world.cut_store("c", Way::Silent, 60 * SECOND);
         world.process("c").duties.stuck.store(true, Ordering::SeqCst);
         bump.await.unwrap();
         let (a, begun) = (world.cluster("a"), Instant::now());
         let before = snapshots();
-        let early = async {
-            tokio::time::sleep(LEASE).await;
-            snapshots() - before
+        // A count would not show it: the node's random writes take snapshots, too.
+        let longest_pause = async {
+            let (mut seen, mut at, mut longest) = (before, begun, Duration::ZERO);
+            while begun.elapsed() < LEASE {
+                tokio::time::sleep(Duration::from_millis(1)).await;
+                longest = longest.max(at.elapsed());
+                if snapshots() > seen {
+                    (seen, at) = (snapshots(), Instant::now());
+                }
+            }
+            longest
         };
-        let (passed, early) = join(join_all((0..BARRIERS).map(|_| a.barrier())), early).await;
+        let (passed, pause) = join(join_all((0..BARRIERS).map(|_| a.barrier())), longest_pause).await;
         assert!(passed.iter().all(Result::is_ok), "{passed:?}");
         assert!(begun.elapsed() > LEASE, "they waited for the death of c: {:?}", begun.elapsed());
         // Each looks once by itself; from then on all look together, some times a lease.
         let looked = snapshots() - before;
         assert!(looked < 3 * BARRIERS, "{BARRIERS} barriers took {looked} snapshots");
-        println!("{early} snapshots in the first lease, {quiet} in one without barriers");
-        assert!(
-            early > BARRIERS + quiet + 4,
-            "they wait for the looks of renewals: {early}, {quiet} without them"
-        );
+        assert!(pause < LEASE / 7, "they wait for the looks of renewals: {pause:?} without one");
         world.finish();
     });
 }
@@ -469,7 +470,7 @@ fn another_secret_is_refused_while_the_cluster_lives_and_taken_when_it_is_dead()
         world.start_as("a", with("a", "old"));
         world.until("it serves", async |world| world.rests(&["a"]).await).await;
         world.start_as("b", with("b", "new"));
-        failed(&world, "b", "another cluster's secret").await;
+        failed(&world, "b", "OtherCluster").await;
         world.kill("a");
         world.start_as("c", with("c", "new"));
         world.until("the store is free", async |world| world.rests(&["c"]).await).await;
