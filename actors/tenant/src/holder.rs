@@ -158,6 +158,8 @@ impl Holder {
             let waiting = self.wanted[limit];
             match gate.meter(limit) {
                 Some(meter) => meter.lower(|level| level.used.saturating_add(waiting)),
+                // Else a home on this node would grant and recall the same starts without end.
+                None if waiting > 0 => {}
                 None => returned = gate.starts.drain(now),
             }
         }
@@ -333,5 +335,17 @@ mod tests {
         let left =
             holder.collect(Collect { term, recalled, round: 3 }, &gate, now).expect("it is the newest home");
         assert_eq!(left.levels[Limit::Calls].limit, 0);
+    }
+
+    #[tokio::test]
+    async fn a_recall_takes_starts_only_when_nobody_waits_for_them() {
+        let now = Instant::now();
+        let (gate, mut holder) = (Gate::new(now), Holder::default());
+        let (term, recalled) = (Term { epoch: 1, instance: 1 }, Each::new(|limit| limit == Limit::Starts));
+        holder.wait_for(&[Limit::Starts], Duration::ZERO);
+        gate.starts.fill(1, now);
+        assert_eq!(holder.collect(Collect { term, recalled, round: 1 }, &gate, now).unwrap().returned, 0);
+        holder.waits_no_more(&[Limit::Starts]);
+        assert_eq!(holder.collect(Collect { term, recalled, round: 2 }, &gate, now).unwrap().returned, 1);
     }
 }
