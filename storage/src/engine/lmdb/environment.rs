@@ -1,6 +1,6 @@
 use std::{
     fs::{DirBuilder, File, OpenOptions},
-    io,
+    io::{self, Read as _, Seek as _, SeekFrom},
     os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
 };
@@ -154,7 +154,7 @@ fn open_databases(env: &Env, look_through: bool) -> Result<(Rows, Option<Rows>, 
         opened.commit().ok_or(MdbError::NotFound)?;
     let rows = rows.ok_or(heed::Error::Mdb(MdbError::Incompatible))?;
     if look_through {
-        // What was cut off reads as zeros now. If a page of a tree is among it, the walk finds it.
+        // What was cut off reads as `FILLER` now. If a page of a tree is among it, the walk finds it.
         let txn = env.read_txn()?;
         for database in [Some(rows), journal, meta].into_iter().flatten() {
             for row in database.iter(&txn)? {
@@ -165,18 +165,23 @@ fn open_databases(env: &Env, look_through: bool) -> Result<(Rows, Option<Rows>, 
     Ok((rows, journal, meta))
 }
 
+/// What stands in for missing pages. A cursor that steps onto zeros fails an assertion, which kills the process. A page of this byte
+/// passes as a branch and as a leaf, and all that it points to lies beyond the end: `MDB_PAGE_NOTFOUND`. Source: `MDB_page` in mdb.c.
+const FILLER: u8 = 3;
+
 /// Makes the file as long as the environment says, so that what was cut off can be found and doesn't kill the process.
 /// Pages at the end that were never written are legitimately missing. Returns how long it was if any were.
 fn repair_length(env: &Env, path: &Path) -> Result<Option<u64>, heed::Error> {
     // Under the write lock, so that no other process makes the file longer in between.
     let txn = env.write_txn()?;
-    let file = data_file(path)?;
+    let mut file = data_file(path)?;
     let page_bytes = env.unnamed_database_stat().page_size as u64;
     let expected = (env.info().last_page_number as u64 + 1) * page_bytes;
-    let length = file.metadata()?.len();
+    let length = file.seek(SeekFrom::End(0))?;
     let short = length < expected;
-    if short {
-        file.set_len(expected)?;
+    if short && let Err(error) = io::copy(&mut io::repeat(FILLER).take(expected - length), &mut file) {
+        file.set_len(length)?;
+        return Err(error.into());
     }
     txn.abort();
     Ok(short.then_some(length))
@@ -232,6 +237,31 @@ fn is_full(error: &io::Error) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn wherever_the_file_is_cut_it_is_damaged_or_has_every_row() {
+        let (folder, options) = (tempfile::tempdir().unwrap(), LmdbOptions::default());
+        let opened = Environment::open(folder.path(), &options).unwrap();
+        // Written again and again, so that the roots and the first leaves come to lie before the other leaves.
+        for rows in [200_u32, 200, 1, 1, 1] {
+            let mut txn = opened.env.write_txn().unwrap();
+            (0..rows).for_each(|key| opened.rows.put(&mut txn, &key.to_be_bytes(), &[7; 200]).unwrap());
+            txn.commit().unwrap();
+        }
+        let whole = std::fs::read(folder.path().join(DATA_FILE)).unwrap();
+        let page = opened.env.unnamed_database_stat().page_size as usize;
+        for length in (2 * page..whole.len()).step_by(page) {
+            let cut = tempfile::tempdir().unwrap();
+            std::fs::write(cut.path().join(DATA_FILE), &whole[..length]).unwrap();
+            match Environment::open(cut.path(), &options).map_err(explain) {
+                Ok(found) => {
+                    let txn = found.env.read_txn().unwrap();
+                    assert_eq!(found.rows.iter(&txn).unwrap().map_while(Result::ok).count(), 200);
+                }
+                Err(error) => assert!(matches!(error, Error::Damaged { .. }), "{length}: {error}"),
+            }
+        }
+    }
 
     #[test]
     fn a_full_disk_is_full_and_a_broken_one_is_not() {
