@@ -31,6 +31,8 @@ pub(crate) struct Owned {
     read: String,
     deleted: String,
     open: [String; 2],
+    /// When their tools started: a permit has ended by the time that a slow machine gets to them.
+    opened: tokio::time::Instant,
     /// What is released.
     hold: String,
     token: String,
@@ -235,6 +237,7 @@ impl Owned {
             ok(owner.agent().authorize_tool_call(request).await).invocation_id
         };
         let open = [open().await, open().await];
+        let opened = tokio::time::Instant::now();
         for value in ["DEVELOPMENT", "STRICT"] {
             let request = v1::SetConfigValueRequest {
                 tenant_id: tenant_id.clone(),
@@ -351,6 +354,7 @@ impl Owned {
             read,
             deleted,
             open,
+            opened,
             hold,
             token,
             identity,
@@ -425,6 +429,7 @@ impl Owned {
             "LogToolResult" => v1::LogToolResultRequest {
                 session_id,
                 invocation_id: self.open[1].clone(),
+                execution_time_ms: self.opened.elapsed().as_millis().try_into().unwrap(),
                 result: Some(v1::FunctionResult { name, ..Default::default() }),
                 ..Default::default()
             }
