@@ -99,7 +99,6 @@ impl Sessions {
             shared: shared.clone(),
             sessions: self.0.live.clone(),
             clock: context.clock.clone(),
-            idle: self.0.options.idle,
         };
         let spawned = context.supervisor.spawn("session", SessionActor, arguments).await;
         let actor = spawned.map_err(|_| aesp_supervision::Error::Gone)?;

@@ -26,7 +26,6 @@ pub(crate) struct Arguments {
     pub(crate) shared: Arc<Shared>,
     pub(crate) sessions: Arc<LiveSessions>,
     pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) idle: Duration,
 }
 
 #[derive(Debug)]
@@ -64,7 +63,9 @@ pub(crate) enum Message {
     EndFailed,
     End,
     Renewed(Timestamp),
-    Passivate,
+    Passivate {
+        idle: Duration,
+    },
     /// Leaves memory if no call runs; tells whether it does.
     Depart(Reply<bool>),
     /// The shard is another node's, or about to be: whatever runs is cancelled.
@@ -189,9 +190,9 @@ impl Acting {
             }
             // The signals of the running calls go with the actor, which cancels them.
             Message::Leave => true,
-            Message::Passivate => {
+            Message::Passivate { idle } => {
                 // It may have been used since this was sent.
-                self.arguments.shared.is_idle(now, self.arguments.idle) && self.step(now, Event::Idle)
+                self.arguments.shared.is_idle(now, idle) && self.step(now, Event::Idle)
             }
         }
     }

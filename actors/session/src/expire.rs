@@ -90,12 +90,14 @@ impl Sessions {
     /// Lets idle sessions leave memory.
     pub(crate) fn passivate(&self, now: Timestamp) {
         let options = self.0.options;
+        let crowded = self.0.live.len() > options.crowd;
+        let idle = if crowded { options.idle.min(options.sweep_every) } else { options.idle };
         for entry in self.0.live.iter() {
             if let Some(live) = entry.value().get()
-                && live.shared.is_idle(now, options.idle)
+                && live.shared.is_idle(now, idle)
             {
                 // One that is gone has left already.
-                let _ = live.handle.tell(Message::Passivate);
+                let _ = live.handle.tell(Message::Passivate { idle });
             }
         }
         let live = i64::try_from(self.0.live.len()).unwrap_or(i64::MAX);

@@ -48,6 +48,8 @@ pub struct Context {
 pub struct Options {
     /// After how long without use a session leaves memory.
     pub idle: Duration,
+    /// With more than so many in memory, those leave that were not used for `sweep_every`.
+    pub crowd: usize,
     /// How often expired and idle ones are looked for.
     pub sweep_every: Duration,
     /// Of each session's actor.
@@ -58,6 +60,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             idle: Duration::from_secs(60),
+            crowd: 10_000,
             sweep_every: Duration::from_secs(1),
             mailbox: Mailbox::default(),
         }

@@ -85,7 +85,7 @@ impl Node {
             supervisor,
             metrics,
         };
-        let options = Options { sweep_every: Duration::from_millis(10), ..Options::default() };
+        let options = Options { sweep_every: Duration::from_millis(10), crowd: 3, ..Options::default() };
         let sessions = Sessions::start(context, options).await.unwrap();
         Self { store, clock, tenants, sessions, shards, tenant: TenantId::from_bytes([7; 16]) }
     }
@@ -317,6 +317,18 @@ async fn an_idle_session_leaves_memory_and_comes_back() {
     assert!(node.sessions.0.live.cell((node.tenant, busy)).is_some(), "a running call keeps its session");
     node.run(session, "a").await.finish();
     drop(running);
+}
+
+#[tokio::test]
+async fn in_a_crowd_idle_sessions_leave_memory_sooner() {
+    let node = Node::new().await;
+    let _running = node.run(node.create(3_600).await, "a").await;
+    for _ in 0..3 {
+        node.run(node.create(3_600).await, "a").await.finish();
+    }
+    assert_eq!(node.sessions.0.live.len(), 4);
+    node.clock.advance(Duration::from_secs(1));
+    eventually!(node.sessions.0.live.len() == 1);
 }
 
 #[tokio::test]

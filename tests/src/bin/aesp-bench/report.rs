@@ -131,7 +131,10 @@ impl Report {
                 "{} sessions ({:.0}/s created), {} in use: {:.0} MiB of the Host's memory in all",
                 seen.sessions, seen.created_per_second, seen.active, seen.host_mib
             ));
-            say(&format!("{:.0} of them idle in memory: {:.0} MiB", seen.idle_in_memory, seen.idle_host_mib));
+            say(&format!(
+                "each called once, {:.0} still in memory: {:.0} MiB",
+                seen.idle_in_memory, seen.idle_host_mib
+            ));
             if let Some(mib) = seen.passivated_host_mib {
                 say(&format!("all of them passivated: {mib:.0} MiB"));
             }
