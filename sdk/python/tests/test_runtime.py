@@ -61,6 +61,20 @@ async def test_it_announces_offers_serves_and_forgets_what_is_acknowledged(pki, 
         assert runtime.status.state == "stopped"
 
 
+async def test_frames_beyond_the_windows_travel_also_after_a_graceful_goaway(pki, nodes):
+    stubs = await nodes(certificates=True)
+    async with running(pki, stubs):
+        host = await stubs[0].runtime()
+        await host.welcome()
+        stopping = asyncio.create_task(stubs[0].server.stop(30))
+        text = "x" * 900_000
+        for n in range(12):
+            host.call(n, "echo", {"text": text})
+        for _ in range(12):
+            assert (await host.result()).content == text
+    await soon(stopping)
+
+
 async def test_what_breaks_fails_its_call_only(pki, nodes):
     @tool
     def breaks() -> None:

@@ -76,15 +76,17 @@ class AespError(Exception):
 
     @classmethod
     def from_rpc(cls, error: grpc.aio.AioRpcError) -> AespError:
-        """Reads an error out of a gRPC status; one without the Host's details becomes a `TRANSPORT_ERROR`."""
-        for key, value in error.trailing_metadata() or ():
-            if key == "grpc-status-details-bin" and isinstance(value, bytes):
-                details = error_pb2.EnterpriseError()
-                if any(any_.Unpack(details) for any_ in status_pb2.Status.FromString(value).details):
-                    return cls.from_details(details)
-        code = error.code()
-        message = f"{code.name}: {error.details()}"
-        return cls("TRANSPORT_ERROR", message, is_retryable=code not in _HOPELESS)
+        """Reads an error out of a failed RPC."""
+        status = next((value for key, value in error.trailing_metadata() or () if key == "grpc-status-details-bin"), b"")
+        return cls.from_status(error.code(), error.details() or "", status if isinstance(status, bytes) else b"")
+
+    @classmethod
+    def from_status(cls, code: grpc.StatusCode, message: str, status: bytes) -> AespError:
+        """Reads an error out of an encoded `google.rpc.Status`; one without the Host's details becomes a `TRANSPORT_ERROR`."""
+        details = error_pb2.EnterpriseError()
+        if any(any_.Unpack(details) for any_ in status_pb2.Status.FromString(status).details):
+            return cls.from_details(details)
+        return cls("TRANSPORT_ERROR", f"{code.name}: {message}", is_retryable=code not in _HOPELESS)
 
 
 class ToolFailure(Exception):  # noqa: N818 - it is what a tool answers, not an error of the call.

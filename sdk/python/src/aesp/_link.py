@@ -6,17 +6,14 @@ import asyncio
 import logging
 import random
 import time
-from contextlib import suppress
 from time import monotonic
 from typing import TYPE_CHECKING, Any
 
-import grpc
-
 from aesp._errors import AespError, ToolFailure
+from aesp._frames import Frames
 from aesp._lease import Beat, Lease
 from aesp._retry import backoff
 from aesp._shared import same_tool
-from aesp._transport import Connection
 from aesp.v1 import runtime_pb2 as wire
 from aesp.v1.runtime_pb2 import HostFrame, RuntimeFrame
 
@@ -44,17 +41,10 @@ REOFFER_BASE, REOFFER_LONGEST = 2.0, 60.0
 class Link:
     """A connection. `ended` is done when it is over: with None if it was left on purpose, or with what broke it."""
 
-    def __init__(
-        self,
-        shared: Shared,
-        generation: int,
-        connection: Connection,
-        call: grpc.aio.StreamStreamCall[RuntimeFrame, HostFrame],
-        announced: wire.AnnounceRuntimeResponse,
-    ) -> None:
+    def __init__(self, shared: Shared, generation: int, frames: Frames, announced: wire.AnnounceRuntimeResponse) -> None:
         loop = asyncio.get_running_loop()
         self.generation = generation
-        self.endpoint = connection.endpoint
+        self.endpoint = frames.endpoint
         self.connection_id = announced.connection_id
         self.ended: asyncio.Future[AespError | None] = loop.create_future()
         self.asked: asyncio.Future[str] = loop.create_future()
@@ -62,8 +52,7 @@ class Link:
         self.succeeded: Sequence[Link] = ()
         """Older links, which leave once this one offers the tools."""
         self._shared = shared
-        self._connection = connection
-        self._call = call
+        self._frames = frames
         self._outgoing: asyncio.Queue[tuple[RuntimeFrame, asyncio.Future[None] | None]] = asyncio.Queue()
         self._lease = Lease(announced.lease_ms / 1000, monotonic(), random.getrandbits(64))
         self._heartbeat = announced.heartbeat_ms / 1000 or DEFAULT_HEARTBEAT
@@ -80,16 +69,12 @@ class Link:
     @classmethod
     async def open(cls, shared: Shared, endpoint: Endpoint, tls: Tls, generation: int, limit: float) -> Link:
         """Announces the Runtime over a fresh connection."""
-        connection = await Connection.open(endpoint, tls, limit)
+        frames = await Frames.open(endpoint, tls, limit)
         try:
-            connect: grpc.aio.StreamStreamMultiCallable[RuntimeFrame, HostFrame] = connection.channel.stream_stream(
-                "/aesp.v1.RuntimeService/Connect", RuntimeFrame.SerializeToString, HostFrame.FromString
-            )
-            call = connect()
-            first = await asyncio.wait_for(_announce(call, shared.announcement), HANDSHAKE_LIMIT)
-            return cls(shared, generation, connection, call, first)
+            first = await asyncio.wait_for(_announce(frames, shared.announcement), HANDSHAKE_LIMIT)
+            return cls(shared, generation, frames, first)
         except BaseException as error:
-            await connection.channel.close()
+            frames.close()
             if isinstance(error, asyncio.TimeoutError):
                 raise _lost("the Host did not answer the announcement") from None
             raise
@@ -110,8 +95,7 @@ class Link:
             self._shared.links.pop(self.generation, None)
             gone = ToolFailure("the connection to the Host ended", "TRANSPORT_ERROR")
             self._shared.ledger.stop_streams(self.generation, gone)
-            self._call.cancel()
-            await self._connection.channel.close()
+            self._frames.close()
 
     def _introduce(self) -> None:
         """Reports what this process has seen before, offers the tools, and delivers what was not acknowledged."""
@@ -167,18 +151,21 @@ class Link:
 
     async def _read(self) -> None:
         try:
-            while isinstance(frame := await self._call.read(), HostFrame):
+            while (frame := await self._frames.read()) is not None:
                 self._take(frame)
-        except grpc.aio.AioRpcError as error:
-            self._end(AespError.from_rpc(error))
+        except AespError as error:
+            self._end(error)
         self._end(None if self._leaving is not None else _lost("the Host ended the connection"))
 
     async def _write(self) -> None:
-        # The reader learns why a connection broke.
-        with suppress(grpc.aio.AioRpcError, asyncio.InvalidStateError):
-            while True:
-                frame, written = await self._outgoing.get()
-                await self._call.write(frame)
+        while True:
+            ready = [await self._outgoing.get()]
+            while not self._outgoing.empty():
+                ready.append(self._outgoing.get_nowait())
+            # The reader learns why a connection broke.
+            if not await self._frames.write(frame for frame, _ in ready):
+                return
+            for _, written in ready:
                 if written and not written.done():
                     written.set_result(None)
 
@@ -313,17 +300,10 @@ class Link:
             self.leave(go.reason)
 
 
-async def _announce(
-    call: grpc.aio.StreamStreamCall[RuntimeFrame, HostFrame], announcement: wire.AnnounceRuntime
-) -> wire.AnnounceRuntimeResponse:
-    try:
-        # The answer says why a refused connection takes nothing.
-        with suppress(grpc.aio.AioRpcError, asyncio.InvalidStateError):
-            await call.write(RuntimeFrame(announce=announcement))
-        first = await call.read()
-    except grpc.aio.AioRpcError as error:
-        raise AespError.from_rpc(error) from error
-    if isinstance(first, HostFrame):
+async def _announce(frames: Frames, announcement: wire.AnnounceRuntime) -> wire.AnnounceRuntimeResponse:
+    # The answer says why a refused connection takes nothing.
+    await frames.write([RuntimeFrame(announce=announcement)])
+    if (first := await frames.read()) is not None:
         if first.HasField("announced"):
             return first.announced
         if first.HasField("error"):

@@ -66,7 +66,7 @@ class Connection:
         try:
             return await asyncio.wait_for(cls._open(endpoint, tls), limit)
         except asyncio.TimeoutError:
-            raise _unreachable(endpoint, "no answer within the time limit") from None
+            raise unreachable(endpoint, "no answer within the time limit") from None
 
     @classmethod
     async def _open(cls, endpoint: Endpoint, tls: Tls) -> Connection:
@@ -105,7 +105,7 @@ async def greet(endpoint: Endpoint, tls: Tls) -> None:
         # for ours. We send nothing: what a node leaves unread resets the connection, and its reason would be lost.
         with suppress(asyncio.TimeoutError):
             if not await asyncio.wait_for(reader.read(1), OBJECTION):
-                raise _unreachable(endpoint, "the node closed the connection")
+                raise unreachable(endpoint, "the node closed the connection")
     except ssl.SSLCertVerificationError as error:
         step = "check the address, and that the authority given is the node's"
         raise AespError("CERTIFICATE_INVALID", f"{endpoint}: {error.verify_message}", next_step=step) from error
@@ -113,15 +113,16 @@ async def greet(endpoint: Endpoint, tls: Tls) -> None:
         if "CERTIFICATE" in (error.reason or "") or "UNKNOWN_CA" in (error.reason or ""):
             step = "give a client certificate that the Host accepts"
             raise AespError("CERTIFICATE_INVALID", f"{endpoint} refuses: {error.reason}", next_step=step) from error
-        raise _unreachable(endpoint, f"TLS failed: {error.reason}") from error
+        raise unreachable(endpoint, f"TLS failed: {error.reason}") from error
     except OSError as error:
-        raise _unreachable(endpoint, str(error)) from error
+        raise unreachable(endpoint, str(error)) from error
     finally:
         if writer:
             writer.transport.abort()
 
 
-def _unreachable(endpoint: Endpoint, reason: str) -> AespError:
+def unreachable(endpoint: Endpoint, reason: str) -> AespError:
+    """Says that no connection to a node came about."""
     step = "check that an AESP node runs there"
     return AespError("TRANSPORT_ERROR", f"{endpoint} can't be reached: {reason}", next_step=step)
 

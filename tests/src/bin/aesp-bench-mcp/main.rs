@@ -14,6 +14,8 @@ use serde_json::json;
 use crate::sides::{BEFORE_RUST, BEFORE_THE_SERVER, PYTHON, Side, Sides};
 
 const IN_FLIGHT: [usize; 3] = [1, 16, 64];
+/// What the Python Runtime takes at once. With fewer in flight it mostly waits for the Host's commits.
+const PYTHON_CREDITS: usize = 256;
 /// What the MCP door should reach of the gRPC door, and a Python Runtime in calls a second.
 const DOOR_GOAL: f64 = 0.7;
 const PYTHON_GOAL: f64 = 3_000.0;
@@ -36,8 +38,9 @@ async fn main() -> anyhow::Result<()> {
     let duration = Duration::from_secs(arguments.seconds);
     let (mut rows, mut best) = (Vec::new(), BTreeMap::new());
     say("side                  in flight   calls/s    p50 ms    p99 ms    CPU µs");
-    for in_flight in IN_FLIGHT {
-        for Side { name, call, pid } in &sides.all {
+    for in_flight in IN_FLIGHT.into_iter().chain([PYTHON_CREDITS]) {
+        let measured = |side: &&Side| in_flight != PYTHON_CREDITS || side.name == PYTHON;
+        for Side { name, call, pid } in sides.all.iter().filter(measured) {
             let Figures { per_second, p50, p99, cpu_us } =
                 load::measure(call, *pid, in_flight, duration).await.context(*name)?;
             say(&format!("{name:20} {in_flight:10} {per_second:9.0} {p50:9.2} {p99:9.2} {cpu_us:9}"));
