@@ -322,10 +322,11 @@ async fn an_idle_session_leaves_memory_and_comes_back() {
 #[tokio::test]
 async fn in_a_crowd_idle_sessions_leave_memory_sooner() {
     let node = Node::new().await;
-    let _running = node.run(node.create(3_600).await, "a").await;
     for _ in 0..3 {
         node.run(node.create(3_600).await, "a").await.finish();
     }
+    // Last, so that the others have heard of their calls' ends before the clock moves.
+    let _running = node.run(node.create(3_600).await, "a").await;
     assert_eq!(node.sessions.0.live.len(), 4);
     node.clock.advance(Duration::from_secs(1));
     eventually!(node.sessions.0.live.len() == 1);
