@@ -184,9 +184,11 @@ async fn answered(request: reqwest::RequestBuilder) -> Result<Value, Error> {
 /// Returns the result of a JSON-RPC answer.
 fn said(answer: anyhow::Result<Value>) -> Result<Value, Error> {
     let answer = answer.map_err(|error| Error::new(ErrorCode::TransportError, format!("{error:#}")))?;
-    match answer.get("error") {
-        Some(error) => Err(refusal(&error["data"], &error["message"])),
-        None => Ok(answer["result"].clone()),
+    match (answer.get("error"), answer.get("result")) {
+        (Some(error), _) => Err(refusal(&error["data"], &error["message"])),
+        (None, Some(result)) => Ok(result.clone()),
+        // A demand to log in, or to step up, is HTTP's: a problem, and no message of JSON-RPC.
+        (None, None) => Err(refusal(&answer, &answer["detail"])),
     }
 }
 

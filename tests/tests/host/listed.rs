@@ -38,8 +38,11 @@ async fn what_is_listed_can_be_called_and_what_can_be_called_is_listed() {
     let _worker = Worker::start(runtime).await.unwrap();
 
     let mut seen = [0; 2];
-    for (round, door) in Door::ALL.into_iter().cycle().take(24).enumerate() {
-        let (name, grants, policies) = (format!("r{round}"), some(GRANTS), some(POLICIES));
+    // Every policy alone at every door, whatever is drawn.
+    let alone = POLICIES.into_iter().flat_map(|text| Door::ALL.map(|door| (door, vec!["*"], vec![text])));
+    let drawn = Door::ALL.into_iter().cycle().take(24).map(|door| (door, some(GRANTS), some(POLICIES)));
+    for (round, (door, grants, policies)) in alone.chain(drawn).enumerate() {
+        let name = format!("r{round}");
         world.acme.role(&name, &grants).await.unwrap();
         for (number, text) in policies.iter().enumerate() {
             world.acme.policy(&format!("p{number}"), text).await.unwrap();
