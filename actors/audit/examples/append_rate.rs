@@ -23,6 +23,10 @@ const TIME: Duration = Duration::from_secs(5);
 /// About what the leaf of a call takes.
 static LEAF: [u8; 400] = [7; 400];
 
+/// The node's.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 #[tokio::main]
 async fn main() -> Result<()> {
     let folder = tempfile::tempdir_in(env::args().nth(1).map_or_else(env::temp_dir, PathBuf::from))?;

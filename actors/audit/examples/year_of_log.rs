@@ -23,6 +23,10 @@ const TIME: Duration = Duration::from_secs(10);
 const KEYS: u64 = 20_000;
 const MAP_BYTES: usize = 128 << 30;
 
+/// The node's.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let base = std::env::args().nth(1).map_or_else(std::env::temp_dir, PathBuf::from);

@@ -12,6 +12,10 @@ use tokio::time::Instant;
 
 const ROUNDS: usize = 200_000;
 
+/// The node's.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() {
     let item = json!({"type": "object", "required": ["id", "label"], "additionalProperties": false, "properties": {
         "id": {"type": "integer", "minimum": 0}, "label": {"type": "string", "maxLength": 64},

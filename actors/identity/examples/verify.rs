@@ -14,6 +14,10 @@ use tokio::time::Instant;
 const TOKENS: usize = 2_000;
 const REPEATS: usize = 500;
 
+/// The node's.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 #[tokio::main(flavor = "current_thread")]
 #[expect(clippy::print_stdout, reason = "a benchmark's output")]
 async fn main() -> Result<(), Box<dyn StdError>> {

@@ -15,6 +15,10 @@ use tokio::time::Instant;
 const NOW: Timestamp = Timestamp(1_790_000_000_000);
 const ROUNDS: usize = 20_000;
 
+/// The node's.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() {
     for (policies, bound) in [(50, Duration::from_micros(20)), (10_000, Duration::from_millis(1))] {
         let start = Instant::now();

@@ -6,7 +6,7 @@ use sha2::{Digest, Sha256};
 use crate::{
     Basis, Decision, Demand, Denied, Obligation, Pending, Permit, Request, Resource, Snapshot, StepUp,
     engine::{Case, Findings},
-    entities::{Scope, Slice},
+    entities::{Parties, Slice},
     index::{Entry, Lot, Remedy},
     schema::{Action, Target, vocabulary},
 };
@@ -105,13 +105,13 @@ fn decide(snapshot: &Snapshot, request: &Request<'_>, mut basis: Basis, lot: Lot
             "the operation does not apply to the resource",
         );
     }
-    let scope = Scope::of(snapshot, request, &roles);
-    let candidates = snapshot.index.candidates(index, &scope.principals, &scope.resources, lot);
+    let parties = Parties::of(snapshot, request, &roles);
+    let candidates = snapshot.index.candidates(index, &parties, lot);
     basis.evaluated = candidates.len();
     // Cedar is told what its policies read, and nothing if it has none to evaluate.
-    let for_cedar = candidates.iter().filter(|entry| !entry.settled && entry.engine.is_none());
+    let for_cedar = candidates.iter().filter(|entry| entry.residual.is_some() && entry.engine.is_none());
     let needs = for_cedar.map(|entry| entry.needs).reduce(BitOr::bitor);
-    let slice = needs.map(|needs| Slice::new(snapshot, request, action, &roles, scope, needs));
+    let slice = needs.map(|needs| Slice::new(snapshot, request, action, parties, needs));
     let slice = match slice.transpose() {
         Ok(slice) => slice,
         Err(fault) => {

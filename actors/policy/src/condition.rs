@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use cedar_policy::{Authorizer, Decision, PolicySet};
-
 use crate::{
     Error, Request, Snapshot,
-    entities::{Scope, Slice},
-    needs::Needs,
+    engine::Cedar,
+    entities::{Parties, Slice},
+    index::Entry,
     schema::Action,
     snapshot::RoleName,
     text,
@@ -18,10 +17,7 @@ const MAX_BYTES: usize = 2_000;
 
 /// A condition, ready to be asked.
 #[derive(Debug)]
-pub(crate) struct Condition {
-    set: PolicySet,
-    needs: Needs,
-}
+pub(crate) struct Condition(Entry);
 
 /// Checks a condition as an administrator writes it: one expression, which every operation can answer.
 pub(crate) fn check(condition: &str) -> Result<(), Error> {
@@ -38,9 +34,7 @@ impl Condition {
             &format!("permit(principal, action, resource) when {{ {condition}\n}};"),
         )?;
         let [entry] = &entries[..] else { return Err(vec!["a condition is one expression".into()]) };
-        let set =
-            PolicySet::from_policies([entry.policy.clone()]).map_err(|error| vec![error.to_string()])?;
-        Ok(Self { set, needs: entry.needs })
+        Ok(Self(entry.clone()))
     }
 
     /// Tells whether it holds for a request, whose principal has `roles` anyway. One that can't be answered does not.
@@ -51,9 +45,8 @@ impl Condition {
         action: &Action,
         roles: &[&RoleName],
     ) -> bool {
-        let scope = Scope::of(snapshot, request, roles);
-        let Ok(slice) = Slice::new(snapshot, request, action, roles, scope, self.needs) else { return false };
-        let answer = Authorizer::new().is_authorized(&slice.request, &self.set, &slice.entities);
-        answer.decision() == Decision::Allow
+        let slice =
+            Slice::new(snapshot, request, action, Parties::of(snapshot, request, roles), self.0.needs);
+        slice.is_ok_and(|slice| Cedar::evaluate(&self.0, Some(&slice.evaluator())) == Ok(true))
     }
 }

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use crate::{
     engine::{Cel, DecisionPoint, Engine},
     index::Entry,
-    needs::{Needs, Reads},
+    needs::Needs,
     role::Extent,
     text::{MAX_POLICIES, check_copies},
 };
@@ -92,7 +92,8 @@ pub(crate) fn compile(source: &Arc<str>, text: &str) -> Result<Vec<Entry>, Strin
         Ok(Entry {
             engine: Some(Arc::clone(&engine)),
             only_obliges: rule.effect == Effect::Audit,
-            ..Entry::reading(Reads { needs, unconditional: false }, policy, source.clone())
+            needs,
+            ..Entry::new(policy, source.clone())
         })
     };
     applies_to.iter().enumerate().map(one).collect()
@@ -106,7 +107,7 @@ impl Rule {
                 if cel.looks_back() && self.actions != [INVOKE] {
                     return Err(format!(r#"a rule that reads history has the actions ["{INVOKE}"]"#));
                 }
-                let needs = Needs { history: cel.looks_back(), ..Needs::default() };
+                let needs = if cel.looks_back() { Needs::HISTORY } else { Needs::empty() };
                 Ok((Arc::new(cel), needs))
             }
             // So one that is away can lock no administrator out, and one that is taken over can give nothing.

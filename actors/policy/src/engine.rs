@@ -55,7 +55,7 @@ impl<'a> Case<'a> {
             snapshot,
             request,
             roles,
-            cedar: slice.map(cedar::evaluator),
+            cedar: slice.map(Slice::evaluator),
             facts: OnceCell::new(),
             deadline: OnceCell::new(),
         }

@@ -1,13 +1,18 @@
-use std::{collections::HashSet, hash::Hash, sync::Arc};
+mod places;
+
+use std::sync::Arc;
 
 use aesp_proto::{PrincipalId, SessionId, TokenId};
 use cedar_policy::{ActionConstraint, Effect, EntityUid, Policy, PrincipalConstraint, ResourceConstraint};
+use cedar_policy_core::ast::Expr;
 use rpds::HashTrieMapSync;
 
+use self::places::Places;
 use crate::{
     Canary,
     engine::Engine,
-    needs::{Needs, Reads},
+    entities::Parties,
+    needs::Needs,
     schema::{ActionIndex, vocabulary},
 };
 
@@ -22,11 +27,9 @@ pub(crate) struct Entry {
     pub(crate) reason: Option<Arc<str>>,
     /// What would lift this forbid.
     pub(crate) remedy: Option<Remedy>,
+    /// What is left for Cedar to evaluate once the index has led to it: its condition, and its scope if that asks more than the index.
+    pub(crate) residual: Option<Arc<Expr>>,
     pub(crate) needs: Needs,
-    /// Whether it has no condition: its scope decides alone.
-    pub(crate) unconditional: bool,
-    /// Whether it applies to every request that the index leads to it, so that nothing is left to evaluate.
-    pub(crate) settled: bool,
     /// Whether it may name a group.
     pub(crate) names_groups: bool,
     /// What evaluates its condition, if not Cedar; `policy` is its scope and effect then.
@@ -47,13 +50,12 @@ pub(crate) enum Remedy {
 
 impl Entry {
     pub(crate) fn new(policy: Policy, source: Arc<str>) -> Self {
-        let reads = Reads::of(&policy);
-        Self::reading(reads, policy, source)
-    }
-
-    /// Makes an entry of a policy whose reads are known.
-    pub(crate) fn reading(reads: Reads, policy: Policy, source: Arc<str>) -> Self {
-        let Reads { needs, unconditional } = reads;
+        let residual = if index_decides_scope(&policy) {
+            policy.as_ref().non_scope_constraints_arc().cloned()
+        } else {
+            Some(Arc::new(policy.as_ref().condition()))
+        };
+        let needs = residual.as_deref().map(Needs::of).unwrap_or_default();
         let note = |key: &str| policy.annotation(key).map(Arc::from);
         let (obligation, remedy) = match policy.effect() {
             Effect::Permit => (note("obligation"), None),
@@ -62,20 +64,18 @@ impl Entry {
             }
         };
         let reason = note("reason").filter(|_| policy.effect() == Effect::Forbid);
-        let entry = Self {
-            settled: false,
+        Self {
             obligation,
             reason,
             remedy,
             needs,
-            unconditional,
+            residual,
             policy,
             source,
             names_groups: false,
             engine: None,
             only_obliges: false,
-        };
-        Self { settled: entry.scope_decides(), ..entry }
+        }
     }
 
     /// Tells whether somebody else is asked about it.
@@ -83,95 +83,41 @@ impl Entry {
         self.engine.as_ref().is_some_and(|engine| engine.is_remote())
     }
 
-    /// Tells whether it applies to every request that the index leads to it: it has no condition, and its scope asks of principal and
-    /// resource no more than the look-up does.
-    fn scope_decides(&self) -> bool {
-        let names = vocabulary();
-        let principal = match self.policy.principal_constraint() {
-            PrincipalConstraint::Any | PrincipalConstraint::In(_) => true,
-            // What is looked up are the principal and its ancestors, which are never of its own type.
-            PrincipalConstraint::Eq(uid) => *uid.type_name() == names.principal,
-            PrincipalConstraint::Is(_) | PrincipalConstraint::IsIn(..) => false,
-        };
-        let resource = match self.policy.resource_constraint() {
-            ResourceConstraint::Any | ResourceConstraint::In(_) => true,
-            ResourceConstraint::Eq(uid) => [&names.tool, &names.session].contains(&uid.type_name()),
-            ResourceConstraint::Is(_) | ResourceConstraint::IsIn(..) => false,
-        };
-        self.unconditional && principal && resource
+    /// Tells whether it has no condition: its scope decides alone.
+    pub(crate) fn is_unconditional(&self) -> bool {
+        self.engine.is_none() && self.policy.as_ref().non_scope_constraints().is_none()
     }
+
+    /// Tells whether it applies to every request that the index leads to it.
+    pub(crate) fn is_settled(&self) -> bool {
+        self.engine.is_none() && self.residual.is_none()
+    }
+}
+
+/// Tells whether a policy's scope asks no more than the look-up does.
+fn index_decides_scope(policy: &Policy) -> bool {
+    let names = vocabulary();
+    let principal = match policy.principal_constraint() {
+        PrincipalConstraint::Any | PrincipalConstraint::In(_) => true,
+        // What is looked up are the principal and its ancestors, which are never of its own type.
+        PrincipalConstraint::Eq(uid) => *uid.type_name() == names.principal,
+        PrincipalConstraint::Is(_) | PrincipalConstraint::IsIn(..) => false,
+    };
+    let resource = match policy.resource_constraint() {
+        ResourceConstraint::Any | ResourceConstraint::In(_) => true,
+        ResourceConstraint::Eq(uid) => [&names.tool, &names.session].contains(&uid.type_name()),
+        ResourceConstraint::Is(_) | ResourceConstraint::IsIn(..) => false,
+    };
+    let action = match policy.action_constraint() {
+        ActionConstraint::Any | ActionConstraint::In(_) => true,
+        // No action is equal to its group.
+        ActionConstraint::Eq(uid) => names.action(uid.id().unescaped()).is_some(),
+    };
+    principal && resource && action
 }
 
 /// What a policy's scope asks of action, principal and resource; `None` asks nothing.
 pub(crate) type Scope = (Option<ActionIndex>, Option<EntityUid>, Option<EntityUid>);
-
-/// The policies of one scope.
-type Place = Vec<Arc<Entry>>;
-
-/// The policies of an action's scope, by what their scopes ask of the principal, then of the resource.
-type ByPrincipal = HashTrieMapSync<Option<EntityUid>, HashTrieMapSync<Option<EntityUid>, Place>>;
-
-/// The policies by what their scopes ask of the action, then of the others.
-#[derive(Clone, Debug, Default)]
-struct Places(HashTrieMapSync<Option<ActionIndex>, ByPrincipal>);
-
-/// Changes the value of a key, which is there only while `change` says that it holds something.
-fn change<K: Eq + Hash + Clone, V: Clone + Default>(
-    map: &mut HashTrieMapSync<K, V>,
-    key: K,
-    change: impl FnOnce(&mut V) -> bool,
-) -> bool {
-    if let Some(value) = map.get_mut(&key) {
-        if !change(value) {
-            map.remove_mut(&key);
-        }
-    } else {
-        let mut value = V::default();
-        if change(&mut value) {
-            map.insert_mut(key, value);
-        }
-    }
-    !map.is_empty()
-}
-
-impl Places {
-    /// Changes every place of these scopes.
-    fn each(&mut self, scopes: impl IntoIterator<Item = Scope>, then: impl Fn(&mut Place)) {
-        let then = |place: &mut Place| {
-            then(place);
-            !place.is_empty()
-        };
-        for (action, principal, resource) in scopes {
-            change(&mut self.0, action, |by_principal| {
-                change(by_principal, principal, |by_resource| change(by_resource, resource, then))
-            });
-        }
-    }
-
-    fn add(&mut self, entry: &Arc<Entry>) {
-        self.each(scopes(&entry.policy), |place| place.push(Arc::clone(entry)));
-    }
-
-    fn remove(&mut self, source: &str, entries: &Entries) {
-        let own: HashSet<_> = entries.iter().flat_map(|entry| scopes(&entry.policy)).collect();
-        self.each(own, |place| place.retain(|other| *other.source != *source));
-    }
-
-    fn find<'a, 'k>(
-        &'a self,
-        action: ActionIndex,
-        principals: &'k [Option<EntityUid>],
-        resources: &'k [Option<EntityUid>],
-    ) -> impl Iterator<Item = &'a Entry> + use<'a, 'k> {
-        [None, Some(action)]
-            .into_iter()
-            .filter_map(|key| self.0.get(&key))
-            .flat_map(move |by_principal| principals.iter().filter_map(|key| by_principal.get(key)))
-            .flat_map(move |by_resource| resources.iter().filter_map(|key| by_resource.get(key)))
-            .flatten()
-            .map(Arc::as_ref)
-    }
-}
 
 /// A policy of which two versions decide, each for its part of the requests.
 #[derive(Debug)]
@@ -197,7 +143,7 @@ pub(crate) struct Counts {
 
 impl Counts {
     fn count(&mut self, entry: &Entry, times: isize) {
-        self.history += times * isize::from(entry.needs.history);
+        self.history += times * isize::from(entry.needs.contains(Needs::HISTORY));
         self.groups += times * isize::from(entry.names_groups);
         self.remote += times * isize::from(entry.is_remote());
     }
@@ -266,18 +212,13 @@ impl Index {
     }
 
     /// Returns the policies that can apply, each once.
-    pub(crate) fn candidates<'a>(
-        &'a self,
-        action: ActionIndex,
-        principals: &[Option<EntityUid>],
-        resources: &[Option<EntityUid>],
-        lot: Lot,
-    ) -> Vec<&'a Entry> {
-        let mut found: Vec<_> = self.places.find(action, principals, resources).collect();
+    pub(crate) fn candidates(&self, action: ActionIndex, parties: &Parties, lot: Lot) -> Vec<&Entry> {
+        let mut found = Vec::with_capacity(16);
+        self.places.find(action, parties, &mut found);
         for trial in &self.trials {
             let decides = trial.takes(lot) && (lot.shadows || !trial.canary.shadow);
             let places = if decides { &trial.tried } else { &trial.usual };
-            found.extend(places.find(action, principals, resources));
+            places.find(action, parties, &mut found);
         }
         found
     }

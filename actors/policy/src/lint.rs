@@ -115,9 +115,9 @@ impl Snapshot {
 
 /// Returns the scopes in which everything is forbidden, whatever the circumstances, each with the policy that does it.
 fn forbidden(entries: &[&Entry]) -> HashMap<Scope, Arc<str>> {
-    let absolute = entries
-        .iter()
-        .filter(|entry| entry.policy.effect() == Effect::Forbid && entry.remedy.is_none() && entry.settled);
+    let absolute = entries.iter().filter(|entry| {
+        entry.policy.effect() == Effect::Forbid && entry.remedy.is_none() && entry.is_settled()
+    });
     absolute
         .flat_map(|entry| scopes(&entry.policy).into_iter().map(|scope| (scope, Arc::clone(&entry.source))))
         .collect()
@@ -178,7 +178,7 @@ fn missing(entry: &Entry, known: &Known<'_>, held: &HashSet<&str>) -> Option<Str
 
 /// Tells whether a rule permits more than anybody can have in mind who reads it.
 fn too_wide(entry: &Entry) -> Option<Flaw> {
-    if !entry.unconditional || entry.policy.effect() != Effect::Permit {
+    if !entry.is_unconditional() || entry.policy.effect() != Effect::Permit {
         return None;
     }
     let everybody =

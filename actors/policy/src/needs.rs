@@ -1,118 +1,120 @@
-use std::ops::BitOr;
+use cedar_policy_core::ast::{BinaryOp, EntityUID, Expr, ExprKind, Literal, Var};
 
-use cedar_policy::Policy;
-use serde_json::Value;
-
-/// What the conditions of policies read. What none of the candidates reads is not built for a decision: parsing a time or an
-/// address for Cedar costs more than evaluating ten policies.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Needs {
-    /// `context.now`.
-    pub(crate) now: bool,
-    /// `context.sourceIp`.
-    pub(crate) source_ip: bool,
-    /// `context.arguments`.
-    pub(crate) arguments: bool,
-    /// `context.authentication`.
-    pub(crate) authentication: bool,
-    /// Attributes of any entity.
-    pub(crate) attributes: bool,
-    /// `context.history`.
-    pub(crate) history: bool,
-    /// `context.environment`.
-    pub(crate) environment: bool,
-    /// `context.budget`.
-    pub(crate) budget: bool,
-}
-
-/// What a policy reads, and whether it has any condition at all.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Reads {
-    pub(crate) needs: Needs,
-    pub(crate) unconditional: bool,
-}
-
-impl Reads {
-    /// Returns what the policy reads; everything when that is not plain to see.
-    pub(crate) fn of(policy: &Policy) -> Self {
-        let json = policy.to_json().ok();
-        // Scopes compare entities and their ancestors, which are always there.
-        let Some(conditions) = json.as_ref().and_then(|json| json.get("conditions")) else {
-            return Self { needs: Needs::ALL, unconditional: false };
-        };
-        let unconditional = conditions.as_array().is_some_and(Vec::is_empty);
-        Self { needs: Needs::of_expression(conditions), unconditional }
+bitflags::bitflags! {
+    /// What the conditions of policies read. What none of the candidates reads is not built for a decision: putting a request in
+    /// Cedar's terms costs more than evaluating it.
+    ///
+    /// INVARIANT: a condition comes to the same with what it needs as with everything. Entities are compared by name, so that an
+    /// attribute of theirs matters only where it is named; records are compared as wholes, and are built as wholes.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub(crate) struct Needs: u32 {
+        // Of the context.
+        const NOW = 1;
+        const SOURCE_IP = 1 << 1;
+        const SESSION = 1 << 2;
+        const ARGUMENTS = 1 << 3;
+        const AUTHENTICATION = 1 << 4;
+        const HISTORY = 1 << 5;
+        const ENVIRONMENT = 1 << 6;
+        const BUDGET = 1 << 7;
+        // The entities that hold the arguments.
+        const STRINGS = 1 << 8;
+        const LONGS = 1 << 9;
+        const BOOLEANS = 1 << 10;
+        const DECIMALS = 1 << 11;
+        const SETS = 1 << 12;
+        /// The one who asks, and those whom the request names.
+        const PRINCIPALS = 1 << 13;
+        const RESOURCE = 1 << 14;
+        /// The ancestors of any entity.
+        const HIERARCHY = 1 << 15;
+        // Of a tool.
+        const NAME = 1 << 16;
+        const VERSION = 1 << 17;
+        const EFFECTS = 1 << 18;
+        const RISK = 1 << 19;
+        const CLASSIFICATION = 1 << 20;
+        const TAGS = 1 << 21;
+        const DEVELOPMENT = 1 << 22;
     }
 }
 
 impl Needs {
-    /// Everything.
-    pub(crate) const ALL: Self = Self {
-        now: true,
-        source_ip: true,
-        arguments: true,
-        authentication: true,
-        attributes: true,
-        history: true,
-        environment: true,
-        budget: true,
-    };
-
-    /// Reads Cedar's JSON policy format. Source: <https://docs.cedarpolicy.com/policies/json-format.html>.
-    fn of_expression(expression: &Value) -> Self {
-        match expression {
-            Value::Object(members) => {
-                let access = members.get(".").or_else(|| members.get("has"));
-                if let Some(attribute) = access.and_then(of_context) {
-                    return Self::of_attribute(attribute);
+    /// Returns what a condition reads; everything when that is not plain to see.
+    pub(crate) fn of(condition: &Expr) -> Self {
+        let is_context = |part: &Expr| matches!(part.expr_kind(), ExprKind::Var(Var::Context));
+        let (mut needs, mut contexts, mut accesses) = (Self::empty(), 0, 0);
+        for part in condition.subexpressions() {
+            contexts += usize::from(is_context(part));
+            needs |= match part.expr_kind() {
+                ExprKind::GetAttr { expr, attr } | ExprKind::HasAttr { expr, attr } => {
+                    accesses += usize::from(is_context(expr));
+                    Self::of_attribute(attr)
                 }
-                let all = members.iter().map(|(key, value)| match (key.as_str(), value.as_str()) {
-                    ("Var", Some("context")) => Self::ALL,
-                    ("Var", _) | ("__entity", _) => Self { attributes: true, ..Self::default() },
-                    _ => Self::of_expression(value),
-                });
-                all.fold(Self::default(), BitOr::bitor)
-            }
-            Value::Array(items) => items.iter().map(Self::of_expression).fold(Self::default(), BitOr::bitor),
-            _ => Self::default(),
+                ExprKind::ExtHasAttr { expr, attrs } => {
+                    accesses += usize::from(is_context(expr));
+                    attrs.iter().map(|attr| Self::of_attribute(attr)).collect()
+                }
+                ExprKind::Var(Var::Principal) => Self::PRINCIPALS,
+                ExprKind::Var(Var::Resource) => Self::RESOURCE,
+                ExprKind::Lit(Literal::EntityUID(entity)) => Self::of_entity(entity),
+                ExprKind::BinaryApp { op: BinaryOp::In, .. } => Self::HIERARCHY,
+                // No wildcard: whatever Cedar adds has to be thought about here.
+                ExprKind::Var(Var::Action | Var::Context)
+                | ExprKind::Lit(_)
+                | ExprKind::Slot(_)
+                | ExprKind::Unknown(_)
+                | ExprKind::If { .. }
+                | ExprKind::And { .. }
+                | ExprKind::Or { .. }
+                | ExprKind::UnaryApp { .. }
+                | ExprKind::BinaryApp { .. }
+                | ExprKind::ExtensionFunctionApp { .. }
+                | ExprKind::Like { .. }
+                | ExprKind::Is { .. }
+                | ExprKind::Set(_)
+                | ExprKind::Record(_) => Self::empty(),
+            };
         }
+        // Otherwise the context is used as a whole.
+        if contexts == accesses { needs } else { Self::all() }
     }
 
+    /// Returns what an attribute of this name needs, whoever has it. The others are there whenever their entity or record is.
     fn of_attribute(name: &str) -> Self {
         match name {
-            "now" => Self { now: true, ..Self::default() },
-            "sourceIp" => Self { source_ip: true, ..Self::default() },
-            "arguments" => Self { arguments: true, ..Self::default() },
-            "authentication" => Self { authentication: true, ..Self::default() },
-            "history" => Self { history: true, ..Self::default() },
-            "environment" => Self { environment: true, ..Self::default() },
-            "budget" => Self { budget: true, ..Self::default() },
-            "depth" | "session" => Self::default(),
-            "onBehalfOf" => Self { attributes: true, ..Self::default() },
-            _ => Self::ALL,
+            "now" => Self::NOW,
+            "sourceIp" => Self::SOURCE_IP,
+            "session" => Self::SESSION,
+            "arguments" => Self::ARGUMENTS,
+            "authentication" => Self::AUTHENTICATION,
+            "history" => Self::HISTORY,
+            "environment" => Self::ENVIRONMENT,
+            "budget" => Self::BUDGET,
+            "strings" => Self::STRINGS,
+            "longs" => Self::LONGS,
+            "booleans" => Self::BOOLEANS,
+            "decimals" => Self::DECIMALS,
+            "sets" => Self::SETS,
+            "onBehalfOf" | "owner" => Self::PRINCIPALS,
+            "name" => Self::NAME,
+            "version" => Self::VERSION,
+            "effects" => Self::EFFECTS,
+            "risk" => Self::RISK,
+            "classification" => Self::CLASSIFICATION,
+            "tags" => Self::TAGS,
+            "development" => Self::DEVELOPMENT,
+            _ => Self::empty(),
         }
     }
-}
 
-/// Returns the attribute if it is one of the context itself.
-fn of_context(access: &Value) -> Option<&str> {
-    let context = access.get("left")?.get("Var")?.as_str()? == "context";
-    access.get("attr")?.as_str().filter(|_| context)
-}
-
-impl BitOr for Needs {
-    type Output = Self;
-
-    fn bitor(self, other: Self) -> Self {
-        Self {
-            now: self.now | other.now,
-            source_ip: self.source_ip | other.source_ip,
-            arguments: self.arguments | other.arguments,
-            authentication: self.authentication | other.authentication,
-            attributes: self.attributes | other.attributes,
-            history: self.history | other.history,
-            environment: self.environment | other.environment,
-            budget: self.budget | other.budget,
+    /// An entity that a condition names may be one of the request's.
+    fn of_entity(entity: &EntityUID) -> Self {
+        match entity.entity_type().name().basename().as_ref() {
+            "Role" | "Group" | "Tag" | "Classification" | "Action" => Self::empty(),
+            "Principal" => Self::PRINCIPALS,
+            "Tenant" | "Session" | "Tool" | "Data" => Self::RESOURCE,
+            _ => Self::all(),
         }
     }
 }
@@ -121,56 +123,25 @@ impl BitOr for Needs {
 mod tests {
     use super::*;
 
-    fn needs(condition: &str) -> Needs {
-        let text =
-            format!("forbid(principal in AESP::Role::\"x\", action, resource) when {{ {condition} }};");
-        Reads::of(&text.parse().expect(condition)).needs
-    }
-
-    #[test]
-    fn a_condition_is_one_even_if_it_reads_nothing() {
-        let reads = |text: &str| Reads::of(&text.parse().expect(text));
-        let bare = reads("permit(principal, action, resource);");
-        assert_eq!(bare, Reads { needs: Needs::default(), unconditional: true });
-        for text in [
-            "permit(principal, action, resource) when { true };",
-            "permit(principal, action, resource) unless { false };",
-        ] {
-            assert_eq!(reads(text), Reads { needs: Needs::default(), unconditional: false }, "{text}");
-        }
-    }
-
     #[test]
     fn what_is_read_is_needed() {
-        let none = Needs::default();
-        assert_eq!(needs("true"), none);
-        assert_eq!(needs("context.depth > 1 || context has session"), none);
-        assert_eq!(needs("context.now > datetime(\"2026-01-01\")"), Needs { now: true, ..none });
-        assert_eq!(needs("context[\"n\\u{6f}w\"] == context[\"n\\u{6f}w\"]"), Needs { now: true, ..none });
-        assert_eq!(needs("if true then context has sourceIp else false"), Needs { source_ip: true, ..none });
-        let authentication =
-            needs("context has authentication && context.authentication.amr.contains(\"otp\")");
-        assert_eq!(authentication, Needs { authentication: true, ..none });
-        assert_eq!(
-            needs("[context.arguments.longs.hasTag(\"/n\")].contains(true)"),
-            Needs { arguments: true, ..none }
-        );
-        assert_eq!(needs("context.history.tools.contains(\"t\")"), Needs { history: true, ..none });
-        for condition in [
-            "resource.risk == \"HIGH\"",
-            "principal in AESP::Role::\"r\"",
-            "AESP::Tool::\"t\".development",
-            "context has onBehalfOf",
+        for (condition, needs) in [
+            ("context.depth > 1", Needs::empty()),
+            (r#"context["n\u{6f}w"] > datetime("2026-01-01")"#, Needs::NOW),
+            ("if true then context has sourceIp else false", Needs::SOURCE_IP),
+            ("context has authentication.acr", Needs::AUTHENTICATION),
+            (r#"[context.arguments.longs.hasTag("/n")].contains(true)"#, Needs::ARGUMENTS | Needs::LONGS),
+            (r#"context.history.tools.contains("t")"#, Needs::HISTORY),
+            (r#"resource.risk == "HIGH""#, Needs::RESOURCE | Needs::RISK),
+            (r#"principal in AESP::Role::"r""#, Needs::PRINCIPALS | Needs::HIERARCHY),
+            (r#"AESP::Tool::"t".development"#, Needs::RESOURCE | Needs::DEVELOPMENT),
+            ("context has onBehalfOf", Needs::PRINCIPALS),
+            ("context == {}", Needs::all()),
+            ("{a: context}.a.now == 1", Needs::all()),
+            ("(if true then context else context).depth == 1", Needs::all()),
+            (r#"AESP::Counts::"total".hasTag("t")"#, Needs::all()),
         ] {
-            assert_eq!(needs(condition), Needs { attributes: true, ..none }, "{condition}");
-        }
-        for condition in [
-            "context == {}",
-            "{a: context}.a.now == 1",
-            "(if true then context else context).depth == 1",
-            "context.other",
-        ] {
-            assert_eq!(needs(condition), Needs::ALL, "{condition}");
+            assert_eq!(Needs::of(&condition.parse().expect(condition)), needs, "{condition}");
         }
     }
 }

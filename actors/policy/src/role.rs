@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Error,
     index::Entry,
-    needs::{Needs, Reads},
     schema::{ActionIndex, Target, Vocabulary, uid, vocabulary},
 };
 
@@ -192,11 +191,7 @@ impl Role {
                 let when = extent.condition().map(|it| format!(" when {{ {it} }}")).unwrap_or_default();
                 let text = format!("permit(principal in {role}, {}){when};", extent.scope(&grant.actions)?);
                 let policy = Policy::parse(Some(id), text).map_err(|e| Error::Invalid(e.to_string()))?;
-                // The conditions of grants read attributes of the resource, and nothing else.
-                let conditional = !when.is_empty();
-                let needs = Needs { attributes: conditional, ..Needs::default() };
-                let reads = Reads { needs, unconditional: !conditional };
-                entries.push(Entry::reading(reads, policy, source.clone()));
+                entries.push(Entry::new(policy, source.clone()));
             }
         }
         Ok(entries)

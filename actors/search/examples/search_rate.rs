@@ -20,6 +20,10 @@ const DAYS: u64 = 30;
 const START: i64 = 1_760_000_000_000;
 const ROUNDS: u64 = 200;
 
+/// The node's.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
     let events: u64 = std::env::args().nth(1).map_or(Ok(1_000_000), |text| text.parse())?;

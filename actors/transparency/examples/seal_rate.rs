@@ -26,6 +26,10 @@ const TICK: Duration = Duration::from_millis(10);
 const TICK_EVENTS: u64 = 200;
 const TICKS: u64 = 1_000;
 
+/// The node's.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 #[tokio::main]
 async fn main() {
     let events: usize = std::env::args().nth(1).map_or(200_000, |count| count.parse().unwrap());

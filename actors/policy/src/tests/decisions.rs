@@ -6,8 +6,8 @@ use cedar_policy::Entities;
 use super::*;
 use crate::{
     Act, CallName, Demand, History, PolicyValue, authorize_both,
-    entities::{Scope, Slice},
-    needs::{Needs, Reads},
+    entities::{Parties, Slice},
+    needs::Needs,
     schema::vocabulary,
 };
 
@@ -357,24 +357,15 @@ fn what_a_decision_sees_is_what_the_published_schema_says() {
         let action = vocabulary().action(action).expect("exists").1;
         let roles = snapshot.closure_of(asked.principal, NOW);
         let slice =
-            Slice::new(&snapshot, &asked, action, &roles, Scope::of(&snapshot, &asked, &roles), Needs::ALL)
+            Slice::new(&snapshot, &asked, action, Parties::of(&snapshot, &asked, &roles), Needs::all())
                 .expect("can be said");
-        Entities::from_entities(slice.entities.iter().cloned(), Some(schema)).expect("entities conform");
+        Entities::from_entities(slice.entities.into_iter().map(Into::into), Some(schema))
+            .expect("entities conform");
+        let said = cedar_policy::Request::from(slice.request);
         let part = |uid: Option<&cedar_policy::EntityUid>| uid.expect("concrete").clone();
-        let context = slice.request.context().expect("concrete").clone();
-        let (who, what, which) =
-            (slice.request.principal(), slice.request.action(), slice.request.resource());
+        let context = said.context().expect("concrete").clone();
+        let (who, what, which) = (said.principal(), said.action(), said.resource());
         cedar_policy::Request::new(part(who), part(what), part(which), context, Some(schema))
             .expect("request conforms");
-    }
-}
-
-#[test]
-fn what_grants_are_said_to_read_is_what_they_read() {
-    let snapshot = snapshot(git_user(), vec![], vec![]);
-    assert!(snapshot.index.entries().count() > 5);
-    for entry in snapshot.index.entries() {
-        let said = Reads { needs: entry.needs, unconditional: entry.unconditional };
-        assert_eq!(said, Reads::of(&entry.policy), "{}", entry.policy);
     }
 }

@@ -8,6 +8,7 @@ mod groups;
 mod hostile;
 mod lifecycle;
 mod lint;
+mod needed;
 mod properties;
 mod store;
 mod terms;

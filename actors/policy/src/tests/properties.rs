@@ -6,7 +6,7 @@ use proptest::{prelude::*, sample::select};
 use super::*;
 use crate::{
     History,
-    entities::{Scope, Slice},
+    entities::{Parties, Slice},
     needs::Needs,
     schema::vocabulary,
 };
@@ -139,9 +139,9 @@ fn by_all_policies(snapshot: &Snapshot, asked: &Asked) -> (bool, bool) {
         let action = vocabulary().action(request.action).expect("exists").1;
         let roles = snapshot.closure_of(request.principal, NOW);
         let slice =
-            Slice::new(snapshot, request, action, &roles, Scope::of(snapshot, request, &roles), Needs::ALL)
+            Slice::new(snapshot, request, action, Parties::of(snapshot, request, &roles), Needs::all())
                 .expect("can be said");
-        let response = Authorizer::new().is_authorized(&slice.request, &all, &slice.entities);
+        let response = Authorizer::new().is_authorized(&slice.request.into(), &all, &slice.entities.into());
         let failed = response.diagnostics().errors().next().is_some();
         (!failed && response.decision() == cedar_policy::Decision::Allow, failed)
     })
