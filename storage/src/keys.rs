@@ -157,6 +157,12 @@ fn canary_key() -> Vec<u8> {
 }
 
 impl Store {
+    /// Returns the tenant's keys if they are in memory. Only [`Transaction::tenant_keys`] can tell whether they still hold.
+    #[must_use]
+    pub fn last_tenant_keys(&self, tenant: TenantId) -> Option<Arc<TenantKeys>> {
+        self.shared.keyring.peek(tenant)
+    }
+
     /// Prepares an empty store, or makes sure that the master key is the one that this store was created with.
     ///
     /// # Errors

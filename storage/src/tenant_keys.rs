@@ -1,8 +1,9 @@
 use std::sync::Arc;
 
+use aesp_proto::PrincipalId;
 use aws_lc_rs::hmac;
 
-use crate::{AuditKey, Blind, Error, Kind, audit_keys::AuditRing, seal::SealingKey};
+use crate::{AuditKey, AuditPeriod, Blind, Error, Kind, audit_keys::AuditRing, seal::SealingKey};
 
 mod plain;
 
@@ -81,6 +82,16 @@ impl TenantKeys {
     #[must_use]
     pub fn audit_key(&self) -> &Arc<AuditKey> {
         &self.audit
+    }
+
+    /// Returns what [`audit_sealer`](crate::Transaction::audit_sealer) found last. Only that can tell whether it still seals.
+    #[must_use]
+    pub fn last_audit_sealer(
+        &self,
+        period: AuditPeriod,
+        about: Option<PrincipalId>,
+    ) -> Option<Arc<AuditKey>> {
+        self.audit_ring.sealer(&(period, about))
     }
 
     pub(crate) fn audit_ring(&self) -> &Arc<AuditRing> {

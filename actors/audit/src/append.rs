@@ -15,9 +15,10 @@ use prost::Message;
 use crate::{
     Error, Event,
     batch::{self, Link},
+    draft::Draft,
     feed,
     key::NodeKey,
-    leaf::{self, Place},
+    leaf::Place,
     receipt::{Receipt, SignedBatch},
     retention::{self, RetentionPolicy},
     rows::{self, WriterRow},
@@ -160,9 +161,10 @@ impl<'a> Growth<'a> {
     }
 
     /// Appends the events and returns the last.
-    async fn add(&mut self, tx: &Transaction, events: &[Event]) -> Result<Option<Written>, Refusal> {
+    async fn add(&mut self, tx: &Transaction, drafts: &[Draft]) -> Result<Option<Written>, Refusal> {
         let mut last = None;
-        for event in events {
+        for draft in drafts {
+            let event = &draft.event;
             let (writer, timestamp) = (self.batch.chains.writer, self.timestamp);
             let chain = self.chain(tx, event.tenant).await?;
             let grown = &mut self.chains[chain];
@@ -170,9 +172,8 @@ impl<'a> Growth<'a> {
                 u16::try_from(grown.leaves.len()).ok().filter(|index| usize::from(*index) < MAX_EVENTS);
             let index = index.ok_or(Refusal::Event(Error::TooManyEvents(grown.leaves.len())))?;
             let place = Place { writer, sequence: grown.link.next_sequence + u64::from(index), timestamp };
-            let key = grown.key(tx, event, timestamp).await?;
-            let keys = key.as_ref().map(|(keys, key)| (&**keys, &**key));
-            let leaf = leaf::encode(event, place, keys).map_err(Refusal::Event)?;
+            let keys = grown.key(tx, event, timestamp).await?;
+            let leaf = draft.leaf(place, keys).map_err(Refusal::Event)?;
             let size = leaf.len();
             grown.leaves.push(leaf_hash(&leaf));
             tx.set_versionstamped_key(&grown.prefix, &index.to_be_bytes(), &leaf).map_err(
@@ -251,7 +252,7 @@ impl Grown {
         tx: &Transaction,
         event: &Event,
         at: Timestamp,
-    ) -> Result<Option<(Arc<TenantKeys>, Arc<AuditKey>)>, Refusal> {
+    ) -> Result<Option<(&TenantKeys, Arc<AuditKey>)>, Refusal> {
         if event.details.is_empty() {
             return Ok(None);
         }
@@ -259,7 +260,7 @@ impl Grown {
         let period = rules.period_of(event, at);
         let key = tx.audit_sealer(self.tenant, period, retention::subject_of(event)).await;
         match key {
-            Ok(key) => Ok(Some((Arc::clone(keys), key))),
+            Ok(key) => Ok(Some((keys, key))),
             Err(error) if concerns_all(&error) => Err(Refusal::Store(error)),
             Err(error) => Err(Refusal::Event(error.into())),
         }

@@ -1,5 +1,5 @@
 use aesp_proto::{
-    DecisionId, Entropy, EventId, PrincipalId, Revision, SessionId, TenantId,
+    Clock, DecisionId, Entropy, EventId, PrincipalId, Revision, SessionId, SystemClock, TenantId,
     v1::{EventType, Outcome},
 };
 use bytes::Bytes;
@@ -71,6 +71,15 @@ pub struct Details {
 }
 
 impl Event {
+    /// Draws the id of an event. It begins with the machine's time, which nobody reads from it: rows that are kept by the id then lie
+    /// side by side, where random ones would each cost the store a page.
+    ///
+    /// Source: RFC 9562 §6.11.
+    #[must_use]
+    pub fn new_id(entropy: &Entropy) -> EventId {
+        EventId::timed(SystemClock.now(), entropy)
+    }
+
     /// Creates an event of one, with a new id and nothing else said.
     pub fn new(
         entropy: &Entropy,
@@ -80,7 +89,7 @@ impl Event {
         outcome: Outcome,
     ) -> Self {
         Self {
-            id: EventId::random(entropy),
+            id: Self::new_id(entropy),
             tenant,
             kind,
             action: action.into(),

@@ -61,7 +61,7 @@ impl Flusher {
 
     async fn write(&self, tenant: TenantId, refusals: &[(Refused, u64)]) -> bool {
         let event = |(refusal, count): &(Refused, u64)| refusal.event(&self.entropy, tenant, *count);
-        let (change, outcome) = Events::new(refusals.iter().map(event).collect());
+        let (change, outcome) = Events::new(refusals.iter().map(event).map(Into::into).collect());
         let outcome = match self.queues.push(tenant, Arc::new(change)) {
             Ok(()) => outcome.await.unwrap_or(Err(Error::Lost)).map(drop),
             Err(error) => Err(error),

@@ -4,7 +4,7 @@ use aesp_audit_receipt::{head, proven_root, signature_input};
 use aesp_merkle::leaf_hash;
 use aesp_proto::{
     DecisionId, Entropy, EventId, PrincipalId, Revision, SessionId, TenantId, Timestamp, WriterId,
-    v1::{EventType, Outcome},
+    v1::{AuditLeaf, AuditSealed, EventType, Outcome},
 };
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
@@ -51,7 +51,7 @@ fn event() -> Event {
 
 fn leaf_bytes() -> Vec<u8> {
     let place = Place { writer: WRITER, sequence: 9, timestamp: Timestamp(1_700_000_000_000) };
-    leaf::leaf(&event(), place, vec![0xAA; 3], vec![8; 16]).encode_to_vec()
+    leaf::encode(&event(), place, &[0xAA; 3], &[8; 16]).unwrap()
 }
 
 #[track_caller]
@@ -77,7 +77,7 @@ fn an_event_of_one_without_anything_else_leaves_the_defaults_out() {
     event.id = EventId::from_bytes([1; 16]);
     let place = Place { writer: WRITER, sequence: 1, timestamp: Timestamp(1) };
     assert_hex(
-        &leaf::leaf(&event, place, Vec::new(), Vec::new()).encode_to_vec(),
+        &leaf::encode(&event, place, &[], &[]).unwrap(),
         "08011210010101010101010101010101010101011a10020202020202020202020202020202022001280a320161380182\
          011007070707070707070707070707070707880101",
     );
@@ -85,9 +85,9 @@ fn an_event_of_one_without_anything_else_leaves_the_defaults_out() {
 
 #[test]
 fn sealed_plaintext_and_what_it_is_bound_to() {
-    let digest = |bytes: &[u8]| vec![bytes.len() as u8; 2];
+    let digest = |bytes: &[u8]| [bytes.len() as u8; 2];
     assert_hex(
-        &leaf::plaintext(&event().details, digest).encode_to_vec(),
+        &leaf::plaintext(&event().details, digest),
         "0a076769745f6c6f6712093139322e302e322e311a02756122060a016b1201762a04726f6c653201633a016942017049\
          000000000000e03f520202025a020101",
     );
@@ -137,6 +137,26 @@ fn batch_head_signature_and_proof() {
 #[test]
 fn what_strangers_send_too_long_is_cut_at_a_character() {
     let details = Details { user_agent: "ä".repeat(5_000), ..Details::default() };
-    let cut = leaf::plaintext(&details, |_| Vec::new()).user_agent;
+    let cut = AuditSealed::decode(&*leaf::plaintext(&details, |_| [])).unwrap().user_agent;
     assert!(cut.len() <= 1024 && cut.ends_with("ä…"));
+}
+
+proptest::proptest! {
+    #[test]
+    fn the_bytes_are_those_of_the_generated_types(
+        fields in proptest::collection::vec((".{0,1}", ".{0,200}"), 0..4),
+        policy_violations in proptest::collection::vec(".{0,1}", 0..3),
+        (at, count, sequence) in proptest::arbitrary::any::<(i64, u64, u64)>(),
+    ) {
+        let details = Details { fields, policy_violations, ..Details::default() };
+        let inside = leaf::plaintext(&details, |_| [1]);
+        let read = AuditSealed::decode(&*inside).unwrap();
+        assert_eq!((&read.encode_to_vec(), &read.policy_violations), (&inside, &details.policy_violations));
+        assert!(read.fields.into_iter().map(|field| (field.key, field.value)).eq(details.fields));
+
+        let place = Place { writer: WRITER, sequence, timestamp: Timestamp(at) };
+        let whole = leaf::encode(&Event { count, ..event() }, place, &inside, &[]).unwrap();
+        let read = AuditLeaf::decode(&*whole).unwrap();
+        assert_eq!((read.encode_to_vec(), read.timestamp_ms, read.sealed), (whole, at, inside));
+    }
 }

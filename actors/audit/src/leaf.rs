@@ -1,11 +1,12 @@
 //! The fixed bytes of an event: `AuditLeaf` with an `AuditSealed` inside (proto/aesp/v1/audit.proto).
+//!
+//! They are written field by field: the generated types own their texts, which would be thirty copies an event.
 
-use aesp_proto::{
-    EventId, TenantId, Timestamp, WriterId,
-    v1::{AuditLeaf, AuditSealed, audit_sealed::Field},
-};
+use std::borrow::Cow;
+
+use aesp_proto::{EventId, Id, IdKind, TenantId, Timestamp, WriterId};
 use aesp_storage::{AuditKey, TenantKeys};
-use prost::Message;
+use prost::encoding::{WireType, encode_key, encode_varint};
 
 use crate::{
     Details, Error, Event,
@@ -37,85 +38,116 @@ pub(crate) fn sealed_aad(event: &EventId, tenant: &TenantId) -> [u8; 32] {
     aad
 }
 
-/// Encodes the event, its details sealed under the key; those of an event without details are not looked at.
+/// Returns the event's details, sealed under the key.
 ///
 /// # Errors
-/// [`Error::EventTooLarge`] above the size of a leaf; the store's error when it can't be sealed.
-pub(crate) fn encode(
-    event: &Event,
-    place: Place,
-    keys: Option<(&TenantKeys, &AuditKey)>,
-) -> Result<Vec<u8>, Error> {
-    let (sealed, key_id) = if let Some((keys, key)) = keys {
-        let plaintext = plaintext(&event.details, |bytes| keys.digest(bytes).to_vec()).encode_to_vec();
-        let aad = sealed_aad(&event.id, &event.tenant);
-        (key.seal(&aad, &plaintext)?, key.id().to_vec())
-    } else {
-        (Vec::new(), Vec::new())
-    };
-    let bytes = leaf(event, place, sealed, key_id).encode_to_vec();
-    if bytes.len() > LEAF_BYTES {
-        return Err(Error::EventTooLarge { size_bytes: bytes.len(), limit_bytes: LEAF_BYTES });
-    }
-    Ok(bytes)
+/// The store's when they can't be sealed.
+pub(crate) fn seal(event: &Event, keys: &TenantKeys, key: &AuditKey) -> Result<Vec<u8>, Error> {
+    let plaintext = plaintext(&event.details, |bytes| keys.digest(bytes));
+    Ok(key.seal(&sealed_aad(&event.id, &event.tenant), &plaintext)?)
 }
 
-/// Returns the leaf of the event. An event of one has no `count`.
-pub(crate) fn leaf(event: &Event, place: Place, sealed: Vec<u8>, sealed_key_id: Vec<u8>) -> AuditLeaf {
-    AuditLeaf {
-        format: FORMAT,
-        event_id: event.id.as_bytes().to_vec(),
-        tenant_id: event.tenant.as_bytes().to_vec(),
-        timestamp_ms: place.timestamp.0,
-        event_type: event.kind.into(),
-        action: cut(&event.action, TEXT_BYTES),
-        outcome: event.outcome.into(),
-        principal_id: event.principal.map(|id| id.as_bytes().to_vec()).unwrap_or_default(),
-        session_id: event.session.map(|id| id.as_bytes().to_vec()).unwrap_or_default(),
-        decision_id: event.decision.map(|id| id.as_bytes().to_vec()).unwrap_or_default(),
-        revision: event.revision.0,
-        external: event.external,
-        count: if event.count == 1 { 0 } else { event.count },
-        on_behalf_of: event.on_behalf_of.map(|id| id.as_bytes().to_vec()).unwrap_or_default(),
-        sealed,
-        writer_id: place.writer.as_bytes().to_vec(),
-        sequence: place.sequence,
-        sealed_key_id,
+/// Returns the `AuditLeaf` of the event. An event of one has no `count`.
+///
+/// # Errors
+/// [`Error::EventTooLarge`] above the size of a leaf.
+pub(crate) fn encode(event: &Event, place: Place, sealed: &[u8], key_id: &[u8]) -> Result<Vec<u8>, Error> {
+    let mut leaf = Message(Vec::with_capacity(sealed.len() + 256));
+    leaf.number(1, FORMAT.into());
+    leaf.id(2, Some(event.id));
+    leaf.id(3, Some(event.tenant));
+    leaf.number(4, place.timestamp.0.cast_unsigned());
+    leaf.number(5, event.kind as u64);
+    leaf.text(6, &event.action);
+    leaf.number(7, event.outcome as u64);
+    leaf.id(8, event.principal);
+    leaf.id(9, event.session);
+    leaf.id(10, event.decision);
+    leaf.number(11, event.revision.0);
+    leaf.number(12, event.external.into());
+    leaf.number(13, if event.count == 1 { 0 } else { event.count });
+    leaf.id(14, event.on_behalf_of);
+    leaf.bytes(15, sealed);
+    leaf.id(16, Some(place.writer));
+    leaf.number(17, place.sequence);
+    leaf.bytes(18, key_id);
+    if leaf.0.len() > LEAF_BYTES {
+        return Err(Error::EventTooLarge { size_bytes: leaf.0.len(), limit_bytes: LEAF_BYTES });
     }
+    Ok(leaf.0)
 }
 
-/// Returns the sensitive part, with `digest` in place of arguments and result.
-pub(crate) fn plaintext(details: &Details, digest: impl Fn(&[u8]) -> Vec<u8>) -> AuditSealed {
-    let field =
-        |(key, value): &(String, String)| Field { key: cut(key, TEXT_BYTES), value: cut(value, VALUE_BYTES) };
-    let trace = details.trace.map(|trace| Field { key: TRACE_ID.into(), value: trace.to_string() });
-    AuditSealed {
-        resource: cut(&details.resource, TEXT_BYTES),
-        source_ip: cut(&details.source_ip, TEXT_BYTES),
-        user_agent: cut(&details.user_agent, TEXT_BYTES),
-        fields: details.fields.iter().take(ENTRIES).map(field).chain(trace).collect(),
-        reason: cut(&details.reason, TEXT_BYTES),
-        correlation_id: cut(&details.correlation_id, TEXT_BYTES),
-        invocation_id: cut(&details.invocation_id, TEXT_BYTES),
-        policy_violations: details
-            .policy_violations
-            .iter()
-            .take(ENTRIES)
-            .map(|p| cut(p, TEXT_BYTES))
-            .collect(),
-        risk_score: details.risk_score,
-        arguments_digest: details.arguments.as_deref().map(&digest).unwrap_or_default(),
-        result_digest: details.result.as_deref().map(&digest).unwrap_or_default(),
+/// Returns the `AuditSealed` of the details, with `digest` in place of arguments and result.
+pub(crate) fn plaintext<const N: usize>(details: &Details, digest: impl Fn(&[u8]) -> [u8; N]) -> Vec<u8> {
+    let (mut sealed, mut field) = (Message(Vec::with_capacity(1024)), Message(Vec::with_capacity(256)));
+    sealed.text(1, &details.resource);
+    sealed.text(2, &details.source_ip);
+    sealed.text(3, &details.user_agent);
+    let trace = details.trace.map(|trace| (TRACE_ID.to_owned(), trace.to_string()));
+    for (key, value) in details.fields.iter().take(ENTRIES).chain(&trace) {
+        field.0.clear();
+        field.text(1, key);
+        field.bytes(2, cut(value, VALUE_BYTES).as_bytes());
+        sealed.item(4, &field.0);
+    }
+    sealed.text(5, &details.reason);
+    sealed.text(6, &details.correlation_id);
+    sealed.text(7, &details.invocation_id);
+    for policy in details.policy_violations.iter().take(ENTRIES) {
+        sealed.item(8, cut(policy, TEXT_BYTES).as_bytes());
+    }
+    if details.risk_score != 0.0 {
+        prost::encoding::double::encode(9, &details.risk_score, &mut sealed.0);
+    }
+    for (tag, content) in [(10, &details.arguments), (11, &details.result)] {
+        if let Some(content) = content {
+            sealed.bytes(tag, &digest(content));
+        }
+    }
+    sealed.0
+}
+
+/// A message of Protocol Buffers as it is written: a field with the default value is left out.
+struct Message(Vec<u8>);
+
+impl Message {
+    fn number(&mut self, tag: u32, value: u64) {
+        if value != 0 {
+            prost::encoding::uint64::encode(tag, &value, &mut self.0);
+        }
+    }
+
+    fn id<K: IdKind>(&mut self, tag: u32, id: Option<Id<K>>) {
+        if let Some(id) = id {
+            self.item(tag, id.as_bytes());
+        }
+    }
+
+    fn text(&mut self, tag: u32, text: &str) {
+        self.bytes(tag, cut(text, TEXT_BYTES).as_bytes());
+    }
+
+    fn bytes(&mut self, tag: u32, bytes: &[u8]) {
+        if !bytes.is_empty() {
+            self.item(tag, bytes);
+        }
+    }
+
+    /// Writes it even if it is empty, as one of a repeated field is.
+    fn item(&mut self, tag: u32, bytes: &[u8]) {
+        encode_key(tag, WireType::LengthDelimited, &mut self.0);
+        encode_varint(bytes.len() as u64, &mut self.0);
+        self.0.extend_from_slice(bytes);
     }
 }
 
 /// Cuts a text at a character so that it has at most `limit` bytes; a cut one ends in "…".
-fn cut(text: &str, limit: usize) -> String {
+fn cut(text: &str, limit: usize) -> Cow<'_, str> {
     const MARK: char = '…';
     if text.len() <= limit {
-        return text.to_owned();
+        return text.into();
     }
     let mut kept = text[..text.floor_char_boundary(limit - MARK.len_utf8())].to_owned();
     kept.push(MARK);
-    kept
+    kept.into()
 }

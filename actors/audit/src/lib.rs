@@ -9,6 +9,7 @@ mod batch;
 mod chain_check;
 pub mod checkpoints;
 mod cursor;
+mod draft;
 mod error;
 mod event;
 pub mod events;

@@ -2,17 +2,18 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_proto::{Clock, Entropy, TenantId};
 use aesp_storage::{Store, Transaction};
-use futures::future::BoxFuture;
+use futures::{TryFutureExt, future::BoxFuture};
 use tokio::{sync::watch, task::JoinHandle};
 
 use crate::{
     Error, Event, Metrics, PublicKey, Receipt, Refused,
+    draft::Draft,
     flush::Flusher,
     key::NodeKey,
     queue::{Limits, Queue},
     queues::Queues,
     refused::Refusals,
-    unit::{Change, Events, Unit},
+    unit::{Change, Drafts, Events, Unit},
     writer::Writer,
 };
 
@@ -62,6 +63,8 @@ pub struct Recorder {
 }
 
 struct Inner {
+    store: Store,
+    clock: Arc<dyn Clock>,
     queues: Arc<Queues>,
     refusals: Arc<Refusals>,
     public_key: PublicKey,
@@ -118,7 +121,8 @@ impl Recorder {
             flusher: tokio::spawn(flusher.run()),
             closing,
         };
-        Ok((Self { inner: Arc::new(Inner { queues, refusals, public_key, metrics, committed }) }, duty))
+        let inner = Inner { store, clock, queues, refusals, public_key, metrics, committed };
+        Ok((Self { inner: Arc::new(inner) }, duty))
     }
 
     /// Runs `change` in a batch's transaction and appends its events in the same commit: both are durable when this
@@ -148,24 +152,32 @@ impl Recorder {
         T: Send + 'static,
         E: From<Error> + Send + 'static,
     {
-        Ok(self.record_with_receipt(tenant, change).await?.0)
+        let (change, outcome) = Change::new(Box::new(change), None);
+        self.push(tenant, Arc::new(change))?;
+        Ok(outcome.await.unwrap_or_else(|_| Err(Error::Lost.into()))?.0)
     }
 
-    /// Does as [`Recorder::record_for`], and returns the receipt of the change's last event as well, if it has events.
+    /// Does as [`Recorder::record_for`] with events that are known beforehand, which costs the writer less, and returns the receipt of
+    /// the last as well.
     ///
     /// # Errors
     /// Those of [`Recorder::record`].
     pub async fn record_with_receipt<T, E, F>(
         &self,
         tenant: TenantId,
+        events: Vec<Event>,
         change: F,
     ) -> Result<(T, Option<Receipt>), E>
     where
-        F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<(T, Vec<Event>), E>> + Send + Sync + 'static,
+        F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, E>> + Send + Sync + 'static,
         T: Send + 'static,
         E: From<Error> + Send + 'static,
     {
-        let (change, outcome) = Change::new(Box::new(change));
+        let drafts = self.drafts(events);
+        let (change, outcome) = Change::new(
+            Box::new(move |tx| Box::pin(change(tx).map_ok(|value| (value, Vec::new())))),
+            Some(Arc::clone(&drafts)),
+        );
         self.push(tenant, Arc::new(change))?;
         outcome.await.unwrap_or_else(|_| Err(Error::Lost.into()))
     }
@@ -189,7 +201,8 @@ impl Recorder {
     }
 
     async fn write(&self, tenant: TenantId, events: Vec<Event>) -> Result<Option<Receipt>, Error> {
-        let (change, outcome) = Events::new(events);
+        let drafts = self.drafts(events);
+        let (change, outcome) = Events::new(Arc::clone(&drafts));
         self.push(tenant, Arc::new(change))?;
         Ok(outcome.await.unwrap_or(Err(Error::Lost))?.1)
     }
@@ -217,6 +230,12 @@ impl Recorder {
     #[must_use]
     pub fn public_key(&self) -> PublicKey {
         self.inner.public_key
+    }
+
+    /// Seals the events. The caller keeps them until they are written, so that it frees them, too, and not the writer.
+    fn drafts(&self, events: Vec<Event>) -> Drafts {
+        let now = self.inner.clock.now();
+        events.into_iter().map(|event| Draft::sealed_ahead(event, &self.inner.store, now)).collect()
     }
 
     fn push(&self, tenant: TenantId, unit: Arc<dyn Unit>) -> Result<(), Error> {

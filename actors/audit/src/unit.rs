@@ -7,16 +7,19 @@ use aesp_storage::Transaction;
 use futures::{FutureExt, future::BoxFuture};
 use tokio::sync::oneshot;
 
-use crate::{Error, Event, Receipt};
+use crate::{Error, Event, Receipt, draft::Draft};
 
 /// A unit failed by itself; the reason waits inside it for [`Unit::settle`].
 #[derive(Debug)]
 pub(crate) struct Failed;
 
+/// The events of a unit.
+pub(crate) type Drafts = Arc<[Draft]>;
+
 /// One caller's change with its events, whatever its types.
 pub(crate) trait Unit: Send + Sync {
     /// Runs the change in the batch's transaction. May be called several times; the last outcome counts.
-    fn run<'t>(&'t self, tx: &'t Transaction) -> BoxFuture<'t, Result<Arc<Vec<Event>>, Failed>>;
+    fn run<'t>(&'t self, tx: &'t Transaction) -> BoxFuture<'t, Result<Drafts, Failed>>;
     /// Returns about how many bytes it writes besides its events: a change writes a row or two.
     fn guessed_bytes(&self) -> usize;
     /// Replaces the outcome of the last run by a failure of its own.
@@ -32,6 +35,8 @@ type Body<T, E> = dyn for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<(T, Ve
 /// A change, the outcome of its last run, and the caller who waits for it.
 pub(crate) struct Change<T, E> {
     change: Box<Body<T, E>>,
+    /// Its events, if they are known before it runs.
+    known: Option<Drafts>,
     progress: Mutex<Progress<T, E>>,
 }
 
@@ -45,10 +50,13 @@ type Settled<T, E> = Result<(T, Option<Receipt>), E>;
 
 impl<T, E> Change<T, E> {
     /// Returns the change and where its outcome will arrive.
-    pub(crate) fn new(change: Box<Body<T, E>>) -> (Self, oneshot::Receiver<Settled<T, E>>) {
+    pub(crate) fn new(
+        change: Box<Body<T, E>>,
+        known: Option<Drafts>,
+    ) -> (Self, oneshot::Receiver<Settled<T, E>>) {
         let (caller, receiver) = oneshot::channel();
         let progress = Mutex::new(Progress { outcome: None, caller: Some(caller) });
-        (Self { change, progress }, receiver)
+        (Self { change, known, progress }, receiver)
     }
 
     fn with<R>(&self, act: impl FnOnce(&mut Progress<T, E>) -> R) -> R {
@@ -66,7 +74,7 @@ impl<T, E> Progress<T, E> {
 }
 
 impl<T: Send, E: From<Error> + Send> Unit for Change<T, E> {
-    fn run<'t>(&'t self, tx: &'t Transaction) -> BoxFuture<'t, Result<Arc<Vec<Event>>, Failed>> {
+    fn run<'t>(&'t self, tx: &'t Transaction) -> BoxFuture<'t, Result<Drafts, Failed>> {
         Box::pin(async move {
             // The call itself may panic as well as the future that it returns.
             let change = async { (self.change)(tx).await };
@@ -75,7 +83,10 @@ impl<T: Send, E: From<Error> + Send> Unit for Change<T, E> {
                 Err(panic) => Err(E::from(Error::Panicked(panic_text(panic.as_ref())))),
             };
             let (outcome, events) = match outcome {
-                Ok((value, events)) => (Ok(value), Ok(Arc::new(events))),
+                Ok((value, events)) => {
+                    let made = || events.into_iter().map(Draft::from).collect();
+                    (Ok(value), Ok(self.known.clone().unwrap_or_else(made)))
+                }
                 Err(error) => (Err(error), Err(Failed)),
             };
             self.with(|progress| progress.outcome = Some(outcome));
@@ -105,16 +116,16 @@ impl<T: Send, E: From<Error> + Send> Unit for Change<T, E> {
 
 /// Events that come with no other change.
 pub(crate) struct Events {
-    events: Arc<Vec<Event>>,
+    events: Drafts,
     progress: Mutex<Progress<(), Error>>,
 }
 
 impl Events {
     /// Returns the events as a unit and where its outcome will arrive.
-    pub(crate) fn new(events: Vec<Event>) -> (Self, oneshot::Receiver<Settled<(), Error>>) {
+    pub(crate) fn new(events: Drafts) -> (Self, oneshot::Receiver<Settled<(), Error>>) {
         let (caller, receiver) = oneshot::channel();
         let progress = Mutex::new(Progress { outcome: None, caller: Some(caller) });
-        (Self { events: Arc::new(events), progress }, receiver)
+        (Self { events, progress }, receiver)
     }
 
     fn with<R>(&self, act: impl FnOnce(&mut Progress<(), Error>) -> R) -> R {
@@ -123,7 +134,7 @@ impl Events {
 }
 
 impl Unit for Events {
-    fn run<'t>(&'t self, _: &'t Transaction) -> BoxFuture<'t, Result<Arc<Vec<Event>>, Failed>> {
+    fn run<'t>(&'t self, _: &'t Transaction) -> BoxFuture<'t, Result<Drafts, Failed>> {
         self.with(|progress| progress.outcome = Some(Ok(())));
         Box::pin(std::future::ready(Ok(Arc::clone(&self.events))))
     }

@@ -105,7 +105,7 @@ impl Writer {
                 Ok(appended) => {
                     self.queue.put_back(units.drain(appended.ran..));
                     self.apply(&appended, units.len(), taken_out.len());
-                    units.iter().zip(appended.receipts).for_each(|(unit, receipt)| unit.settle(receipt));
+                    units.into_iter().zip(appended.receipts).for_each(|(unit, receipt)| unit.settle(receipt));
                     taken_out.iter().for_each(|unit| unit.settle(None));
                     return;
                 }

@@ -99,7 +99,7 @@ impl Granted {
             return vec![event];
         }
         let mut own = event.clone();
-        own.id = aesp_proto::EventId::random(&self.entropy);
+        own.id = Event::new_id(&self.entropy);
         own.tenant = self.caller.tenant();
         own.details.fields.push(("tenant".into(), self.tenant.to_string()));
         vec![event, own]

@@ -141,8 +141,8 @@ impl Calls {
         let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
         let (fence, memory, row) = (running.fence(), running.memory(), Arc::new(row));
         let approved = permitted.validated.approved.clone();
-        let recorded = self.recorder().record_with_receipt(tenant, move |tx| {
-            let (row, event, approved) = (Arc::clone(&row), event.clone(), approved.clone());
+        let recorded = self.recorder().record_with_receipt(tenant, vec![event], move |tx| {
+            let (row, approved) = (Arc::clone(&row), approved.clone());
             let memory = memory.clone();
             Box::pin(async move {
                 if let Some(approved) = approved {
@@ -150,7 +150,7 @@ impl Calls {
                 }
                 aesp_session::write_outcome(tx, fence, tenant, session, &row).await?;
                 aesp_session::remember(tx, tenant, session, memory.as_ref()).await?;
-                Ok::<_, Error>(((), vec![event]))
+                Ok::<_, Error>(())
             })
         });
         Ok(recorded.await?.1)
@@ -202,11 +202,11 @@ impl Calls {
         let outcome = Outcome { settled, payload, event: Some(event.id) };
         let recorded = self
             .recorder()
-            .record_with_receipt(tenant, move |tx| {
+            .record_with_receipt(tenant, vec![event], move |tx| {
                 let (name, outcome, event) = (invocation.as_str().to_owned(), outcome.clone(), event.clone());
                 Box::pin(async move {
                     aesp_session::resolve(tx, fence, (tenant, session), &name, outcome, now).await?;
-                    Ok::<_, Error>(((), vec![event]))
+                    Ok::<_, Error>(())
                 })
             })
             .await;

@@ -64,12 +64,12 @@ impl Calls {
         let invocation = invocation.to_owned();
         let (row, receipt) = self
             .recorder()
-            .record_with_receipt(tenant, move |tx| {
-                let (invocation, outcome, event) = (invocation.clone(), outcome.clone(), event.clone());
+            .record_with_receipt(tenant, vec![event], move |tx| {
+                let (invocation, outcome) = (invocation.clone(), outcome.clone());
                 Box::pin(async move {
                     let at = (tenant, session);
                     let row = aesp_session::resolve(tx, fence, at, &invocation, outcome, now).await?;
-                    Ok::<_, Error>((row, vec![event]))
+                    Ok::<_, Error>(row)
                 })
             })
             .await?;

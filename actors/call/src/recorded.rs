@@ -208,8 +208,8 @@ impl Calls {
         let row = Arc::new(row);
         let recorded = self
             .recorder()
-            .record_with_receipt(tenant, move |tx| {
-                let (row, events, memory) = (Arc::clone(&row), events.clone(), memory.clone());
+            .record_with_receipt(tenant, events, move |tx| {
+                let (row, memory) = (Arc::clone(&row), memory.clone());
                 Box::pin(async move {
                     let written = aesp_session::write_outcome(tx, fence, tenant, session, &row);
                     let (written, past) = join(written, remember(tx, tenant, session, memory.as_ref())).await;
@@ -218,7 +218,7 @@ impl Calls {
                     if let Some(intended) = intended {
                         tx.delete::<DispatchRow>(TenantId::PLATFORM, &intended).await?;
                     }
-                    Ok::<_, Error>(((), events))
+                    Ok::<_, Error>(())
                 })
             })
             .await;

@@ -72,7 +72,7 @@ impl Context {
                         continue;
                     };
                     let mut event = event.clone();
-                    event.id = aesp_proto::EventId::random(&entropy);
+                    event.id = aesp_audit::Event::new_id(&entropy);
                     event.details.resource = format!("approval:{}", approval.id);
                     event.details.fields.push((artifact.sort.to_string(), artifact.id));
                     events.push(event);

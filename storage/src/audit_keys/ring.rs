@@ -38,7 +38,7 @@ struct Known {
 }
 
 impl AuditRing {
-    pub(super) fn sealer(&self, wanted: &Wanted) -> Option<Arc<AuditKey>> {
+    pub(crate) fn sealer(&self, wanted: &Wanted) -> Option<Arc<AuditKey>> {
         self.lock().sealers.get(wanted).cloned()
     }
 

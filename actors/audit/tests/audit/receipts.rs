@@ -107,9 +107,9 @@ async fn a_change_gets_the_receipt_of_its_last_event_and_a_failed_one_none() {
     let tenant = world.tenant().await;
     let record = |number: usize| {
         let events = vec![world.event(tenant, "first"), world.event(tenant, "last")];
-        world.recorder.record_with_receipt(tenant, move |_| {
-            let events = if number == 1 { Vec::new() } else { events.clone() };
-            Box::pin(async move { if number == 2 { Err(Error::TooLarge) } else { Ok((number, events)) } })
+        let events = if number == 1 { Vec::new() } else { events };
+        world.recorder.record_with_receipt(tenant, events, move |_| {
+            Box::pin(async move { if number == 2 { Err(Error::TooLarge) } else { Ok(number) } })
         })
     };
     let mut outcomes = join_all((0..3).map(record)).await.into_iter();
