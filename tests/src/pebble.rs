@@ -70,7 +70,8 @@ impl Pebble {
         fs::write(place("pebble.json"), config.to_string())?;
         let mut server = Command::new(binary()?);
         server.arg("-config").arg(place("pebble.json")).kill_on_drop(true);
-        server.env("PEBBLE_VA_NOSLEEP", "1").env("PEBBLE_WFE_NONCEREJECT", "20");
+        // Per cent. Three refused nonces in a row fail an order.
+        server.env("PEBBLE_VA_NOSLEEP", "1").env("PEBBLE_WFE_NONCEREJECT", "1");
         let log = fs::File::create(place("pebble.log"))?;
         let server = server.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).spawn()?;
         let end = Instant::now() + DEADLINE;

@@ -26,6 +26,7 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 const PATIENCE: Duration = Duration::from_secs(60);
 /// The account's key and address, mode 0600.
 const ACCOUNT: &str = "acme-account.json";
+const BAD_NONCE: &str = "urn:ietf:params:acme:error:badNonce";
 
 /// An ACME server (RFC 8555), which is answered over HTTP (HTTP-01). It makes certificates with DNS names and addresses alone.
 pub struct AcmeIssuer {
@@ -149,6 +150,8 @@ impl Issuer for AcmeIssuer {
 
 fn failed(error: Error) -> Failure {
     let cause = match &error {
+        // Says nothing against the order (RFC 8555 §6.5); the library gives up after three in a row.
+        Error::Api(problem) if problem.r#type.as_deref() == Some(BAD_NONCE) => Cause::Busy,
         Error::Api(problem) if problem.status.is_none_or(|status| status < 500 && status != 429) => {
             Cause::Refused
         }
@@ -175,5 +178,22 @@ impl HttpClient for Client {
                 answer.map_err(|failure| Error::Other(failure.to_string().into()))?.into_parts();
             Ok(BytesResponse { parts, body: Box::new(body) })
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_stale_nonce_is_no_refusal() {
+        let cause = |kind: &str| {
+            let problem = serde_json::from_value(json!({ "type": kind, "status": 400 })).unwrap();
+            failed(Error::Api(problem)).cause
+        };
+        assert_eq!(cause(BAD_NONCE), Cause::Busy);
+        assert_eq!(cause("urn:ietf:params:acme:error:rejectedIdentifier"), Cause::Refused);
     }
 }
