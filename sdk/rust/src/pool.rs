@@ -11,9 +11,15 @@ use std::{
 use aesp_proto::{Error, ErrorCode};
 use arc_swap::ArcSwapOption;
 use tokio::{sync::Mutex, time::Instant};
+use tokio_util::task::AbortOnDropHandle;
 use tracing::debug;
 
-use crate::{endpoint::Endpoint, flight::Failure, tls::Tls, transport::Connection};
+use crate::{
+    endpoint::Endpoint,
+    flight::Failure,
+    tls::{Stamp, Tls},
+    transport::Connection,
+};
 
 /// The nodes of one Host. Cheap to share.
 #[derive(Debug)]
@@ -22,7 +28,9 @@ pub(crate) struct Pool {
     tls: Tls,
     connect_timeout: Duration,
     preferred: AtomicUsize,
-    current: ArcSwapOption<Connection>,
+    current: Arc<ArcSwapOption<Connection>>,
+    /// Looks at the file of the client certificate, so that requests need not.
+    following: ArcSwapOption<AbortOnDropHandle<()>>,
     connecting: Mutex<Option<Failure>>,
 }
 
@@ -37,7 +45,8 @@ impl Pool {
             tls,
             connect_timeout,
             preferred: AtomicUsize::new(0),
-            current: ArcSwapOption::empty(),
+            current: Arc::new(ArcSwapOption::empty()),
+            following: ArcSwapOption::empty(),
             connecting: Mutex::default(),
         })
     }
@@ -61,6 +70,8 @@ impl Pool {
 
     async fn open(&self) -> Result<Arc<Connection>, Error> {
         let first = self.preferred.load(Ordering::Relaxed);
+        // Before the files are read: a change during the read is seen afterwards.
+        let shown = self.tls.stamp();
         let mut last = None;
         for step in 0..self.endpoints.len() {
             let index = (first + step) % self.endpoints.len();
@@ -70,6 +81,7 @@ impl Pool {
                     let connection = Arc::new(connection);
                     self.preferred.store(index, Ordering::Relaxed);
                     self.current.store(Some(Arc::clone(&connection)));
+                    self.follow(shown);
                     return Ok(connection);
                 }
                 Err(error) => {
@@ -79,6 +91,21 @@ impl Pool {
             }
         }
         Err(last.expect("there is at least one endpoint"))
+    }
+
+    /// Has later requests take a new connection once the certificate is replaced: the Host ends connections whose certificate has
+    /// ended. Requests under way go on.
+    fn follow(&self, shown: Stamp) {
+        if shown.is_none() {
+            return;
+        }
+        let (tls, current) = (self.tls.clone(), Arc::clone(&self.current));
+        let following = tokio::spawn(async move {
+            tls.replaced(shown).await;
+            debug!("the certificate was replaced, the client connects anew");
+            current.store(None);
+        });
+        self.following.store(Some(Arc::new(AbortOnDropHandle::new(following))));
     }
 
     /// Turns away from a node that said it can't serve. Requests under way on it go on.

@@ -48,7 +48,7 @@ impl Tls {
     }
 
     /// Reads the same from PEM files: the authorities, and `(certificate chain, key)`. The files are read again at every
-    /// new connection, so a renewed certificate is used without a restart.
+    /// new connection, and clients and Runtimes make one when the certificate was replaced: no restart is needed.
     ///
     /// # Errors
     /// `CONFIGURATION_ERROR` as above, and where a file can't be read.
@@ -64,7 +64,10 @@ impl Tls {
             Source::Fixed(config) => Ok(Arc::clone(config)),
             Source::Files { ca, identity: None } => configure(&read(ca)?, None),
             Source::Files { ca, identity: Some((certificate, key)) } => {
-                configure(&read(ca)?, Some((&read(certificate)?, &read(key)?)))
+                let chain = read(certificate)?;
+                // One file with both is read once: it may be replaced between two reads.
+                let key = if key == certificate { chain.clone() } else { read(key)? };
+                configure(&read(ca)?, Some((&chain, &key)))
             }
         }
     }
@@ -76,12 +79,12 @@ impl Tls {
         Some((metadata.modified().ok()?, metadata.len()))
     }
 
-    /// Waits until the client certificate is another than at `seen`. A file that is gone is no other.
+    /// Waits until the client certificate is another than at `seen`. A file that is gone is no other, nor one whose key is not there yet.
     pub(crate) async fn replaced(&self, seen: Stamp) {
         if seen.is_none() {
             std::future::pending::<()>().await;
         }
-        while self.stamp().is_none_or(|now| Some(now) == seen) {
+        while self.stamp().is_none_or(|now| Some(now) == seen) || self.config().is_err() {
             sleep(LOOK).await;
         }
     }
@@ -143,6 +146,8 @@ fn refused(message: impl Into<String>) -> Error {
 
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt;
+
     use super::*;
 
     #[test]
@@ -160,6 +165,23 @@ mod tests {
             Tls::from_pem_with_identity(pem.as_bytes(), pem.as_bytes(), other.serialize_pem().as_bytes())
                 .expect_err("does not belong together");
         assert_eq!(error.code(), ErrorCode::ConfigurationError);
+    }
+
+    #[tokio::test]
+    async fn a_certificate_is_replaced_when_its_key_is_there_too() {
+        let folder = tempfile::tempdir().unwrap();
+        let (certificate, key) = (folder.path().join("own.pem"), folder.path().join("own.key"));
+        // Of different lengths, for the times of files are coarse.
+        let [old, new] =
+            [1, 60].map(|length| rcgen::generate_simple_self_signed(["a".repeat(length)]).unwrap());
+        fs::write(&certificate, old.cert.pem()).unwrap();
+        fs::write(&key, old.signing_key.serialize_pem()).unwrap();
+        let tls = Tls::from_files(&certificate, Some((certificate.clone(), key.clone()))).unwrap();
+        let seen = tls.stamp();
+        fs::write(&certificate, new.cert.pem()).unwrap();
+        assert!(tls.replaced(seen).now_or_never().is_none());
+        fs::write(&key, new.signing_key.serialize_pem()).unwrap();
+        assert!(tls.replaced(seen).now_or_never().is_some());
     }
 
     #[test]
