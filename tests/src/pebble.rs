@@ -50,6 +50,14 @@ impl Pebble {
     /// # Errors
     /// When it is not installed or does not come up.
     pub async fn start() -> anyhow::Result<Self> {
+        Self::with_life(Duration::from_secs(90 * 86_400)).await
+    }
+
+    /// Starts one whose certificates hold so long.
+    ///
+    /// # Errors
+    /// As [`Pebble::start`].
+    pub async fn with_life(life: Duration) -> anyhow::Result<Self> {
         let folder = tempfile::Builder::new().prefix("aesp-pebble-").tempdir()?;
         let place = |name: &str| folder.path().join(name);
         let mut root = CertificateParams::default();
@@ -66,6 +74,7 @@ impl Pebble {
             "listenAddress": at, "managementListenAddress": management,
             "certificate": place("own.pem"), "privateKey": place("own.key"),
             "httpPort": asks_at.port(), "tlsPort": free()?.port(),
+            "certificateValidityPeriod": life.as_secs(),
         }});
         fs::write(place("pebble.json"), config.to_string())?;
         let mut server = Command::new(binary()?);

@@ -140,7 +140,7 @@ impl Issuer for AcmeIssuer {
         if status != OrderStatus::Ready {
             return Err(Failure::new(
                 Cause::Refused,
-                "the server is not convinced: it must reach pki.acme.listen at port 80 of each of pki.names",
+                "the server is not convinced: it must reach pki.acme.listen at port 80 of each name",
             ));
         }
         order_there.finalize_csr(order.request.der()).await.map_err(failed)?;

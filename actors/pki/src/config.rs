@@ -56,7 +56,7 @@ pub enum IssuerKind {
     Files,
     /// A PKI engine of Vault or OpenBao.
     Vault,
-    /// An ACME server makes the node's; the development authority those of Runtimes, for no such server names a Runtime.
+    /// An ACME server makes the node's; the development authority those of Runtimes that enrol, for whom a node can answer no challenge.
     Acme,
 }
 
@@ -70,6 +70,8 @@ pub struct VaultPki {
     pub node_role: String,
     /// The role for certificates of Runtimes.
     pub runtime_role: String,
+    /// The role of a client or Runtime that asks for its own; no node uses it.
+    pub client_role: String,
     /// Where it is and how the node logs in, as `[keys.vault]`, whose own are used without this. Its `mount` and `key` mean nothing here.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub access: Option<VaultConfig>,
@@ -125,6 +127,7 @@ impl Default for VaultPki {
             mount: "pki".into(),
             node_role: "aesp-node".into(),
             runtime_role: "aesp-runtime".into(),
+            client_role: "aesp-client".into(),
             access: None,
         }
     }

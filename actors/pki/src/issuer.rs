@@ -13,6 +13,8 @@ pub enum Purpose {
     Node,
     /// A Runtime, which connects.
     Runtime,
+    /// A client or Runtime that asks the issuer itself, not through the Host.
+    Client,
 }
 
 /// A certificate that is wanted.

@@ -3,7 +3,7 @@
 //! An [`Issuer`] makes certificates: an engine of Vault or OpenBao ([`VaultIssuer`]), an ACME server ([`AcmeIssuer`]), or what
 //! the node adds. [`obtain`] asks it, and believes
 //! nothing that it gives: a certificate that is not for the key and the names that were asked for is not handed on. [`OwnCertificate`] keeps
-//! that of the node new, in one file that is replaced whole; [`Renewal`] says when, and is pure. [`Lists`] fetches revocation lists by URL
+//! that of a node or client new, in one file that is replaced whole; [`Renewal`] says when, and is pure. [`Lists`] fetches revocation lists by URL
 //! into files of their own, and [`Responders`] asks by OCSP. Whoever serves TLS follows these files as all others, so nothing here touches a connection.
 
 mod acme;

@@ -14,16 +14,18 @@ use crate::{
     obtain,
 };
 
-/// What the certificate of a node is to be.
+/// What one's own certificate is to be.
 #[derive(Clone, Debug)]
 pub struct Wanted {
+    /// Who it is for.
+    pub purpose: Purpose,
     /// Its names.
     pub names: Vec<Name>,
     /// How long it is to hold; none for what the issuer gives by itself.
     pub life: Option<Duration>,
 }
 
-/// The certificate of this node and its key, in one file that is replaced whole, mode 0600. Each certificate has a key of its own.
+/// The certificate of this node or client and its key, in one file that is replaced whole, mode 0600. Each certificate has a key of its own.
 pub struct OwnCertificate {
     issuer: Arc<dyn Issuer>,
     wanted: Wanted,
@@ -90,7 +92,7 @@ impl OwnCertificate {
             }
             Err(failure) => {
                 let not_after_ms = self.certificate.not_after.0;
-                tracing::warn!(%failure, not_after_ms, "the node's certificate was not renewed");
+                tracing::warn!(%failure, not_after_ms, "the certificate was not renewed");
                 let first = self.renewal.failed(now, &failure, jitter(&self.entropy));
                 Some(Happening::Failed { why: failure.to_string(), first })
             }
@@ -131,7 +133,7 @@ async fn write(issuer: &dyn Issuer, wanted: &Wanted, file: &Path, now: Timestamp
     let key = KeyPair::generate().map_err(|error| here(format!("no key can be made: {error}")))?;
     let order = Order {
         request: request(&key, &wanted.names).map_err(here)?,
-        purpose: Purpose::Node,
+        purpose: wanted.purpose,
         names: wanted.names.clone(),
         life: wanted.life,
     };
@@ -143,7 +145,7 @@ async fn write(issuer: &dyn Issuer, wanted: &Wanted, file: &Path, now: Timestamp
         serial = issued.certificate.serial,
         not_after_ms = issued.certificate.not_after.0,
         issuer = issuer.name(),
-        "the node has a new certificate"
+        "there is a new certificate"
     );
     Ok(issued)
 }

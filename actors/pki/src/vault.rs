@@ -48,6 +48,7 @@ impl Issuer for VaultIssuer {
         let role = match order.purpose {
             Purpose::Node => &self.settings.node_role,
             Purpose::Runtime => &self.settings.runtime_role,
+            Purpose::Client => &self.settings.client_role,
         };
         let of = |kind: fn(&Name) -> bool| join(order.names.iter().filter(move |name| kind(name)));
         let mut body = json!({

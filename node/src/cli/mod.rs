@@ -25,6 +25,7 @@ mod file;
 mod identity;
 mod init;
 mod join;
+mod keep;
 mod key;
 mod listeners;
 mod login;
@@ -154,7 +155,7 @@ enum Command {
     /// The configuration of a node.
     #[command(subcommand)]
     Config(config::Config),
-    /// Certificates of the development authority.
+    /// Certificates: from the organisation's PKI, or the development authority.
     #[command(subcommand)]
     Pki(pki::Pki),
     /// An independent witness of others' logs.

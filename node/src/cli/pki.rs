@@ -7,7 +7,7 @@ use aesp_proto::{Clock, Entropy, SystemClock, v1};
 use clap::Subcommand;
 use serde_json::{Value, json};
 
-use super::{config, context::Context, failure::Failure};
+use super::{config, context::Context, failure::Failure, keep::Keep};
 use crate::init::{Authority, Error, Subject};
 
 /// Certificates: which there are, and those of the development authority that `aesp init` made.
@@ -21,6 +21,8 @@ pub(crate) enum Pki {
         #[arg(long)]
         node: Option<String>,
     },
+    /// Get the certificate of a client or Runtime from Vault, OpenBao or an ACME server, and renew it until told to stop.
+    Keep(Keep),
     /// Make a client certificate.
     Issue {
         /// What its files are called, and whom it names unless it is for a Runtime.
@@ -113,6 +115,7 @@ impl Pki {
                 ctx.show("RenewNodeCertificatesResponse", answer)?;
                 ctx.console.note("Within seconds:  aesp pki status")
             }
+            Self::Keep(keep) => Box::pin(keep.run(ctx)).await,
             here => here.by_the_authority(ctx),
         }
     }
@@ -138,7 +141,7 @@ impl Pki {
                 let added = authority.revoke(&serial, now).map_err(explain)?;
                 ctx.console.value(&json!({ "serial": serial, "newly_revoked": added }))
             }
-            Self::Status | Self::Renew { .. } => unreachable!("asked of the Host"),
+            Self::Status | Self::Renew { .. } | Self::Keep(_) => unreachable!("asked of others"),
         }
     }
 }

@@ -37,7 +37,12 @@ impl Check<'_> {
         pki.vault.access =
             pki.vault.access.map(|access| self.vault("pki.vault.access", access)).transpose()?;
         if pki.issuer == IssuerKind::Vault {
-            let (mount, roles) = (&pki.vault.mount, [&pki.vault.node_role, &pki.vault.runtime_role]);
+            let mount = &pki.vault.mount;
+            let roles = [
+                ("pki.vault.node_role", &pki.vault.node_role),
+                ("pki.vault.runtime_role", &pki.vault.runtime_role),
+                ("pki.vault.client_role", &pki.vault.client_role),
+            ];
             if pki.vault.access.is_none() && config.keys.vault.is_none() {
                 let expected = "accompanied by a section [pki.vault.access] or [keys.vault], which says where it is; docs/pki.md explains it";
                 return self.invalid("pki.issuer", "vault", expected);
@@ -48,12 +53,8 @@ impl Check<'_> {
             if !plain(mount, "-_/") {
                 return self.invalid("pki.vault.mount", mount, "letters, digits, `-`, `_` and `/`");
             }
-            if let Some(role) = roles.into_iter().find(|role| !plain(role, "-_.")) {
-                return self.invalid(
-                    "pki.vault.node_role",
-                    role,
-                    "a role's name: letters, digits, `-`, `_` and `.`",
-                );
+            if let Some((key, role)) = roles.into_iter().find(|(_, role)| !plain(role, "-_.")) {
+                return self.invalid(key, role, "a role's name: letters, digits, `-`, `_` and `.`");
             }
         }
         pki.acme.ca = pki.acme.ca.map(|path| self.beside("pki.acme.ca", path));

@@ -1,4 +1,4 @@
-//! Where certificates come from: that of this node, and those of Runtimes that enrol.
+//! Where certificates come from: that of this node, those of Runtimes that enrol, and that of a client who asks for its own.
 
 mod development;
 mod duty;
@@ -14,8 +14,8 @@ use std::{
 
 use aesp_outbound::{Cause, Failure};
 use aesp_pki::{
-    AcmeIssuer, Issued, Issuer, IssuerKind, Lists, Metrics, Name, Order, OwnCertificate, VaultIssuer, Wanted,
-    obtain,
+    AcmeIssuer, Issued, Issuer, IssuerKind, Lists, Metrics, Name, Order, OwnCertificate, Purpose,
+    VaultIssuer, Wanted, obtain,
 };
 use aesp_proto::{Clock, Entropy};
 use anyhow::Context as _;
@@ -68,24 +68,11 @@ impl Pki {
         let section = config.pki.clone();
         let metrics = Metrics::register(registry)?;
         let folder = config.certificates();
-        let issuer: Arc<dyn Issuer> = match section.issuer {
-            // No ACME server names a Runtime.
-            IssuerKind::Files | IssuerKind::Acme => {
-                Arc::new(Development::new(config, Arc::clone(clock), entropy.clone()))
-            }
-            IssuerKind::Vault => {
-                let access = section.vault.access.clone().or_else(|| config.keys.vault.clone());
-                let access =
-                    access.context("neither [pki.vault.access] nor [keys.vault] says where Vault is")?;
-                Arc::new(VaultIssuer::new(access, section.vault.clone())?)
-            }
-        };
-        let of_the_node: Arc<dyn Issuer> = match section.issuer {
-            IssuerKind::Files | IssuerKind::Vault => Arc::clone(&issuer),
-            IssuerKind::Acme => Arc::new(
-                AcmeIssuer::new(section.acme.clone(), &folder)
-                    .map_err(|error| anyhow::anyhow!("[pki.acme] can't be used: {error}"))?,
-            ),
+        let of_the_node = configured_issuer(config, &folder)?;
+        let issuer: Arc<dyn Issuer> = match &of_the_node {
+            Some(vault) if section.issuer == IssuerKind::Vault => Arc::clone(vault),
+            // A node can answer no challenge of an ACME server for a Runtime.
+            _ => Arc::new(Development::new(config, Arc::clone(clock), entropy.clone())),
         };
         if section.issuer != IssuerKind::Files || !section.crls.is_empty() {
             make_folder(&folder).with_context(|| format!("can't make {}", folder.display()))?;
@@ -98,14 +85,14 @@ impl Pki {
         })?;
 
         let trust_domain = config.cluster.clone().unwrap_or_default().trust_domain;
-        let own = match section.issuer {
-            IssuerKind::Files => None,
-            _ => {
+        let own = match of_the_node {
+            None => None,
+            Some(of_the_node) => {
                 let identity = format!("spiffe://{trust_domain}/node/{}", config.node.name);
                 let identity = (section.issuer != IssuerKind::Acme).then_some(Name::Uri(identity));
                 let hosts = section.names.iter().map(|name| Name::host(name));
                 let names = identity.into_iter().chain(hosts).collect();
-                let wanted = Wanted { names, life: section.node_life() };
+                let wanted = Wanted { purpose: Purpose::Node, names, life: section.node_life() };
                 let file = &config.tls.certificate;
                 let open = async || {
                     OwnCertificate::open(
@@ -150,7 +137,7 @@ impl Pki {
     ) -> Result<Issued, Failure> {
         let order = Order {
             request,
-            purpose: aesp_pki::Purpose::Runtime,
+            purpose: Purpose::Runtime,
             names: vec![Name::identity(identity)],
             life: self.0.section.runtime_life(),
         };
@@ -180,13 +167,31 @@ impl Pki {
     }
 }
 
+/// Returns the issuer that `[pki]` names, which keeps what it must in `folder`; none where somebody brings files.
+pub(crate) fn configured_issuer(config: &Config, folder: &Path) -> anyhow::Result<Option<Arc<dyn Issuer>>> {
+    let section = &config.pki;
+    let issuer: Arc<dyn Issuer> = match section.issuer {
+        IssuerKind::Files => return Ok(None),
+        IssuerKind::Vault => {
+            let access = section.vault.access.clone().or_else(|| config.keys.vault.clone());
+            let access = access.context("neither [pki.vault.access] nor [keys.vault] says where Vault is")?;
+            Arc::new(VaultIssuer::new(access, section.vault.clone())?)
+        }
+        IssuerKind::Acme => Arc::new(
+            AcmeIssuer::new(section.acme.clone(), folder)
+                .map_err(|error| anyhow::anyhow!("[pki.acme] can't be used: {error}"))?,
+        ),
+    };
+    Ok(Some(issuer))
+}
+
 /// Tries again while somebody is away who may come back.
-async fn patiently<T>(mut what: impl AsyncFnMut() -> Result<T, Failure>) -> Result<T, Failure> {
+pub(crate) async fn patiently<T>(mut what: impl AsyncFnMut() -> Result<T, Failure>) -> Result<T, Failure> {
     let until = Instant::now() + PATIENCE;
     loop {
         match what().await {
             Err(failure) if Instant::now() < until && failure.cause != Cause::Refused => {
-                tracing::warn!(%failure, "the node waits with its start");
+                tracing::warn!(%failure, "the start waits");
                 sleep(PAUSE).await;
             }
             done => return done,
@@ -195,6 +200,6 @@ async fn patiently<T>(mut what: impl AsyncFnMut() -> Result<T, Failure>) -> Resu
 }
 
 /// Makes a folder that only its owner may enter, unless it is there.
-fn make_folder(path: &Path) -> std::io::Result<()> {
+pub(crate) fn make_folder(path: &Path) -> std::io::Result<()> {
     fs::DirBuilder::new().recursive(true).mode(0o700).create(path)
 }

@@ -1,6 +1,7 @@
 //! Certificates from the PKI that an organisation has: OpenBao.
 
 mod acme;
+mod clients;
 mod cluster;
 mod people;
 mod refusals;

@@ -67,7 +67,7 @@ async fn the_nodes_certificate_is_renewed_in_its_file_and_outlives_an_issuer_tha
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("node.pem");
     let names = ["spiffe://aesp.local/node/n1", "localhost"].map(Name::identity).to_vec();
-    let wanted = Wanted { names, life: Some(Duration::from_secs(600)) };
+    let wanted = Wanted { purpose: Purpose::Node, names, life: Some(Duration::from_secs(600)) };
     let (now, entropy) = (SystemClock.now(), Entropy::from_seed(7));
     let open = async |now| {
         OwnCertificate::open(Arc::clone(&issuer), wanted.clone(), &file, entropy.clone(), now).await

@@ -1,0 +1,73 @@
+use std::{path::PathBuf, sync::Arc, time::Duration};
+
+use aesp_pki::{Name, OwnCertificate, Purpose, Wanted};
+use aesp_proto::{Clock, Entropy, SystemClock, Timestamp};
+use clap::Args;
+use serde_json::json;
+use tokio::{
+    signal::unix::{SignalKind, signal},
+    time::sleep,
+};
+
+use super::{config, context::Context, failure::Failure};
+use crate::{logs, pki};
+
+/// The chain and the key, in one file, so that they are replaced as one.
+const CERTIFICATE: &str = "client.pem";
+/// How often the clock is read: one long timer would stand still while the machine sleeps.
+const LOOK: Duration = Duration::from_millis(500);
+
+/// Get the certificate of a client or Runtime from the issuer that --config names, and renew it until told to stop.
+#[derive(Args, Debug)]
+pub(crate) struct Keep {
+    /// Whom it names: a SPIFFE id or a DNS name; with ACME a DNS name of this machine.
+    #[arg(long)]
+    identity: String,
+    /// Where certificate and key go, as client.pem; a folder of its own.
+    #[arg(long, value_name = "DIR")]
+    dir: PathBuf,
+    /// How long each certificate from Vault is to hold [default: what the issuer gives].
+    #[arg(long, value_parser = clap::value_parser!(u64).range(10..))]
+    life_seconds: Option<u64>,
+}
+
+impl Keep {
+    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let config = config::load(ctx, Vec::new())?;
+        logs::start(&config.log);
+        let issuer = pki::configured_issuer(&config, &self.dir)?.ok_or_else(|| {
+            Failure::usage("pki.issuer is neither vault nor acme", "name one in --config: docs/pki.md")
+        })?;
+        pki::make_folder(&self.dir)?;
+        let wanted = Wanted {
+            purpose: Purpose::Client,
+            names: vec![Name::identity(&self.identity)],
+            life: self.life_seconds.map(Duration::from_secs),
+        };
+        let file = self.dir.join(CERTIFICATE);
+        let open = async || {
+            let (entropy, now) = (Entropy::from_system(), SystemClock.now());
+            OwnCertificate::open(Arc::clone(&issuer), wanted.clone(), &file, entropy, now).await
+        };
+        let mut own = pki::patiently(open).await.map_err(|failure| {
+            let message = format!("there is no certificate from {}: {failure}", issuer.name());
+            Failure::local(message, "docs/pki.md has what the issuer needs")
+        })?;
+        let (mut terminate, mut interrupt) =
+            (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+        ctx.console.value(&json!({
+            "certificate": file,
+            "identity": self.identity,
+            "not_after_ms": own.certificate().not_after.0,
+        }))?;
+        loop {
+            // It logs what comes of an attempt, and pauses after a failure.
+            own.step(SystemClock.now(), Timestamp(0)).await;
+            tokio::select! {
+                () = sleep(LOOK) => {}
+                _ = terminate.recv() => return Ok(()),
+                _ = interrupt.recv() => return Ok(()),
+            }
+        }
+    }
+}
