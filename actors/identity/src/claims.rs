@@ -3,7 +3,7 @@ use std::time::Duration;
 use aesp_proto::{PrincipalId, TenantId, Timestamp, TokenId};
 use serde::{Deserialize, Serialize};
 
-use crate::{ClientKey, Principal, Proof, Refusal, client_key::Confirmation};
+use crate::{ClientKey, Principal, Proof, Refusal, client_key::Confirmation, key_set::Addressed};
 
 /// How far the clocks of the node that issued a token and of the one that verifies it may differ.
 pub(crate) const LEEWAY: Duration = Duration::from_secs(5);
@@ -105,6 +105,12 @@ pub(crate) struct Actor {
     pub(crate) sub: PrincipalId,
     #[serde(rename = "gen")]
     pub(crate) generation: u64,
+}
+
+impl Addressed for WireClaims {
+    fn audience(&self) -> &str {
+        &self.aud
+    }
 }
 
 impl WireClaims {

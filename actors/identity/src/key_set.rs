@@ -1,11 +1,9 @@
 use std::collections::HashMap;
 
 use aesp_proto::{Timestamp, TokenId};
-use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
+use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair, ParsedPublicKey};
 use data_encoding::{BASE64, BASE64URL_NOPAD};
-use jsonwebtoken::{
-    Algorithm, DecodingKey, EncodingKey, Header, Validation, decode, decode_header, encode, errors::ErrorKind,
-};
+use jsonwebtoken::{Algorithm, Header, decode_header, errors::ErrorKind};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::json;
 use zeroize::Zeroizing;
@@ -37,15 +35,20 @@ impl Purpose {
     }
 }
 
-/// The signing keys as a node holds them between two reloads.
+/// Claims that the Host takes. None can be read without `iss`, `aud`, `sub`, `nbf` and `exp`.
+pub(crate) trait Addressed: DeserializeOwned {
+    fn audience(&self) -> &str;
+}
+
+/// The signing keys as a node holds them between two reloads: parsed, which the library would do again for each token.
 pub(crate) struct KeySet {
-    active: Option<(TokenId, EncodingKey)>,
+    active: Option<(TokenId, Ed25519KeyPair)>,
     verifying: HashMap<TokenId, Verifying>,
     jwks: String,
 }
 
 struct Verifying {
-    key: DecodingKey,
+    key: ParsedPublicKey,
     until: Option<Timestamp>,
 }
 
@@ -60,8 +63,9 @@ impl KeySet {
                 SigningKeyState::VerifyingUntil(until) => Some(until),
                 SigningKeyState::Retired => continue,
             };
-            let key = DecodingKey::from_ed_components(&row.public)
-                .map_err(|_| Error::Cryptography("public key in the store"))?;
+            let damaged = || Error::Cryptography("public key in the store");
+            let public = decode(&row.public).map_err(|_| damaged())?;
+            let key = ParsedPublicKey::new(&ED25519, public).map_err(|_| damaged())?;
             set.verifying.insert(id, Verifying { key, until });
             published.push(json!({
                 "kty": "OKP", "crv": "Ed25519", "x": row.public, "kid": id, "alg": "EdDSA", "use": "sig",
@@ -89,12 +93,16 @@ impl KeySet {
         let mut header = Header::new(Algorithm::EdDSA);
         header.typ = Some(purpose.media_type().into());
         header.kid = Some(id.to_string());
-        let token = encode(&header, claims, key).map_err(|_| Error::Cryptography("signature"))?;
+        // RFC 7515 §7.1.
+        let mut token = format!("{}.{}", encode(&header)?, encode(claims)?);
+        let signature = key.try_sign(token.as_bytes()).map_err(|_| Error::Cryptography("signature"))?;
+        token.push('.');
+        BASE64URL_NOPAD.encode_append(signature.as_ref(), &mut token);
         Ok(Zeroizing::new(token))
     }
 
-    /// Verifies everything about a token but its time and its revocation.
-    pub(crate) fn verify<C: DeserializeOwned + Clone>(
+    /// Verifies everything about a token but its issuer, its time and its revocation.
+    pub(crate) fn verify<C: Addressed>(
         &self,
         purpose: Purpose,
         token: &str,
@@ -126,25 +134,27 @@ impl KeySet {
         if key.until.is_some_and(|until| now >= until.plus(LEEWAY)) {
             return Err(Refusal::UnknownKey);
         }
-        let decoded = decode::<C>(token, &key.key, &validation(options));
-        decoded.map(|data| data.claims).map_err(|error| match error.kind() {
-            ErrorKind::InvalidSignature => Refusal::Signature,
-            ErrorKind::InvalidAlgorithm => Refusal::Algorithm,
-            ErrorKind::InvalidAudience => Refusal::Audience,
-            _ => Refusal::Malformed,
-        })
+        let (message, signature) = token.rsplit_once('.').ok_or(Refusal::Malformed)?;
+        let (_, claims) = message.split_once('.').ok_or(Refusal::Malformed)?;
+        key.key.verify_sig(message.as_bytes(), &decode(signature)?).map_err(|_| Refusal::Signature)?;
+        let claims = decode(claims)?;
+        // An array would be read as the fields in their order.
+        if !claims.trim_ascii_start().starts_with(b"{") {
+            return Err(Refusal::Malformed);
+        }
+        let claims: C = serde_json::from_slice(&claims).map_err(|_| Refusal::Malformed)?;
+        if claims.audience() == options.audience { Ok(claims) } else { Err(Refusal::Audience) }
     }
 }
 
-/// The library checks algorithm, signature and audience; the time it would ask of the machine, so that is ours, and so is the issuer, which
-/// depends on the tenant.
-fn validation(options: &TokenOptions) -> Validation {
-    let mut validation = Validation::new(Algorithm::EdDSA);
-    validation.validate_exp = false;
-    validation.validate_nbf = false;
-    validation.set_audience(&[&options.audience]);
-    validation.set_required_spec_claims(&["exp", "nbf", "iss", "aud", "sub"]);
-    validation
+fn encode(part: &impl Serialize) -> Result<String, Error> {
+    let json = serde_json::to_vec(part).map_err(|_| Error::Cryptography("signature"))?;
+    Ok(BASE64URL_NOPAD.encode(&json))
+}
+
+/// Takes the one canonical spelling only.
+fn decode(part: &str) -> Result<Vec<u8>, Refusal> {
+    BASE64URL_NOPAD.decode(part.as_bytes()).map_err(|_| Refusal::Malformed)
 }
 
 fn is_for(purpose: Purpose, typ: &str) -> bool {
@@ -153,7 +163,7 @@ fn is_for(purpose: Purpose, typ: &str) -> bool {
     short.eq_ignore_ascii_case(purpose.media_type())
 }
 
-fn signing_key(row: &SigningKeyRow) -> Result<EncodingKey, Error> {
+fn signing_key(row: &SigningKeyRow) -> Result<Ed25519KeyPair, Error> {
     let damaged = || Error::Cryptography("private key in the store");
     let private = row.private.as_ref().ok_or_else(damaged)?;
     let pkcs8 = Zeroizing::new(BASE64.decode(private.0.as_bytes()).map_err(|_| damaged())?);
@@ -161,5 +171,5 @@ fn signing_key(row: &SigningKeyRow) -> Result<EncodingKey, Error> {
     if BASE64URL_NOPAD.encode(pair.public_key().as_ref()) != row.public {
         return Err(damaged());
     }
-    Ok(EncodingKey::from_ed_der(&pkcs8))
+    Ok(pair)
 }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Refusal, TokenOptions,
     claims::{LEEWAY, from_seconds, to_seconds},
+    key_set::Addressed,
 };
 
 /// How long a node's word holds: longer than a call may wait for a new owner, no longer than that needs.
@@ -22,6 +23,12 @@ pub(crate) struct Voucher {
     gateway: Incarnation,
     nbf: u64,
     exp: u64,
+}
+
+impl Addressed for Voucher {
+    fn audience(&self) -> &str {
+        &self.aud
+    }
 }
 
 impl Voucher {
