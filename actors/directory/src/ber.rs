@@ -61,16 +61,16 @@ fn valued(oid: &str, inner: Vec<Tag>) -> RawControl {
     RawControl { ctype: oid.into(), crit: true, val: Some(value.to_vec()) }
 }
 
-fn integer(value: i64) -> Tag {
+pub(crate) fn integer(value: i64) -> Tag {
     Tag::Integer(Integer { inner: value, ..Default::default() })
 }
 
-fn octets(bytes: &[u8]) -> Tag {
+pub(crate) fn octets(bytes: &[u8]) -> Tag {
     Tag::OctetString(OctetString { inner: bytes.to_vec(), ..Default::default() })
 }
 
 /// Returns the parts of a sequence.
-fn parts(value: &[u8]) -> Option<Vec<StructureTag>> {
+pub(crate) fn parts(value: &[u8]) -> Option<Vec<StructureTag>> {
     parse_tag(value).ok()?.1.expect_constructed()
 }
 

@@ -2,24 +2,34 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_outbound::{Cause, Endpoint, Failure, LateSecret, Material};
 use ldap3::{
-    Ldap, LdapConnAsync, LdapConnSettings, LdapError, Scope, SearchOptions, SearchResult, StdStream,
+    Ldap, LdapConnAsync, LdapConnSettings, LdapError, LdapResult, Scope, SearchOptions, SearchResult,
+    StdStream,
+    asn1::StructureTag,
     controls::{Control, RawControl},
 };
 use tokio::time::{Instant, timeout};
 
 use crate::{
     Refusal, Server, Settings, ber,
+    dialogue::Dialogue,
     entry::Entry,
+    message::Request,
     verdict::{Verdict, verdict},
     wire,
 };
 
 /// A connection to one server of a directory, always within TLS. One on which anything went wrong is dropped.
 pub(crate) struct Connection {
-    ldap: Ldap,
+    line: Line,
     settings: Arc<Settings>,
     /// When it answered last.
     pub(crate) answered: Instant,
+}
+
+enum Line {
+    Own(Box<Dialogue<wire::Stream>>),
+    /// With searches that stay open.
+    Shared(Box<Ldap>),
 }
 
 /// What is looked for.
@@ -62,9 +72,16 @@ impl Connection {
     /// Connects, as nobody yet.
     pub(crate) async fn open(settings: &Arc<Settings>, server: &Server) -> Result<Self, Failure> {
         let tls = tls(settings).map_err(|why| Failure::new(Cause::Refused, why))?;
-        let stream = timeout(settings.timeout(), wire::connect(server, tls)).await.map_err(|_| slow())??;
         let stream =
-            stream.into_std().map_err(|error| Failure::new(Cause::Unreachable, error.to_string()))?;
+            timeout(settings.timeout(), Box::pin(wire::connect(server, tls))).await.map_err(|_| slow())??;
+        let line = Line::Own(Box::new(Dialogue::new(stream)));
+        Ok(Self { line, settings: Arc::clone(settings), answered: Instant::now() })
+    }
+
+    /// Hands the connection to the library, and returns a handle for searches that stay open beside its own.
+    pub(crate) async fn share(self) -> Result<(Self, Ldap), Failure> {
+        let Self { line: Line::Own(dialogue), settings, answered } = self else { return Err(shared()) };
+        let stream = wire::screened(dialogue.into_stream())?;
         let options = LdapConnSettings::new().set_std_stream(StdStream::Unix(stream));
         let (connection, ldap) = LdapConnAsync::with_settings(options, "ldapi:///").await.map_err(failure)?;
         // Ends with the last handle. Whoever waits for an answer hears of an end before.
@@ -73,7 +90,7 @@ impl Connection {
                 tracing::debug!(%error, "a connection to a directory broke");
             }
         });
-        Ok(Self { ldap, settings: Arc::clone(settings), answered: Instant::now() })
+        Ok((Self { line: Line::Shared(Box::new(ldap.clone())), settings, answered }, ldap))
     }
 
     /// Becomes the Host's own account there.
@@ -81,7 +98,7 @@ impl Connection {
         let settings = Arc::clone(&self.settings);
         let verdict = match &settings.bind {
             Some(name) => self.bind(name, secret.needed().await?.expose()).await?,
-            None => verdict(&within(settings.timeout(), self.ldap.sasl_external_bind()).await?),
+            None => self.judge(Request::external_bind()).await?,
         };
         match verdict {
             Verdict::Right => Ok(()),
@@ -98,8 +115,12 @@ impl Connection {
         if name.is_empty() || password.is_empty() {
             return Ok(Verdict::Wrong(Refusal::Malformed));
         }
-        let asked = self.ldap.with_controls(vec![ber::password_policy()]).simple_bind(name, password);
-        let result = within(self.settings.timeout(), asked).await?;
+        self.judge(Request::simple_bind(name, password, vec![ber::password_policy()])).await
+    }
+
+    async fn judge(&mut self, bind: Request) -> Result<Verdict, Failure> {
+        let Line::Own(dialogue) = &mut self.line else { return Err(shared()) };
+        let (_, result) = within(self.settings.timeout(), dialogue.ask(bind)).await?;
         self.answered = Instant::now();
         Ok(verdict(&result))
     }
@@ -141,10 +162,7 @@ impl Connection {
     }
 
     async fn ask(&mut self, search: &Search<'_>) -> Result<Found, Failure> {
-        self.ldap.with_search_options(SearchOptions::new().sizelimit(search.most));
-        self.ldap.with_controls(search.controls.clone());
-        let asked = self.ldap.search(search.base, search.scope, search.filter, search.attributes.to_vec());
-        let SearchResult(found, result) = within(self.settings.timeout(), asked).await?;
+        let (found, result) = within(self.settings.timeout(), self.line.search(search)).await?;
         self.answered = Instant::now();
         match result.rc {
             SUCCESS => {}
@@ -155,22 +173,43 @@ impl Connection {
             BUSY | UNAVAILABLE => return Err(Failure::new(Cause::Busy, result.to_string())),
             _ => return Err(Failure::new(Cause::Refused, result.to_string())),
         }
-        let entries = found.into_iter().map(|found| Entry::read(found.0)).collect::<Option<_>>();
+        let entries = found.into_iter().map(Entry::read).collect::<Option<_>>();
         Ok(Found { entries: entries.ok_or_else(garbled)?, controls: result.ctrls })
     }
 
     pub(crate) fn is_closed(&mut self) -> bool {
-        self.ldap.is_closed()
-    }
-
-    /// Returns a handle for searches that stay open.
-    pub(crate) fn handle(&self) -> Ldap {
-        self.ldap.clone()
+        match &mut self.line {
+            Line::Own(dialogue) => dialogue.is_closed(),
+            Line::Shared(ldap) => ldap.is_closed(),
+        }
     }
 }
 
-async fn within<T>(limit: Duration, asked: impl Future<Output = Result<T, LdapError>>) -> Result<T, Failure> {
-    timeout(limit, asked).await.map_err(|_| slow())?.map_err(failure)
+impl Line {
+    async fn search(&mut self, search: &Search<'_>) -> Result<(Vec<StructureTag>, LdapResult), Failure> {
+        match self {
+            Self::Own(dialogue) => {
+                let request = Request::search(search).ok_or_else(|| failure(LdapError::FilterParsing))?;
+                dialogue.ask(request).await
+            }
+            Self::Shared(ldap) => {
+                ldap.with_search_options(SearchOptions::new().sizelimit(search.most));
+                ldap.with_controls(search.controls.clone());
+                let asked = Box::pin(ldap.search(
+                    search.base,
+                    search.scope,
+                    search.filter,
+                    search.attributes.to_vec(),
+                ));
+                let SearchResult(found, result) = asked.await.map_err(failure)?;
+                Ok((found.into_iter().map(|entry| entry.0).collect(), result))
+            }
+        }
+    }
+}
+
+async fn within<T>(limit: Duration, asked: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    timeout(limit, asked).await.map_err(|_| slow())?
 }
 
 /// Returns a name without the ids that may come before it.
@@ -193,6 +232,10 @@ fn tls(settings: &Settings) -> Result<rustls::ClientConfig, String> {
 
 pub(crate) fn garbled() -> Failure {
     Failure::new(Cause::Garbled, "its answer can't be understood")
+}
+
+fn shared() -> Failure {
+    Failure::new(Cause::Busy, "the connection has searches that stay open")
 }
 
 fn slow() -> Failure {

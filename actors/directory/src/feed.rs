@@ -53,13 +53,13 @@ pub(crate) async fn follow(
     from: Cookies,
     news: &mpsc::Sender<News>,
 ) -> Result<Infallible, Failure> {
-    let mut connection = pool.reader().await?;
+    let (mut connection, ldap) = pool.reader().await?.share().await?;
     let server = connection.greet().await?;
     let speaks = |oid: &str| server.texts("supportedControl").any(|one| one == oid);
     let told = if pool.settings.is_active_directory() && speaks(ber::DIRSYNC) {
-        dirsync::follow(&mut connection, &pool.settings, &server, from.users, news).await
+        dirsync::follow(&mut connection, ldap, &pool.settings, &server, from.users, news).await
     } else if !pool.settings.is_active_directory() && speaks(ber::SYNC_REQUEST) {
-        syncrepl::follow(&mut connection, &pool.settings, from, news).await
+        syncrepl::follow(&mut connection, ldap, &pool.settings, from, news).await
     } else {
         Err(Failure::new(Cause::Refused, "it has no way to tell of changes"))
     };

@@ -2,7 +2,7 @@
 
 use ldap3::asn1::parse_tag;
 
-use crate::{Kind, Settings, ber, dn, entry::Entry};
+use crate::{Kind, Settings, ber, dn, entry::Entry, message::Answer};
 
 /// Reads a message, and the value of a control, as everything that either could be.
 pub fn message(bytes: &[u8]) {
@@ -11,7 +11,7 @@ pub fn message(bytes: &[u8]) {
     {
         assert!(value.is_none_or(|value| value.len() <= bytes.len()), "{name}");
     }
-    drop((ber::next_changes(bytes), ber::sync_state(bytes)));
+    drop((ber::next_changes(bytes), ber::sync_state(bytes), Answer::read(bytes)));
     let Ok((_, message)) = parse_tag(bytes) else { return };
     drop(ber::sync_info(message.clone()));
     let Some(entry) = Entry::read(message) else { return };

@@ -13,6 +13,7 @@
 mod ber;
 mod brake;
 mod connection;
+mod dialogue;
 mod directories;
 mod dn;
 mod duty;
@@ -26,6 +27,7 @@ mod key;
 mod lane;
 mod login;
 mod membership;
+mod message;
 mod metrics;
 mod mirror;
 mod operate;

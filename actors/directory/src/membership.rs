@@ -78,7 +78,8 @@ impl Found {
         let settings = &pool.settings;
         let any: String =
             values.iter().map(|value| format!("({attribute}={})", ldap_escape(value.as_str()))).collect();
-        let filter = format!("(&{}(|{any}))", settings.group_filter());
+        // The narrow term first: where it finds nothing, a server need not read its index of all groups.
+        let filter = format!("(&(|{any}){})", settings.group_filter());
         let search = Search {
             base: settings.group_base(),
             scope: Scope::Subtree,

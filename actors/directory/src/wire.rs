@@ -23,8 +23,10 @@ const MAX_DEPTH: usize = 32;
 /// Source: RFC 4511 §4.14.1.
 const START_TLS: &[u8] = b"\x30\x1d\x02\x01\x01\x77\x18\x80\x161.3.6.1.4.1.1466.20037";
 
-/// Connects to a server, and returns the end at which its messages come out.
-pub(crate) async fn connect(server: &Server, tls: ClientConfig) -> Result<UnixStream, Failure> {
+pub(crate) type Stream = TlsStream<TcpStream>;
+
+/// Connects to a server.
+pub(crate) async fn connect(server: &Server, tls: ClientConfig) -> Result<Stream, Failure> {
     let (host, port) = server.host_and_port();
     let mut stream = TcpStream::connect((host, port)).await.map_err(broken)?;
     // Requests are small, and several may be on their way.
@@ -39,21 +41,25 @@ pub(crate) async fn connect(server: &Server, tls: ClientConfig) -> Result<UnixSt
     }
     let name = ServerName::try_from(host.to_owned())
         .map_err(|error| Failure::new(Cause::Refused, error.to_string()))?;
-    let stream = TlsConnector::from(Arc::new(tls)).connect(name, stream).await.map_err(broken)?;
+    TlsConnector::from(Arc::new(tls)).connect(name, stream).await.map_err(broken)
+}
+
+/// Returns an end for the library, at which the server's messages come out once they are found harmless.
+pub(crate) fn screened(stream: Stream) -> Result<std::os::unix::net::UnixStream, Failure> {
     let (ours, theirs) = UnixStream::pair().map_err(broken)?;
     tokio::spawn(relay(stream, theirs));
-    Ok(ours)
+    ours.into_std().map_err(broken)
 }
 
 /// Says what an error of the connection means to an operator.
-fn broken(error: io::Error) -> Failure {
+pub(crate) fn broken(error: io::Error) -> Failure {
     // A certificate that is not trusted, say, does not mend itself.
     let refused = error.get_ref().is_some_and(|inner| inner.is::<rustls::Error>());
     Failure::new(if refused { Cause::Refused } else { Cause::Unreachable }, error.to_string())
 }
 
 /// Passes requests on as they are, and answers one by one, until either side ends.
-async fn relay(server: TlsStream<TcpStream>, client: UnixStream) {
+async fn relay(server: Stream, client: UnixStream) {
     let (mut answers, mut requests) = split(server);
     let (mut asked, mut told) = client.into_split();
     let answering = async {
@@ -72,7 +78,7 @@ async fn relay(server: TlsStream<TcpStream>, client: UnixStream) {
 }
 
 /// Reads one message; nothing at the end.
-async fn message(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
+pub(crate) async fn message(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
     let wrong = |why: &str| io::Error::new(io::ErrorKind::InvalidData, why.to_owned());
     let mut message = vec![0; 2];
     if stream.read(&mut message[..1]).await? == 0 {

@@ -26,6 +26,7 @@ const GATHER: Duration = Duration::from_millis(50);
 
 pub(super) async fn follow(
     connection: &mut Connection,
+    ldap: Ldap,
     settings: &Settings,
     server: &Entry,
     cookie: Vec<u8>,
@@ -34,10 +35,8 @@ pub(super) async fn follow(
     // Changes are told of whole domains only.
     let domain = server.text("defaultNamingContext").ok_or_else(garbled)?;
     let changed = Notify::new();
-    let (notified, told) = (
-        notified(connection.handle(), domain, &changed),
-        changes(connection, settings, domain, cookie, &changed, news),
-    );
+    let (notified, told) =
+        (notified(ldap, domain, &changed), changes(connection, settings, domain, cookie, &changed, news));
     let (never, _) = try_join!(told, notified)?;
     Ok(never)
 }

@@ -29,6 +29,7 @@ const REFRESH_REQUIRED: u32 = 4096;
 
 pub(super) async fn follow(
     connection: &mut Connection,
+    ldap: Ldap,
     settings: &Settings,
     from: Cookies,
     news: &mpsc::Sender<News>,
@@ -36,7 +37,7 @@ pub(super) async fn follow(
     tell(news, News::Mode("syncrepl")).await?;
     let refreshed = AtomicUsize::new(0);
     let telling = |sort: Sort, cookie: Vec<u8>| {
-        let (ldap, refreshed) = (connection.handle(), &refreshed);
+        let (ldap, refreshed) = (ldap.clone(), &refreshed);
         let whole = cookie.is_empty();
         let telling =
             Telling { settings, sort, news, refreshed, whole, refreshing: true, named: HashSet::new() };
