@@ -57,6 +57,8 @@ TLSCACertificateFile @DIR@/ca.crt
 TLSCertificateFile @DIR@/srv.crt
 TLSCertificateKeyFile @DIR@/srv.key
 TLSVerifyClient allow
+# As Debian installs it. Otherwise every request is sent to syslog, whether there is one or not.
+loglevel none
 serverID 1
 sizelimit unlimited
 sortvals member
