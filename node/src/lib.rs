@@ -29,6 +29,7 @@ mod notices;
 mod pki;
 mod places;
 mod possession;
+mod precedence;
 mod reviews;
 mod serve;
 mod services;

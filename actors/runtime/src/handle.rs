@@ -75,6 +75,13 @@ impl Runtimes {
         Ok(Self { shared: Arc::new(Shared::new(wiring)), supervisor })
     }
 
+    /// Returns how many calls this node has sent so far, to its own Runtimes and to those of peers.
+    #[must_use]
+    pub fn dispatched(&self) -> u64 {
+        let metrics = &self.shared.wiring.metrics;
+        metrics.dispatches.get() + metrics.remote.with_label_values(&["sent"]).get()
+    }
+
     /// Makes this node one of several, once. `peers` carries what it tells and asks the others.
     pub fn join(&self, own: Incarnation, peers: Arc<dyn Peers>) {
         cluster::join(&self.shared, own, peers);

@@ -21,7 +21,10 @@ use aesp_witness::Witnessing;
 use futures::{FutureExt as _, future::BoxFuture};
 use tonic::{Request, Status};
 
-use crate::{backup::Backups, cluster::Others, joining::Door, keys::Duty, pki::Pki, places::Places};
+use crate::{
+    backup::Backups, cluster::Others, joining::Door, keys::Duty, pki::Pki, places::Places,
+    precedence::Precedence,
+};
 
 /// What the services share. Cheap to clone.
 #[derive(Clone)]
@@ -52,6 +55,7 @@ pub(crate) struct Context {
     pub(crate) alerts: Alerts,
     pub(crate) federation: Federation,
     pub(crate) directories: Directories,
+    pub(crate) precedence: Arc<Precedence>,
     pub(crate) security_tests: Arc<aesp_screening::Settings>,
     pub(crate) duty: Duty,
     pub(crate) entropy: Entropy,

@@ -130,6 +130,14 @@ fn provider(named: &str) -> Result<Option<SourceName>, Error> {
 }
 
 impl Authentication {
+    /// Finds the tenant of a login, and waits until calls leave room for it.
+    async fn turn_at(&self, source: &Source, tenant: &str) -> Result<TenantId, Error> {
+        let tenant = self.0.tenant_of_stranger(tenant).await?;
+        let known = self.0.views.peek(tenant).map(|_| tenant);
+        self.0.precedence.admit(known, source.ip).await?;
+        Ok(tenant)
+    }
+
     /// Logs in whoever a provider's token stands for.
     pub(super) async fn by_provider_token(
         &self,
@@ -137,7 +145,7 @@ impl Authentication {
         (tenant, named): (&str, &str),
         token: &str,
     ) -> Result<TokenResponse, Error> {
-        let tenant = self.0.tenant_of_stranger(tenant).await?;
+        let tenant = self.turn_at(source, tenant).await?;
         let named = provider(named)?;
         let arrival = self.0.federation.token(tenant, token, named.as_ref(), source.shown.held()).await?;
         self.issue(&self.arrive(source, tenant, arrival).await?).await
@@ -150,7 +158,7 @@ impl Authentication {
         tenant: &str,
         login: &UsernamePassword,
     ) -> Result<TokenResponse, Error> {
-        let tenant = self.0.tenant_of_stranger(tenant).await?;
+        let tenant = self.turn_at(source, tenant).await?;
         let vouched = self.0.directories.log_in(tenant, &login.username, &login.password, source.ip).await;
         let vouched = vouched.map_err(|error| {
             // Why, is for those who look after the Host; whoever tries names out hears the same of all.
@@ -264,7 +272,7 @@ impl Authentication {
         source: &Source,
         asked: FinishLoginRequest,
     ) -> Result<FinishLoginResponse, Error> {
-        let tenant = self.0.tenant_of_stranger(&asked.tenant_id).await?;
+        let tenant = self.turn_at(source, &asked.tenant_id).await?;
         let named = provider(&asked.provider)?.ok_or(aesp_federation::Error::Unknown)?;
         let arrival = if asked.device_code.is_empty() {
             let answered = Answered {

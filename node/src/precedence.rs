@@ -1,0 +1,160 @@
+//! Calls come before people's logins. Both need the same processors and the same commits, and what has begun can't be put aside: so while
+//! calls are made, logins begin one by one, at a pace that takes a few percent of the machine.
+
+use std::{
+    convert::Infallible,
+    hash::Hash,
+    net::{IpAddr, Ipv6Addr},
+    num::NonZero,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
+
+use aesp_proto::{Error, ErrorCode, TenantId};
+use aesp_runtime::Runtimes;
+use quick_cache::sync::Cache;
+use tokio::{
+    sync::Mutex as Queue,
+    time::{Instant, sleep_until, timeout},
+};
+
+/// Between two logins beside calls, with one core.
+const PAUSE: Duration = Duration::from_millis(40);
+/// After so long without a call logins have the node. Longer than a slow commit, during which no call is dispatched.
+const QUIET: Duration = Duration::from_millis(50);
+/// How long a login waits for its turn.
+const PATIENCE: Duration = Duration::from_secs(5);
+/// How many tenants, and how many addresses, are told apart.
+const QUEUES: usize = 4_096;
+
+/// Says when a login may begin.
+pub(crate) struct Precedence {
+    /// Grows with each call. It is counted anyway, so that calls pay nothing for their precedence.
+    calls: Box<dyn Fn() -> u64 + Send + Sync>,
+    /// That count when it was last looked at, and until when logins yield because of it.
+    seen: Mutex<(u64, Instant)>,
+    pause: Duration,
+    addresses: Queues<(Option<TenantId>, Option<IpAddr>)>,
+    tenants: Queues<Option<TenantId>>,
+    next_turn: Queue<Instant>,
+}
+
+type Queues<K> = Cache<K, Arc<Queue<()>>>;
+
+impl Precedence {
+    pub(crate) fn of_calls_to(runtimes: Runtimes) -> Self {
+        let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
+        Self::new(move || runtimes.dispatched(), PAUSE / u32::try_from(cores).unwrap_or(1))
+    }
+
+    fn new(calls: impl Fn() -> u64 + Send + Sync + 'static, pause: Duration) -> Self {
+        Self {
+            calls: Box::new(calls),
+            seen: Mutex::new((0, Instant::now())),
+            pause,
+            addresses: Cache::new(QUEUES),
+            tenants: Cache::new(QUEUES),
+            next_turn: Queue::new(Instant::now()),
+        }
+    }
+
+    /// Waits for a login's turn. Nothing is held afterwards: a slow directory keeps nobody else waiting.
+    ///
+    /// `tenant` is one that is known to exist, or a stranger would get a turn for each that it makes up.
+    pub(crate) async fn admit(&self, tenant: Option<TenantId>, from: Option<IpAddr>) -> Result<(), Error> {
+        if !self.calls_are_made() {
+            return Ok(());
+        }
+        let address = queue(&self.addresses, &(tenant, from.map(network)));
+        let tenant = queue(&self.tenants, &tenant);
+        let turn = async {
+            // Only the first of each queue stands in the next: tenants take turns, and so do the addresses of each.
+            let _first_of_address = address.lock().await;
+            let _first_of_tenant = tenant.lock().await;
+            let mut next = self.next_turn.lock().await;
+            if self.calls_are_made() {
+                sleep_until(*next).await;
+                *next = (*next + self.pause).max(Instant::now());
+            }
+        };
+        timeout(PATIENCE, turn).await.map_err(|_| {
+            Error::new(ErrorCode::ResourceUnavailable, "too many logins wait at this node")
+                .retry_after(PATIENCE)
+                .remedy("try again soon, or at another node")
+        })
+    }
+
+    fn calls_are_made(&self) -> bool {
+        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let (calls, now) = ((self.calls)(), Instant::now());
+        if calls != seen.0 {
+            *seen = (calls, now + QUIET);
+        }
+        now < seen.1
+    }
+}
+
+fn queue<K: Clone + Eq + Hash>(queues: &Queues<K>, key: &K) -> Arc<Queue<()>> {
+    let Ok(queue) = queues.get_or_insert_with(key, || Ok::<_, Infallible>(Arc::default()));
+    queue
+}
+
+/// Whoever has one address of IPv6 has the other ones of its /64, too.
+fn network(address: IpAddr) -> IpAddr {
+    match address.to_canonical() {
+        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() & (u128::MAX << 64)).into(),
+        address => address,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::future::join_all;
+    use tokio::time::sleep;
+
+    use super::*;
+
+    /// Has a call made each millisecond, for so long.
+    fn beside_calls(lasting: Duration) -> Precedence {
+        let begun = Instant::now();
+        let calls = move || (begun.elapsed() + Duration::from_millis(1)).min(lasting).as_millis();
+        Precedence::new(move || u64::try_from(calls()).unwrap(), PAUSE)
+    }
+
+    /// Returns how long a login waits; nothing if it is refused.
+    async fn wait(precedence: &Precedence, tenant: u8, machine: u8) -> Option<Duration> {
+        let (begun, from) = (Instant::now(), IpAddr::from([10, 0, 0, machine]));
+        precedence.admit(Some(TenantId::from_bytes([tenant; 16])), Some(from)).await.ok()?;
+        Some(begun.elapsed())
+    }
+
+    async fn storm(precedence: &Precedence, machines: u8) -> Vec<Duration> {
+        let logins = (0..250).map(|number| wait(precedence, 1, number % machines));
+        join_all(logins).await.into_iter().flatten().collect()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn logins_yield_while_calls_are_made_and_no_longer() {
+        assert_eq!(storm(&beside_calls(Duration::ZERO), 1).await, [Duration::ZERO; 250]);
+
+        let second = Duration::from_secs(1);
+        let waits = storm(&beside_calls(second), 1).await;
+        let meanwhile = waits.iter().filter(|wait| **wait < second).count();
+        assert!((20..30).contains(&meanwhile), "{meanwhile}");
+        assert!(waits.len() == 250 && waits.iter().all(|wait| *wait < 2 * second), "{waits:?}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_storm_keeps_no_other_address_or_tenant_waiting() {
+        for (machines, tenant, machine) in [(1, 1, 9), (250, 2, 0)] {
+            let precedence = beside_calls(10 * PATIENCE);
+            let other = async {
+                sleep(10 * PAUSE).await;
+                wait(&precedence, tenant, machine).await
+            };
+            let (admitted, other) = tokio::join!(storm(&precedence, machines), other);
+            assert!((100..150).contains(&admitted.len()), "{}", admitted.len());
+            assert!(other.is_some_and(|wait| wait < 4 * PAUSE), "{other:?}");
+        }
+    }
+}
