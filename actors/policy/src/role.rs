@@ -2,6 +2,7 @@ use std::{collections::BTreeSet, fmt, str::FromStr, sync::Arc};
 
 use aesp_proto::v1;
 use cedar_policy::{EntityUid, Policy, PolicyId};
+use cedar_policy_core::ast;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -111,6 +112,35 @@ impl Extent {
         }
     }
 
+    /// Returns the policy that permits a role these actions on it. It is built, not parsed: Cedar's lexer makes its automaton anew
+    /// for every text, which costs more than all else that a role does.
+    fn permit(&self, id: PolicyId, role: &EntityUid, actions: &[String]) -> Result<Policy, Error> {
+        let names = vocabulary();
+        let actions = covered(actions, self, names)?;
+        let action = if actions.len() == names.actions.len() {
+            ast::ActionConstraint::any()
+        } else {
+            let uids = actions.iter().map(|index| names.actions[usize::from(index.0)].uid.clone());
+            ast::ActionConstraint::is_in(uids.map(ast::EntityUID::from))
+        };
+        let resource = match self.entity() {
+            Some(entity) => ast::ResourceConstraint::is_in(Arc::new(entity.into())),
+            None => ast::ResourceConstraint::any(),
+        };
+        let condition = self.condition().as_deref().map(ast::Expr::from_str).transpose();
+        let built = ast::StaticPolicy::new(
+            id.into(),
+            None,
+            ast::Annotations::new(),
+            ast::Effect::Permit,
+            ast::PrincipalConstraint::is_in(Arc::new(role.clone().into())),
+            action,
+            resource,
+            condition.map_err(|error| Error::Invalid(error.to_string()))?,
+        );
+        built.map(Policy::from).map_err(|error| Error::Invalid(error.to_string()))
+    }
+
     /// Returns action and resource of the Cedar scope that is about these actions on it.
     pub(crate) fn scope(&self, actions: &[String]) -> Result<String, Error> {
         let names = vocabulary();
@@ -188,10 +218,7 @@ impl Role {
             for resource in &grant.resources {
                 let extent: Extent = resource.parse()?;
                 let id = PolicyId::new(format!("{source}#{}", entries.len()));
-                let when = extent.condition().map(|it| format!(" when {{ {it} }}")).unwrap_or_default();
-                let text = format!("permit(principal in {role}, {}){when};", extent.scope(&grant.actions)?);
-                let policy = Policy::parse(Some(id), text).map_err(|e| Error::Invalid(e.to_string()))?;
-                entries.push(Entry::new(policy, source.clone()));
+                entries.push(Entry::new(extent.permit(id, &role, &grant.actions)?, source.clone()));
             }
         }
         Ok(entries)

@@ -1,3 +1,4 @@
+mod parallel;
 mod roles;
 mod texts;
 mod update;

@@ -7,7 +7,7 @@ use std::{
 
 use cedar_policy::EntityUid;
 
-use super::Snapshot;
+use super::{Snapshot, parallel};
 use crate::{
     Error, Role,
     schema::{uid, vocabulary},
@@ -49,8 +49,9 @@ impl Snapshot {
             }
         }
         let mut changed: HashMap<_, _> = put.into_iter().map(|role| (role.name.clone(), role)).collect();
-        for role in changed.values() {
-            self.index.enforce(role.compile()?.into_iter().map(Arc::new).collect());
+        let roles: Vec<&Role> = changed.values().collect();
+        for entries in parallel::map(&roles, |role| role.compile()) {
+            self.index.enforce(entries?.into_iter().map(Arc::new).collect());
         }
         if !replaced.is_empty() {
             let inherits =

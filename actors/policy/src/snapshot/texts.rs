@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use aesp_proto::TokenId;
 use rpds::HashTrieMapSync;
 
-use super::Snapshot;
+use super::{Snapshot, parallel};
 use crate::{
     Canary, StoredCanary, StoredPolicy, authorize::GUARD_RAIL, index::Entries, rows::schema_fingerprint, text,
 };
@@ -21,28 +21,53 @@ pub(super) struct Texts {
     pub(super) broken: BTreeMap<String, String>,
 }
 
+/// The policies of a text, or why it has none.
+type Compiled = Result<Entries, Vec<String>>;
+
+fn compile(source: &str, text: &str, schema: u64) -> Compiled {
+    let read = if schema == schema_fingerprint() { text::recompile } else { text::compile };
+    Ok(read(&source.into(), text)?.into_iter().map(Arc::new).collect())
+}
+
+fn compile_policy(id: TokenId, stored: Option<&StoredPolicy>) -> Option<Compiled> {
+    stored.map(|stored| compile(&id.to_string(), &stored.text, stored.schema))
+}
+
 impl Texts {
-    /// Returns the policies of a text; none of one that can't be read, which is remembered.
     fn compile(&mut self, source: String, text: &str, schema: u64) -> Entries {
-        let compile = if schema == schema_fingerprint() { text::recompile } else { text::compile };
-        match compile(&source.as_str().into(), text) {
-            Ok(entries) => entries.into_iter().map(Arc::new).collect(),
-            Err(faults) => {
-                let why = format!("{source}: {}", faults.join("; "));
-                self.broken.insert(source, why);
-                Entries::default()
-            }
-        }
+        let compiled = compile(&source, text, schema);
+        self.accept(source, compiled)
+    }
+
+    /// Returns the policies of a text; none of one that can't be read, which is remembered.
+    fn accept(&mut self, source: String, compiled: Compiled) -> Entries {
+        compiled.unwrap_or_else(|faults| {
+            let why = format!("{source}: {}", faults.join("; "));
+            self.broken.insert(source, why);
+            Entries::default()
+        })
     }
 }
 
 impl Snapshot {
     /// Says which version of a policy is in force, if any.
     pub(super) fn set_policy(&mut self, id: TokenId, stored: Option<&StoredPolicy>) {
+        self.set_compiled(id, compile_policy(id, stored));
+    }
+
+    /// Says the same of any number of policies.
+    pub(super) fn set_policies(&mut self, rows: &[(TokenId, Option<StoredPolicy>)]) {
+        for (id, compiled) in parallel::map(rows, |(id, stored)| (*id, compile_policy(*id, stored.as_ref())))
+        {
+            self.set_compiled(id, compiled);
+        }
+    }
+
+    fn set_compiled(&mut self, id: TokenId, compiled: Option<Compiled>) {
         self.texts.broken.remove(&id.to_string());
         self.texts.in_force.remove_mut(&id);
-        if let Some(stored) = stored {
-            let entries = self.texts.compile(id.to_string(), &stored.text, stored.schema);
+        if let Some(compiled) = compiled {
+            let entries = self.texts.accept(id.to_string(), compiled);
             self.texts.in_force.insert_mut(id, entries);
         }
         self.place(id);

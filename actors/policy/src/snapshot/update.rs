@@ -117,9 +117,7 @@ impl Snapshot {
         self.revision = update.revision;
         self.set_roles(update.roles)?;
         self.set_assignments(update.assignments, update.by_group);
-        for (id, policy) in update.policies {
-            self.set_policy(id, policy.as_ref());
-        }
+        self.set_policies(&update.policies);
         for (id, canary) in update.canaries {
             self.set_canary(id, canary);
         }

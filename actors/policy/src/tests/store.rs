@@ -272,3 +272,21 @@ async fn ten_thousand_roles_load_and_one_more_is_soon_there() {
     // Generous: a machine that is busy with other tests is slower.
     assert!(loaded < Duration::from_secs(20), "{loaded:?}");
 }
+
+#[test]
+fn of_policies_that_are_compiled_side_by_side_none_is_lost_nor_a_broken_one_overlooked() {
+    let id = |number: u128| TokenId::from_bytes(number.to_be_bytes());
+    let text = |number: u128| format!(r#"permit(principal, action, resource == AESP::Tool::"t{number}");"#);
+    let first = StoredPolicy::new(id(0), "p", text(0), principal(9), NOW).expect("valid");
+    let mut policies: Vec<_> =
+        (0..301).map(|number| StoredPolicy { id: id(number), text: text(number), ..first.clone() }).collect();
+    policies[300].text = "broken".into();
+    let all =
+        Snapshot::from_parts(tenant(), Revision(1), Parts { policies, ..Parts::default() }).expect("made");
+    assert_eq!(all.unusable().count(), 1);
+    let mended = all.without_policy(id(300));
+    for number in 0..300 {
+        let decision = invoke(&mended, 1, &format!("t{number}"), &PolicyArguments::new());
+        assert!(matches!(decision, Decision::Permit(_)), "{number}");
+    }
+}
