@@ -33,6 +33,7 @@ mod separation;
 mod snapshot;
 mod tally;
 mod template;
+mod tested;
 mod text;
 mod wire;
 
@@ -66,4 +67,5 @@ pub use schema::SCHEMA;
 pub use semver::Version;
 pub use separation::{Conflict, Separation, check_separation, delete_separation, put_separation};
 pub use snapshot::{Parts, Snapshot, Update};
+pub use tested::Tested;
 pub use text::validate as validate_policy;

@@ -9,10 +9,10 @@ use cedar_policy::Effect;
 use semver::Version;
 
 use crate::{
-    Canary, Change, Error, Policy, PolicyVersion, Stage,
+    Canary, Change, Error, Policy, PolicyVersion, Stage, Tested,
     managed::PolicyName,
     rows::{GuardRail, StoredCanary, StoredPolicy, first_version, schema_fingerprint},
-    run_tests, tally, text,
+    tally, text,
 };
 
 /// How many policies are tried at once: every decision looks at each.
@@ -29,7 +29,7 @@ pub struct Proposal {
     pub description: String,
     /// Cedar source, one or more policies.
     pub text: String,
-    /// Its unit tests; see [`run_tests`].
+    /// Its unit tests; see [`run_tests`](crate::run_tests).
     pub tests: String,
     /// Above the latest one; the next minor one if nothing is said.
     pub version: Option<Version>,
@@ -83,13 +83,13 @@ impl Proposal {
 /// version that says what the latest says is that one.
 ///
 /// # Errors
-/// [`Error::InvalidPolicy`] with everything that Cedar finds, [`Error::Invalid`], [`Error::Changed`], [`Error::VersionTaken`],
-/// [`Error::TooMany`].
+/// [`Error::Invalid`], [`Error::Changed`], [`Error::VersionTaken`], [`Error::TooMany`].
 pub async fn propose_policy(
     tx: &Transaction,
     tenant: TenantId,
     id: TokenId,
     proposal: &Proposal,
+    tested: &Tested,
     change: Change,
 ) -> Result<(Policy, PolicyVersion), Error> {
     proposal.check(tenant)?;
@@ -135,7 +135,7 @@ pub async fn propose_policy(
     }
     let number = proposal.version_after(latest)?;
     let said = (&*proposal.text, &*proposal.tests, &*proposal.comment);
-    let version = PolicyVersion::new(number, said, change)?;
+    let version = PolicyVersion::new(number, said, tested, change)?;
     tx.put(tenant, &PolicyVersion::key(policy.id, &version.version), &version).await?;
     if versions.len() >= MAX_VERSIONS {
         forget_oldest(tx, tenant, &policy, &versions).await?;
@@ -171,6 +171,7 @@ pub async fn activate_policy(
     tenant: TenantId,
     named: &str,
     version: Option<&Version>,
+    tested: &Tested,
     canary: Option<Canary>,
     change: Change,
 ) -> Result<Policy, Error> {
@@ -182,9 +183,9 @@ pub async fn activate_policy(
         None => versions.into_iter().next_back(),
     };
     let mut chosen = chosen.ok_or(Error::NoSuchVersion)?;
-    let failed = run_tests(&chosen.text, &chosen.tests)?;
+    let failed = tested.failed_of(&chosen.text, &chosen.tests)?;
     if !failed.is_empty() {
-        return Err(Error::TestsFailed(failed));
+        return Err(Error::TestsFailed(failed.to_vec()));
     }
     // What was no policy any more would not have got this far.
     chosen.schema = schema_fingerprint();
@@ -359,15 +360,16 @@ pub async fn create_policy(
     tenant: TenantId,
     id: TokenId,
     proposal: &Proposal,
+    tested: &Tested,
     author: PrincipalId,
     now: Timestamp,
 ) -> Result<Policy, Error> {
     let change = Change { by: author, at: now, seen: None };
-    let (policy, version) = propose_policy(tx, tenant, id, proposal, change).await?;
+    let (policy, version) = propose_policy(tx, tenant, id, proposal, tested, change).await?;
     if policy.id != id {
         return Err(Error::PolicyExists(policy.name));
     }
-    activate_policy(tx, tenant, &policy.id.to_string(), Some(&version.version), None, change).await
+    activate_policy(tx, tenant, &policy.id.to_string(), Some(&version.version), tested, None, change).await
 }
 
 /// Deletes a policy with all its versions.

@@ -4,9 +4,8 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Canary, Error,
+    Canary, Error, Tested,
     rows::{StoredPolicy, schema_fingerprint},
-    run_tests,
 };
 
 /// How many versions a policy can be rolled back through.
@@ -132,7 +131,7 @@ pub struct PolicyVersion {
     pub version: Version,
     /// Cedar source.
     pub text: String,
-    /// Its unit tests; see [`run_tests`].
+    /// Its unit tests; see [`run_tests`](crate::run_tests).
     pub tests: String,
     /// Why there is another version.
     pub comment: String,
@@ -167,13 +166,14 @@ impl Row for PolicyVersion {
 }
 
 impl PolicyVersion {
-    /// Validates a text and runs its tests. Failed tests make it a draft.
+    /// Makes a version of what was tested. Failed tests make it a draft.
     pub(crate) fn new(
         version: Version,
         (text, tests, comment): (&str, &str, &str),
+        tested: &Tested,
         change: Change,
     ) -> Result<Self, Error> {
-        let stage = if run_tests(text, tests)?.is_empty() { Stage::Validated } else { Stage::Draft };
+        let stage = if tested.failed_of(text, tests)?.is_empty() { Stage::Validated } else { Stage::Draft };
         Ok(Self {
             version,
             text: text.to_owned(),

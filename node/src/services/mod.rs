@@ -6,6 +6,7 @@ mod access_report;
 mod agent;
 mod alerts;
 pub(crate) mod approval_links;
+mod aside;
 mod audit;
 mod audit_sinks;
 pub(crate) mod authentication;

@@ -3,7 +3,7 @@ mod records;
 
 use aesp_call::Granted;
 use aesp_governance::Sort;
-use aesp_policy::{Canary, Change, Policy, PolicyVersion, Proposal, StoredPolicy, Version};
+use aesp_policy::{Canary, Change, Policy, PolicyVersion, Proposal, StoredPolicy, Tested, Version};
 use aesp_proto::{
     Error, TenantId, TokenId,
     v1::{
@@ -22,7 +22,7 @@ use self::{
     precautions::missing_stage,
     records::{fields, tried_with},
 };
-use super::{Context, enter, governed, simulation};
+use super::{Context, aside, enter, governed, simulation};
 
 /// The Cedar policies of a tenant.
 pub(crate) struct Policies(pub(crate) Context);
@@ -31,6 +31,19 @@ impl Policies {
     /// Says who changes a policy under a grant, and what they saw of it.
     fn change(&self, granted: &Granted, seen: Option<u32>) -> Change {
         Change { by: granted.caller().principal_id(), at: self.0.clock.now(), seen }
+    }
+
+    /// Validates a text and runs its tests; what can't be read is refused on record.
+    async fn test(
+        &self,
+        granted: &Granted,
+        resource: &str,
+        text: &str,
+        tests: &str,
+    ) -> Result<Tested, Error> {
+        let (text, tests) = (text.to_owned(), tests.to_owned());
+        let tested = aside::compute(move || Tested::run(&text, &tests)).await;
+        self.0.checked(granted, resource, tested).await
     }
 
     async fn find(&self, granted: &Granted, named: &str) -> Result<Policy, Error> {
@@ -74,14 +87,15 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let granted = granted.noting(fields(id, version.as_ref(), None));
         let in_order = self.in_order(&granted, Some("apply")).await;
         self.0.checked(&granted, &resource, in_order).await?;
+        let tested = self.test(&granted, &resource, &proposal.text, &proposal.tests).await?;
         let kept = self.keeps_author(&granted, id, proposal.text.clone()).await;
         self.0.checked(&granted, &resource, kept).await?;
         let wanted = governed::known(Sort::Policy, &proposal.name, json!({ "text": proposal.text }));
         let created = self.0.governed(&granted, resource, wanted, move |tx| {
-            let proposal = proposal.clone();
-            Box::pin(
-                async move { Ok(aesp_policy::create_policy(tx, tenant, id, &proposal, author, now).await?) },
-            )
+            let (proposal, tested) = (proposal.clone(), tested.clone());
+            Box::pin(async move {
+                Ok(aesp_policy::create_policy(tx, tenant, id, &proposal, &tested, author, now).await?)
+            })
         });
         Ok(Response::new(created.await?.to_wire(tenant)))
     }
@@ -106,16 +120,17 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             guard_rail: asked.guard_rail,
         };
         let (id, tenant) = (TokenId::random(&self.0.entropy), granted.tenant());
+        let tested = self.test(&granted, &resource, &proposal.text, &proposal.tests).await?;
+        let failed_tests = tested.failed().to_vec();
         let proposed = self.commit(&granted, &resource, move |tx| {
-            let proposal = proposal.clone();
+            let (proposal, tested) = (proposal.clone(), tested.clone());
             Box::pin(async move {
                 let (policy, version) =
-                    aesp_policy::propose_policy(tx, tenant, id, &proposal, change).await?;
+                    aesp_policy::propose_policy(tx, tenant, id, &proposal, &tested, change).await?;
                 Ok((fields(policy.id, Some(&version.version), None), (policy, version)))
             })
         });
         let (policy, version) = proposed.await?;
-        let failed_tests = aesp_policy::run_tests(&version.text, &version.tests).map_err(Error::from)?;
         Ok(Response::new(WireVersion { failed_tests, ..version.to_wire(&policy) }))
     }
 
@@ -146,6 +161,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             let kept = self.keeps_author(&granted, policy.id, text.clone()).await;
             self.0.checked(&granted, &resource, kept).await?;
         }
+        let tested = self.test(&granted, &resource, &chosen.text, &chosen.tests).await?;
         let tried_with = canary.as_ref().map(tried_with);
         // By its id: the name may be another policy's by then.
         let (named, version) = (policy.id.to_string(), chosen.version);
@@ -154,10 +170,11 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let change = self.change(&granted, asked.expected_version);
         let activated = self.0.governed(&granted, resource, wanted, move |tx| {
             let (named, version, canary) = (named.clone(), version.clone(), canary.clone());
+            let tested = tested.clone();
             Box::pin(async move {
                 // What was looked at, whatever has come meanwhile.
                 let version = Some(&version);
-                Ok(aesp_policy::activate_policy(tx, tenant, &named, version, canary, change).await?)
+                Ok(aesp_policy::activate_policy(tx, tenant, &named, version, &tested, canary, change).await?)
             })
         });
         Ok(Response::new(activated.await?.to_wire(tenant)))
@@ -321,14 +338,14 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         self.0.read(&granted, "policy text".into(), |_| Box::pin(async { Ok(()) })).await?;
-        let ValidatePolicyRequest { text, tests, .. } = &entry.message;
-        let errors = aesp_policy::validate_policy(text);
-        let failed_tests = if errors.is_empty() {
-            aesp_policy::run_tests(text, tests).map_err(Error::from)?
-        } else {
-            Vec::new()
-        };
-        Ok(Response::new(ValidatePolicyResponse { valid: errors.is_empty(), errors, failed_tests }))
+        let ValidatePolicyRequest { text, tests, .. } = entry.message;
+        let validated = aside::compute(move || {
+            let errors = aesp_policy::validate_policy(&text);
+            let failed_tests =
+                if errors.is_empty() { aesp_policy::run_tests(&text, &tests)? } else { Vec::new() };
+            Ok(ValidatePolicyResponse { valid: errors.is_empty(), errors, failed_tests })
+        });
+        Ok(Response::new(validated.await?))
     }
 }
 

@@ -38,10 +38,12 @@ async fn take(tx: &Transaction, (what, which, how): Step) -> Result<(), Error> {
         _ => {
             let proposal =
                 Proposal { name: name.clone(), text: TEXTS[usize::from(how)].into(), ..Proposal::default() };
-            crate::propose_policy(tx, tenant(), TokenId::from_bytes([which; 16]), &proposal, change).await?;
+            let tested = crate::Tested::run(&proposal.text, "")?;
+            crate::propose_policy(tx, tenant(), TokenId::from_bytes([which; 16]), &proposal, &tested, change)
+                .await?;
             let canary =
                 Canary { version: Version::new(0, 0, 0), percent: 0, principals: vec![who], shadow: how > 3 };
-            crate::activate_policy(tx, tenant(), &name, None, (what == 7).then_some(canary), change)
+            crate::activate_policy(tx, tenant(), &name, None, &tested, (what == 7).then_some(canary), change)
                 .await
                 .map(drop)
         }

@@ -7,7 +7,7 @@ use super::{
     *,
 };
 use crate::{
-    Canary, Change, Error, Policy, PolicyVersion, Proposal, Stage, Verdict, Version, activate_policy,
+    Canary, Change, Error, Policy, PolicyVersion, Proposal, Stage, Tested, Verdict, Version, activate_policy,
     delete_policy, find_policy, list_versions, propose_policy, roll_back_policy,
 };
 
@@ -16,6 +16,10 @@ const NO_TOOLS: &str = r#"forbid(principal, action == AESP::Action::"tool.invoke
 
 fn said(text: &str) -> Proposal {
     Proposal { name: "mail".into(), text: text.into(), ..Proposal::default() }
+}
+
+fn valid(text: &str) -> Tested {
+    Tested::run(text, "").expect("valid")
 }
 
 fn change(seen: Option<u32>) -> Change {
@@ -29,13 +33,21 @@ async fn propose(
 ) -> Result<(Policy, PolicyVersion), Error> {
     let (at, id) =
         (if proposal.guard_rail { TenantId::PLATFORM } else { tenant() }, TokenId::from_bytes([5; 16]));
-    in_tx!(store, [proposal], |tx| propose_policy(tx, at, id, &proposal, change(seen)).await)
+    let tested = Tested::run(&proposal.text, &proposal.tests)?;
+    in_tx!(store, [proposal, tested], |tx| propose_policy(tx, at, id, &proposal, &tested, change(seen)).await)
 }
 
 async fn activate(store: &Store, version: &str, canary: Option<Canary>) -> Result<Policy, Error> {
     let version: Option<Version> = version.parse().ok();
     in_tx!(store, [version, canary], |tx| {
-        activate_policy(tx, tenant(), "mail", version.as_ref(), canary, change(None)).await
+        let policy = find_policy(tx, tenant(), "mail").await?;
+        let mut versions = list_versions(tx, tenant(), &policy).await?;
+        versions.retain(|known| version.as_ref().is_none_or(|named| *named == known.version));
+        let tested = match versions.last() {
+            Some(chosen) => Tested::run(&chosen.text, &chosen.tests)?,
+            None => valid(NO_MAIL),
+        };
+        activate_policy(tx, tenant(), "mail", version.as_ref(), &tested, canary, change(None)).await
     })
 }
 
@@ -159,6 +171,10 @@ async fn failed_tests_keep_a_version_from_deciding() {
     assert_eq!(draft.stage(), Stage::Draft);
     let refused = activate(&store, "", None).await;
     assert!(matches!(&refused, Err(Error::TestsFailed(failed)) if failed.len() == 1), "{refused:?}");
+    let untested = in_tx!(store, |tx| {
+        activate_policy(tx, tenant(), "mail", None, &valid(NO_MAIL), None, change(None)).await
+    });
+    assert!(matches!(untested, Err(Error::Invalid(_))), "other tests prove nothing: {untested:?}");
     assert_eq!(may(&store).await, [true; 4]);
 }
 
@@ -170,16 +186,28 @@ async fn no_tenant_relaxes_a_guard_rail() {
     assert!(matches!(permits, Err(Error::Invalid(_))), "{permits:?}");
     let proposal = rail(NO_MAIL);
     let own = in_tx!(store, [proposal], |tx| {
-        propose_policy(tx, tenant(), TokenId::from_bytes([6; 16]), &proposal, change(None)).await
+        propose_policy(tx, tenant(), TokenId::from_bytes([6; 16]), &proposal, &valid(NO_MAIL), change(None))
+            .await
     });
     assert!(matches!(own, Err(Error::Invalid(_))), "a tenant has none");
     propose(&store, rail(NO_MAIL), None).await.expect("proposed");
-    in_tx!(store, |tx| activate_policy(tx, TenantId::PLATFORM, "mail", None, None, change(None)).await)
-        .expect("activated");
+    in_tx!(store, |tx| {
+        activate_policy(tx, TenantId::PLATFORM, "mail", None, &valid(NO_MAIL), None, change(None)).await
+    })
+    .expect("activated");
     let text = "permit(principal, action, resource);";
     let open = Proposal { name: "open".into(), ..said(text) };
     in_tx!(store, [open], |tx| {
-        crate::create_policy(tx, tenant(), TokenId::from_bytes([7; 16]), &open, principal(9), NOW).await
+        crate::create_policy(
+            tx,
+            tenant(),
+            TokenId::from_bytes([7; 16]),
+            &open,
+            &valid(text),
+            principal(9),
+            NOW,
+        )
+        .await
     })
     .expect("created");
     assert_eq!(may(&store).await, [false, true, false, true]);

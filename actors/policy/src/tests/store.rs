@@ -39,7 +39,10 @@ fn proposal(name: &str, text: &str) -> Proposal {
 
 async fn create(store: &Store, number: u8, text: &str) -> Result<Policy, Error> {
     let (id, proposal) = (TokenId::from_bytes([number; 16]), proposal(&format!("p{number}"), text));
-    in_tx!(store, [proposal], |tx| create_policy(tx, tenant(), id, &proposal, principal(9), NOW).await)
+    let tested = crate::Tested::run(text, "")?;
+    in_tx!(store, [proposal, tested], |tx| {
+        create_policy(tx, tenant(), id, &proposal, &tested, principal(9), NOW).await
+    })
 }
 
 /// A snapshot, and how far it has followed the store.

@@ -302,7 +302,8 @@ impl Pipeline {
                 let id = aesp_proto::TokenId::from_bytes([7; 16]);
                 let proposal =
                     aesp_policy::Proposal { name: "p".into(), text: text.into(), ..Default::default() };
-                aesp_policy::create_policy(tx, TENANT, id, &proposal, author, now).await
+                let tested = aesp_policy::Tested::run(text, "").expect("is valid");
+                aesp_policy::create_policy(tx, TENANT, id, &proposal, &tested, author, now).await
             })
         });
         enforced.await.unwrap();

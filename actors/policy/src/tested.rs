@@ -1,0 +1,37 @@
+//! The outcome of a policy's tests, found before the transaction that needs it: calls' records wait for the same commit.
+
+use std::sync::Arc;
+
+use crate::{Error, run_tests};
+
+/// Proof that a text is a valid policy, and which of its tests fail. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Tested {
+    text: Arc<str>,
+    tests: Arc<str>,
+    failed: Arc<[String]>,
+}
+
+impl Tested {
+    /// Validates a text and runs its tests. Computes for too long for an async thread.
+    ///
+    /// # Errors
+    /// As [`run_tests`].
+    pub fn run(text: &str, tests: &str) -> Result<Self, Error> {
+        Ok(Self { failed: run_tests(text, tests)?.into(), text: text.into(), tests: tests.into() })
+    }
+
+    /// Returns which tests failed, and how.
+    #[must_use]
+    pub fn failed(&self) -> &[String] {
+        &self.failed
+    }
+
+    /// Returns the same, if it is this that was tested.
+    pub(crate) fn failed_of(&self, text: &str, tests: &str) -> Result<&[String], Error> {
+        if *self.text != *text || *self.tests != *tests {
+            return Err(Error::Invalid("this is not the version that was tested".into()));
+        }
+        Ok(self.failed())
+    }
+}
