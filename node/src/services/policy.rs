@@ -216,6 +216,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let then = view.policy.with_policy(&tried);
         let replayed = simulation::replay(&self.0, &view, &then, &asked).await;
         let answer = self.0.checked(&granted, &resource, replayed).await?;
+        // A range without calls has shown nothing about the version.
+        let stored = stored.filter(|_| answer.replayed > 0);
         let noted = self.0.read(&granted, resource, move |tx| {
             let stored = stored.clone();
             Box::pin(async move {

@@ -159,8 +159,15 @@ async fn required_stages_are_passed_in_order_and_each_is_on_record_with_its_vers
         assert!(said.contains("before it decides"), "{arguments:?}: {said}");
     };
     too_soon(&["create", "loud", "--file", &file]).await;
+    let _worker = world.echo().await.unwrap();
+    let session = world.session().await.unwrap();
     for tool in ["echo", "shout"] {
         run(&["apply", &write(folder.path(), "loud.cedar", &NO_ECHO.replace("echo", tool))]).await;
+        if tool == "echo" {
+            // Nothing was called yet, so this passes no stage.
+            assert_eq!(run(&["simulate", "loud"]).await["replayed"], 0);
+            echoes(&session).await.unwrap();
+        }
         too_soon(&["activate", "loud", "--shadow"]).await;
         run(&["simulate", "loud"]).await;
         too_soon(&["activate", "loud", "--canary", "10"]).await;
@@ -176,7 +183,7 @@ async fn required_stages_are_passed_in_order_and_each_is_on_record_with_its_vers
         done.filter_map(|event| event.metadata.get(field).cloned()).collect()
     };
     assert_eq!(said("policy.update", "version").await, ["1.0.0", "1.1.0"]);
-    assert_eq!(said("policy.simulate", "version").await, ["1.0.0", "1.1.0"]);
+    assert_eq!(said("policy.simulate", "version").await, ["1.0.0", "1.0.0", "1.1.0"]);
     assert_eq!(said("policy.activate", "version").await, ["1.0.0", "1.0.0", "1.1.0", "1.1.0", "1.0.0"]);
     assert_eq!(said("policy.activate", "rolled_back").await, ["1.1.0"]);
     assert!(said("policy.activate", "canary").await[0].contains(r#""shadow":true"#));

@@ -81,7 +81,7 @@ impl Policies {
         if !self.0.views.get(granted.tenant()).await?.tenant.config().requires_policy_stages() {
             return Ok(());
         }
-        let why = "in this tenant a version is simulated, then runs in shadow, before it decides";
+        let why = "in this tenant a version is simulated on at least one call, then runs in shadow, before it decides";
         Err(Error::new(ErrorCode::StateConflict, why).remedy(format!("first: aesp policy {missing}")))
     }
 }
