@@ -64,6 +64,11 @@ struct Parameters {
     obligation: Option<String>,
 }
 
+/// Returns how many policies a definition amounts to.
+pub(crate) fn rules(text: &str) -> usize {
+    serde_json::from_str::<Definition>(text).map_or(0, |definition| definition.applies_to.len())
+}
+
 /// Tells whether a policy's text is a `PolicyDefinition`, and not Cedar, which never begins so.
 #[must_use]
 pub fn is_definition(text: &str) -> bool {

@@ -188,7 +188,7 @@ impl Role {
                 "a role inherits at most 50 roles and has at most {MAX_GRANTS} grants"
             )));
         }
-        if self.grants.iter().map(|grant| grant.resources.len()).sum::<usize>() > MAX_RESOURCES {
+        if self.rules() > MAX_RESOURCES {
             return Err(Error::Invalid(format!("a role names at most {MAX_RESOURCES} resources: use tags")));
         }
         self.inherits.iter().try_for_each(|parent| check_name(parent))?;
@@ -206,6 +206,11 @@ impl Role {
             }
         }
         Ok(())
+    }
+
+    /// Returns how many Cedar policies the grants amount to.
+    pub(crate) fn rules(&self) -> usize {
+        self.grants.iter().map(|grant| grant.resources.len()).sum()
     }
 
     /// Returns the Cedar policies that the grants amount to, one a grant and resource.

@@ -28,7 +28,7 @@ pub async fn create_role(tx: &Transaction, tenant: TenantId, role: &Role) -> Res
     let mut brought = with_inherited(tx, tenant, role.inherits.clone()).await?;
     brought.insert(role.name.clone());
     separation::check_role(tx, tenant, &brought).await?;
-    tally::roles(tx, tenant, 0, 1).await?;
+    tally::role(tx, tenant, None, Some(role)).await?;
     tx.put(tenant, &key, role).await?;
     tx.bump_revision(tenant).await?;
     Ok(())
@@ -48,9 +48,7 @@ pub async fn delete_role(
         return Err(Error::BuiltIn(name.to_owned()));
     }
     let key = key_of(tx, tenant, name).await?;
-    if tx.get::<Role>(tenant, &key).await?.is_none() {
-        return Err(Error::NoSuchRole(name.to_owned()));
-    }
+    let deleted = tx.get::<Role>(tenant, &key).await?.ok_or_else(|| Error::NoSuchRole(name.to_owned()))?;
     tx.use_reserve();
     let in_use = |how: String| Err(Error::InUse { role: name.to_owned(), how });
     let roles = tx.scan_all::<Role>(tenant, vec![]).await?;
@@ -72,7 +70,7 @@ pub async fn delete_role(
         let group = tx.blind(tenant, Kind::GROUP_ASSIGNMENT, &assignment.group).await?;
         tx.delete::<GroupAssignment>(tenant, &(group, key)).await?;
     }
-    tally::roles(tx, tenant, 1, 0).await?;
+    tally::role(tx, tenant, Some(&deleted), None).await?;
     tx.delete::<Role>(tenant, &key).await?;
     tx.bump_revision(tenant).await?;
     Ok(())

@@ -17,6 +17,14 @@ pub(crate) fn check_copies(text: &str, copies: usize) -> Result<(), String> {
     Err(format!("{copies} times the text are more than {MAX_BYTES} bytes; split it"))
 }
 
+/// Returns how many policies a text amounts to at most, without Cedar's parser: it is asked within transactions.
+pub(crate) fn rules(text: &str) -> usize {
+    if definition::is_definition(text) {
+        return definition::rules(text);
+    }
+    (text.matches(';').count() + text.matches("link_").count()).min(MAX_POLICIES)
+}
+
 /// Returns every reason why the text is not a valid set of policies; empty when it is one.
 #[must_use]
 pub fn validate(text: &str) -> Vec<String> {

@@ -293,3 +293,32 @@ fn of_policies_that_are_compiled_side_by_side_none_is_lost_nor_a_broken_one_over
         assert!(matches!(decision, Decision::Permit(_)), "{number}");
     }
 }
+
+#[tokio::test]
+async fn roles_and_policies_together_have_at_most_so_many_rules() {
+    let store = store().await;
+    for number in 0..100 {
+        let last = if number == 0 { 498 } else { 500 };
+        let grant = |count: usize| Grant {
+            actions: vec!["tool.invoke".into()],
+            resources: vec!["*".to_owned(); count],
+        };
+        let wide = Role { grants: vec![grant(500), grant(last)], ..role(&format!("r{number}"), &[], &[]) };
+        in_tx!(store, [wide], |tx| create_role(tx, tenant(), &wide).await).expect("created");
+    }
+    let rule = r#"forbid(principal, action, resource == AESP::Tool::"mail");"#;
+    let linked = r#"@link_a("role:r0") @link_b("role:r1") @link_c("role:r2") permit(principal in ?principal, action, resource);"#;
+    let defined = r#"{"applies_to": ["tool:a", "tool:b", "tool:c"], "rule": {"condition": "'r2' in principal.roles", "effect": "ALLOW", "actions": ["tool.invoke"]}}"#;
+    for three in [rule.repeat(3).as_str(), linked, defined] {
+        let refused = create(&store, 1, three).await;
+        assert!(matches!(refused, Err(Error::TooMany { limit: 100_000, .. })), "{refused:?}");
+    }
+    create(&store, 1, &rule.repeat(2)).await.expect("two fit");
+    let more = role("more", &[], &[(&["tool.invoke"], &["*"])]);
+    let refused = in_tx!(store, [more], |tx| create_role(tx, tenant(), &more).await);
+    assert!(matches!(refused, Err(Error::TooMany { .. })), "{refused:?}");
+    in_tx!(store, |tx| delete_policy(tx, tenant(), "p1").await).expect("deleted");
+    in_tx!(store, [more], |tx| create_role(tx, tenant(), &more).await).expect("there is room again");
+    in_tx!(store, |tx| delete_role(tx, tenant(), "r7", NOW).await).expect("deleted");
+    create(&store, 1, linked).await.expect("there is room again");
+}
