@@ -109,6 +109,12 @@ fn covers(resource: &str, tool: &str, contract: Option<&Contract>) -> bool {
     }
 }
 
+/// Tells whether a name is like those of the roles that give one tool to who asked for it.
+#[must_use]
+pub fn is_role_of_tool(name: &str) -> bool {
+    name.starts_with(PREFIX)
+}
+
 /// Returns the role that gives a tool and nothing else. It is made when somebody gets the tool for the first time.
 pub(crate) fn role_of_tool(tool: &str) -> Role {
     let name = if PREFIX.len() + tool.len() <= MAX_NAME_BYTES {

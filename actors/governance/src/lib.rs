@@ -40,7 +40,7 @@ pub use artifact::{Artifact, Sort};
 pub use calls::{call_approval, give_back, request_call, take_call};
 pub use delegation::{Delegation, delegate, delegators};
 pub use emergency::{Override, Review, Scope};
-pub use entitlement::{Entitlement, grants_tool};
+pub use entitlement::{Entitlement, grants_tool, is_role_of_tool};
 pub use error::Error;
 pub use holders::{Holder, Who, holders};
 pub use link::Link;
@@ -62,4 +62,4 @@ pub use reviews::{
 };
 pub use sweep::{Happening, is_due, sweep};
 pub use workflow::{Approver, Condition, Stage, Workflow};
-pub use workflows::{create_workflow, delete_workflow, list_workflows, update_workflow};
+pub use workflows::{create_workflow, delete_workflow, guarded_roles, list_workflows, update_workflow};

@@ -1,6 +1,6 @@
 //! What changes workflows, and which of them are demanded, inside a transaction of the caller's.
 
-use std::time::Duration;
+use std::{collections::HashSet, time::Duration};
 
 use aesp_proto::TenantId;
 use aesp_storage::{Kind, Transaction};
@@ -79,6 +79,30 @@ pub(crate) async fn demanded(
     workflows.extend(own);
     let somebody = || artifact.always.then(|| Demand::anybody(artifact.sort, ""));
     Ok(Demand::of(workflows, artifact).or_else(somebody))
+}
+
+/// Returns those of the roles for which an approval is demanded; of several with the same stages only the first, so that nobody
+/// is asked twice about one change.
+///
+/// # Errors
+/// The store's.
+pub async fn guarded_roles(
+    tx: &Transaction,
+    tenant: TenantId,
+    mut roles: Vec<String>,
+) -> Result<Vec<String>, Error> {
+    let workflows = list_workflows(tx, tenant).await?;
+    let mut seen = HashSet::new();
+    roles.retain(|role| {
+        let artifact = Artifact::change(Sort::Role, role.as_str(), role.as_str(), &[]);
+        let mut stages: Vec<bool> = Vec::new();
+        for (_, workflow) in &workflows {
+            let demands = workflow.demands(&artifact);
+            stages.extend(workflow.stages.iter().map(|stage| demands && stage.when.holds(&artifact)));
+        }
+        stages.contains(&true) && seen.insert(stages)
+    });
+    Ok(roles)
 }
 
 /// Returns the workflows that the platform demands of the tenant.

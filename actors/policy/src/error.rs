@@ -47,6 +47,9 @@ pub enum Error {
     /// Choose another name, or delete the other first.
     #[error("a role {0:?} exists already")]
     RoleExists(String),
+    /// Look at it again: somebody else changed it first.
+    #[error("the role {0:?} is not as expected: it was changed meanwhile")]
+    RoleChanged(String),
     /// Leave it: the role is made by the Host.
     #[error("the role {0:?} is built in and can't be changed")]
     BuiltIn(String),
@@ -98,6 +101,7 @@ impl Error {
             | Self::TestsFailed(_)
             | Self::NothingBefore
             | Self::RoleExists(_)
+            | Self::RoleChanged(_)
             | Self::BuiltIn(_)
             | Self::InUse { .. }
             | Self::Cycle(_)
@@ -136,6 +140,7 @@ impl From<Error> for aesp_proto::Error {
             Error::TestsFailed(_) => "correct the policy, or what its tests expect, and propose it again",
             Error::NothingBefore => "activate another version, or delete the policy",
             Error::RoleExists(_) => "choose another name, or delete the role first",
+            Error::RoleChanged(_) => "look at it, and make your change again: aesp role list",
             Error::BuiltIn(_) => "create a role of your own that inherits from it",
             Error::InUse { .. } => {
                 "revoke it from its principals and from the roles that inherit it, then delete it"

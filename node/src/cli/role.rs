@@ -19,6 +19,8 @@ pub(crate) enum Role {
         #[arg(long, value_parser = grant)]
         grant: Vec<v1::Grant>,
     },
+    /// Change a role for all who have it. What is not said stays as it is.
+    Update(Edit),
     /// List roles.
     List(Page),
     /// Delete a role; who had it loses it.
@@ -81,6 +83,57 @@ pub(crate) struct Loser {
     group: Option<String>,
 }
 
+#[derive(Args, Debug)]
+pub(crate) struct Edit {
+    name: String,
+    #[arg(long)]
+    description: Option<String>,
+    /// A role that it inherits from, instead of those so far; may be repeated.
+    #[arg(long)]
+    inherits: Vec<String>,
+    /// Let it inherit from no role.
+    #[arg(long, conflicts_with = "inherits")]
+    no_inherits: bool,
+    /// ACTIONS=RESOURCES, instead of its grants so far; may be repeated.
+    #[arg(long, value_parser = grant)]
+    grant: Vec<v1::Grant>,
+    /// Let it grant nothing itself.
+    #[arg(long, conflicts_with = "grant")]
+    no_grants: bool,
+}
+
+impl Edit {
+    fn applied_to(self, mut role: v1::Role) -> v1::Role {
+        if let Some(description) = self.description {
+            role.description = description;
+        }
+        if self.no_inherits || !self.inherits.is_empty() {
+            role.inherits = self.inherits;
+        }
+        if self.no_grants || !self.grant.is_empty() {
+            role.grants = self.grant;
+        }
+        role
+    }
+}
+
+async fn find(ctx: &Context, name: &str) -> Result<v1::Role, Failure> {
+    let mut authorization = ctx.client()?.authorization();
+    let mut cursor = String::new();
+    loop {
+        let request =
+            v1::ListRolesRequest { tenant_id: ctx.tenant(), page: Some(v1::Page { limit: 0, cursor }) };
+        let listed = authorization.list_roles(request).await?.into_inner();
+        if let Some(role) = listed.roles.into_iter().find(|role| role.name == name) {
+            return Ok(role);
+        }
+        if listed.next_cursor.is_empty() {
+            return Err(Failure::local(format!("there is no role {name:?}"), "list them: aesp role list"));
+        }
+        cursor = listed.next_cursor;
+    }
+}
+
 fn grant(text: &str) -> Result<v1::Grant, String> {
     let list =
         |part: &str| part.split(',').map(str::trim).filter(|s| !s.is_empty()).map(str::to_owned).collect();
@@ -102,6 +155,12 @@ impl Role {
                 let role = v1::Role { name, description, inherits, grants, ..Default::default() };
                 let request = v1::CreateRoleRequest { tenant_id, role: Some(role) };
                 ctx.show("Role", authorization.create_role(request).await?)
+            }
+            Self::Update(edit) => {
+                let expected = Box::pin(find(ctx, &edit.name)).await?;
+                let role = Some(edit.applied_to(expected.clone()));
+                let request = v1::UpdateRoleRequest { tenant_id, role, expected: Some(expected) };
+                ctx.show("Role", authorization.update_role(request).await?)
             }
             Self::List(page) => {
                 let request = v1::ListRolesRequest { tenant_id, page: page.into() };

@@ -19,7 +19,7 @@ use aesp_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter, explanation, governed};
+use super::{Context, enter, explanation, governed, role_edit};
 
 /// Roles, and what they decide.
 pub(crate) struct Authorization(pub(crate) Context);
@@ -269,6 +269,15 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
             })
             .await?;
         Ok(Response::new(wire))
+    }
+
+    async fn update_role(
+        &self,
+        request: Request<v1::UpdateRoleRequest>,
+    ) -> Result<Response<v1::Role>, Status> {
+        let entry = enter(request)?;
+        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        Ok(Response::new(Box::pin(role_edit::update(&self.0, &granted, entry.message)).await?))
     }
 
     async fn delete_role(

@@ -43,6 +43,7 @@ mod providers;
 mod registry;
 mod retention;
 mod reviews;
+mod role_edit;
 mod runtime;
 mod saml;
 mod scim;

@@ -131,6 +131,20 @@ async fn a_tool_goes_into_service_when_those_agreed_whom_the_workflow_names() {
     let request = v1::RotateApiKeyRequest { tenant_id, principal_id: "great".into(), ..Default::default() };
     let key = administrator.identity().rotate_api_key(request).await;
     asked(key.map_err(|status| Error::from_status(&status)));
+
+    let inherit = async |before: &str, after: &str| {
+        let [expected, role] = [before, after].map(|parent| {
+            Some(v1::Role { name: "security".into(), inherits: vec![parent.into()], ..Default::default() })
+        });
+        let request = v1::UpdateRoleRequest { tenant_id: world.acme.id().into(), role, expected };
+        let updated = administrator.authorization().update_role(request).await;
+        updated.map(drop).map_err(|status| Error::from_status(&status))
+    };
+    inherit("agent", "auditor").await.expect("these roles need nothing");
+    let approval = asked(inherit("auditor", "boss").await);
+    decide(&reviewer, &world.acme, &approval, approve).await.unwrap();
+    assert_ne!(asked(inherit("auditor", "tenant-admin").await), approval, "it is another change");
+    inherit("auditor", "boss").await.unwrap();
 }
 
 #[tokio::test]

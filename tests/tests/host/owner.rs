@@ -176,6 +176,7 @@ impl Owned {
         world.acme.offer(Contract::new("retiree")).await.unwrap();
         world.acme.offer(Contract::new("aged")).await.unwrap();
         world.acme.role("spare-role", &["*"]).await.unwrap();
+        world.acme.role("edited", &[]).await.unwrap();
         let tenant_id = world.acme.id().to_owned();
         let by_group = v1::AssignGroupRoleRequest {
             tenant_id: tenant_id.clone(),
@@ -504,6 +505,11 @@ impl Owned {
             "CreateRole" => {
                 let role = Some(v1::Role { name: "made".into(), ..Default::default() });
                 v1::CreateRoleRequest { tenant_id, role }.encode_to_vec()
+            }
+            "UpdateRole" => {
+                let role = v1::Role { name: "edited".into(), ..Default::default() };
+                let expected = Some(v1::Role { inherits: vec!["agent".into()], ..role.clone() });
+                v1::UpdateRoleRequest { tenant_id, role: Some(role), expected }.encode_to_vec()
             }
             "DeleteRole" => v1::DeleteRoleRequest { tenant_id, name: "spare-role".into() }.encode_to_vec(),
             "ListRoles" => v1::ListRolesRequest { tenant_id, page }.encode_to_vec(),

@@ -26,6 +26,25 @@ async fn who_pays_does_not_sign_whichever_way_the_roles_come() {
     }
     told(&["role", "create", "everything", "--inherits", "pays", "--inherits", "signs"]).await;
     told(&["account", "create", "both", "--role", "pays", "--role", "heir"]).await;
+    // Nor by changing a role: the one itself, one that an heir of it inherits, one that its holder has.
+    for role in ["base", "held"] {
+        world.acme.role(role, &[]).await.unwrap();
+    }
+    run(&["role", "create", "cashier", "--inherits", "pays", "--inherits", "base"]).await;
+    run(&["role", "assign", "held", "--to", "ann"]).await;
+    for role in ["pays", "base", "held"] {
+        let said = told(&["role", "update", role, "--inherits", "heir"]).await;
+        assert!(said.contains("two people move money"), "{role}: {said}");
+    }
+    // Who may not give roles gives none this way.
+    let edited = run(&["role", "update", "held", "--grant", "role.list,role.update,role.create=*"]).await;
+    assert_eq!(edited["inherits"], json!(["agent"]), "{edited}");
+    let widen = || aesp(&world.host, &ann, &["role", "update", "held", "--inherits", "auditor"]);
+    fails(widen()).await;
+    run(&["role", "update", "held", "--grant", "role.*=*"]).await;
+    json_of(widen()).await.unwrap();
+    world.acme.role("use.echo", &["tool:echo"]).await.unwrap();
+    assert!(told(&["role", "update", "use.echo", "--no-grants"]).await.contains("gives that tool"));
     let listed = run(&["role", "separations"]).await;
     assert_eq!(listed["separations"][0]["roles"], json!(["pays", "signs"]), "{listed}");
     assert!(listed["conflicts"].as_array().is_none_or(Vec::is_empty), "{listed}");

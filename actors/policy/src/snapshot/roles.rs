@@ -5,11 +5,12 @@ use std::{
     sync::Arc,
 };
 
+use aesp_proto::{PrincipalId, Timestamp};
 use cedar_policy::EntityUid;
 
 use super::{Snapshot, parallel};
 use crate::{
-    Error, Role,
+    Error, Role, Separation,
     schema::{uid, vocabulary},
 };
 
@@ -28,6 +29,10 @@ pub(crate) struct RoleName {
 }
 
 impl CompiledRole {
+    fn names(&self) -> impl Iterator<Item = &str> {
+        self.closure.iter().map(|role| &*role.name)
+    }
+
     /// Adds the role and all that it inherits from, each once.
     pub(super) fn join<'a>(&'a self, found: &mut Vec<&'a RoleName>) {
         for member in &self.closure {
@@ -39,6 +44,33 @@ impl CompiledRole {
 }
 
 impl Snapshot {
+    /// Checks that no role and no principal would break a separation that it keeps now, were this the role of its name. Looks at
+    /// every principal: not for an async thread.
+    ///
+    /// # Errors
+    /// [`Error::Separated`]; [`Error::Invalid`], [`Error::NoSuchRole`] or [`Error::Cycle`] for the role itself.
+    pub fn check_edit(&self, role: &Role, now: Timestamp) -> Result<(), Error> {
+        role.check()?;
+        if self.separations.is_empty() {
+            return Ok(());
+        }
+        let mut then = self.clone();
+        then.change_roles(vec![role.clone()], &[])?;
+        let nobody = PrincipalId::from_bytes([0; 16]);
+        for after in then.roles.values() {
+            let before = self.roles.get(&after.role.name).into_iter().flat_map(|before| before.names());
+            still_apart(&self.separations, nobody, &before.collect(), &after.names().collect())?;
+        }
+        for &who in self.assignments.keys().chain(self.subjects.keys()) {
+            still_apart(&self.separations, who, &self.every_name(who, now), &then.every_name(who, now))?;
+        }
+        Ok(())
+    }
+
+    fn every_name(&self, principal: PrincipalId, now: Timestamp) -> BTreeSet<&str> {
+        self.every(principal, now).flat_map(|given| given.role.names()).collect()
+    }
+
     /// Puts roles in the place of those of their names, and takes others out.
     pub(super) fn change_roles(&mut self, put: Vec<Role>, gone: &[String]) -> Result<(), Error> {
         let mut replaced = HashSet::new();
@@ -67,6 +99,20 @@ impl Snapshot {
         }
         Ok(())
     }
+}
+
+/// Checks that the roles `after` break no separation that those `before` kept.
+fn still_apart(
+    separations: &[Separation],
+    who: PrincipalId,
+    before: &BTreeSet<&str>,
+    after: &BTreeSet<&str>,
+) -> Result<(), Error> {
+    if after.is_subset(before) {
+        return Ok(());
+    }
+    let mut kept = separations.iter().filter(|separation| separation.broken(who, before).is_none());
+    kept.find_map(|separation| separation.broken(who, after)).map_or(Ok(()), |conflict| Err(conflict.into()))
 }
 
 /// Returns the role's name and the names of all that it inherits from.

@@ -322,3 +322,33 @@ async fn roles_and_policies_together_have_at_most_so_many_rules() {
     in_tx!(store, |tx| delete_role(tx, tenant(), "r7", NOW).await).expect("deleted");
     create(&store, 1, linked).await.expect("there is room again");
 }
+
+#[tokio::test]
+async fn an_edited_role_reaches_its_heirs_unless_another_was_first_or_a_circle_closes() {
+    let store = store().await;
+    let before = role("base", &[], &[(&["tool.invoke"], &["tool:old"])]);
+    let after = role("base", &["other"], &[(&["tool.invoke"], &["tool:new"])]);
+    let other = role("other", &[], &[(&["tool.invoke"], &["tool:inherited"])]);
+    for made in [before.clone(), other, role("child", &["base"], &[]), role("heir", &["child"], &[])] {
+        in_tx!(store, [made], |tx| create_role(tx, tenant(), &made).await).expect("created");
+    }
+    in_tx!(store, |tx| assign_role(tx, tenant(), principal(1), "heir", Terms::default()).await)
+        .expect("assigned");
+    let last = load(&store).await;
+    let to = |after: Role| crate::RoleEdit { before: before.clone(), after };
+    let apply = async |edit: crate::RoleEdit| in_tx!(store, [edit], |tx| edit.apply(tx, tenant()).await);
+    for parent in ["base", "heir"] {
+        assert!(matches!(apply(to(role("base", &[parent], &[]))).await, Err(Error::Cycle(_))));
+    }
+    assert!(matches!(apply(to(role("base", &["none"], &[]))).await, Err(Error::NoSuchRole(_))));
+    assert!(matches!(apply(to(role("agent", &[], &[]))).await, Err(Error::BuiltIn(_))));
+
+    let edit = to(after);
+    let concerned = in_tx!(store, [edit], |tx| edit.concerns(tx, tenant()).await);
+    assert_eq!(concerned.expect("read"), ["base", "other", "child", "heir"]);
+    apply(edit).await.expect("changed");
+    assert!(matches!(apply(to(role("base", &[], &[]))).await, Err(Error::RoleChanged(_))));
+    let next = reload(&store, &last).await;
+    let may = |name| matches!(invoke(&next, 1, name, &PolicyArguments::new()), Decision::Permit(_));
+    assert_eq!(["old", "new", "inherited"].map(may), [false, true, true]);
+}

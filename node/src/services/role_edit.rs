@@ -1,0 +1,68 @@
+//! Changing a role. That makes a role and gives it to all who had the old one, so what holds for either holds here.
+
+use std::sync::Arc;
+
+use aesp_call::Granted;
+use aesp_governance::Sort;
+use aesp_policy::RoleEdit;
+use aesp_proto::{Error, TenantId, v1};
+use aesp_storage::Transaction;
+use serde_json::json;
+
+use super::{Context, aside, governed};
+
+/// Changes a role, and returns it when it holds on every node.
+pub(super) async fn update(
+    context: &Context,
+    granted: &Granted,
+    asked: v1::UpdateRoleRequest,
+) -> Result<v1::Role, Error> {
+    let tenant = granted.tenant();
+    context.access.permit_tenant(granted.caller(), "role.create", tenant).await?;
+    context.access.permit_tenant(granted.caller(), "role.assign", tenant).await?;
+    let edit = Arc::new(context.checked(granted, "role", read(asked)).await?);
+    let (wire, resource) = (edit.after.to_wire(tenant), format!("role:{}", edit.after.name));
+    // Who gets a second role at this very moment has neither: the snapshot sees to that.
+    let view = context.views.get(tenant).await?;
+    let (role, now) = (edit.after.clone(), context.clock.now());
+    let apart = aside::compute(move || view.policy.check_edit(&role, now)).await;
+    context.checked(granted, &resource, apart).await?;
+    let shown = Arc::clone(&edit);
+    let changed = context.governed(
+        granted,
+        resource,
+        move |tx| {
+            let edit = Arc::clone(&shown);
+            Box::pin(async move { wanted(tx, tenant, &edit).await })
+        },
+        move |tx| {
+            let edit = Arc::clone(&edit);
+            Box::pin(async move { Ok(edit.apply(tx, tenant).await?) })
+        },
+    );
+    changed.await?;
+    Ok(wire)
+}
+
+fn read(asked: v1::UpdateRoleRequest) -> Result<RoleEdit, Error> {
+    let (Some(before), Some(after)) = (asked.expected, asked.role) else {
+        return Err(Error::invalid("role or expected is missing"));
+    };
+    // Its owners agreed to the tool, and to nothing else.
+    if aesp_governance::is_role_of_tool(&after.name) {
+        return Err(Error::invalid("a role use.TOOL gives that tool and can't be changed")
+            .remedy("create a role of your own"));
+    }
+    Ok(RoleEdit { before: before.into(), after: after.into() })
+}
+
+/// Returns the approvals that the edit needs, each for exactly this edit.
+async fn wanted(tx: &Transaction, tenant: TenantId, edit: &RoleEdit) -> Result<governed::Wanted, Error> {
+    let concerned = edit.concerns(tx, tenant).await?;
+    let guarded = aesp_governance::guarded_roles(tx, tenant, concerned).await?;
+    let wanted = guarded.iter().map(|role| {
+        let content = json!({ "before": edit.before, "after": edit.after, "concerns": role });
+        governed::change(Sort::Role, role, format!("change of {} ({role})", edit.after.name), content)
+    });
+    Ok(wanted.collect())
+}
