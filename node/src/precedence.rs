@@ -18,10 +18,9 @@ use tokio::{
     time::{Instant, sleep_until, timeout},
 };
 
-/// Between two logins beside calls, with one core.
-const PAUSE: Duration = Duration::from_millis(40);
 /// After so long without a call logins have the node. Longer than a slow commit, during which no call is dispatched.
 const QUIET: Duration = Duration::from_millis(50);
+const TIMER_STEP: Duration = Duration::from_millis(2);
 /// How long a login waits for its turn.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// How many tenants, and how many addresses, are told apart.
@@ -42,9 +41,13 @@ pub(crate) struct Precedence {
 type Queues<K> = Cache<K, Arc<Queue<()>>>;
 
 impl Precedence {
-    pub(crate) fn of_calls_to(runtimes: Runtimes) -> Self {
+    /// Beside calls, `per_core` logins begin in a second for each core.
+    pub(crate) fn of_calls_to(runtimes: Runtimes, per_core: u32) -> Self {
         let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
-        Self::new(move || runtimes.dispatched(), PAUSE / u32::try_from(cores).unwrap_or(1))
+        Self::new(
+            move || runtimes.dispatched(),
+            Duration::from_secs(1) / per_core / u32::try_from(cores).unwrap_or(1),
+        )
     }
 
     fn new(calls: impl Fn() -> u64 + Send + Sync + 'static, pause: Duration) -> Self {
@@ -73,8 +76,11 @@ impl Precedence {
             let _first_of_tenant = tenant.lock().await;
             let mut next = self.next_turn.lock().await;
             if self.calls_are_made() {
-                sleep_until(*next).await;
-                *next = (*next + self.pause).max(Instant::now());
+                if *next > Instant::now() {
+                    sleep_until(*next).await;
+                }
+                // Timers are late, which is made up for: the pause may be shorter than their step.
+                *next = (*next + self.pause).max(Instant::now() - TIMER_STEP);
             }
         };
         timeout(PATIENCE, turn).await.map_err(|_| {
@@ -113,6 +119,8 @@ mod tests {
     use tokio::time::sleep;
 
     use super::*;
+
+    const PAUSE: Duration = Duration::from_millis(40);
 
     /// Has a call made each millisecond, for so long.
     fn beside_calls(lasting: Duration) -> Precedence {

@@ -296,7 +296,7 @@ pub(crate) async fn assemble(
         alerts,
         federation,
         directories,
-        precedence: Arc::new(Precedence::of_calls_to(runtimes.clone())),
+        precedence: Arc::new(Precedence::of_calls_to(runtimes.clone(), config.limits.logins_beside_calls)),
         door: Arc::new(Door::new(config, &registry, Arc::clone(&clock), entropy.clone())?),
         pki,
         security_tests: Arc::new(config.security_tests.clone()),

@@ -242,6 +242,8 @@ pub struct Limits {
     pub connection_age_seconds: u32,
     /// Tool calls at once on the node.
     pub calls_in_flight: u32,
+    /// Logins of people that begin in a second, for each core, while the node dispatches calls.
+    pub logins_beside_calls: u32,
     /// How long an orderly shutdown waits for running calls.
     pub drain_seconds: u32,
 }
@@ -255,6 +257,7 @@ impl Default for Limits {
             streams_per_connection: 4_096,
             connection_age_seconds: 24 * 3_600,
             calls_in_flight: 20_000,
+            logins_beside_calls: 25,
             drain_seconds: 30,
         }
     }

@@ -31,6 +31,7 @@ pub(super) fn validate(mut config: Config, loaded: &Loaded) -> Result<Config, Er
     check.range("limits.streams_per_connection", limits.streams_per_connection, 1..=1_000_000)?;
     check.range("limits.connection_age_seconds", limits.connection_age_seconds, 10..=30 * 86_400)?;
     check.range("limits.calls_in_flight", limits.calls_in_flight, 1..=10_000_000)?;
+    check.range("limits.logins_beside_calls", limits.logins_beside_calls, 1..=100_000)?;
     check.range("limits.drain_seconds", limits.drain_seconds, 0..=3_600)?;
     if let Err(error) = EnvFilter::try_new(&config.log.level) {
         return check.invalid(
