@@ -13,7 +13,7 @@ use data_encoding::BASE64;
 use prost::Message;
 
 use crate::{
-    Error, Event,
+    Error,
     batch::{self, Link},
     draft::Draft,
     feed,
@@ -164,16 +164,17 @@ impl<'a> Growth<'a> {
     async fn add(&mut self, tx: &Transaction, drafts: &[Draft]) -> Result<Option<Written>, Refusal> {
         let mut last = None;
         for draft in drafts {
-            let event = &draft.event;
             let (writer, timestamp) = (self.batch.chains.writer, self.timestamp);
-            let chain = self.chain(tx, event.tenant).await?;
+            let chain = self.chain(tx, draft.event.tenant).await?;
             let grown = &mut self.chains[chain];
             let index =
                 u16::try_from(grown.leaves.len()).ok().filter(|index| usize::from(*index) < MAX_EVENTS);
             let index = index.ok_or(Refusal::Event(Error::TooManyEvents(grown.leaves.len())))?;
             let place = Place { writer, sequence: grown.link.next_sequence + u64::from(index), timestamp };
-            let keys = grown.key(tx, event, timestamp).await?;
-            let leaf = draft.leaf(place, keys).map_err(Refusal::Event)?;
+            let keys = grown.key(tx, draft, timestamp).await?;
+            let leaf = draft
+                .leaf(place, keys.as_ref().map(|(keys, key)| (*keys, &**key)))
+                .map_err(Refusal::Event)?;
             let size = leaf.len();
             grown.leaves.push(leaf_hash(&leaf));
             tx.set_versionstamped_key(&grown.prefix, &index.to_be_bytes(), &leaf).map_err(
@@ -245,20 +246,19 @@ impl<'a> Growth<'a> {
 }
 
 impl Grown {
-    /// Returns what seals the event's details. An event without details needs no key, so that the end of a tenant whose keys are
-    /// destroyed can still be recorded.
+    /// Returns what seals the event's details, if it has any.
     async fn key(
         &self,
         tx: &Transaction,
-        event: &Event,
+        draft: &Draft,
         at: Timestamp,
     ) -> Result<Option<(&TenantKeys, Arc<AuditKey>)>, Refusal> {
-        if event.details.is_empty() {
+        if !draft.needs_key() {
             return Ok(None);
         }
         let (keys, rules) = self.keys.as_ref().map_err(|error| Refusal::Event(error.clone().into()))?;
-        let period = rules.period_of(event, at);
-        let key = tx.audit_sealer(self.tenant, period, retention::subject_of(event)).await;
+        let period = rules.period_of(&draft.event, at);
+        let key = tx.audit_sealer(self.tenant, period, draft.subject).await;
         match key {
             Ok(key) => Ok(Some((keys, key))),
             Err(error) if concerns_all(&error) => Err(Refusal::Store(error)),

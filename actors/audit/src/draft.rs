@@ -5,53 +5,66 @@
 
 use std::sync::Arc;
 
-use aesp_proto::Timestamp;
+use aesp_proto::{PrincipalId, Timestamp};
 use aesp_storage::{AuditKey, Store, TenantKeys};
 
 use crate::{
-    Error, Event,
+    Details, Error, Event,
     leaf::{self, Place},
     retention::{self, RetentionPolicy},
 };
 
 /// An event on its way to the writer.
 pub(crate) struct Draft {
+    /// Without its details once they are sealed: arguments and results don't wait in the queue.
     pub(crate) event: Event,
+    /// Whom it is about.
+    pub(crate) subject: Option<PrincipalId>,
     sealed: Option<(Arc<AuditKey>, Vec<u8>)>,
 }
 
 impl Draft {
-    /// Seals the event if its key is in memory. Whatever fails here, the writer tries again and reports.
-    pub(crate) fn sealed_ahead(event: Event, store: &Store, now: Timestamp) -> Self {
-        let seal = || {
-            let keys = store.last_tenant_keys(event.tenant)?;
-            let period = keys.remembered::<RetentionPolicy>()?.period_of(&event, now);
-            let key = keys.last_audit_sealer(period, retention::subject_of(&event))?;
-            let sealed = leaf::seal(&event, &keys, &key).ok()?;
-            Some((key, sealed))
-        };
-        Self { sealed: if event.details.is_empty() { None } else { seal() }, event }
+    /// Seals the details if their key is in memory. Whatever fails here, the writer tries again and reports.
+    pub(crate) fn seal_ahead(&mut self, store: &Store, now: Timestamp) {
+        if self.needs_key()
+            && let Some(keys) = store.last_tenant_keys(self.event.tenant)
+            && let Some(rules) = keys.remembered::<RetentionPolicy>()
+            && let Some(key) = keys.last_audit_sealer(rules.period_of(&self.event, now), self.subject)
+            && let Ok(sealed) = leaf::seal(&self.event, &keys, &key)
+        {
+            self.sealed = Some((key, sealed));
+            self.event.details = Details::default();
+        }
     }
 
-    /// Returns the leaf, its details sealed under the key that the batch's transaction has found; an event without details has none.
+    /// An event without details needs none, so that the end of a tenant whose keys are destroyed can still be recorded.
+    pub(crate) fn needs_key(&self) -> bool {
+        self.sealed.is_some() || !self.event.details.is_empty()
+    }
+
+    /// Returns the leaf, its details sealed under the key that the batch's transaction has found.
     pub(crate) fn leaf(
         &self,
         place: Place,
-        keys: Option<(&TenantKeys, Arc<AuditKey>)>,
+        keys: Option<(&TenantKeys, &AuditKey)>,
     ) -> Result<Vec<u8>, Error> {
-        let Some((keys, key)) = keys else { return leaf::encode(&self.event, place, &[], &[]) };
-        match &self.sealed {
+        let event = &self.event;
+        let Some((keys, key)) = keys else { return leaf::encode(event, place, &[], &[]) };
+        let sealed = match &self.sealed {
+            Some((used, sealed)) if used.id() == key.id() => sealed,
             // INVARIANT: nothing is written under a key that was destroyed, or whose period has ended, since the event was sealed.
-            Some((used, sealed)) if used.id() == key.id() => {
-                leaf::encode(&self.event, place, sealed, key.id())
+            Some((used, sealed)) => {
+                let bound_to = leaf::sealed_aad(&event.id, &event.tenant);
+                &key.seal(&bound_to, &used.open(&bound_to, sealed)?)?
             }
-            _ => leaf::encode(&self.event, place, &leaf::seal(&self.event, keys, &key)?, key.id()),
-        }
+            None => &leaf::seal(event, keys, key)?,
+        };
+        leaf::encode(event, place, sealed, key.id())
     }
 }
 
 impl From<Event> for Draft {
     fn from(event: Event) -> Self {
-        Self { event, sealed: None }
+        Self { subject: retention::subject_of(&event), event, sealed: None }
     }
 }

@@ -235,7 +235,11 @@ impl Recorder {
     /// Seals the events. The caller keeps them until they are written, so that it frees them, too, and not the writer.
     fn drafts(&self, events: Vec<Event>) -> Drafts {
         let now = self.inner.clock.now();
-        events.into_iter().map(|event| Draft::sealed_ahead(event, &self.inner.store, now)).collect()
+        let seal = |mut draft: Draft| {
+            draft.seal_ahead(&self.inner.store, now);
+            draft
+        };
+        events.into_iter().map(Draft::from).map(seal).collect()
     }
 
     fn push(&self, tenant: TenantId, unit: Arc<dyn Unit>) -> Result<(), Error> {

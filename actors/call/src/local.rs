@@ -203,7 +203,7 @@ impl Calls {
         let recorded = self
             .recorder()
             .record_with_receipt(tenant, vec![event], move |tx| {
-                let (name, outcome, event) = (invocation.as_str().to_owned(), outcome.clone(), event.clone());
+                let (name, outcome) = (invocation.as_str().to_owned(), outcome.clone());
                 Box::pin(async move {
                     aesp_session::resolve(tx, fence, (tenant, session), &name, outcome, now).await?;
                     Ok::<_, Error>(())

@@ -139,3 +139,21 @@ async fn an_acknowledged_event_that_the_log_lost_is_named_by_its_receipt() {
     assert!(verify(world.export(tenant).await.as_slice(), &[]).is_err());
     assert!(!world.has(&receipts[1]).await && world.has(&receipts[0]).await);
 }
+
+#[tokio::test]
+async fn an_event_whose_key_is_replaced_while_it_waits_is_written_under_the_new_one() {
+    let world = World::new(9).await;
+    let tenant = world.tenant().await;
+    let append = || world.recorder.append_with_receipt(world.event(tenant, "call"));
+    let key_of = |receipt: Result<Receipt, Error>| world.shown(&receipt.unwrap()).leaf.sealed_key_id;
+    let old = key_of(append().await);
+    assert_eq!(key_of(append().await), old);
+
+    // On this one thread the writer takes nothing before the test waits.
+    let mut waiting = Box::pin(append());
+    assert!(futures::poll!(&mut waiting).is_pending());
+    world.clock.set(Timestamp(1_710_000_000_000));
+    assert_ne!(key_of(waiting.await), old);
+    let page = aesp_audit::query(&world.store, &aesp_audit::Query::new(tenant)).await.unwrap();
+    assert_eq!(page.events.iter().map(|event| &*event.reason).collect::<Vec<_>>(), ["because"; 3]);
+}
