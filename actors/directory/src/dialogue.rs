@@ -17,6 +17,8 @@ use crate::{
 
 /// Source: RFC 4511 §4.1.1.
 const MAX_ID: u32 = 0x7fff_ffff;
+/// What a message counts for at least: a short one takes more memory than it has bytes.
+const MIN_COUNTED_BYTES: usize = 512;
 
 pub(crate) struct Dialogue<S> {
     stream: S,
@@ -36,9 +38,12 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Dialogue<S> {
         self.stream.write_all(&bytes).await.map_err(broken)?;
         self.stream.flush().await.map_err(broken)?;
         let closed = || Failure::new(Cause::Unreachable, "it has closed the connection");
-        let mut entries = Vec::new();
+        let too_long = || Failure::new(Cause::Garbled, "its answer is too long");
+        let (mut entries, mut room) = (Vec::new(), wire::MAX_BYTES);
         loop {
             let message = wire::message(&mut self.stream).await.map_err(broken)?.ok_or_else(closed)?;
+            // A server need not heed the limit of a search.
+            room = room.checked_sub(message.len().max(MIN_COUNTED_BYTES)).ok_or_else(too_long)?;
             match Answer::read(&message).ok_or_else(garbled)? {
                 // RFC 4511 §4.4.1: the notice of disconnection.
                 (0, _) => return Err(closed()),
@@ -100,6 +105,15 @@ mod tests {
         let reset = [element(4, ber::PASSWORD_POLICY.as_bytes()), element(4, &[0x30, 3, 0x81, 1, 2])];
         let reset = element(0xa0, &element(0x30, &reset.concat()));
         assert_eq!(heard(1, 0x61, &[0], &reset).await, Some(Verdict::Wrong(Refusal::PasswordExpired)));
+    }
+
+    #[tokio::test]
+    async fn an_answer_without_end_is_given_up() {
+        let entry = element(0x30, &[element(2, &[1]), element(0x64, &element(4, b"n"))].concat());
+        let answer = entry.repeat(wire::MAX_BYTES / MIN_COUNTED_BYTES + 1);
+        let mut dialogue = Dialogue::new(tokio::io::join(answer.as_slice(), tokio::io::sink()));
+        let failure = dialogue.ask(Request::external_bind()).await.unwrap_err();
+        assert!(failure.why.contains("too long"), "{failure}");
     }
 
     #[tokio::test]

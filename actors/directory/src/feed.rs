@@ -70,7 +70,9 @@ pub(crate) async fn follow(
                 why = failure.why,
                 "a directory does not tell of changes: it is read whole again and again"
             );
-            poll(pool.reader().await?, &pool.settings, news).await
+            // A page of large groups may be longer than a dialogue takes.
+            let (connection, _) = pool.reader().await?.share().await?;
+            poll(connection, &pool.settings, news).await
         }
         told => told,
     }

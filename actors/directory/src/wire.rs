@@ -15,7 +15,7 @@ use tokio_rustls::{TlsConnector, client::TlsStream};
 use crate::Server;
 
 /// The longest message; a group with half a million members has less.
-const MAX_BYTES: usize = 64 << 20;
+pub(crate) const MAX_BYTES: usize = 64 << 20;
 /// What lies within what; a search has less than ten.
 const MAX_DEPTH: usize = 32;
 /// Has a server begin TLS.
