@@ -26,8 +26,11 @@ class Pki:
         self.authority = trustme.CA()
         self.ca = folder / "ca.pem"
         self.authority.cert_pem.write_to_path(self.ca)
-        leaf = self.authority.issue_cert("worker-1.example")
         self.certificate, self.key = folder / "client.pem", folder / "client.key"
+        self.renew("worker-1.example")
+
+    def renew(self, name):
+        leaf = self.authority.issue_cert(name)
         leaf.cert_chain_pems[0].write_to_path(self.certificate)
         leaf.private_key_pem.write_to_path(self.key)
 
@@ -57,6 +60,7 @@ class Stub:
         self.token_life = 3600
         self.runtimes = asyncio.Queue()
         self.seen = set()
+        self.shown = []
         self.server = None
         self.url = ""
 
@@ -103,6 +107,7 @@ class Stub:
 
     async def hear(self, method, context, what):
         token = dict(context.invocation_metadata()).get("authorization", "")
+        self.shown = list(context.peer_identities() or ())
         self.heard[method].append((token, what))
         if self.refusals[method]:
             await refuse(context, self.refusals[method].popleft())

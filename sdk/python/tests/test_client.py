@@ -225,3 +225,16 @@ async def test_a_program_without_a_loop_blocks(pki, nodes):
 
     # Several threads share the client's loop, beside the one that the stub runs on.
     await asyncio.gather(asyncio.to_thread(program), asyncio.to_thread(program))
+
+
+async def test_a_renewed_certificate_is_shown_once_its_key_is_there(pki, nodes, monkeypatch):
+    monkeypatch.setattr("aesp._tls.LOOK", 0)
+    (node,) = await nodes(certificates=True)
+    async with Client(node.url, **pki.identity) as agent:
+        session = await agent.resume("ses_1")
+        old = pki.key.read_bytes()
+        pki.renew("renewed.example")
+        for key, shown in ((old, b"worker-1.example"), (pki.key.read_bytes(), b"renewed.example")):
+            pki.key.write_bytes(key)
+            await session.call("echo")
+            assert node.shown == [shown]

@@ -399,3 +399,16 @@ def test_an_incomplete_description_says_what_is_missing(pki, monkeypatch):
 def test_certificates_come_from_files(tmp_path):
     with pytest.raises(AespError, match="can't be used"):
         Runtime("worker", endpoints=["localhost"], **{**Pki(tmp_path).identity, "key": tmp_path / "none"})
+
+
+async def test_with_a_renewed_certificate_it_connects_anew_before_it_leaves(pki, nodes):
+    (stub,) = await nodes(certificates=True)
+    async with running(pki, (stub,)):
+        old = await stub.runtime()
+        await old.welcome()
+        pki.renew("renewed.example")
+        new = await stub.runtime()
+        old.call(1, "echo", {"text": "old"})
+        assert (await old.result()).content == "old"
+        await new.welcome()
+        await old.expect("draining")

@@ -24,7 +24,7 @@ import {
 
 import type { Endpoint } from "./endpoint.js";
 import { AespError } from "./error.js";
-import type { Tls } from "./tls.js";
+import { LOOK_MS, type Tls } from "./tls.js";
 
 const MAX_MESSAGE_BYTES = 32 << 20;
 
@@ -171,6 +171,8 @@ function unreachable(endpoint: Endpoint, reason: string, cause?: unknown): AespE
 /** The nodes of one Host. */
 export class Pool {
   #preferred = 0;
+  #shown: string | undefined;
+  #lookedAt = 0;
   #current: Connection | undefined;
   #opening: Promise<Connection> | undefined;
 
@@ -190,15 +192,25 @@ export class Pool {
    * same attempt and share its failure.
    */
   async connection(): Promise<Connection> {
-    if (this.#current?.isLive) return this.#current;
+    if (this.#current?.isLive && !this.#isRenewed()) return this.#current;
+    const old = this.#current;
+    this.#current = undefined;
     this.#opening ??= this.#open().finally(() => {
+      // Not before: whoever was just handed it has yet to begin its request.
+      old?.close();
       this.#opening = undefined;
     });
     return this.#opening;
   }
 
+  #isRenewed(): boolean {
+    if (!this.tls.hasIdentity || this.#opening || performance.now() - this.#lookedAt < LOOK_MS) return false;
+    this.#lookedAt = performance.now();
+    return this.tls.isReplaced(this.#shown);
+  }
+
   async #open(): Promise<Connection> {
-    this.close();
+    this.#shown = this.tls.shown();
     let last: unknown;
     const first = this.#preferred;
     for (let step = 0; step < this.size; step++) {

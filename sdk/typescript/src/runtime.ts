@@ -10,7 +10,7 @@ import { Link } from "./link.js";
 import { backoff } from "./retry.js";
 import { Shared } from "./shared.js";
 import type { RuntimeStatus } from "./status.js";
-import { Tls, type TlsFiles } from "./tls.js";
+import { LOOK_MS, Tls, type TlsFiles } from "./tls.js";
 import type { Tool } from "./tool.js";
 import { VERSION } from "./version.js";
 
@@ -18,6 +18,7 @@ const PROTOCOL_VERSION = "1.0";
 const MAX_CONCURRENCY = 4096;
 const RECONNECT_BASE_MS = 100;
 const RECONNECT_LONGEST_MS = 10_000;
+const REPLACED = Symbol("the certificate was replaced");
 
 /** Refusals that time may cure, though the same request would be refused again. */
 const PASSING: ReadonlySet<Code> = new Set(["INTERNAL_ERROR", "DEADLINE_EXCEEDED"]);
@@ -157,9 +158,10 @@ export class Runtime {
     while (!this.#isDrained) {
       const endpoint = this.#endpoint;
       try {
+        const shown = this.#tls.shown();
         const link = await this.#connect(endpoint);
         const connectedAt = performance.now();
-        await this.#watch(link);
+        await this.#watch(link, shown);
         // A node that accepts and ends connections at once is no success.
         failures = performance.now() - connectedAt >= RECONNECT_LONGEST_MS ? 0 : failures + 1;
       } catch (error) {
@@ -203,11 +205,21 @@ export class Runtime {
     return link;
   }
 
-  /** Waits until the newest connection ends or is asked to leave, and chooses the node to connect to next. */
-  async #watch(link: Link): Promise<void> {
+  /** Waits until the newest connection ends, is asked to leave or has an old certificate, and chooses the node to connect to next. */
+  async #watch(link: Link, shown: string | undefined): Promise<void> {
     const several = this.#endpoints.length > 1;
-    const asked = await this.#unlessDrained(Promise.race([link.asked, link.ended.then(() => undefined)]));
+    let looking: NodeJS.Timeout | undefined;
+    const replaced = new Promise<typeof REPLACED>((resolve) => {
+      looking = setInterval(() => this.#tls.isReplaced(shown) && resolve(REPLACED), LOOK_MS);
+    });
+    const asked = await this.#unlessDrained(Promise.race([link.asked, link.ended.then(() => undefined), replaced]));
+    clearInterval(looking);
     if (this.#isDrained) return;
+    if (asked === REPLACED) {
+      // It serves until one with the new certificate does.
+      this.#departing.push(link);
+      return;
+    }
     if (several) this.#place++;
     if (asked !== undefined) {
       this.#shared.board.change({ lastError: `the Host asked the Runtime to leave: ${asked}` });

@@ -3,6 +3,9 @@ import { createSecureContext, type SecureContext } from "node:tls";
 
 import { AespError } from "./error.js";
 
+/** How often the file of the certificate is looked at. */
+export const LOOK_MS = 1_000;
+
 /** PEM files. What is not given is taken from AESP_CA, AESP_CLIENT_CERT and AESP_CLIENT_KEY. */
 export interface TlsFiles {
   /** The authority of the nodes' certificates. */
@@ -38,6 +41,27 @@ export class Tls {
 
   get hasIdentity(): boolean {
     return this.#files.certificate !== undefined;
+  }
+
+  /** Returns the certificate as it is now. Asked before connecting, so that no change is missed. */
+  shown(): string | undefined {
+    try {
+      return this.#files.certificate && readFileSync(this.#files.certificate, "latin1");
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Tells whether there is another certificate, and its key too. The Host closes a connection at the end of the one that it shows. */
+  isReplaced(shown: string | undefined): boolean {
+    const now = this.shown();
+    if (!now || now === shown) return false;
+    try {
+      this.context();
+      return true;
+    } catch {
+      return false;
+    }
   }
 
   /** Returns the settings of one connection: TLS 1.3 and nothing older. */

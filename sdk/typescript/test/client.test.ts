@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { status } from "@grpc/grpc-js";
 
+import { Pool } from "../src/connection.js";
+import { parseEndpoints } from "../src/endpoint.js";
 import { AespError, Client, type ClientOptions } from "../src/index.js";
+import { Tls } from "../src/tls.js";
 import { API_KEY, Pki, refusal, Stub } from "./stub.js";
 
 const pki = new Pki();
@@ -131,4 +134,18 @@ test("a token is renewed before it ends, and by the key when that is refused", {
     host.of("RefreshToken").map(({ what }) => what),
     ["first", "second"],
   );
+});
+
+test("a renewed certificate leads to one new connection", async (t) => {
+  const pool = new Pool(parseEndpoints([(await node()).url]), new Tls(pki.identity, true), 30_000);
+  t.after(() => pool.close());
+  let now = performance.now();
+  t.mock.method(performance, "now", () => now);
+  const old = await pool.connection();
+  pki.issue("client");
+  now += 2_000;
+  const renewed = await pool.connection();
+  assert(renewed !== old && !old.isLive);
+  now += 2_000;
+  assert.equal(await pool.connection(), renewed);
 });

@@ -190,3 +190,19 @@ test("chunks come in order, then the result", async () => {
   }
   assert.deepEqual(await host.result(), [1, '"done"']);
 });
+
+test("with a renewed certificate it connects anew before it leaves", { timeout: 60_000 }, async () => {
+  const own = new Pki();
+  const stub = await Stub.start(own);
+  stubs.push(stub);
+  start([stub], [], own.identity);
+  const old = await stub.runtime();
+  await old.welcome();
+  own.issue("client");
+  const renewed = await stub.runtime();
+  old.call(1, "echo");
+  assert.deepEqual(await old.result(), [1, "{}"]);
+  old.acknowledge(1);
+  await renewed.welcome();
+  await old.expect("draining");
+});

@@ -36,13 +36,15 @@ export class Pki {
   constructor() {
     const request = ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"];
     this.#openssl(...request, "-subj", "/CN=ca", "-keyout", "ca.key", "-out", "ca.pem");
-    for (const name of ["client", "server"]) {
-      writeFileSync(join(this.folder, "names"), "subjectAltName=DNS:localhost");
-      const key = ["req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", `/CN=${name}`];
-      this.#openssl(...key, "-keyout", `${name}.key`, "-out", `${name}.csr`);
-      const sign = ["x509", "-req", "-days", "1", "-CA", "ca.pem", "-CAkey", "ca.key", "-CAcreateserial", "-extfile", "names"];
-      this.#openssl(...sign, "-in", `${name}.csr`, "-out", `${name}.pem`);
-    }
+    for (const name of ["client", "server"]) this.issue(name);
+  }
+
+  issue(name: string): void {
+    writeFileSync(join(this.folder, "names"), "subjectAltName=DNS:localhost");
+    const key = ["req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", `/CN=${name}`];
+    this.#openssl(...key, "-keyout", `${name}.key`, "-out", `${name}.csr`);
+    const sign = ["x509", "-req", "-days", "1", "-CA", "ca.pem", "-CAkey", "ca.key", "-CAcreateserial", "-extfile", "names"];
+    this.#openssl(...sign, "-in", `${name}.csr`, "-out", `${name}.pem`);
   }
 
   get identity() {

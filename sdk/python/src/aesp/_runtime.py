@@ -14,7 +14,7 @@ from aesp._link import Link
 from aesp._retry import backoff
 from aesp._shared import Shared
 from aesp._status import RuntimeStatus
-from aesp._tls import StrPath, Tls
+from aesp._tls import Shown, StrPath, Tls
 from aesp._version import __version__
 from aesp.v1 import runtime_pb2 as wire
 
@@ -162,6 +162,7 @@ class Runtime:
         failures = refusals = 0
         while True:
             endpoint = self._endpoints[self._place % len(self._endpoints)]
+            shown = Shown(self._tls)
             try:
                 link, serving = await self._connect(endpoint)
             except AespError as refusal:
@@ -173,7 +174,7 @@ class Runtime:
                     raise
             else:
                 connected_at = monotonic()
-                await self._watch(link, serving)
+                await self._watch(link, serving, shown)
                 # A node that accepts and ends connections at once is no success.
                 failures = 0 if monotonic() - connected_at >= RECONNECT_LONGEST else failures + 1
             # Spreads the Runtimes of a lost node over time; backs off once every node has failed.
@@ -192,10 +193,18 @@ class Runtime:
         serving.add_done_callback(self._links.discard)
         return link, serving
 
-    async def _watch(self, link: Link, serving: asyncio.Task[AespError | None]) -> None:
-        """Waits until the newest connection ends or is asked to leave, and chooses the node to connect to next."""
-        waited: set[asyncio.Future[Any]] = {serving, link.asked}
-        await asyncio.wait(waited, return_when=asyncio.FIRST_COMPLETED)
+    async def _watch(self, link: Link, serving: asyncio.Task[AespError | None], shown: Shown) -> None:
+        """Waits until the newest connection ends, is asked to leave or has an old certificate, and chooses the node to connect to next."""
+        replaced = asyncio.create_task(shown.replaced())
+        waited: set[asyncio.Future[Any]] = {serving, link.asked, replaced}
+        try:
+            done, _ = await asyncio.wait(waited, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            replaced.cancel()
+        if done == {replaced}:
+            # It serves until one with the new certificate does.
+            self._departing.append(link)
+            return
         several = len(self._endpoints) > 1
         self._place += several
         if not serving.done():

@@ -1,9 +1,11 @@
 from __future__ import annotations
 
+import asyncio
 import os
 import ssl
 from dataclasses import dataclass
 from pathlib import Path
+from time import monotonic
 from typing import TypeAlias
 
 import grpc
@@ -11,6 +13,9 @@ import grpc
 from aesp._errors import AespError
 
 StrPath: TypeAlias = "str | os.PathLike[str]"
+
+# How often the file of the certificate is looked at, in seconds.
+LOOK = 1.0
 
 
 @dataclass(frozen=True)
@@ -59,6 +64,41 @@ class Tls:
         """Returns the same for gRPC."""
         certificate, key = (path.read_bytes() for path in self.identity) if self.identity else (None, None)
         return grpc.ssl_channel_credentials(self.ca.read_bytes(), private_key=key, certificate_chain=certificate)
+
+
+class Shown:
+    """The certificate that a connection shows, at whose end the Host closes it. Made before it, so that no change is missed."""
+
+    def __init__(self, tls: Tls) -> None:
+        self._tls = tls
+        self._content = self._read()
+        self._looked = monotonic()
+
+    def _read(self) -> bytes | None:
+        try:
+            return self._tls.identity[0].read_bytes() if self._tls.identity else None
+        except OSError:
+            return None
+
+    def is_replaced(self) -> bool:
+        """Tells whether there is another one, and its key too. Between two looks it says no."""
+        if not self._tls.identity or monotonic() - self._looked < LOOK:
+            return False
+        self._looked = monotonic()
+        if self._read() == self._content:
+            return False
+        try:
+            self._tls.context()
+        except AespError:
+            return False
+        return True
+
+    async def replaced(self) -> None:
+        """Waits until it is."""
+        while True:
+            await asyncio.sleep(LOOK / 2)
+            if self.is_replaced():
+                return
 
 
 def _no_password() -> str:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 import grpc
 
 from aesp._errors import AespError
+from aesp._tls import Shown
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -40,6 +41,8 @@ OPTIONS = (
 
 # How long a node has to say that it does not take our certificate.
 OBJECTION = 0.5
+# How long requests under way go on: at a node that can't serve, and under a certificate that was replaced.
+GRACE, GRACE_RENEWED = 60, 24 * 3600
 
 Answer = TypeVar("Answer", bound="Message")
 Answer_co = TypeVar("Answer_co", bound="Message", covariant=True)
@@ -134,6 +137,7 @@ class Pool:
         self._endpoints = endpoints
         self._tls = tls
         self._connect_timeout = connect_timeout
+        self._shown = Shown(tls)
         self._preferred = 0
         self._current: Connection | None = None
         self._opening: asyncio.Task[Connection] | None = None
@@ -150,7 +154,10 @@ class Pool:
         Those who ask meanwhile wait for the same attempt and share its failure.
         """
         if self._current and self._current.is_live:
-            return self._current
+            if not self._shown.is_replaced():
+                return self._current
+            self._close(self._current, GRACE_RENEWED)
+            self._current = None
         if self._opening is None:
             self._opening = asyncio.create_task(self._open())
             self._opening.add_done_callback(self._opened)
@@ -164,6 +171,7 @@ class Pool:
     async def _open(self) -> Connection:
         if self._current:
             self._close(self._current)
+        self._shown = Shown(self._tls)
         last: AespError | None = None
         first = self._preferred
         for step in range(self.size):
@@ -185,8 +193,8 @@ class Pool:
             self._preferred = (self._preferred + 1) % self.size
             self._close(connection)
 
-    def _close(self, connection: Connection) -> None:
-        closing = asyncio.create_task(connection.channel.close(grace=60))
+    def _close(self, connection: Connection, grace: float = GRACE) -> None:
+        closing = asyncio.create_task(connection.channel.close(grace))
         self._closing.add(closing)
         closing.add_done_callback(self._closing.discard)
 
