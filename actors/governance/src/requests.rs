@@ -57,7 +57,7 @@ impl Wish {
     }
 }
 
-/// Lets something be done that may need an approval: if it does, takes the approval for it.
+/// Lets something be done that may need an approval: if it does, takes the approval for it, and returns which.
 ///
 /// INVARIANT: called in the transaction that does it, so that one approval is for one time.
 ///
@@ -68,8 +68,8 @@ pub async fn require(
     tenant: TenantId,
     artifact: &Artifact,
     now: Timestamp,
-) -> Result<(), Error> {
-    let Some(demand) = demanded(tx, tenant, artifact, None).await? else { return Ok(()) };
+) -> Result<Option<ApprovalId>, Error> {
+    let Some(demand) = demanded(tx, tenant, artifact, None).await? else { return Ok(None) };
     check_tested(tx, tenant, artifact, &demand).await?;
     let mut approval = last(tx, tenant, artifact).await?.ok_or(Error::NotApproved)?;
     // What was approved by others than are demanded now is not approved.
@@ -77,7 +77,8 @@ pub async fn require(
         return Err(Error::NotApproved);
     }
     approval.take(now, &artifact.digest)?;
-    put(tx, tenant, &approval, now).await
+    put(tx, tenant, &approval, now).await?;
+    Ok(Some(approval.id))
 }
 
 /// Returns the draft of a contract that may need an approval to go into service. There is none if it is in service, or not there.

@@ -65,6 +65,9 @@ pub(crate) struct Context {
 /// What is done in a transaction. Behind a pointer, what runs it is compiled once and not for each closure.
 pub(super) type Body<T> = dyn for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync;
 
+/// What a record says beside its resource.
+pub(super) type Fields = Vec<(String, String)>;
+
 /// A request that the guard let through.
 pub(crate) struct Entry<T> {
     pub(crate) caller: Caller,
@@ -201,6 +204,31 @@ impl Context {
         F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync + 'static,
     {
         self.record(granted, resource, fields, Arc::new(body)).await
+    }
+
+    /// As [`Context::commit`], with fields in the record that only the transaction knows.
+    pub(super) async fn commit_noting<T, F>(
+        &self,
+        granted: &Granted,
+        resource: &str,
+        body: F,
+    ) -> Result<T, Error>
+    where
+        T: Send + 'static,
+        F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<(Fields, T), Error>> + Send + Sync + 'static,
+    {
+        let events = granted.changed(resource);
+        let recorded = self.recorder.record(move |tx| {
+            let (mut events, done) = (events.clone(), body(tx));
+            Box::pin(async move {
+                let (fields, value) = done.await?;
+                for event in &mut events {
+                    event.details.fields.extend_from_slice(&fields);
+                }
+                Ok::<_, Error>((value, events))
+            })
+        });
+        self.checked(granted, resource, recorded.await).await
     }
 
     async fn record<T: Send + 'static>(

@@ -7,7 +7,7 @@ use aesp_proto::{
     v1::{EventType, Outcome},
 };
 use aesp_storage::Transaction;
-use futures::future::BoxFuture;
+use futures::{FutureExt as _, future::BoxFuture};
 use serde_json::{Value, json};
 
 use super::{Context, context::Body};
@@ -33,20 +33,31 @@ impl Context {
         let (tenant, now) = (granted.tenant(), self.clock.now());
         let (wanted, body) = (Arc::new(wanted), Arc::new(body));
         let within = Arc::clone(&wanted);
-        let changed = self.change(granted, resource, move |tx| {
+        let changed = self.commit_noting(granted, &resource, move |tx| {
             let (wanted, body) = (Arc::clone(&within), Arc::clone(&body));
             Box::pin(async move {
+                let mut taken = Vec::<String>::new();
                 for (artifact, _) in wanted(tx).await? {
-                    aesp_governance::require(tx, tenant, &artifact, now).await?;
+                    if let Some(id) = aesp_governance::require(tx, tenant, &artifact, now).await? {
+                        taken.push(id.to_string());
+                    }
                 }
-                body(tx).await
+                let mut fields = Vec::new();
+                if !taken.is_empty() {
+                    fields.push(("approval_id".to_owned(), taken.join("; ")));
+                }
+                Ok((fields, body(tx).await?))
             })
         });
-        match changed.await {
+        match changed.boxed().await {
+            Ok(value) => {
+                self.apply(tenant).await?;
+                Ok(value)
+            }
             Err(error) if error.code() == ErrorCode::ApprovalRequired => {
                 Err(self.ask(granted, wanted).await?)
             }
-            other => other,
+            Err(error) => Err(error),
         }
     }
 

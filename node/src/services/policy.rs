@@ -122,7 +122,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let (id, tenant) = (TokenId::random(&self.0.entropy), granted.tenant());
         let tested = self.test(&granted, &resource, &proposal.text, &proposal.tests).await?;
         let failed_tests = tested.failed().to_vec();
-        let proposed = self.commit(&granted, &resource, move |tx| {
+        let proposed = self.0.commit_noting(&granted, &resource, move |tx| {
             let (proposal, tested) = (proposal.clone(), tested.clone());
             Box::pin(async move {
                 let (policy, version) =
@@ -244,7 +244,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             let kept = self.rollback_keeps_author(&granted, &named).await;
             self.0.checked(&granted, &resource, kept).await?;
         }
-        let rolled_back = self.commit(&granted, &resource, move |tx| {
+        let rolled_back = self.0.commit_noting(&granted, &resource, move |tx| {
             let named = named.clone();
             Box::pin(async move {
                 let before = aesp_policy::find_policy(tx, tenant, &named).await?;

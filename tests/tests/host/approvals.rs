@@ -45,6 +45,13 @@ async fn activate(world: &World, name: &str) -> Result<EnterpriseToolContract, E
     activated.map(tonic::Response::into_inner).map_err(|status| Error::from_status(&status))
 }
 
+/// Returns the newest record of a success.
+async fn last_done(world: &World, action: &str) -> v1::AuditEvent {
+    let (action, outcome) = (action.to_owned(), v1::Outcome::Success.into());
+    let query = v1::QueryEventsRequest { action, outcome, ..Default::default() };
+    world.acme.events(query).await.unwrap().remove(0)
+}
+
 /// Returns which request the refusal names.
 fn asked<T: std::fmt::Debug>(outcome: Result<T, Error>) -> String {
     refused(outcome, &[ErrorCode::ApprovalRequired]).told("approval_id").unwrap().to_owned()
@@ -145,6 +152,8 @@ async fn a_tool_goes_into_service_when_those_agreed_whom_the_workflow_names() {
     decide(&reviewer, &world.acme, &approval, approve).await.unwrap();
     assert_ne!(asked(inherit("auditor", "tenant-admin").await), approval, "it is another change");
     inherit("auditor", "boss").await.unwrap();
+    let edited = last_done(&world, "role.update").await.metadata;
+    assert_eq!(edited["approval_id"], approval);
 }
 
 #[tokio::test]
