@@ -1,15 +1,15 @@
 //! Changing a role. That makes a role and gives it to all who had the old one, so what holds for either holds here.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use aesp_call::Granted;
 use aesp_governance::Sort;
-use aesp_policy::RoleEdit;
-use aesp_proto::{Error, TenantId, v1};
+use aesp_policy::{Role, RoleEdit, Snapshot};
+use aesp_proto::{Error, ErrorCode, TenantId, v1};
 use aesp_storage::Transaction;
 use serde_json::json;
 
-use super::{Context, aside, governed};
+use super::{Context, aside, context::Fields, governed};
 
 /// Changes a role, and returns it when it holds on every node.
 pub(super) async fn update(
@@ -22,11 +22,16 @@ pub(super) async fn update(
     context.access.permit_tenant(granted.caller(), "role.assign", tenant).await?;
     let edit = Arc::new(context.checked(granted, "role", read(asked)).await?);
     let (wire, resource) = (edit.after.to_wire(tenant), format!("role:{}", edit.after.name));
+    let granted = &granted.clone().noting(difference(&edit));
     // Who gets a second role at this very moment has neither: the snapshot sees to that.
     let view = context.views.get(tenant).await?;
     let (role, now) = (edit.after.clone(), context.clock.now());
-    let apart = aside::compute(move || view.policy.check_edit(&role, now)).await;
-    context.checked(granted, &resource, apart).await?;
+    let then = aside::compute(move || {
+        view.policy.check_edit(&role, now)?;
+        view.policy.with_role(&role)
+    });
+    let kept = then.await.and_then(|then| keeps_author(context, granted, &then));
+    context.checked(granted, &resource, kept).await?;
     let shown = Arc::clone(&edit);
     let changed = context.governed(
         granted,
@@ -42,6 +47,31 @@ pub(super) async fn update(
     );
     changed.await?;
     Ok(wire)
+}
+
+/// Refuses a change that its author could not take back.
+fn keeps_author(context: &Context, granted: &Granted, then: &Snapshot) -> Result<(), Error> {
+    let needed = ["role.update", "role.create", "role.assign"];
+    // Operators of the platform have their rights from there.
+    if granted.caller().tenant() != granted.tenant()
+        || needed.into_iter().all(|action| context.would_keep(granted, action, then))
+    {
+        return Ok(());
+    }
+    Err(Error::new(ErrorCode::StateConflict, "this change would keep you from taking it back")
+        .remedy("keep role.update, role.create and role.assign, or have another administrator make it"))
+}
+
+/// Says for the record which inherited roles and grants come and go.
+fn difference(edit: &RoleEdit) -> Fields {
+    let (before, after) = (rights(&edit.before), rights(&edit.after));
+    let list = |rights: BTreeSet<String>| rights.into_iter().collect::<Vec<_>>().join("; ");
+    vec![("added".to_owned(), list(&after - &before)), ("removed".to_owned(), list(&before - &after))]
+}
+
+fn rights(role: &Role) -> BTreeSet<String> {
+    let grants = role.grants.iter().map(|it| format!("{}={}", it.actions.join(","), it.resources.join(",")));
+    role.inherits.iter().map(|parent| format!("role:{parent}")).chain(grants).collect()
 }
 
 fn read(asked: v1::UpdateRoleRequest) -> Result<RoleEdit, Error> {

@@ -154,6 +154,7 @@ async fn a_tool_goes_into_service_when_those_agreed_whom_the_workflow_names() {
     inherit("auditor", "boss").await.unwrap();
     let edited = last_done(&world, "role.update").await.metadata;
     assert_eq!(edited["approval_id"], approval);
+    assert_eq!([edited["added"].as_str(), edited["removed"].as_str()], ["role:boss", "role:auditor"]);
 }
 
 #[tokio::test]

@@ -43,6 +43,8 @@ async fn who_pays_does_not_sign_whichever_way_the_roles_come() {
     fails(widen()).await;
     run(&["role", "update", "held", "--grant", "role.*=*"]).await;
     json_of(widen()).await.unwrap();
+    let locked_out = fails(aesp(&world.host, &ann, &["role", "update", "held", "--no-grants"])).await;
+    assert!(locked_out.contains("keep you from taking it back"), "{locked_out}");
     world.acme.role("use.echo", &["tool:echo"]).await.unwrap();
     assert!(told(&["role", "update", "use.echo", "--no-grants"]).await.contains("gives that tool"));
     let listed = run(&["role", "separations"]).await;

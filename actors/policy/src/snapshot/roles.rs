@@ -10,7 +10,7 @@ use cedar_policy::EntityUid;
 
 use super::{Snapshot, parallel};
 use crate::{
-    Error, Role, Separation,
+    Error, Role, Separation, builtin,
     schema::{uid, vocabulary},
 };
 
@@ -54,8 +54,7 @@ impl Snapshot {
         if self.separations.is_empty() {
             return Ok(());
         }
-        let mut then = self.clone();
-        then.change_roles(vec![role.clone()], &[])?;
+        let then = self.with_role(role)?;
         let nobody = PrincipalId::from_bytes([0; 16]);
         for after in then.roles.values() {
             let before = self.roles.get(&after.role.name).into_iter().flat_map(|before| before.names());
@@ -65,6 +64,19 @@ impl Snapshot {
             still_apart(&self.separations, who, &self.every_name(who, now), &then.every_name(who, now))?;
         }
         Ok(())
+    }
+
+    /// Returns these rights as they would be, were this the role of its name.
+    ///
+    /// # Errors
+    /// [`Error::BuiltIn`], [`Error::Invalid`], [`Error::NoSuchRole`] or [`Error::Cycle`].
+    pub fn with_role(&self, role: &Role) -> Result<Self, Error> {
+        if builtin::find(self.tenant(), &role.name).is_some() {
+            return Err(Error::BuiltIn(role.name.clone()));
+        }
+        let mut then = self.clone();
+        then.change_roles(vec![role.clone()], &[])?;
+        Ok(then)
     }
 
     fn every_name(&self, principal: PrincipalId, now: Timestamp) -> BTreeSet<&str> {

@@ -7,7 +7,34 @@ use aesp_policy::{
 };
 use aesp_proto::{Error, ErrorCode, TokenId};
 
-use super::Policies;
+use super::{Context, Policies};
+
+impl Context {
+    /// Tells whether the author of a change could do something in the tenant under these rights.
+    pub(crate) fn would_keep(&self, granted: &Granted, action: &str, rights: &Snapshot) -> bool {
+        let caller = granted.caller();
+        let question = Question {
+            principal: caller.principal_id(),
+            principal_kind: caller.principal().kind.as_str_name().to_owned(),
+            tenant: caller.tenant(),
+            on_behalf_of: None,
+            action: action.into(),
+            resource: OwnedResource::Tenant(granted.tenant()),
+            now: self.clock.now(),
+            source_ip: caller.source().ip,
+            session: None,
+            depth: 0,
+            arguments: None,
+            history: None,
+            authentication: caller.proof().map(|proof| OwnedAuthentication {
+                at: proof.at,
+                acr: proof.acr.clone(),
+                amr: proof.amr.clone(),
+            }),
+        };
+        aesp_policy::authorize(rights, &self.entropy, &question.as_request()).verdict() == Verdict::Permit
+    }
+}
 
 impl Policies {
     /// Refuses a change that its author could not take back, once the policy says `text` to them; empty if it says nothing.
@@ -52,27 +79,7 @@ impl Policies {
     }
 
     fn may_activate(&self, granted: &Granted, rights: &Snapshot) -> bool {
-        let caller = granted.caller();
-        let question = Question {
-            principal: caller.principal_id(),
-            principal_kind: caller.principal().kind.as_str_name().to_owned(),
-            tenant: caller.tenant(),
-            on_behalf_of: None,
-            action: "policy.activate".into(),
-            resource: OwnedResource::Tenant(granted.tenant()),
-            now: self.0.clock.now(),
-            source_ip: caller.source().ip,
-            session: None,
-            depth: 0,
-            arguments: None,
-            history: None,
-            authentication: caller.proof().map(|proof| OwnedAuthentication {
-                at: proof.at,
-                acr: proof.acr.clone(),
-                amr: proof.amr.clone(),
-            }),
-        };
-        aesp_policy::authorize(rights, &self.0.entropy, &question.as_request()).verdict() == Verdict::Permit
+        self.0.would_keep(granted, "policy.activate", rights)
     }
 
     /// Refuses to leave out a stage where the tenant requires them. `missing` is the command that leads to it.
