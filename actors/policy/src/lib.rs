@@ -23,6 +23,7 @@ mod lifecycle;
 mod lint;
 mod managed;
 mod needs;
+mod obstacles;
 mod question;
 mod request;
 mod role;
@@ -59,6 +60,7 @@ pub use lifecycle::{
 };
 pub use lint::{Finding, Flaw, Known};
 pub use managed::{Change, Policy, PolicyVersion, Stage, Step};
+pub use obstacles::obstacles;
 pub use question::{OwnedAuthentication, OwnedResource, Question, Tool};
 pub use request::{Authentication, Context, Data, PolicyArguments, PolicyValue, Request, Resource};
 pub use role::{Grant, Role};

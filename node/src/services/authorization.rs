@@ -33,6 +33,18 @@ impl Authorization {
         principal: &Principal,
         asked: &AuthorizeActionRequest,
     ) -> Result<Decision, Error> {
+        Ok(self.examine(policy, view, principal, asked, false).await?.0)
+    }
+
+    /// As [`Authorization::decide`]; if it `quotes`, with the rules whose conditions stand in the way.
+    async fn examine(
+        &self,
+        policy: &Snapshot,
+        view: &View,
+        principal: &Principal,
+        asked: &AuthorizeActionRequest,
+        quotes: bool,
+    ) -> Result<(Decision, Vec<String>), Error> {
         let tenant = principal.tenant;
         let (action, resource) = (asked.action.as_str(), asked.resource.as_str());
         let tool = resource.strip_prefix("tool:").map(|named| named.split_once('@').unwrap_or((named, "")));
@@ -88,7 +100,9 @@ impl Authorization {
         };
         let decide = || aesp_policy::authorize(policy, &self.0.entropy, &question);
         self.0.calls.consult(policy, &inquiries, || drop(decide())).await;
-        Ok(decide())
+        let decision = decide();
+        let rules = if quotes { aesp_policy::obstacles(policy, &question, &decision) } else { Vec::new() };
+        Ok((decision, rules))
     }
 
     /// Reads what a session did, as far as it is stored.
@@ -115,8 +129,12 @@ impl Authorization {
         asked: &AuthorizeActionRequest,
     ) -> Result<AuthorizeActionResponse, Error> {
         let (principal, view) = self.0.principal(granted, &asked.principal_id).await?;
-        let decision = self.decide(&view.policy, &view, &principal, asked).await?;
+        let (caller, tenant) = (granted.caller(), granted.tenant());
+        let quotes =
+            self.0.access.would_permit(caller, "policy.read", tenant, Resource::Tenant(tenant)).await.is_ok();
+        let (decision, rules) = self.examine(&view.policy, &view, &principal, asked, quotes).await?;
         let mut changes = explanation::changes(&decision, asked);
+        changes.extend(rules);
         if let Some(then) = explanation::without_forbids(&decision, &view.policy) {
             let behind = explanation::changes(&self.decide(&then, &view, &principal, asked).await?, asked);
             changes.extend(behind.iter().map(|change| format!("without these policies, {change}")));
