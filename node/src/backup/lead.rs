@@ -68,22 +68,21 @@ impl Lead {
         while self.leads() {
             ticks.tick().await;
             let (now, every) = (self.context.clock.now(), self.watched.section.drill());
-            let mut late = None;
+            let mut age = None;
             self.watched.note(|seen| {
                 seen.drill_trouble = drill_trouble(seen.drill.as_ref(), every, now);
-                let age = seen.restorable_to.map(|(to, _)| now.since(to));
-                late = age.filter(|age| *age > self.late);
+                age = seen.restorable_to.map(|(to, _)| now.since(to));
                 let metrics = &self.watched.metrics;
                 metrics.age_seconds.set(age.unwrap_or_default().as_secs_f64());
                 metrics.drill_overdue.set(seen.drill_trouble.is_some().into());
             });
-            if let Some(age) = late {
-                let text = format!("the archive ends {} s ago", age.as_secs());
-                self.watched.note(|seen| {
-                    seen.trouble.entry("age").or_insert(text);
-                });
-            } else {
-                self.watched.note(|seen| drop(seen.trouble.remove("age")));
+            // On record like a failure, so that it alerts: backups can fall behind without any step of theirs failing.
+            match age {
+                Some(age) if age > self.late => {
+                    self.troubled("age", format!("the archive ends {} s ago", age.as_secs())).await;
+                }
+                Some(_) => self.well("age").await,
+                None => {}
             }
         }
     }
@@ -162,8 +161,12 @@ impl Lead {
 
     /// Notes a failure, and puts it on record when it is a new one.
     pub(super) async fn failed(&self, what: &'static str, error: &Error) {
-        self.watched.metrics.failures.with_label_values(&[what]).inc();
         let text = chain(error);
+        self.troubled(what, text).await;
+    }
+
+    async fn troubled(&self, what: &'static str, text: String) {
+        self.watched.metrics.failures.with_label_values(&[what]).inc();
         let mut new = false;
         self.watched.note(|seen| new = seen.trouble.insert(what, text.clone()).is_none());
         if new {

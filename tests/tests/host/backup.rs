@@ -19,23 +19,23 @@ use crate::support::refused;
 
 const SEGMENT: &str = "backup.segment_seconds=1";
 
-fn settings(archive: &Path) -> Vec<String> {
+pub(crate) fn settings(archive: &Path) -> Vec<String> {
     vec![format!("backup.target=file://{}", archive.display()), SEGMENT.into(), "backup.drill_hours=0".into()]
 }
 
 /// The command `aesp` at this node, as the administrator, knowing where its archive is.
-fn aesp(host: &Host, target: &str, arguments: &[&str]) -> Command {
+pub(crate) fn aesp(host: &Host, target: &str, arguments: &[&str]) -> Command {
     let mut command = host.command();
     command.env("AESP_API_KEY", host.administrator_key()).env("AESP_BACKUP__TARGET", target).args(arguments);
     command
 }
 
-async fn status(host: &Host) -> anyhow::Result<v1::BackupStatus> {
+pub(crate) async fn status(host: &Host) -> anyhow::Result<v1::BackupStatus> {
     let asked = host.administrator()?.backup().get_backup_status(v1::GetBackupStatusRequest {}).await;
     Ok(asked.map_err(|status| Error::from_status(&status))?.into_inner())
 }
 
-async fn shipped(host: &Host, at: Timestamp) {
+pub(crate) async fn shipped(host: &Host, at: Timestamp) {
     until("everything until then is in the archive", async || {
         let status = status(host).await?;
         ensure!(status.restorable_to_ms > at.0, "{status:?}");
@@ -57,7 +57,7 @@ async fn calls(session: &Session, prefix: &str, count: usize) -> Vec<String> {
 }
 
 /// Waits until the clock shows another moment, and returns the one before.
-async fn moment() -> Timestamp {
+pub(crate) async fn moment() -> Timestamp {
     let now = SystemClock.now();
     until("time goes on", async || {
         ensure!(SystemClock.now().since(now) > Duration::from_millis(20));

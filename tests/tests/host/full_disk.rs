@@ -4,13 +4,17 @@ use std::{
     time::Duration,
 };
 
-use aesp_sdk::{Error, ErrorCode};
-use aesp_tests::{World, peers, soon, until};
+use aesp_sdk::{Error, ErrorCode, Session, v1};
+use aesp_tests::{HostOptions, World, command::json_of, peers, scrape, soon, until};
+use anyhow::ensure;
 use serde_json::json;
 
-use crate::support::{DENIALS, refused};
+use crate::{
+    backup::{aesp, moment, settings, shipped, status},
+    support::{DENIALS, refused},
+};
 
-/// The store on a disk of its own, which can be filled. Only root may mount one.
+/// A folder on a disk of its own, which can be filled. Only root may mount one.
 struct SmallDisk {
     path: PathBuf,
 }
@@ -21,6 +25,13 @@ impl SmallDisk {
         let aside = folder.with_extension("aside");
         std::fs::rename(folder, &aside).unwrap();
         std::fs::create_dir(folder).unwrap();
+        let disk = Self::mount(folder, megabytes)?;
+        // The lock file of an environment that nobody uses is made anew.
+        std::fs::copy(aside.join("data.mdb"), folder.join("data.mdb")).unwrap();
+        Some(disk)
+    }
+
+    fn mount(folder: &Path, megabytes: u32) -> Option<Self> {
         let mut mount = Command::new("mount");
         let mount =
             mount.args(["-t", "tmpfs", "-o", &format!("size={megabytes}m,mode=700"), "tmpfs"]).arg(folder);
@@ -29,10 +40,7 @@ impl SmallDisk {
             peers::skip(&format!("only root can mount a small disk: {mounted:?}"));
             return None;
         }
-        let disk = Self { path: folder.to_owned() };
-        // The lock file of an environment that nobody uses is made anew.
-        std::fs::copy(aside.join("data.mdb"), folder.join("data.mdb")).unwrap();
-        Some(disk)
+        Some(Self { path: folder.to_owned() })
     }
 
     /// Takes all the room that is left.
@@ -102,4 +110,92 @@ async fn a_full_disk_refuses_calls_takes_revocations_and_loses_nothing() {
     fresh.call("echo", json!({ "text": "on" })).await.unwrap().into_content().unwrap();
     world.host.process().stop().await.unwrap();
     drop(disk);
+}
+
+/// Waits until the platform's log has this event about that part of the backups.
+async fn told(world: &World, action: &str, what: &str) {
+    until("it is on record", async || {
+        let query = v1::QueryEventsRequest { action: action.into(), ..Default::default() };
+        let events = world.administrator.audit().query_events(query).await?.into_inner().events;
+        let found = events.iter().any(|event| event.metadata.get("what").is_some_and(|told| told == what));
+        ensure!(found, "no {action} of {what}: {events:?}");
+        Ok(())
+    })
+    .await
+    .unwrap();
+}
+
+/// Waits until that part of the backups has failed. By the metric, since each query of the log makes it longer.
+async fn failed(world: &World, what: &str) {
+    let metric = format!("aesp_backup_failures_total{{what=\"{what}\"}}");
+    until("the failure is counted", async || {
+        ensure!(scrape(&world.host, &metric).await? > 0.0, "{metric} is 0");
+        Ok(())
+    })
+    .await
+    .unwrap();
+    told(world, "backup.failed", what).await;
+}
+
+/// Makes calls whose outcomes take more than a megabyte, and returns their events.
+async fn megabyte(session: &Session, prefix: &str) -> Vec<String> {
+    let mut events = Vec::new();
+    for n in 0..24 {
+        let call = session.call("echo", json!({ "text": "x".repeat(50_000) }));
+        let call = call.with_invocation_id(format!("{prefix}-{n}"));
+        events.push(soon("the call is answered", call.send()).await.unwrap().unwrap().event_id);
+    }
+    events
+}
+
+#[tokio::test]
+async fn an_archive_that_fills_during_a_snapshot_is_told_and_nothing_is_lost() {
+    let folder = tempfile::tempdir().unwrap();
+    let Some(disk) = SmallDisk::mount(folder.path(), 32) else { return };
+    let archive = folder.path().join("archive");
+    let target = format!("file://{}", archive.display());
+    let mut world = World::with(HostOptions { set: settings(&archive), ..Default::default() }).await.unwrap();
+    let _worker = world.echo().await.unwrap();
+    let session = world.session().await.unwrap();
+    let mut answered = megabyte(&session, "before").await;
+    shipped(&world.host, moment().await).await;
+    let first = status(&world.host).await.unwrap().last_snapshot;
+
+    // Room for the beginning of a snapshot, and not for its end.
+    let room = folder.path().join("room");
+    std::fs::write(&room, vec![0_u8; 400_000]).unwrap();
+    let ballast = disk.fill();
+    std::fs::remove_file(room).unwrap();
+    world.administrator.backup().start_backup(v1::StartBackupRequest {}).await.unwrap();
+    failed(&world, "snapshot").await;
+    // Calls go on, and their journal does not fit either.
+    answered.extend(megabyte(&session, "meanwhile").await);
+    failed(&world, "ship").await;
+    failed(&world, "age").await;
+    let full = status(&world.host).await.unwrap();
+    assert!(full.trouble.contains("is full") && full.last_snapshot == first, "{full:?}");
+
+    std::fs::remove_file(ballast).unwrap();
+    for what in ["snapshot", "ship", "age"] {
+        told(&world, "backup.recovered", what).await;
+    }
+    shipped(&world.host, moment().await).await;
+    let well = status(&world.host).await.unwrap();
+    assert_ne!(well.last_snapshot, first);
+    // The first snapshot leads to the end: the journal has no gap.
+    let verified = json_of(aesp(&world.host, &target, &["backup", "verify", &first])).await.unwrap();
+    assert!(verified["restorable_version"].as_u64().unwrap() >= well.restorable_version, "{verified}");
+
+    world.host.process().kill().await.unwrap();
+    let into = world.host.folder().join("restored");
+    let mut restore = aesp(&world.host, &target, &["restore", "--at", "latest", "--into"]);
+    restore.arg(&into);
+    assert_eq!(json_of(restore).await.unwrap()["backup_id"], well.last_snapshot);
+    world.host.set(format!("store.path=lmdb:{}", into.display()));
+    world.host.restart().await.unwrap();
+    let acme = world.acme.through(world.host.administrator().unwrap());
+    let log = until("the log is exported", async || acme.export().await).await.unwrap();
+    let log = String::from_utf8(log).unwrap();
+    assert!(answered.iter().all(|event| log.contains(event)), "an answered call is not in the log");
+    world.host.process().kill().await.unwrap();
 }
