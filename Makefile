@@ -26,7 +26,7 @@ NODES ?= 1,3
 # How many seeds `make simulate` runs.
 SEEDS ?= 300
 
-.PHONY: help setup peers build check lint unit test demo bench bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks
+.PHONY: help setup peers build check lint unit test demo bench bench-backup bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks
 
 help: ## Lists the commands.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -77,6 +77,10 @@ bench: setup ## Measures a bare relay and the governed path in one run.
 	for part in policy_cost validation_cost verify append_rate seal_rate; do $(EXAMPLES)/$$part; done | tee $(OUT)/parts.txt
 	@[ -n "$${AESP_TEST_FDB_CLUSTER:-}" ] || echo "SKIPPED: the store on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/foundationdb.md)"
 	@[ -z "$${AESP_TEST_FDB_CLUSTER:-}" ] || $(EXAMPLES)/fdb_rate "$$AESP_TEST_FDB_CLUSTER" "$${AESP_TEST_FDB_LIBRARY:-}" $(OUT)/fdb.json
+
+bench-backup: setup ## Measures the RPO, what snapshots cost running calls, and a restore, on lmdb.
+	$(BENCH_BUILD)
+	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup
 
 bench-large: setup ## Measures 100,000 principals with 10,000 policies, searches in 10 million events, and writes behind 100 million.
 	$(BENCH_BUILD)

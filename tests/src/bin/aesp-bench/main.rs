@@ -1,5 +1,6 @@
 //! The bench: the governed path and a bare relay in one run, with the same agent and the same Runtime.
 
+mod backup;
 mod cluster;
 mod governed;
 mod load;
@@ -41,6 +42,8 @@ struct Arguments {
 enum Command {
     /// Measure a tenant with 10,000 roles, 10,000 policies and 100,000 principals, and write rights.json.
     Rights,
+    /// Measure the RPO, what snapshots cost running calls, and a restore, and write backup.json.
+    Backup,
     /// Be the bare relay. The bench starts this itself.
     #[command(hide = true)]
     Relay {
@@ -75,6 +78,11 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
         rights.show();
         std::fs::create_dir_all(&arguments.out)?;
         return Ok(std::fs::write(arguments.out.join("rights.json"), serde_json::to_vec_pretty(&rights)?)?);
+    }
+    if let Some(Command::Backup) = arguments.command {
+        let figures = Box::pin(backup::measure(if arguments.quick { 1 } else { 5 })).await?;
+        std::fs::create_dir_all(&arguments.out)?;
+        return Ok(std::fs::write(arguments.out.join("backup.json"), serde_json::to_vec_pretty(&figures)?)?);
     }
     let mut report = Report::default();
 
