@@ -187,7 +187,7 @@ pub async fn query_in(tx: &Transaction, query: &Query, span: Span) -> Result<Pag
     while let Some(mut range) = ranges.pop() {
         let rows = shelf::range(tx, query.tenant, range.clone().limit(READ_ROWS)).await?;
         let last = rows.len() < READ_ROWS;
-        let leaves = rows.iter().map(|(_, value)| AuditLeaf::decode(value.as_ref()));
+        let leaves = rows.iter().map(|(_, value)| AuditLeaf::decode(value.clone()));
         let leaves = leaves.collect::<Result<Vec<_>, _>>().map_err(|_| Error::Damaged("an event"))?;
         keys.learn(tx, leaves.iter().filter(|leaf| query.filter.admits_leaf(leaf))).await?;
         for ((key, value), leaf) in rows.iter().zip(leaves) {

@@ -144,6 +144,6 @@ pub async fn end_of_log(tx: &Transaction, tenant: TenantId) -> Result<Option<Pos
 
 fn stored(key: &Bytes, leaf: &Bytes) -> Result<Stored, Error> {
     let position = rows::position(key).ok_or(Error::Damaged("an event's key"))?;
-    let leaf = AuditLeaf::decode(leaf.as_ref()).map_err(|_| Error::Damaged("an event"))?;
+    let leaf = AuditLeaf::decode(leaf.clone()).map_err(|_| Error::Damaged("an event"))?;
     Ok(Stored { position, leaf })
 }

@@ -50,15 +50,19 @@ pub(crate) fn pack(mut terms: Vec<(Term, Vec<u16>)>) -> Vec<Vec<u8>> {
 /// Adds the events with one of the terms to `found`; the terms are those of this row.
 pub(crate) fn look_up(row: &[u8], terms: &[Term], found: &mut Ordinals) -> Result<(), Malformed> {
     let mut reader = Reader(row);
-    let last = terms.iter().map(Term::rest).max();
+    let number = |hash: &[u8]| hash.iter().fold(0, |sum, byte| (sum << 8) | u64::from(*byte));
+    let last = terms.iter().map(|term| number(term.rest())).max();
     while !reader.is_empty() {
-        let hash = reader.take(HASH_BYTES)?;
+        let hash = number(reader.take(HASH_BYTES)?);
         // A row is in the order of its terms.
         if Some(hash) > last {
             break;
         }
-        let wanted = terms.iter().any(|term| term.rest() == hash);
-        ordinals::unpack(&mut reader, wanted.then_some(&mut *found))?;
+        if terms.iter().any(|term| number(term.rest()) == hash) {
+            ordinals::unpack(&mut reader, found)?;
+        } else {
+            ordinals::skip(&mut reader)?;
+        }
     }
     Ok(())
 }

@@ -56,8 +56,14 @@ pub(crate) fn pack(out: &mut Vec<u8>, ordinals: &[u16]) {
     }
 }
 
-/// Takes what [`pack`] appended, and adds it to `into` if that is given.
-pub(crate) fn unpack(input: &mut Reader<'_>, mut into: Option<&mut Ordinals>) -> Result<(), Malformed> {
+/// Passes over what [`pack`] appended.
+pub(crate) fn skip(input: &mut Reader<'_>) -> Result<(), Malformed> {
+    let runs: u16 = input.number()?;
+    input.skip(2 * usize::from(runs))
+}
+
+/// Takes what [`pack`] appended, and adds it to `into`.
+pub(crate) fn unpack(input: &mut Reader<'_>, into: &mut Ordinals) -> Result<(), Malformed> {
     let runs: usize = input.number()?;
     let mut next = 0_usize;
     for _ in 0..runs {
@@ -67,9 +73,7 @@ pub(crate) fn unpack(input: &mut Reader<'_>, mut into: Option<&mut Ordinals>) ->
         if next > SEGMENT_EVENTS {
             return Err(Malformed);
         }
-        if let Some(into) = into.as_deref_mut() {
-            (first..next).for_each(|ordinal| into.insert(ordinal));
-        }
+        (first..next).for_each(|ordinal| into.insert(ordinal));
     }
     Ok(())
 }
@@ -93,7 +97,7 @@ mod tests {
                 let mut packed = Vec::new();
                 pack(&mut packed, &ordinals);
                 let (mut reader, mut out) = (Reader(&packed), Ordinals::NONE);
-                unpack(&mut reader, Some(&mut out)).unwrap();
+                unpack(&mut reader, &mut out).unwrap();
                 assert!(reader.is_empty());
                 out
             };
@@ -109,7 +113,7 @@ mod tests {
         #[test]
         fn what_strangers_packed_is_refused_or_in_bounds(bytes: Vec<u8>) {
             let mut out = Ordinals::NONE;
-            let _ = unpack(&mut Reader(&bytes), Some(&mut out));
+            let _ = unpack(&mut Reader(&bytes), &mut out);
             prop_assert!(out.iter().all(|ordinal| ordinal < SEGMENT_EVENTS));
         }
     }

@@ -31,23 +31,24 @@ pub(crate) fn pack(places: &[Position]) -> Vec<u8> {
     out
 }
 
-/// Takes apart what [`pack`] made of `count` places.
-pub(crate) fn unpack(bytes: &[u8], count: usize) -> Result<Vec<Position>, Malformed> {
-    let (mut input, mut out) = (Reader(bytes), Vec::with_capacity(count));
-    let mut commit = 0_u128;
+/// Returns some of the `count` places that [`pack`] was given, by their ascending numbers.
+pub(crate) fn pick(bytes: &[u8], count: usize, ordinals: &[usize]) -> Result<Vec<Position>, Malformed> {
+    let (mut input, mut out) = (Reader(bytes), Vec::with_capacity(ordinals.len()));
+    let (mut commit, mut passed) = (0_u128, 0);
     while !input.is_empty() {
         commit =
             commit.checked_add(input.wide()?).filter(|c| c.leading_zeros() >= INDEX_BITS).ok_or(Malformed)?;
         let (first, more): (u16, usize) = (input.number()?, input.number()?);
-        if more > count - out.len() {
+        if more > count - passed {
             return Err(Malformed);
         }
-        for index in (0..more).map(|step| usize::from(first) + step) {
-            let index = u16::try_from(index).map_err(|_| Malformed)?;
+        for ordinal in ordinals[out.len()..].iter().take_while(|ordinal| **ordinal < passed + more) {
+            let index = u16::try_from(usize::from(first) + ordinal - passed).map_err(|_| Malformed)?;
             out.push(((commit << INDEX_BITS) | u128::from(index)).to_be_bytes());
         }
+        passed += more;
     }
-    if out.len() == count { Ok(out) } else { Err(Malformed) }
+    if passed == count && out.len() == ordinals.len() { Ok(out) } else { Err(Malformed) }
 }
 
 /// Returns the place right behind this one, where an event may or may not stand.
@@ -70,14 +71,18 @@ mod tests {
             for places in [dense, wide] {
                 let places: Vec<Position> = places.into_iter().map(u128::to_be_bytes).collect();
                 let packed = pack(&places);
-                prop_assert_eq!(unpack(&packed, places.len()), Ok(places.clone()));
-                prop_assert_eq!(unpack(&packed, places.len() + 1), Err(Malformed));
+                for step in [1, 7] {
+                    let (ordinals, some): (Vec<_>, Vec<_>) = places.iter().copied().enumerate().step_by(step).unzip();
+                    prop_assert_eq!(pick(&packed, places.len(), &ordinals), Ok(some));
+                }
+                prop_assert_eq!(pick(&packed, places.len() + 1, &[]), Err(Malformed));
+                prop_assert_eq!(pick(&packed, places.len(), &[places.len()]), Err(Malformed));
             }
         }
 
         #[test]
         fn what_strangers_packed_is_refused_or_bounded(bytes: Vec<u8>) {
-            prop_assert!(unpack(&bytes, 100).is_ok_and(|places| places.len() == 100) || unpack(&bytes, 100).is_err());
+            prop_assert!(pick(&bytes, 100, &[0, 99]).ok().is_none_or(|places| places.len() == 2));
         }
     }
 

@@ -161,11 +161,7 @@ impl Reading<'_> {
     async fn segment(&mut self, number: u64, ordinals: Vec<usize>, page: &mut Page) -> Result<bool, Error> {
         let Self { tx, query, .. } = *self;
         let segment = header(tx, query.tenant, number).await?;
-        let all = positions(tx, query.tenant, number, &segment).await?;
-        let mut hits = Vec::with_capacity(ordinals.len());
-        for ordinal in ordinals {
-            hits.push(*all.get(ordinal).ok_or(Error::Segment(number))?);
-        }
+        let mut hits = positions(tx, query.tenant, number, &segment, &ordinals).await?;
         if query.newest_first {
             hits.reverse();
         }

@@ -66,7 +66,7 @@ pub(crate) async fn header(tx: &Transaction, tenant: TenantId, number: u64) -> R
     row::<SegmentRow>(tx, tenant, number).await
 }
 
-/// Reads where the events of a segment stand.
+/// Reads where these events of a segment stand; their numbers ascend.
 ///
 /// # Errors
 /// As [`header`].
@@ -75,9 +75,10 @@ pub(crate) async fn positions(
     tenant: TenantId,
     number: u64,
     segment: &SegmentRow,
+    ordinals: &[usize],
 ) -> Result<Vec<Position>, Error> {
     let PlacesRow(Packed(packed)) = row(tx, tenant, number).await?;
-    places::unpack(&packed, segment.events as usize).map_err(|_| Error::Segment(number))
+    places::pick(&packed, segment.events as usize, ordinals).map_err(|_| Error::Segment(number))
 }
 
 /// Reads how many events of a segment are of each sort, by principals and tools, too.

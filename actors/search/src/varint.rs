@@ -51,6 +51,15 @@ impl<'a> Reader<'a> {
         T::try_from(self.wide()?).map_err(|_| Malformed)
     }
 
+    /// Passes over so many numbers.
+    pub(crate) fn skip(&mut self, mut numbers: usize) -> Result<(), Malformed> {
+        while numbers > 0 {
+            // Each has at least one byte, and exactly one that is its last.
+            numbers -= self.take(numbers)?.iter().filter(|byte| **byte < 0x80).count();
+        }
+        Ok(())
+    }
+
     /// Takes so many bytes.
     pub(crate) fn take(&mut self, count: usize) -> Result<&'a [u8], Malformed> {
         let (bytes, rest) = self.0.split_at_checked(count).ok_or(Malformed)?;
