@@ -114,7 +114,8 @@ impl Directories {
         let directory = username.choose(&directories, |one| &one.settings).map_err(Error::Refused)?;
         let pool = self.pool(tenant, directory);
         let now = self.0.wiring.clock.now();
-        let person = login::log_in(&pool, &directory.name, username, password, from, now).await?;
+        let rows = (&self.0.wiring.store, tenant);
+        let person = login::log_in(rows, &pool, &directory.name, username, password, from, now).await?;
         Ok(Vouched { person, on_taken_name: directory.settings.taken_name.into() })
     }
 

@@ -4,11 +4,12 @@
 use std::{
     collections::{HashMap, VecDeque},
     convert::Infallible,
-    net::{IpAddr, Ipv6Addr},
+    net::IpAddr,
     sync::{Arc, Mutex, PoisonError, Weak},
     time::Duration,
 };
 
+use aesp_identity::network;
 use aesp_outbound::Failure;
 use quick_cache::sync::Cache;
 use sha2::{Digest, Sha256};
@@ -52,12 +53,14 @@ impl Guesses {
         Self(Cache::new(REMEMBERED))
     }
 
-    /// Returns what `check` says of a password; nothing, without running it, if there were enough wrong ones.
+    /// Returns what `check` says of a password; nothing, without running it, if there were enough wrong ones. Only then `familiar` is
+    /// asked whether the store knows the source as one of the owner's.
     pub(crate) async fn judge(
         &self,
         account: &str,
         from: Source,
         password: &str,
+        familiar: impl Future<Output = bool>,
         check: impl Future<Output = Result<Verdict, Error>>,
     ) -> Result<Option<Verdict>, Error> {
         let Ok(account) = self.0.get_or_insert_with(account, || Ok::<_, Infallible>(Arc::default()));
@@ -65,7 +68,12 @@ impl Guesses {
         let source = from.map(network);
         let guess = account().guess(source, Sha256::digest(password.as_bytes()).into());
         let ask = async {
-            if !account().count(source) {
+            let mut counted = account().count(source);
+            if !counted && familiar.await {
+                account().remember(source);
+                counted = account().count(source);
+            }
+            if !counted {
                 return Ok(None);
             }
             let verdict = check.await;
@@ -102,14 +110,18 @@ impl Account {
         may
     }
 
+    fn remember(&mut self, source: Source) {
+        self.familiar.retain(|known| *known != source);
+        self.familiar.push_front(source);
+        self.familiar.truncate(FAMILIAR);
+    }
+
     fn settle(&mut self, source: Source, verdict: Option<&Verdict>) {
         match verdict {
             Some(Verdict::Wrong(_)) => {}
             Some(Verdict::Right) => {
                 self.wrong.remove(&source);
-                self.familiar.retain(|known| *known != source);
-                self.familiar.push_front(source);
-                self.familiar.truncate(FAMILIAR);
+                self.remember(source);
             }
             // Nobody has learned anything, and an outage must not lock people out.
             Some(Verdict::None(_)) | None => {
@@ -119,20 +131,15 @@ impl Account {
     }
 }
 
-/// Whoever has one address of IPv6 has the other ones of its /64, too.
-fn network(address: IpAddr) -> IpAddr {
-    match address.to_canonical() {
-        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() & (u128::MAX << 64)).into(),
-        address => address,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use futures::future::join_all;
 
     use super::*;
     use crate::Refusal;
+
+    /// The machine that only the store knows.
+    const USUAL: u8 = 4;
 
     /// Tells whether the directory's verdict was heard.
     async fn tries(guesses: &Guesses, machine: u8, password: String) -> bool {
@@ -145,7 +152,10 @@ mod tests {
             }
         };
         let from = Some(IpAddr::from([10, 0, 0, machine]));
-        matches!(guesses.judge("alice", from, &password, check).await, Ok(Some(_)))
+        matches!(
+            guesses.judge("alice", from, &password, std::future::ready(machine == USUAL), check).await,
+            Ok(Some(_))
+        )
     }
 
     #[tokio::test(start_paused = true)]
@@ -163,6 +173,8 @@ mod tests {
             tries(&guesses, 2, "busy".into()).await;
         }
         assert!(right(2).await && !right(3).await);
+        let at_home = join_all((0..50).map(|n| tries(&guesses, USUAL, format!("{n}")))).await;
+        assert_eq!(heard(at_home), ENOUGH);
         tokio::time::advance(PAUSE).await;
         assert!(right(1).await);
     }

@@ -1,7 +1,9 @@
 use std::net::IpAddr;
 
 use aesp_identity::{Person, SourceName};
-use aesp_proto::Timestamp;
+use aesp_proto::{TenantId, Timestamp};
+use aesp_storage::Store;
+use futures::FutureExt as _;
 use ldap3::{Scope, ldap_escape};
 
 use crate::{
@@ -14,6 +16,7 @@ const NOBODY: &str = "cn=nobody-of-this-name";
 
 /// Has a directory say who somebody is, by name and password.
 pub(crate) async fn log_in(
+    (store, tenant): (&Store, TenantId),
     pool: &Pool,
     source: &SourceName,
     username: Username<'_>,
@@ -25,22 +28,50 @@ pub(crate) async fn log_in(
         return Err(Error::Refused(Refusal::Malformed));
     }
     let nobody = format!("{NOBODY},{}", pool.settings.base);
-    let Some(entry) = find(pool, username).await? else {
+    let entry = find(pool, username).await?;
+    let id = entry.as_ref().and_then(|entry| pool.settings.id(entry)).unwrap_or_default();
+    // INVARIANT: an unknown name, a wrong password and an account that is held back each read the store once, so that the time does not
+    // tell them apart.
+    let familiar = is_familiar(store.clone(), tenant, source.clone(), id, from).boxed().shared();
+    let Some(entry) = entry else {
+        familiar.await;
         pool.check(&nobody, password).await?;
         return Err(Error::Refused(Refusal::Unknown));
     };
     let check = Box::pin(pool.check(&entry.dn, password));
-    let Some(verdict) = pool.guesses.judge(&entry.dn, from, password, check).await? else {
+    let Some(verdict) = pool.guesses.judge(&entry.dn, from, password, familiar.clone(), check).await? else {
         pool.check(&nobody, password).await?;
         return Err(Error::Refused(Refusal::Locked));
     };
     match verdict {
         Verdict::Right => {}
-        Verdict::Wrong(refusal) => return Err(Error::Refused(refusal)),
+        Verdict::Wrong(refusal) => {
+            familiar.await;
+            return Err(Error::Refused(refusal));
+        }
         Verdict::None(why) => return Err(aesp_outbound::Failure::new(aesp_outbound::Cause::Busy, why).into()),
     }
     let person = describe(pool, source, &entry, now).await?;
     if person.active { Ok(person) } else { Err(Error::Refused(Refusal::Disabled)) }
+}
+
+/// Tells whether somebody has logged in from an address, at whichever node. A store that can't say makes it a stranger's.
+async fn is_familiar(
+    store: Store,
+    tenant: TenantId,
+    source: SourceName,
+    id: String,
+    from: Option<IpAddr>,
+) -> bool {
+    let Some(from) = from else { return false };
+    let read = store.run(move |tx| {
+        let (source, id) = (source.clone(), id.clone());
+        Box::pin(async move { aesp_identity::is_familiar(tx, tenant, &source, &id, from).await })
+    });
+    read.await.unwrap_or_else(|error| {
+        tracing::warn!(%tenant, %error, "familiar addresses can't be read");
+        false
+    })
 }
 
 /// Finds the one user of a name; nothing if there is none, or more than one.

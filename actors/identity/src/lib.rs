@@ -15,6 +15,7 @@ mod claims;
 mod client_key;
 mod credential;
 mod error;
+mod familiar;
 mod fingerprint;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
@@ -53,6 +54,7 @@ pub use credential::{
     ApiKey, Credential, CredentialKind, JoinToken, MalformedCredential, RefreshToken, RuntimeToken, kind,
 };
 pub use error::{Error, Refusal};
+pub use familiar::{is_familiar, network};
 pub use join::{
     Admits, Invitation, JoinRefusal, JoinState, Wanted, create_join_token, find_join_token, list_join_tokens,
     revoke_join_token, use_join_token,
@@ -65,7 +67,7 @@ pub use person::{Group, GroupName, Person, SourceName};
 pub use possession::Possession;
 pub use principal::Principal;
 pub use proof::{Proof, ProviderLogin};
-pub use provision::{Change, OnTakenName, Provisioned, find_person, login_person, provision};
+pub use provision::{Change, OnTakenName, Provisioned, find_person, login_person, provision, provision_from};
 pub use refresh::{Refresh, Reuse, refresh};
 pub use revocation::{revoke_access_token, revoke_all, revoke_refresh_token};
 pub use secret::Secret;

@@ -1,9 +1,11 @@
+use std::net::IpAddr;
+
 use aesp_proto::{Entropy, PrincipalId, TenantId, Timestamp};
 use aesp_storage::{Blind, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Error, Grant, Person, Principal, PrincipalName, Proof, ProviderLogin, RefreshTerms, SourceName,
+    Error, Grant, Person, Principal, PrincipalName, Proof, ProviderLogin, RefreshTerms, SourceName, familiar,
     login::begin_family,
     rows::{PersonRow, PrincipalKind, PrincipalNameRow, PrincipalRow, PrincipalStatus},
 };
@@ -77,10 +79,34 @@ pub async fn provision(
     entropy: &Entropy,
     now: Timestamp,
 ) -> Result<Provisioned, Error> {
+    provision_from(tx, tenant, person, None, on_taken, entropy, now).await
+}
+
+/// Does as [`provision`], and keeps the address `from` which the person has just shown its password for
+/// [`is_familiar`](crate::is_familiar). That takes no further read, and is no [`Change`].
+///
+/// # Errors
+/// As [`provision`].
+pub async fn provision_from(
+    tx: &Transaction,
+    tenant: TenantId,
+    person: &Person,
+    from: Option<IpAddr>,
+    on_taken: OnTakenName,
+    entropy: &Entropy,
+    now: Timestamp,
+) -> Result<Provisioned, Error> {
     person.check()?;
     let key = key_of(tx, tenant, &person.source, &person.external_id).await?;
-    let known = tx.get::<PersonRow>(tenant, &key).await?.unwrap_or_default();
+    let mut known = tx.get::<PersonRow>(tenant, &key).await?.unwrap_or_default();
+    let moved = match from {
+        Some(from) => familiar::keep(&mut known.familiar, familiar::blind(tx, tenant, key, from).await?),
+        None => false,
+    };
     if let Some(id) = known.principal {
+        if moved {
+            tx.put(tenant, &key, &known).await?;
+        }
         return update(tx, tenant, id, person, on_taken).await;
     }
     let (id, row, change) = match owner(tx, tenant, &person.name).await? {

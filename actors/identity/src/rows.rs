@@ -98,6 +98,9 @@ pub(crate) struct PersonRow {
     /// Statements up to then let nobody in, in whole seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) void_until: Option<Timestamp>,
+    /// Blind indexes of the addresses from which its password was right, the newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) familiar: Vec<Blind>,
 }
 
 /// An API key, by its id.

@@ -1,6 +1,6 @@
 //! People and programs for whom an identity provider vouches: how they come in, who they are here, and how they leave.
 
-use std::{collections::HashSet, sync::Arc};
+use std::{collections::HashSet, net::IpAddr, sync::Arc};
 
 use aesp_call::{Caller, Granted, Means, Source};
 use aesp_federation::{Answered, Arrival, LoggedOut, Polled};
@@ -148,7 +148,7 @@ impl Authentication {
         let tenant = self.turn_at(source, tenant).await?;
         let named = provider(named)?;
         let arrival = self.0.federation.token(tenant, token, named.as_ref(), source.shown.held()).await?;
-        self.issue(&self.arrive(source, tenant, arrival).await?).await
+        self.issue(&self.arrive(source, tenant, arrival, None).await?).await
     }
 
     /// Has the directory that a name leads to say who somebody is.
@@ -170,12 +170,18 @@ impl Authentication {
         let session = RefreshTerms::default().total;
         let arrival =
             Arrival { person, proof, on_taken_name, session, came_of: None, statement: None, key: None };
-        self.issue(&self.arrive(source, tenant, arrival).await?).await
+        self.issue(&self.arrive(source, tenant, arrival, source.ip).await?).await
     }
 
     /// Makes somebody for whom a provider vouches a principal, or brings it up to date, and begins its login: in one transaction with the
-    /// records.
-    async fn arrive(&self, source: &Source, tenant: TenantId, arrival: Arrival) -> Result<Grant, Error> {
+    /// records. The address that a right password came `from` becomes a familiar one.
+    async fn arrive(
+        &self,
+        source: &Source,
+        tenant: TenantId,
+        arrival: Arrival,
+        from: Option<IpAddr>,
+    ) -> Result<Grant, Error> {
         let (now, entropy) = (self.0.clock.now(), self.0.entropy.clone());
         let key = arrival.key.or(source.shown.key());
         let event = |kind, action| self.event(source, tenant, kind, action, Outcome::Success);
@@ -193,7 +199,8 @@ impl Authentication {
                 let usual = RefreshTerms::default();
                 let lifetime = RefreshTerms { idle: usual.idle.min(session), total: session, key };
                 let known =
-                    aesp_identity::provision(tx, tenant, &person, on_taken_name, &entropy, now).await?;
+                    aesp_identity::provision_from(tx, tenant, &person, from, on_taken_name, &entropy, now)
+                        .await?;
                 let principal = known.principal();
                 let groups: Vec<_> = principal.groups().collect();
                 let grant = match aesp_policy::check_separation(tx, tenant, principal.id, &groups).await {
@@ -292,7 +299,7 @@ impl Authentication {
                 }
             }
         };
-        let tokens = self.issue(&self.arrive(source, tenant, arrival).await?).await?;
+        let tokens = self.issue(&self.arrive(source, tenant, arrival, None).await?).await?;
         Ok(FinishLoginResponse { tokens: Some(tokens), retry_after_seconds: 0 })
     }
 
@@ -457,7 +464,7 @@ impl Authentication {
         let named = provider(&asked.provider)?;
         let arrival = self.0.federation.token(tenant, &asked.subject_token, named.as_ref(), None).await?;
         // Its own login lasts no longer than this request; what is left of it is the token of both.
-        let grant = self.arrive(caller.source(), tenant, arrival).await?;
+        let grant = self.arrive(caller.source(), tenant, arrival, None).await?;
         let issued = self.0.tokens.issue_for(&grant, &TokenStyle::default(), &self.0.entropy, now)?;
         Ok(issued.claims)
     }

@@ -78,6 +78,17 @@ async fn openldap_says_who_somebody_is_and_in_which_groups() {
     }
     let elsewhere = Some(std::net::Ipv4Addr::LOCALHOST.into());
     world.directories.log_in(world.tenant(), "bob", PASSWORD, elsewhere).await.expect("nor keeps him out");
+
+    // Nor do many who guess, at a node that has never seen the owner.
+    let at = |machine: u8| Some(std::net::IpAddr::from([10, 0, 0, machine]));
+    world.provide_from(world.vouch("alice", PASSWORD).await.unwrap(), at(1)).await;
+    let (node, tenant) = (world.another_node(), world.tenant());
+    for machine in 10..19 {
+        assert!(node.log_in(tenant, "alice", "wrong", at(machine)).await.is_err());
+    }
+    let stranger = node.log_in(tenant, "alice", PASSWORD, at(2)).await;
+    assert!(matches!(stranger, Err(Error::Refused(Refusal::Locked))));
+    node.log_in(tenant, "alice", PASSWORD, at(1)).await.expect("her usual address");
 }
 
 #[tokio::test]

@@ -1,9 +1,9 @@
-use std::{collections::BTreeSet, fs, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, fs, net::IpAddr, sync::Arc, time::Duration};
 
 use aesp_audit::{Options, Query, Recorder, query};
 use aesp_cluster::Ownership;
 use aesp_directory::{Directories, Error, Metrics, Settings, Settle, State, Vouched, Wiring};
-use aesp_identity::{Principal, Snapshot, SourceName, provision};
+use aesp_identity::{Principal, Snapshot, SourceName, provision_from};
 use aesp_keys::Secrets;
 use aesp_proto::{Clock, Entropy, Incarnation, PrincipalId, SystemClock, TenantId, v1::AuditEvent};
 use aesp_storage::{Store, Transaction};
@@ -105,6 +105,11 @@ impl World {
         applied.await.unwrap();
     }
 
+    /// Returns a node that shares nothing with the first but the store.
+    pub(crate) fn another_node(&self) -> Directories {
+        Self::directories(&self.store, &self.recorder, &self.ownership, &self.entropy)
+    }
+
     /// Begins to follow the directories, as another node would after the first has died.
     pub(crate) fn follow(&mut self) {
         self.following.cancel();
@@ -127,13 +132,18 @@ impl World {
     }
 
     pub(crate) async fn provide(&self, vouched: Vouched) -> BTreeSet<String> {
+        self.provide_from(vouched, None).await
+    }
+
+    pub(crate) async fn provide_from(&self, vouched: Vouched, from: Option<IpAddr>) -> BTreeSet<String> {
         let (tenant, entropy) = (self.tenant, self.entropy.clone());
         let provided = self.run(move |tx| {
             let (vouched, entropy) = (vouched.clone(), entropy.clone());
             Box::pin(async move {
                 let now = SystemClock.now();
                 let provided =
-                    provision(tx, tenant, &vouched.person, vouched.on_taken_name, &entropy, now).await?;
+                    provision_from(tx, tenant, &vouched.person, from, vouched.on_taken_name, &entropy, now)
+                        .await?;
                 Ok(provided.principal().clone())
             })
         });
