@@ -2,8 +2,7 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_outbound::{Cause, Endpoint, Failure, LateSecret, Material};
 use ldap3::{
-    Ldap, LdapConnAsync, LdapConnSettings, LdapError, LdapResult, Scope, SearchOptions, SearchResult,
-    StdStream,
+    Ldap, LdapConnAsync, LdapConnSettings, LdapError, LdapResult, Scope, SearchOptions, StdStream,
     asn1::StructureTag,
     controls::{Control, RawControl},
 };
@@ -14,6 +13,7 @@ use crate::{
     dialogue::Dialogue,
     entry::Entry,
     message::Request,
+    room::Room,
     verdict::{Verdict, verdict},
     wire,
 };
@@ -195,14 +195,21 @@ impl Line {
             Self::Shared(ldap) => {
                 ldap.with_search_options(SearchOptions::new().sizelimit(search.most));
                 ldap.with_controls(search.controls.clone());
-                let asked = Box::pin(ldap.search(
+                let asked = Box::pin(ldap.streaming_search(
                     search.base,
                     search.scope,
                     search.filter,
                     search.attributes.to_vec(),
                 ));
-                let SearchResult(found, result) = asked.await.map_err(failure)?;
-                Ok((found.into_iter().map(|entry| entry.0).collect(), result))
+                let mut answer = Box::new(asked.await.map_err(failure)?);
+                let (mut found, mut room) = (Vec::new(), Room::for_page());
+                while let Some(part) = Box::pin(answer.next()).await.map_err(failure)? {
+                    room.take(&part.0)?;
+                    if !part.is_ref() && !part.is_intermediate() {
+                        found.push(part.0);
+                    }
+                }
+                Ok((found, Box::pin(answer.finish()).await))
             }
         }
     }

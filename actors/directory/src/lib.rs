@@ -34,6 +34,7 @@ mod operate;
 mod people;
 mod pool;
 mod record;
+mod room;
 mod rows;
 pub mod scim;
 mod settings;
