@@ -123,6 +123,21 @@ impl Authorization {
         }
     }
 
+    /// Tells whether the author of a revocation may give roles now, and could not with the rights that it leaves.
+    async fn locks_out(
+        &self,
+        granted: &Granted,
+        leaves: impl FnOnce(&Snapshot) -> Snapshot + Send,
+    ) -> Result<bool, Error> {
+        // Operators of the platform have their rights from there.
+        if granted.caller().tenant() != granted.tenant() {
+            return Ok(false);
+        }
+        let view = self.0.views.get(granted.tenant()).await?;
+        Ok(self.0.would_keep(granted, "role.assign", &view.policy)
+            && !self.0.would_keep(granted, "role.assign", &leaves(&view.policy)))
+    }
+
     async fn asked(
         &self,
         granted: &Granted,
@@ -144,6 +159,12 @@ impl Authorization {
         answer.conditions.extend(changes);
         Ok(answer)
     }
+}
+
+fn locked_out() -> Error {
+    Error::new(ErrorCode::StateConflict, "this change would keep you from taking it back").remedy(
+        "keep role.assign by another assignment, or have your successor or another administrator revoke it",
+    )
 }
 
 /// Reads what is to become of data of a classification.
@@ -382,6 +403,8 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
+        let author = granted.caller().principal_id();
+        let needed = self.locks_out(&granted, |now| now.without_assignment(author, &asked.role)).await?;
         let elsewhere = self.0.watch_calls(tenant, &asked.principal_id).await;
         let revoked = self.0.commit(
             &granted,
@@ -390,6 +413,9 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
                 let asked = asked.clone();
                 Box::pin(async move {
                     let id = aesp_identity::find(tx, tenant, &asked.principal_id).await?.id;
+                    if needed && id == author {
+                        return Err(locked_out());
+                    }
                     if !aesp_policy::revoke_role(tx, tenant, id, &asked.role).await? {
                         return Err(Error::new(ErrorCode::NotFound, "the principal does not have the role"));
                     }
@@ -451,12 +477,16 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let RevokeGroupRoleRequest { group, role, .. } = entry.message;
+        let needed = self.locks_out(&granted, |now| now.without_group_assignment(&group, &role)).await?;
         let taken = GroupRole { group, role, ..GroupRole::default() };
         let answer = taken.clone();
         self.0
             .change(&granted, format!("group:{} role:{}", taken.group, taken.role), move |tx| {
                 let taken = taken.clone();
                 Box::pin(async move {
+                    if needed {
+                        return Err(locked_out());
+                    }
                     if aesp_policy::revoke_group_role(tx, tenant, &taken.group, &taken.role).await? {
                         return Ok(());
                     }

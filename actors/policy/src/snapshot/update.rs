@@ -175,6 +175,26 @@ impl Snapshot {
         then
     }
 
+    /// Returns these rights as they would be, had a principal not been given a role itself.
+    #[must_use]
+    pub fn without_assignment(&self, principal: PrincipalId, role: &str) -> Self {
+        let mut held = self.assignments.get(&principal).cloned().unwrap_or_default();
+        held.retain(|given| given.role != role);
+        let mut then = self.clone();
+        then.assignments.insert_mut(principal, held);
+        then
+    }
+
+    /// Returns these rights as they would be, had a group not been given a role.
+    #[must_use]
+    pub fn without_group_assignment(&self, group: &str, role: &str) -> Self {
+        let mut then = self.clone();
+        if let Some(held) = Arc::make_mut(&mut then.by_group).get_mut(group) {
+            held.retain(|given| given.role != role);
+        }
+        then
+    }
+
     fn set_roles(&mut self, rows: Vec<(Blind, Option<Role>)>) -> Result<(), Error> {
         let (mut put, mut gone) = (Vec::new(), Vec::new());
         for (key, role) in rows {
