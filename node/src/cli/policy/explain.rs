@@ -55,7 +55,9 @@ impl Explain {
                     "name the tenant of whoever asked: --tenant",
                 ));
             }
-            return ctx.show_list("QueryEventsResponse", answer, "events", COLUMNS);
+            let hint = answer.get_ref().events.iter().find_map(|event| hint(&ctx.tenant(), event));
+            ctx.show_list("QueryEventsResponse", answer, "events", COLUMNS)?;
+            return hint.map_or(Ok(()), |hint| ctx.console.note(&hint));
         }
         let request = v1::AuthorizeActionRequest {
             tenant_id,
@@ -66,5 +68,58 @@ impl Explain {
             args_json: self.args.into_bytes(),
         };
         ctx.show("AuthorizeActionResponse", client.authorization().authorize_action(request).await?)
+    }
+}
+
+/// Returns the command that asks a refused question again, and so tells what would have to change.
+fn hint(tenant: &str, event: &v1::AuditEvent) -> Option<String> {
+    if event.outcome() == v1::Outcome::Success || event.principal_id.is_empty() {
+        return None;
+    }
+    // Everything else is decided about the tenant.
+    let named = matches!(event.resource.split_once(':'), Some(("tool" | "session" | "tenant" | "data", _)));
+    let flags = [
+        ("--tenant ", tenant),
+        ("--principal ", event.principal_id.as_str()),
+        ("--action ", event.action.as_str()),
+        ("--resource ", if named { event.resource.as_str() } else { "" }),
+        ("--context sourceIp=", event.source_ip.as_str()),
+        ("--context session=", event.session_id.as_str()),
+        ("--context depth=", event.metadata.get(aesp_call::DEPTH).map_or("", String::as_str)),
+    ];
+    let mut text = "what would have to change, by the rights of now:\n  aesp policy explain".to_owned();
+    for (flag, value) in flags.into_iter().filter(|(_, value)| !value.is_empty()) {
+        // Whoever was refused chose some of these, and the line is pasted into a shell.
+        if !value.chars().all(|one| one.is_ascii_alphanumeric() || "_-.:@+/".contains(one)) {
+            return None;
+        }
+        text.extend([" ", flag, value]);
+    }
+    if event.metadata.contains_key(aesp_call::POLICY_ARGUMENTS) {
+        text.push_str("\nadd the call's --args: the record has only those that policies read");
+    }
+    if !event.on_behalf_of.is_empty() {
+        text.push_str("\nask also for the principal on whose behalf it was: both must be permitted");
+    }
+    Some(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_leads_to_a_command_that_is_safe_to_paste() {
+        let refusal = |resource: &str| v1::AuditEvent {
+            outcome: v1::Outcome::Denied.into(),
+            principal_id: "ann".into(),
+            action: "tool.invoke".into(),
+            resource: resource.into(),
+            ..Default::default()
+        };
+        let told = hint("acme", &refusal("tool:echo")).unwrap();
+        let command = "explain --tenant acme --principal ann --action tool.invoke --resource tool:echo";
+        assert!(told.ends_with(command), "{told}");
+        assert_eq!(hint("acme", &refusal("tool:$(id)")), None);
     }
 }
