@@ -1,5 +1,7 @@
 //! What a policy would have decided, had it been in force: recorded calls, decided again by the rights of now, with it and without.
 
+mod pages;
+
 use std::collections::{BTreeMap, HashMap};
 
 use aesp_audit::{ERASED_AT, Filter, Query};
@@ -23,8 +25,6 @@ const CALLS: u32 = 10_000;
 const MOST_CALLS: u32 = 100_000;
 /// Events that are read at once.
 const PAGE: usize = 1_000;
-/// Lines of an answer.
-const LINES: usize = 1_000;
 /// Decisions after which others get their turn on the thread.
 const TURN: u64 = 64;
 
@@ -62,6 +62,8 @@ pub(super) struct Looked {
     pub(super) cut: bool,
     /// The time of the oldest.
     pub(super) oldest_ms: i64,
+    /// The time of the newest.
+    pub(super) newest_ms: i64,
 }
 
 /// Which calls are to be decided again.
@@ -111,6 +113,7 @@ pub(super) async fn recorded(
                 tokio::task::yield_now().await;
             }
             looked.oldest_ms = event.timestamp_ms;
+            looked.newest_ms = looked.newest_ms.max(event.timestamp_ms);
             let Some(call) = Call::read(view, &event) else {
                 looked.not_replayable += 1;
                 looked.erased |= event.metadata.contains_key(ERASED_AT);
@@ -153,14 +156,16 @@ pub(super) async fn replay(
     asked: &SimulatePolicyRequest,
 ) -> Result<SimulatePolicyResponse, Error> {
     let looks_back = view.policy.looks_back() || then.looks_back();
-    let range = Range { start_ms: asked.start_ms, end_ms: asked.end_ms, limit: asked.limit, looks_back };
+    let cursor = pages::Cursor::read(&asked.cursor)?;
+    let end_ms = cursor.map_or(asked.end_ms, |cursor| cursor.end_ms);
+    let range = Range { start_ms: asked.start_ms, end_ms, limit: asked.limit, looks_back };
     let mut compared = Compared { context, view, then, changed: 0, lines: BTreeMap::new() };
     let mut pasts = HashMap::new();
     let looked = recorded(context, view, range, |call| {
         let past = pasts.entry(call.own.session);
         compared.decide(call, past.or_insert_with(|| [(); 2].map(|()| looks_back.then(History::default))));
     });
-    let Looked { replayed, not_replayable, erased, cut, oldest_ms } = looked.await?;
+    let Looked { replayed, not_replayable, erased, cut, oldest_ms, newest_ms } = looked.await?;
     // "Nothing would change" would be a false comfort.
     if erased && replayed == 0 {
         let error =
@@ -168,24 +173,8 @@ pub(super) async fn replay(
         return Err(error.remedy("choose a later range; aesp audit destructions tells what is gone"));
     }
     let Compared { changed, lines, .. } = compared;
-    let (differences, differences_left_out) = most_frequent(lines.into_values().collect());
-    Ok(SimulatePolicyResponse {
-        replayed,
-        changed,
-        not_replayable,
-        differences,
-        cut,
-        oldest_ms,
-        differences_left_out,
-    })
-}
-
-/// Returns the lines that fit in an answer, and how many do not.
-fn most_frequent(mut differences: Vec<PolicyDifference>) -> (Vec<PolicyDifference>, u64) {
-    let left_out = differences.len().saturating_sub(LINES);
-    differences.sort_by_key(|line| std::cmp::Reverse(line.count));
-    differences.truncate(LINES);
-    (differences, left_out as u64)
+    let page = pages::page(lines.into_values().collect(), cursor, newest_ms.saturating_add(1))?;
+    Ok(SimulatePolicyResponse { replayed, changed, not_replayable, cut, oldest_ms, ..page })
 }
 
 impl Compared<'_> {
@@ -314,17 +303,5 @@ impl Call {
     /// Returns the session that it was made in.
     pub(super) fn session(&self) -> Option<SessionId> {
         self.own.session
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn differences_that_do_not_fit_are_the_rarest_and_are_counted() {
-        let lines = (1..=1_002).map(|count| PolicyDifference { count, ..PolicyDifference::default() });
-        let (listed, left_out) = most_frequent(lines.collect());
-        assert_eq!((listed.len(), listed[LINES - 1].count, left_out), (LINES, 3, 2));
     }
 }

@@ -35,9 +35,18 @@ impl Simulate {
             start_ms: self.times.start.unwrap_or_default(),
             end_ms: self.times.end.unwrap_or_default(),
             limit: self.limit,
+            cursor: String::new(),
         };
-        let answer = ctx.client()?.policies().simulate_policy(request).await?;
-        let told = answer.get_ref();
+        let client = ctx.client()?;
+        let mut answer = client.policies().simulate_policy(request.clone()).await?;
+        let told = answer.get_mut();
+        while !told.next_cursor.is_empty() {
+            let next = v1::SimulatePolicyRequest { cursor: told.next_cursor.clone(), ..request.clone() };
+            let page = client.policies().simulate_policy(next).await?.into_inner();
+            told.differences.extend(page.differences);
+            told.differences_left_out = page.differences_left_out;
+            told.next_cursor = page.next_cursor;
+        }
         ctx.console.note(&format!(
             "{} calls decided again, {} would be answered otherwise; {} can't be decided again{}",
             told.replayed,
@@ -45,10 +54,6 @@ impl Simulate {
             told.not_replayable,
             if told.cut { "; there are older ones: --limit" } else { "" },
         ))?;
-        if told.differences_left_out > 0 {
-            let more = told.differences_left_out;
-            ctx.console.note(&format!("{more} rarer differences are not listed: choose a shorter range"))?;
-        }
         ctx.show_list("SimulatePolicyResponse", answer, "differences", COLUMNS)
     }
 }
