@@ -139,6 +139,7 @@ impl Tenant {
             tenant_id: self.id.clone(),
             principal_id: principal_id.into(),
             role: role.into(),
+            even_if_locked_out: false,
         };
         let done = self.administrator.authorization().revoke_role(request).await.map_err(refusal)?;
         Ok(done.into_inner().cancelled_calls)

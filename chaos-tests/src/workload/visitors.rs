@@ -81,6 +81,7 @@ impl Visitors {
                 tenant_id: self.tenant_id.clone(),
                 principal_id: principal.clone(),
                 role: CALLER.into(),
+                even_if_locked_out: false,
             };
             self.administrator.authorization().revoke_role(request).await.map(drop)
         });

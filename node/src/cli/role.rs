@@ -43,6 +43,9 @@ pub(crate) enum Role {
         role: String,
         #[command(flatten)]
         from: Loser,
+        /// Also if you could not take it back afterwards.
+        #[arg(long)]
+        even_if_locked_out: bool,
     },
     /// List the groups of identity providers and directories that have roles.
     Groups,
@@ -100,6 +103,9 @@ pub(crate) struct Edit {
     /// Let it grant nothing itself.
     #[arg(long, conflicts_with = "grant")]
     no_grants: bool,
+    /// Also if you could not take it back afterwards.
+    #[arg(long)]
+    even_if_locked_out: bool,
 }
 
 impl Edit {
@@ -158,8 +164,10 @@ impl Role {
             }
             Self::Update(edit) => {
                 let expected = Box::pin(find(ctx, &edit.name)).await?;
+                let even_if_locked_out = edit.even_if_locked_out;
                 let role = Some(edit.applied_to(expected.clone()));
-                let request = v1::UpdateRoleRequest { tenant_id, role, expected: Some(expected) };
+                let request =
+                    v1::UpdateRoleRequest { tenant_id, role, expected: Some(expected), even_if_locked_out };
                 ctx.show("Role", authorization.update_role(request).await?)
             }
             Self::List(page) => {
@@ -204,13 +212,13 @@ impl Role {
                 let answer = ctx.client()?.separations().delete_separation(request).await?;
                 ctx.show("DeleteSeparationResponse", answer)
             }
-            Self::Revoke { role, from: Loser { group: Some(group), .. } } => {
-                let request = v1::RevokeGroupRoleRequest { tenant_id, group, role };
+            Self::Revoke { role, even_if_locked_out, from: Loser { group: Some(group), .. } } => {
+                let request = v1::RevokeGroupRoleRequest { tenant_id, group, role, even_if_locked_out };
                 ctx.show("GroupRole", authorization.revoke_group_role(request).await?)
             }
-            Self::Revoke { role, from: Loser { account, .. } } => {
+            Self::Revoke { role, even_if_locked_out, from: Loser { account, .. } } => {
                 let principal_id = account.unwrap_or_default();
-                let request = v1::RevokeRoleRequest { tenant_id, principal_id, role };
+                let request = v1::RevokeRoleRequest { tenant_id, principal_id, role, even_if_locked_out };
                 ctx.show("RevokeRoleResponse", authorization.revoke_role(request).await?)
             }
         }

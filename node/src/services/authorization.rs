@@ -162,9 +162,8 @@ impl Authorization {
 }
 
 fn locked_out() -> Error {
-    Error::new(ErrorCode::StateConflict, "this change would keep you from taking it back").remedy(
-        "keep role.assign by another assignment, or have your successor or another administrator revoke it",
-    )
+    Error::new(ErrorCode::StateConflict, "this change would keep you from taking it back")
+        .remedy("keep role.assign by another assignment, or say --even-if-locked-out")
 }
 
 /// Reads what is to become of data of a classification.
@@ -404,7 +403,8 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         let tenant = granted.tenant();
         let asked = entry.message;
         let author = granted.caller().principal_id();
-        let needed = self.locks_out(&granted, |now| now.without_assignment(author, &asked.role)).await?;
+        let needed = !asked.even_if_locked_out
+            && self.locks_out(&granted, |now| now.without_assignment(author, &asked.role)).await?;
         let elsewhere = self.0.watch_calls(tenant, &asked.principal_id).await;
         let revoked = self.0.commit(
             &granted,
@@ -476,8 +476,9 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let RevokeGroupRoleRequest { group, role, .. } = entry.message;
-        let needed = self.locks_out(&granted, |now| now.without_group_assignment(&group, &role)).await?;
+        let RevokeGroupRoleRequest { group, role, even_if_locked_out, .. } = entry.message;
+        let needed = !even_if_locked_out
+            && self.locks_out(&granted, |now| now.without_group_assignment(&group, &role)).await?;
         let taken = GroupRole { group, role, ..GroupRole::default() };
         let answer = taken.clone();
         self.0

@@ -20,6 +20,7 @@ pub(super) async fn update(
     let tenant = granted.tenant();
     context.access.permit_tenant(granted.caller(), "role.create", tenant).await?;
     context.access.permit_tenant(granted.caller(), "role.assign", tenant).await?;
+    let warned = asked.even_if_locked_out;
     let edit = Arc::new(context.checked(granted, "role", read(asked)).await?);
     let (wire, resource) = (edit.after.to_wire(tenant), format!("role:{}", edit.after.name));
     let granted = &granted.clone().noting(difference(&edit));
@@ -30,7 +31,8 @@ pub(super) async fn update(
         view.policy.check_edit(&role, now)?;
         view.policy.with_role(&role)
     });
-    let kept = then.await.and_then(|then| keeps_author(context, granted, &then));
+    let kept =
+        then.await.and_then(|then| if warned { Ok(()) } else { keeps_author(context, granted, &then) });
     context.checked(granted, &resource, kept).await?;
     let shown = Arc::clone(&edit);
     let changed = context.governed(
@@ -59,7 +61,7 @@ fn keeps_author(context: &Context, granted: &Granted, then: &Snapshot) -> Result
         return Ok(());
     }
     Err(Error::new(ErrorCode::StateConflict, "this change would keep you from taking it back")
-        .remedy("keep role.update, role.create and role.assign, or have another administrator make it"))
+        .remedy("keep role.update, role.create and role.assign, or say --even-if-locked-out"))
 }
 
 /// Says for the record which inherited roles and grants come and go.

@@ -143,7 +143,12 @@ async fn a_tool_goes_into_service_when_those_agreed_whom_the_workflow_names() {
         let [expected, role] = [before, after].map(|parent| {
             Some(v1::Role { name: "security".into(), inherits: vec![parent.into()], ..Default::default() })
         });
-        let request = v1::UpdateRoleRequest { tenant_id: world.acme.id().into(), role, expected };
+        let request = v1::UpdateRoleRequest {
+            tenant_id: world.acme.id().into(),
+            role,
+            expected,
+            even_if_locked_out: false,
+        };
         let updated = administrator.authorization().update_role(request).await;
         updated.map(drop).map_err(|status| Error::from_status(&status))
     };

@@ -48,6 +48,7 @@ async fn a_change_that_fails_leaves_one_failure() {
         tenant_id,
         principal_id: world.agent.principal.principal_id.clone(),
         role: "auditor".into(),
+        even_if_locked_out: false,
     };
     refused(heard(owner.authorization().revoke_role(request).await), &[ErrorCode::NotFound]);
     assert_eq!(events(&world, "role.revoke", Outcome::Failure).await, 1);

@@ -509,7 +509,8 @@ impl Owned {
             "UpdateRole" => {
                 let role = v1::Role { name: "edited".into(), ..Default::default() };
                 let expected = Some(v1::Role { inherits: vec!["agent".into()], ..role.clone() });
-                v1::UpdateRoleRequest { tenant_id, role: Some(role), expected }.encode_to_vec()
+                v1::UpdateRoleRequest { tenant_id, role: Some(role), expected, even_if_locked_out: false }
+                    .encode_to_vec()
             }
             "DeleteRole" => v1::DeleteRoleRequest { tenant_id, name: "spare-role".into() }.encode_to_vec(),
             "ListRoles" => v1::ListRolesRequest { tenant_id, page }.encode_to_vec(),
@@ -527,15 +528,21 @@ impl Owned {
                 ..Default::default()
             }
             .encode_to_vec(),
-            "RevokeGroupRole" => {
-                v1::RevokeGroupRoleRequest { tenant_id, group: "okta:left".into(), role: "auditor".into() }
-                    .encode_to_vec()
+            "RevokeGroupRole" => v1::RevokeGroupRoleRequest {
+                tenant_id,
+                group: "okta:left".into(),
+                role: "auditor".into(),
+                even_if_locked_out: false,
             }
+            .encode_to_vec(),
             "ListGroupRoles" => v1::ListGroupRolesRequest { tenant_id }.encode_to_vec(),
-            "RevokeRole" => {
-                v1::RevokeRoleRequest { tenant_id, principal_id: self.loser.clone(), role: "auditor".into() }
-                    .encode_to_vec()
+            "RevokeRole" => v1::RevokeRoleRequest {
+                tenant_id,
+                principal_id: self.loser.clone(),
+                role: "auditor".into(),
+                even_if_locked_out: false,
             }
+            .encode_to_vec(),
             "CreatePolicy" => v1::CreatePolicyRequest {
                 tenant_id,
                 name: "made".into(),

@@ -52,6 +52,8 @@ async fn who_pays_does_not_sign_whichever_way_the_roles_come() {
     run(&["role", "create", "deputy", "--inherits", "held"]).await;
     run(&["role", "assign", "deputy", "--to", "ann"]).await;
     json_of(give_up("held")).await.unwrap();
+    let warned = ["role", "revoke", "deputy", "--from", "ann", "--even-if-locked-out"];
+    json_of(aesp(&world.host, &ann, &warned)).await.unwrap();
     world.acme.role("use.echo", &["tool:echo"]).await.unwrap();
     assert!(told(&["role", "update", "use.echo", "--no-grants"]).await.contains("gives that tool"));
     let listed = run(&["role", "separations"]).await;

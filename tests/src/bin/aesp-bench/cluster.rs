@@ -131,6 +131,7 @@ async fn revoke(trio: &Trio, times: usize) -> anyhow::Result<Histogram<u64>> {
             tenant_id: tenant_id.clone(),
             principal_id: someone.clone(),
             role: role.clone(),
+            even_if_locked_out: false,
         };
         let begun = Instant::now();
         authorization.revoke_role(request).await?;
