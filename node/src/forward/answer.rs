@@ -145,9 +145,12 @@ impl Passing {
 
 fn with_head(head: ForwardedHead, body: Body) -> Response {
     let status = u16::try_from(head.status).ok().and_then(|status| StatusCode::from_u16(status).ok());
-    let mut response = Response::new(body);
+    let headers = wire::headers_from_wire(head.headers);
+    // A status in the head counts only if the head ends the stream (gRPC over HTTP/2, "Trailers-Only").
+    let mut response =
+        Response::new(if headers.contains_key(wire::STATUS_HEADER) { Body::empty() } else { body });
     *response.status_mut() = status.unwrap_or(StatusCode::OK);
-    *response.headers_mut() = wire::headers_from_wire(head.headers);
+    *response.headers_mut() = headers;
     response
 }
 
@@ -163,4 +166,19 @@ fn lost() -> Error {
     Error::new(ErrorCode::ServiceUnavailable, "the node of the session was lost during the call")
         .retry_after(Duration::from_millis(500))
         .remedy("call again with the same invocation_id: what was done is not done twice")
+}
+
+#[cfg(test)]
+mod tests {
+    use http_body::Body as _;
+
+    use super::*;
+
+    #[test]
+    fn a_refusal_of_the_owner_ends_with_its_head() {
+        let Part::Head(head) = wire::head(StatusCode::OK, &end(lost()), Duration::ZERO) else {
+            panic!("another part")
+        };
+        assert!(Gathered::new(head).response().body().is_end_stream());
+    }
 }
