@@ -17,7 +17,7 @@ pub enum Settled {
     Recorded,
     /// Nobody knows the dispatch, or it was settled otherwise; the Runtime may forget it.
     Unwanted,
-    /// It could not be decided at the moment; the Runtime keeps it and delivers it again after its next reconnect.
+    /// It could not be decided at the moment. If that lasts, the Runtime keeps it and delivers it again after its next reconnect.
     Later,
     /// The session is another node's, which must decide.
     Elsewhere(Incarnation),
@@ -85,19 +85,17 @@ async fn settle_anywhere(
 ) -> Settled {
     let until = Instant::now() + SETTLE;
     loop {
-        let owner = match settle_here(shared, identity, dispatch, result.clone()).await {
-            Settled::Elsewhere(owner) => owner,
-            settled => return settled,
-        };
-        let left = until.saturating_duration_since(Instant::now());
-        let asked = cluster::ask_late(shared, owner, identity, dispatch, result.clone());
-        match timeout(left, asked).await {
-            Ok(Settled::Later | Settled::Elsewhere(_)) if Instant::now() + ASK_AGAIN < until => {
-                sleep(ASK_AGAIN).await;
-            }
-            Ok(settled) => return settled,
-            Err(_) => return Settled::Later,
+        let mut settled = settle_here(shared, identity, dispatch, result.clone()).await;
+        if let Settled::Elsewhere(owner) = settled {
+            let left = until.saturating_duration_since(Instant::now());
+            let asked = cluster::ask_late(shared, owner, identity, dispatch, result.clone());
+            settled = timeout(left, asked).await.unwrap_or(Settled::Later);
         }
+        // Between the death of an owner and the take-over the session is nobody's, and the Runtime may never connect again.
+        if matches!(settled, Settled::Recorded | Settled::Unwanted) || Instant::now() + ASK_AGAIN >= until {
+            return settled;
+        }
+        sleep(ASK_AGAIN).await;
     }
 }
 

@@ -297,20 +297,17 @@ async fn garbage_gets_a_clear_error() {
 }
 
 #[tokio::test]
-async fn a_result_that_cannot_be_settled_now_is_kept_by_its_runtime() {
+async fn a_result_that_cannot_be_settled_now_is_offered_again_and_acknowledged_only_then() {
     let node = Node::start().await;
     node.ledger.later.store(true, Ordering::SeqCst);
     let mut runtime = node.runtime("git", 4).await;
     let unknown = node.call().id;
     runtime.answer(unknown.as_bytes().to_vec()).await;
-    node.wait_until(|node| node.metric("aesp_runtime_unexpected_results_total") > 0.0).await;
-    node.ledger.later.store(false, Ordering::SeqCst);
+    node.wait_until(|node| node.ledger.settled.lock().unwrap().len() > 1).await;
     // No acknowledgement came before the answer to this.
     assert_eq!(runtime.fulfil("other").await.fulfilled, ["other"]);
-    drop(runtime);
-    let mut back = node.runtime("git", 4).await;
-    back.answer(unknown.as_bytes().to_vec()).await;
-    acked(&mut back, unknown.as_bytes()).await;
+    node.ledger.later.store(false, Ordering::SeqCst);
+    acked(&mut runtime, unknown.as_bytes()).await;
 }
 
 #[tokio::test]
