@@ -4,12 +4,13 @@
 use std::{
     convert::Infallible,
     hash::Hash,
-    net::{IpAddr, Ipv6Addr},
+    net::IpAddr,
     num::NonZero,
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
 
+use aesp_identity::network;
 use aesp_proto::{Error, ErrorCode, TenantId};
 use aesp_runtime::Runtimes;
 use quick_cache::sync::Cache;
@@ -103,14 +104,6 @@ impl Precedence {
 fn queue<K: Clone + Eq + Hash>(queues: &Queues<K>, key: &K) -> Arc<Queue<()>> {
     let Ok(queue) = queues.get_or_insert_with(key, || Ok::<_, Infallible>(Arc::default()));
     queue
-}
-
-/// Whoever has one address of IPv6 has the other ones of its /64, too.
-fn network(address: IpAddr) -> IpAddr {
-    match address.to_canonical() {
-        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() & (u128::MAX << 64)).into(),
-        address => address,
-    }
 }
 
 #[cfg(test)]
