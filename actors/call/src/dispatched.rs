@@ -348,18 +348,17 @@ impl Running<'_> {
             LostReason::Disconnected
             | LostReason::Draining
             | LostReason::NoLease
-            | LostReason::Unreachable => true,
-            LostReason::Overloaded
-            | LostReason::DeadlineExceeded
+            // The right may have been the Runtime's alone; the caller's is checked before every attempt.
             | LostReason::Revoked
-            | LostReason::Stale => false,
+            | LostReason::Unreachable => true,
+            LostReason::Overloaded | LostReason::DeadlineExceeded | LostReason::Stale => false,
         };
         if harmless && elsewhere && time_left && self.attempts < MAX_ATTEMPTS {
             return Attended::Again;
         }
         let mut error = match lost.reason {
             LostReason::DeadlineExceeded => deadline_exceeded(),
-            LostReason::Revoked => {
+            LostReason::Revoked if !harmless => {
                 Error::new(ErrorCode::AuthorizationDenied, "the right to call was revoked")
             }
             LostReason::Overloaded => {
@@ -368,7 +367,7 @@ impl Running<'_> {
             LostReason::Disconnected | LostReason::Draining => {
                 Error::new(ErrorCode::TransportError, "the Runtime was lost during the call")
             }
-            LostReason::Unreachable => Error::new(
+            LostReason::Unreachable | LostReason::Revoked => Error::new(
                 ErrorCode::ResourceUnavailable,
                 "no Runtime that fulfils the tool could be reached",
             )

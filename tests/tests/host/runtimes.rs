@@ -2,7 +2,7 @@ use aesp_sdk::{
     ErrorCode, Tool,
     v1::{self, Effects, InvocationStatus},
 };
-use aesp_tests::{Contract, Worker, World, object, soon};
+use aesp_tests::{Contract, Worker, World, object, platform, soon};
 use serde_json::json;
 
 use crate::support::{Gate, refused};
@@ -36,6 +36,31 @@ async fn a_reading_call_moves_to_another_runtime_when_its_own_dies() {
     second.open();
     let result = soon("the call ends", call).await.unwrap().unwrap().unwrap();
     assert_eq!(result.into_content().unwrap(), json!({ "by": "second" }));
+}
+
+#[tokio::test]
+async fn a_reading_call_moves_to_another_runtime_when_its_own_may_serve_the_tool_no_more() {
+    let world = World::new().await.unwrap();
+    world.acme.offer(Contract::new("job")).await.unwrap();
+    let certificate = platform::register(&world.host, "spare", &[&world.acme]).await.unwrap();
+    let gate = Gate::new();
+    let _first = job(&world, "first", &gate).await;
+    let session = world.session().await.unwrap();
+    let call = session.call("job", json!({}));
+    let call = tokio::spawn(async move { call.await });
+    gate.arrival().await;
+    let spare = Worker::builder(&world.host, "spare", &certificate).unwrap();
+    let _spare = Worker::start(spare.tool("job", async |_, _| Ok(json!({ "by": "spare" })))).await.unwrap();
+    let narrower = v1::RegisterRuntimeRequest {
+        runtime_id: "worker".into(),
+        certificate_identity: world.certificate.identity.clone(),
+        tenant_ids: vec![world.acme.id().into()],
+        contracts: vec!["echo".into()],
+        ..Default::default()
+    };
+    world.administrator.runtimes().register_runtime(narrower).await.unwrap();
+    let result = soon("the call ends", call).await.unwrap().unwrap().expect("the caller lost no right");
+    assert_eq!(result.into_content().unwrap(), json!({ "by": "spare" }));
 }
 
 #[tokio::test]
