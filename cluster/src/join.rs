@@ -29,6 +29,8 @@ use crate::{
 const FIRST_BEAT: u64 = 1;
 /// The longest that a joining node waits for the others' clocks, in leases.
 const CLOCK_WAIT_LEASES: u32 = 1;
+/// The longest that it goes on reading them while late readings could explain what it sees, in leases.
+const CLOCK_DOUBT_LEASES: u32 = 4;
 
 /// What stands in the way of a node that wants to join.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -216,11 +218,17 @@ impl Joining<'_> {
             return Ok(false);
         }
         let skew_ms = self.eyes.skew_ms(view, None, self.context.clock.now(), now);
-        if Duration::from_millis(skew_ms.unsigned_abs()) > self.options.skew {
-            self.notice(Notice::ClockSkewed { skew_ms });
-            return Err(JoinError::ClockSkewed { skew_ms });
+        let excess = Duration::from_millis(skew_ms.unsigned_abs()).saturating_sub(self.options.skew);
+        if excess.is_zero() {
+            return Ok(true);
         }
-        Ok(true)
+        // A renewal that took long to commit shows a time that is past, so that this clock seems ahead until a quicker one is read.
+        let doubt = self.options.lease * CLOCK_DOUBT_LEASES;
+        if skew_ms > 0 && excess < doubt && waited < doubt {
+            return Ok(false);
+        }
+        self.notice(Notice::ClockSkewed { skew_ms });
+        Err(JoinError::ClockSkewed { skew_ms })
     }
 
     /// Writes this node's row, unless somebody has come who stands in the way.

@@ -313,9 +313,22 @@ fn a_lone_node_stays_alone() {
 }
 
 #[test]
+fn renewals_that_are_late_for_a_while_keep_nobody_out() {
+    play(&["a"], async |mut world| {
+        // A renewal that is long on its way shows the same as one by a clock that is behind.
+        world.step_clock("a", -1_200);
+        tokio::time::sleep(LEASE).await;
+        world.start("b");
+        tokio::time::sleep(LEASE).await;
+        world.step_clock("a", 0);
+        world.until("both serve", async |world| world.rests(&["a", "b"]).await).await;
+    });
+}
+
+#[test]
 fn clocks_that_are_wrong_keep_their_node_out() {
     play(&["a", "b", "c"], async |mut world| {
-        for off in [7_200_000, -1_500] {
+        for off in [7_200_000, 1_500, -1_500] {
             world.step_clock("d", off);
             world.start("d");
             failed(&world, "d", "ClockSkewed").await;
