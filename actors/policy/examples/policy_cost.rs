@@ -24,29 +24,30 @@ fn main() {
         let start = Instant::now();
         let snapshot = snapshot(policies);
         let loaded = start.elapsed();
-        let mut times = measure(&snapshot, policies);
-        times.sort_unstable();
-        let at = |share: usize| times[times.len() * share / 1000];
-        let evaluated = decide(&snapshot, policies, 0, &Entropy::from_seed(1)).basis().evaluated;
-        println!("{policies:>6} policies validated and compiled in {loaded:?}");
-        println!(
-            "{policies:>6} policies, {evaluated:>3} evaluated: least {:?}, p50 {:?}, p99 {:?}, p99.9 {:?} (bound for p99: {bound:?})",
-            at(0),
-            at(500),
-            at(990),
-            at(999)
-        );
+        println!("{policies:>6} policies validated and compiled in {loaded:?}; bound for p99: {bound:?}");
+        let plain = snapshot.clone().without_cache();
+        // How many values an argument takes. The policies of three of the ten tools read it.
+        for (case, snapshot, values) in [
+            ("calls that recur", &snapshot, 50),
+            ("ever new arguments", &snapshot, usize::MAX),
+            ("cache off", &plain, 50),
+        ] {
+            let mut times = measure(snapshot, values);
+            times.sort_unstable();
+            let [p50, p99, p999] = [500, 990, 999].map(|share| times[times.len() * share / 1000]);
+            println!("{policies:>6} policies, {case:<20}: p50 {p50:?}, p99 {p99:?}, p99.9 {p999:?}");
+        }
     }
 }
 
-fn measure(snapshot: &Snapshot, policies: usize) -> Vec<Duration> {
+fn measure(snapshot: &Snapshot, values: usize) -> Vec<Duration> {
     let entropy = Entropy::from_seed(1);
-    for round in 0..2_000 {
-        assert!(matches!(decide(snapshot, policies, round, &entropy), Decision::Permit(_)));
+    for round in ROUNDS..ROUNDS + 2_000 {
+        assert!(matches!(decide(snapshot, values, round, &entropy), Decision::Permit(_)));
     }
     let one = |round| {
         let start = Instant::now();
-        let decision = decide(snapshot, policies, round, &entropy);
+        let decision = decide(snapshot, values, round, &entropy);
         let taken = start.elapsed();
         assert!(matches!(decision, Decision::Permit(_)));
         taken
@@ -96,10 +97,10 @@ fn stored(number: usize, text: String) -> StoredPolicy {
     StoredPolicy::new(TokenId::from_bytes(id), "measured", text, principal(), NOW).unwrap()
 }
 
-fn decide(snapshot: &Snapshot, policies: usize, round: usize, entropy: &Entropy) -> Decision {
-    let name = format!("t{}", round % 10.min(policies / 2));
+fn decide(snapshot: &Snapshot, values: usize, round: usize, entropy: &Entropy) -> Decision {
+    let name = format!("t{}", round % 10);
     let arguments = PolicyArguments::from([
-        ("/max".to_owned(), PolicyValue::Long(10)),
+        ("/max".to_owned(), PolicyValue::Long(-i64::try_from(round / 10 % values).unwrap())),
         ("/path".to_owned(), PolicyValue::String("src".into())),
     ]);
     let resource = Resource::Tool {

@@ -5,6 +5,7 @@ use sha2::{Digest, Sha256};
 
 use crate::{
     Basis, Decision, Demand, Denied, Obligation, Pending, Permit, Request, Resource, Snapshot, StepUp,
+    cache::Key,
     engine::{Case, Findings},
     entities::{Parties, Slice},
     index::{Entry, Lot, Remedy},
@@ -111,6 +112,9 @@ fn decide(snapshot: &Snapshot, request: &Request<'_>, mut basis: Basis, lot: Lot
     // Cedar is told what its policies read, and nothing if it has none to evaluate.
     let for_cedar = candidates.iter().filter(|entry| entry.residual.is_some() && entry.engine.is_none());
     let needs = for_cedar.map(|entry| entry.needs).reduce(BitOr::bitor);
+    let key = needs.and_then(|needs| Key::of(snapshot, request, &roles, &candidates, needs));
+    let known = key.as_ref().and_then(|key| snapshot.cache.get(key));
+    let needs = needs.filter(|_| known.is_none());
     let slice = needs.map(|needs| Slice::new(snapshot, request, action, parties, needs));
     let slice = match slice.transpose() {
         Ok(slice) => slice,
@@ -126,7 +130,11 @@ fn decide(snapshot: &Snapshot, request: &Request<'_>, mut basis: Basis, lot: Lot
         let permit = Permit::new(request.principal, request.on_behalf_of, request.action, vec![], basis);
         return Ok(permit.by(emergency));
     }
-    let permits = evaluate(&candidates, &case, &mut basis)?;
+    let found = match known {
+        Some(holding) => Findings::recalled(&candidates, holding),
+        None => evaluate(snapshot, &candidates, &case, key),
+    };
+    let permits = combine(found, &candidates, &case, &mut basis)?;
     let obligations = permits.iter().filter_map(|entry| {
         entry.obligation.clone().map(|text| Obligation { policy: entry.source.clone(), text })
     });
@@ -155,15 +163,30 @@ fn fits(target: Target, resource: &Resource<'_>) -> bool {
     }
 }
 
-/// Evaluates the policies that can apply, deny-overrides, and returns those that permit or oblige.
+/// Evaluates the policies that nobody else is asked about, and keeps what was found if there is a key to it.
 fn evaluate<'a>(
+    snapshot: &Snapshot,
+    candidates: &[&'a Entry],
+    case: &Case<'_>,
+    key: Option<Key>,
+) -> Findings<'a> {
+    let mut found = Findings::default();
+    found.evaluate(candidates.iter().copied().filter(|entry| !entry.is_remote()), case);
+    if let Some(key) = key
+        && let Some(holding) = found.holding(candidates)
+    {
+        snapshot.cache.insert(key, holding);
+    }
+    found
+}
+
+/// Combines what was found here with what remote decision points say, deny-overrides. Returns the policies that permit or oblige.
+fn combine<'a>(
+    mut found: Findings<'a>,
     candidates: &[&'a Entry],
     case: &Case<'_>,
     basis: &mut Basis,
 ) -> Result<Vec<&'a Entry>, Refusal> {
-    let of = |remote| candidates.iter().copied().filter(move |entry| entry.is_remote() == remote);
-    let mut found = Findings::default();
-    found.evaluate(of(false), case);
     // Nobody else hears of what is refused anyway.
     if found.failed.is_none() && !found.permits.is_empty() && remedies(&found.forbids).is_some() {
         // Nor is anybody asked to approve it, or to step up for it.
@@ -177,7 +200,7 @@ fn evaluate<'a>(
                 format!("the tool requires the role {missing:?}"),
             );
         }
-        found.evaluate(of(true), case);
+        found.evaluate(candidates.iter().copied().filter(|entry| entry.is_remote()), case);
     }
     let Findings { mut permits, mut forbids, notes, failed } = found;
     if let Some((entry, why)) = failed {

@@ -15,7 +15,9 @@ use serde_json::Value;
 
 pub use self::remote::{Inquiries, Inquiry, Remote};
 pub(crate) use self::{cedar::Cedar, cel::Cel, remote::DecisionPoint};
-use crate::{Request, Snapshot, authorize::REPAIRS, entities::Slice, index::Entry, snapshot::RoleName};
+use crate::{
+    Request, Snapshot, authorize::REPAIRS, cache::Holding, entities::Slice, index::Entry, snapshot::RoleName,
+};
 
 /// The processor time that the conditions of one decision may take. Not the wall clock's: a busy machine must not deny.
 const TIME_LIMIT: Duration = Duration::from_millis(100);
@@ -111,6 +113,29 @@ pub(crate) struct Findings<'a> {
 }
 
 impl<'a> Findings<'a> {
+    /// Returns what was found before of the same candidates.
+    pub(crate) fn recalled(candidates: &[&'a Entry], holding: Holding) -> Self {
+        let mut found = Self::default();
+        let held = candidates.iter().enumerate().filter(|(place, _)| holding >> place & 1 == 1);
+        held.for_each(|(_, entry)| found.add(entry));
+        found
+    }
+
+    /// Returns which of the candidates were found to hold; nothing if one failed, which may have been for the time.
+    pub(crate) fn holding(&self, candidates: &[&Entry]) -> Option<Holding> {
+        let held = || self.permits.iter().chain(&self.forbids).chain(&self.notes);
+        let holds = candidates.iter().map(|entry| held().any(|held| held.serial == entry.serial));
+        self.failed.is_none().then(|| holds.rfold(0, |bits, holds| bits << 1 | Holding::from(holds)))
+    }
+
+    fn add(&mut self, entry: &'a Entry) {
+        match entry.policy.effect() {
+            _ if entry.only_obliges => self.notes.push(entry),
+            Effect::Permit => self.permits.push(entry),
+            Effect::Forbid => self.forbids.push(entry),
+        }
+    }
+
     /// Has each of the policies evaluated by its engine, until one fails.
     pub(crate) fn evaluate(&mut self, entries: impl Iterator<Item = &'a Entry>, case: &Case<'_>) {
         /// After so many policies the clock is looked at. Cedar has no loops, and a policy's size is bounded.
@@ -121,9 +146,7 @@ impl<'a> Findings<'a> {
             let in_time = if number % STRETCH == 0 && timed() { case.deadline().check() } else { Ok(()) };
             match in_time.and_then(|()| entry.engine.as_deref().unwrap_or(&Cedar).holds(entry, case)) {
                 Ok(false) => {}
-                Ok(true) if entry.only_obliges => self.notes.push(entry),
-                Ok(true) if entry.policy.effect() == Effect::Permit => self.permits.push(entry),
-                Ok(true) => self.forbids.push(entry),
+                Ok(true) => self.add(entry),
                 Err(why) => {
                     self.failed = Some((entry, format!("policy `{}`: {why}", entry.policy.id())));
                     return;

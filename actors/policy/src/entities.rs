@@ -16,6 +16,7 @@ use cedar_policy_core::{
     extensions::Extensions,
 };
 
+pub(crate) use self::context::need_of;
 use crate::{
     Request, Resource, Snapshot, Subject,
     needs::Needs,
@@ -140,7 +141,7 @@ impl Slice {
 }
 
 /// Returns the principals that the request names beside the one that asks.
-fn strangers(request: &Request<'_>) -> HashSet<(PrincipalId, TenantId)> {
+pub(crate) fn strangers(request: &Request<'_>) -> HashSet<(PrincipalId, TenantId)> {
     let mut found = HashSet::new();
     if let Resource::Session { owner, tenant, .. } = &request.resource {
         found.insert((*owner, *tenant));

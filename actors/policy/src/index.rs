@@ -1,6 +1,9 @@
 mod places;
 
-use std::sync::Arc;
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering},
+};
 
 use aesp_proto::{PrincipalId, SessionId, TokenId};
 use cedar_policy::{ActionConstraint, Effect, EntityUid, Policy, PrincipalConstraint, ResourceConstraint};
@@ -20,6 +23,8 @@ use crate::{
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
     pub(crate) policy: Policy,
+    /// Tells it from every other of this process, other versions of it included.
+    pub(crate) serial: u64,
     /// `role:NAME` or the policy's id.
     pub(crate) source: Arc<str>,
     pub(crate) obligation: Option<Arc<str>>,
@@ -50,6 +55,7 @@ pub(crate) enum Remedy {
 
 impl Entry {
     pub(crate) fn new(policy: Policy, source: Arc<str>) -> Self {
+        static SERIALS: AtomicU64 = AtomicU64::new(0);
         let residual = if index_decides_scope(&policy) {
             policy.as_ref().non_scope_constraints_arc().cloned()
         } else {
@@ -65,6 +71,7 @@ impl Entry {
         };
         let reason = note("reason").filter(|_| policy.effect() == Effect::Forbid);
         Self {
+            serial: SERIALS.fetch_add(1, Ordering::Relaxed),
             obligation,
             reason,
             remedy,

@@ -7,6 +7,7 @@
 mod assignments;
 mod authorize;
 mod builtin;
+mod cache;
 mod canary;
 mod cases;
 mod complexity;

@@ -29,7 +29,7 @@ pub struct Request<'a> {
 }
 
 /// What an action is done to. The published schema says which actions apply to which kind.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub enum Resource<'a> {
     /// A tenant: every operation that is not about a session or a tool.
     Tenant(TenantId),
@@ -73,7 +73,7 @@ pub enum Resource<'a> {
 }
 
 /// Data as policies see them: what `data.access`, `data.retain` and `data.share` are about.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
 pub struct Data {
     /// Their label, such as `RESTRICTED`.
@@ -132,7 +132,7 @@ pub struct Context<'a> {
 /// How and when a principal proved who it is.
 ///
 /// Source: RFC 8176 (`amr`), RFC 9470 (step-up).
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Hash)]
 pub struct Authentication<'a> {
     /// When.
     pub at: Timestamp,
@@ -165,7 +165,7 @@ impl Context<'_> {
 pub type PolicyArguments = BTreeMap<String, PolicyValue>;
 
 /// A typed argument.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PolicyValue {
     /// Cedar `String`.

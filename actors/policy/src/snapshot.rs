@@ -18,6 +18,7 @@ pub use self::update::Update;
 use self::{roles::CompiledRole, texts::Texts};
 use crate::{
     Conflict, GroupAssignment, Request, Role, Separation, Subject,
+    cache::Cache,
     condition::Condition,
     index::Index,
     rows::{Assignment, StoredCanary, StoredPolicy},
@@ -44,6 +45,7 @@ pub struct Snapshot {
     separations: Arc<[Separation]>,
     texts: Texts,
     pub(crate) index: Index,
+    pub(crate) cache: Cache,
 }
 
 /// What a snapshot is made of.
@@ -97,6 +99,12 @@ impl Snapshot {
     #[must_use]
     pub fn budget(&self) -> &str {
         &self.budget
+    }
+
+    /// Returns these rights with every condition evaluated for every decision. They decide the same, more slowly.
+    #[must_use]
+    pub fn without_cache(self) -> Self {
+        Self { cache: Cache::off(), ..self }
     }
 
     /// Tells whether any policy leaves something to a remote decision point. Otherwise nobody has to be asked.

@@ -75,6 +75,17 @@ pub(super) fn of(
     Ok(Context::Value(Arc::new(fields)))
 }
 
+/// Returns what a condition needs that reads this argument.
+pub(crate) fn need_of(argument: &PolicyValue) -> Needs {
+    match argument {
+        PolicyValue::String(_) => Needs::STRINGS,
+        PolicyValue::Long(_) => Needs::LONGS,
+        PolicyValue::Bool(_) => Needs::BOOLEANS,
+        PolicyValue::Decimal(_) => Needs::DECIMALS,
+        PolicyValue::Set(_) => Needs::SETS,
+    }
+}
+
 /// Returns the record of holders; those that are read and hold something become entities.
 fn arguments(request: &Request<'_>, needs: Needs, slice: &mut Vec<Entity>) -> Result<Value, Fault> {
     static RECORD: LazyLock<Value> = LazyLock::new(|| {
@@ -84,16 +95,16 @@ fn arguments(request: &Request<'_>, needs: Needs, slice: &mut Vec<Entity>) -> Re
     let holders = HOLDERS.into_iter().zip(&vocabulary().holders);
     for ((_, need), kind) in holders.filter(|((_, need), _)| needs.contains(*need)) {
         let mut tags = Vec::new();
-        for (path, value) in request.context.arguments.into_iter().flatten() {
-            let value = match (need, value) {
-                (Needs::STRINGS, PolicyValue::String(text)) => text.as_str().into(),
-                (Needs::LONGS, PolicyValue::Long(number)) => (*number).into(),
-                (Needs::BOOLEANS, PolicyValue::Bool(truth)) => (*truth).into(),
-                (Needs::DECIMALS, PolicyValue::Decimal(units)) => {
+        let given = request.context.arguments.into_iter().flatten();
+        for (path, value) in given.filter(|(_, value)| need_of(value) == need) {
+            let value = match value {
+                PolicyValue::String(text) => text.as_str().into(),
+                PolicyValue::Long(number) => (*number).into(),
+                PolicyValue::Bool(truth) => (*truth).into(),
+                PolicyValue::Decimal(units) => {
                     extension(&RestrictedExpression::new_decimal(decimal(*units)))?
                 }
-                (Needs::SETS, PolicyValue::Set(texts)) => set(texts),
-                _ => continue,
+                PolicyValue::Set(texts) => set(texts),
             };
             tags.push((path.as_str(), value));
         }

@@ -12,6 +12,7 @@ use rpds::HashTrieMapSync;
 use super::{Parts, Snapshot, texts::Texts};
 use crate::{
     Assignment, Error, GroupAssignment, Role, Separation, StoredCanary, StoredPolicy, Subject, builtin,
+    cache::Cache,
     condition::Condition,
     index::Index,
     rows::{GuardRail, assignments_of},
@@ -95,6 +96,7 @@ impl Snapshot {
                 separations: Arc::default(),
                 texts: Texts::default(),
                 index: Index::default(),
+                cache: Cache::default(),
             };
             empty
                 .change_roles(builtin::built_in(tenant).to_vec(), &[])
@@ -115,6 +117,7 @@ impl Snapshot {
         subjects: impl IntoIterator<Item = (PrincipalId, Option<Subject>)>,
     ) -> Result<Self, Error> {
         self.revision = update.revision;
+        self.cache.clear();
         self.set_roles(update.roles)?;
         self.set_assignments(update.assignments, update.by_group);
         self.set_policies(&update.policies);

@@ -1,4 +1,4 @@
-//! A snapshot that follows the store change by change is the only cache that decisions have. It must change nothing.
+//! A snapshot that follows the store change by change must decide as one that was read whole.
 
 use aesp_storage::Transaction;
 use proptest::prelude::*;

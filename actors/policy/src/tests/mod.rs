@@ -1,5 +1,6 @@
 //! Decisions, as users of the crate notice them.
 
+mod cached;
 mod decisions;
 mod engines;
 mod following;
