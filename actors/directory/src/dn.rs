@@ -5,6 +5,20 @@
 ///
 /// Source: RFC 4514 §2, §3; attributes that name entries compare without case.
 pub(crate) fn normalized(dn: &str) -> String {
+    // Nearly all of the names of members are plain, and there may be millions.
+    if dn.split(',').all(is_plain) { dn.to_ascii_lowercase() } else { respelled(dn) }
+}
+
+/// Tells whether a part of a name has no other spelling but in the case of its letters.
+fn is_plain(part: &str) -> bool {
+    let plain = |text: &str| {
+        text.trim_matches(' ') == text
+            && text.bytes().all(|b| b.is_ascii() && !matches!(b, b'+' | b'=' | b'\\'))
+    };
+    part.split_once('=').is_some_and(|(name, value)| plain(name) && plain(value))
+}
+
+fn respelled(dn: &str) -> String {
     let mut out = String::with_capacity(dn.len());
     for (number, part) in split(dn, ',').enumerate() {
         let mut pairs: Vec<String> = split(part, '+').map(pair).collect();
@@ -99,6 +113,11 @@ mod tests {
             let name = |value: &str| normalized(&format!("cn={},dc=x", dn_escape(value)));
             prop_assert_eq!(name(&a) == name(&b), a.to_lowercase() == b.to_lowercase());
             prop_assert_eq!(normalized(&name(&a)), name(&a));
+        }
+
+        #[test]
+        fn plain_names_are_spelled_as_all_others(dn in r"[aB ]{0,2}=[aB ]{0,3}[,+=\\Ä]?,[aB]=[aB ]{0,3}") {
+            prop_assert_eq!(normalized(&dn), respelled(&dn));
         }
 
         #[test]

@@ -77,10 +77,11 @@ async fn main() -> anyhow::Result<()> {
     first.buffer_unordered(LOGINS_AT_ONCE).try_for_each(async |_| Ok(())).await?;
     report.figure("first logins, a second", sizes.people as f64 / begun.elapsed().as_secs_f64());
 
+    Box::pin(loads(&stage, sizes.people, Duration::from_secs(seconds), &mut report)).await?;
+    // Last: after a new name, node and server read all groups anew, which takes seconds from whatever is measured then.
     for (what, person, change) in changes() {
         report.figure(&format!("{what}, s"), stage.until_refused(person, &change).await?.as_secs_f64());
     }
-    Box::pin(loads(&stage, sizes.people, Duration::from_secs(seconds), &mut report)).await?;
     std::fs::create_dir_all(&out)?;
     let all = json!({ "sizes": sizes, "figures": report.0 });
     Ok(std::fs::write(out.join("bench-directory.json"), serde_json::to_vec_pretty(&all)?)?)
