@@ -94,13 +94,16 @@ impl Running<'_> {
                         let (row, belongs, event) = (Arc::clone(&row), belongs.clone(), event.clone());
                         let memory = memory.clone();
                         Box::pin(async move {
-                            aesp_session::write_outcome(tx, fence, tenant, session, &row).await?;
+                            let is_open =
+                                aesp_session::write_unknown(tx, fence, tenant, session, &row).await?;
                             remember(tx, tenant, session, memory.as_ref()).await?;
                             if let Some(first) = intended.filter(|first| *first != dispatch) {
                                 tx.delete::<DispatchRow>(TenantId::PLATFORM, &first).await?;
                             }
                             // Only the Runtime that had the call may settle it.
-                            tx.put(TenantId::PLATFORM, &dispatch, &belongs).await?;
+                            if is_open {
+                                tx.put(TenantId::PLATFORM, &dispatch, &belongs).await?;
+                            }
                             Ok::<_, Error>(((), vec![event]))
                         })
                     })

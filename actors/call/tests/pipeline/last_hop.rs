@@ -71,6 +71,21 @@ async fn what_is_told_late_is_for_the_owner_of_the_session() {
 }
 
 #[tokio::test]
+async fn a_call_that_is_settled_before_its_caller_gives_up_stays_settled() {
+    let (_folder, pipeline) = pipeline().await;
+    let settling = async {
+        pipeline.dispatched(1).await;
+        let dispatch = pipeline.dispatches.lock().unwrap()[0];
+        pipeline.late.settle("spiffe://test/runtime", dispatch, ToolResult::default()).await
+    };
+    let (called, settled) = tokio::join!(pipeline.call("write", "raced".into(), UNANSWERED), settling);
+    assert_eq!(called.expect_err("no answer").code(), ErrorCode::OutcomeUnknown);
+    assert_eq!(settled, Settled::Recorded);
+    assert_eq!(pipeline.status("raced").await, InvocationStatus::InvocationFailed, "an empty result");
+    assert_eq!(pipeline.named_dispatches().await, 0);
+}
+
+#[tokio::test]
 async fn a_call_that_a_runtime_refused_before_it_ran_is_given_away_again() {
     let (_folder, pipeline) = pipeline().await;
     // Not idempotent: what may have run would not be given to anybody again.
