@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use aesp_sdk::{CallStream, Error, ErrorCode, Session, v1};
-use aesp_tests::{Contract, Trio, scrape, soon};
+use aesp_tests::{Contract, Trio, scrape, soon, until};
+use anyhow::ensure;
 use serde_json::json;
 use tokio::{sync::watch, time::timeout};
 
@@ -25,6 +26,11 @@ async fn dammed(session: &Session, sent: &watch::Sender<usize>) -> CallStream {
         while timeout(Duration::from_secs(1), sent.changed()).await.is_ok() {}
     };
     soon("the tool can send no more", stalled).await.unwrap();
+    // The tool is as silent when a node stands still, with all parts at the owner. Round trips between the two nodes give
+    // the parts time that passes only while both run.
+    for _ in 0..WINDOW_BYTES / PART_BYTES {
+        session.client().resume(session.id()).await.unwrap();
+    }
     parts
 }
 
@@ -96,6 +102,14 @@ async fn a_gateway_asks_again_under_new_rights_cancels_and_admits_what_it_does_n
 
     // The link to a stopped owner takes the request, and falls silent.
     trio.nodes[0].process().freeze();
+    // Its other threads serve on until the one that got the signal has had its turn.
+    let status = format!("/proc/{}/status", trio.nodes[0].process().id());
+    until("the owner stands still", async || {
+        ensure!(std::fs::read_to_string(&status)?.contains("State:\tT"), "it runs");
+        Ok(())
+    })
+    .await
+    .unwrap();
     let request = v1::DestroySessionRequest { session_id: own.id().into(), force: true };
     let mut agent = session.client().agent();
     let heard = soon("the gateway gives up", agent.destroy_session(request)).await.unwrap();
