@@ -158,8 +158,14 @@ async fn an_archive_that_fills_during_a_snapshot_is_told_and_nothing_is_lost() {
     let _worker = world.echo().await.unwrap();
     let session = world.session().await.unwrap();
     let mut answered = megabyte(&session, "before").await;
+    // The journal is shipped beside the first snapshot, and may be there sooner.
+    let first = until("the first snapshot is complete", async || {
+        let status = status(&world.host).await?;
+        ensure!(!status.last_snapshot.is_empty(), "{status:?}");
+        Ok(status.last_snapshot)
+    });
+    let first = first.await.unwrap();
     shipped(&world.host, moment().await).await;
-    let first = status(&world.host).await.unwrap().last_snapshot;
 
     // Room for the beginning of a snapshot, and not for its end.
     let room = folder.path().join("room");
