@@ -1,5 +1,6 @@
 //! Ways around the second person, and a mail server that hangs.
 
+use aesp_proto::{Clock as _, SystemClock};
 use aesp_sdk::Credentials;
 use futures::future::join_all;
 
@@ -121,7 +122,8 @@ async fn access_is_taken_back_while_a_letter_hangs() {
         kind: "role".into(),
         name: "caller".into(),
         reviewers: vec!["role:approver".into()],
-        due_at_ms: world.acme.events(Default::default()).await.unwrap()[0].timestamp_ms + 5_000,
+        // Nobody is told of a review that is over: time for a slow commit, and for the next look after it.
+        due_at_ms: SystemClock.now().0 + 8_000,
         ..Default::default()
     };
     ok(world.administrator.access_reviews().begin_review(begin).await);
