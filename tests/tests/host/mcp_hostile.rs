@@ -24,6 +24,7 @@ async fn recorded(world: &World, action: &str, outcome: Outcome) -> Vec<AuditEve
 #[tokio::test]
 async fn thousands_of_sessions_end_at_the_quota_and_harm_nobody() {
     const MOST: u32 = 3_000;
+    const AT_ONCE: usize = 64;
     let mut world = World::new().await.unwrap();
     let _worker = world.echo().await.unwrap();
     let quotas = Some(Quotas { sessions: MOST, ..platform::generous() });
@@ -34,13 +35,20 @@ async fn thousands_of_sessions_end_at_the_quota_and_harm_nobody() {
     let node = world.host.process().id();
     let before = procfs::private_bytes(node).unwrap();
 
-    let asked = stream::iter(0..MOST + 200).map(|_| client.clone().shake_hands()).buffer_unordered(64);
+    let asked = stream::iter(0..MOST + 200).map(|_| client.clone().shake_hands()).buffer_unordered(AT_ONCE);
     let (opened, refused): (Vec<_>, Vec<_>) =
         asked.collect::<Vec<_>>().await.into_iter().partition(Result::is_ok);
     for refusal in refused.into_iter().filter_map(Result::err) {
         assert!(refusal.to_string().contains("QUOTA_EXCEEDED"), "{refusal}");
     }
-    assert_eq!(opened.len() + 1, MOST as usize);
+    // A session that is stored while they are counted counts twice until the next count, so the last places may be refused in a rush.
+    let left = (MOST as usize).checked_sub(opened.len() + 1).expect("no more than the quota");
+    assert!(left <= 2 * AT_ONCE, "{left} places were refused");
+    for _ in 0..left {
+        until("no place is lost", async || client.clone().shake_hands().await).await.unwrap();
+    }
+    let beyond = client.clone().shake_hands().await.map(drop).unwrap_err();
+    assert!(beyond.to_string().contains("QUOTA_EXCEEDED"), "{beyond}");
     let each = procfs::private_bytes(node).unwrap().saturating_sub(before) / u64::from(MOST);
     assert!(each < 64 << 10, "{each} bytes a session");
     until("the refusals are on record", async || {
