@@ -2,7 +2,7 @@
 
 use std::{
     fs,
-    net::{Ipv4Addr, SocketAddr, TcpListener},
+    net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
     process::Stdio,
     time::Duration,
@@ -13,7 +13,7 @@ use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use serde_json::json;
 use tempfile::TempDir;
 use tokio::{
-    net::TcpStream,
+    net::{TcpSocket, TcpStream},
     process::{Child, Command},
     time::{Instant, sleep},
 };
@@ -28,6 +28,7 @@ pub struct Pebble {
     management: SocketAddr,
     asks_at: SocketAddr,
     _server: Child,
+    _ports: [TcpSocket; 4],
 }
 
 /// Returns where `pebble` is.
@@ -40,8 +41,12 @@ pub fn binary() -> anyhow::Result<PathBuf> {
     Ok(path)
 }
 
-fn free() -> anyhow::Result<SocketAddr> {
-    Ok(TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("no port is free")?.local_addr()?)
+/// Keeps a port from whoever asks for any. Who names it can listen there, for this socket does not.
+fn reserve() -> anyhow::Result<TcpSocket> {
+    let socket = TcpSocket::new_v4()?;
+    socket.set_reuseaddr(true)?;
+    socket.bind((Ipv4Addr::LOCALHOST, 0).into()).context("no port is free")?;
+    Ok(socket)
 }
 
 impl Pebble {
@@ -69,11 +74,13 @@ impl Pebble {
         fs::write(place("own.pem"), own.signed_by(&key, &Issuer::new(root, root_key))?.pem())?;
         fs::write(place("own.key"), key.serialize_pem())?;
 
-        let (at, management, asks_at) = (free()?, free()?, free()?);
+        let ports = [reserve()?, reserve()?, reserve()?, reserve()?];
+        let (at, management, asks_at) =
+            (ports[0].local_addr()?, ports[1].local_addr()?, ports[2].local_addr()?);
         let config = json!({ "pebble": {
             "listenAddress": at, "managementListenAddress": management,
             "certificate": place("own.pem"), "privateKey": place("own.key"),
-            "httpPort": asks_at.port(), "tlsPort": free()?.port(),
+            "httpPort": asks_at.port(), "tlsPort": ports[3].local_addr()?.port(),
             "certificateValidityPeriod": life.as_secs(),
         }});
         fs::write(place("pebble.json"), config.to_string())?;
@@ -92,7 +99,7 @@ impl Pebble {
             );
             sleep(PAUSE).await;
         }
-        Ok(Self { folder, at, management, asks_at, _server: server })
+        Ok(Self { folder, at, management, asks_at, _server: server, _ports: ports })
     }
 
     /// Returns the address of its directory.
