@@ -129,6 +129,19 @@ impl Attempt {
         self.stop(reason);
     }
 
+    /// Returns the connection of this node that has the call.
+    pub(crate) fn link(&self) -> Option<Arc<Link>> {
+        let Some(At::Here(given)) = &self.at else { return None };
+        Some(Arc::clone(&given.link))
+    }
+
+    /// Stops listening, and returns the end if it has come and was not read. A result that comes from now on is a late one.
+    pub(crate) fn unread(&mut self) -> Option<Update> {
+        let Some(At::Here(given)) = &mut self.at else { return None };
+        given.end.close();
+        given.end.try_recv().ok()
+    }
+
     /// Lets the Runtime go on though nobody here waits any more. What it answers is settled as a late result.
     pub(crate) fn leave(mut self) {
         self.ended = true;

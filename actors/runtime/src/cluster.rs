@@ -7,6 +7,7 @@ mod fulfilment;
 mod late;
 mod newest;
 mod order;
+mod passed;
 mod remote;
 mod serve;
 mod wire;
@@ -21,7 +22,7 @@ use bytes::Bytes;
 use prost::Message as _;
 use tokio::sync::Notify;
 
-use self::{announce::Teller, fulfilment::Announced};
+use self::{announce::Teller, fulfilment::Announced, passed::Passed};
 pub(crate) use self::{
     announce::{join, peer_up, told},
     elsewhere::{Elsewhere, Place, Wanted, Whither},
@@ -42,6 +43,7 @@ pub(crate) struct Cluster {
     announced: Mutex<Announced>,
     /// Connections that peers hear of after what they offer.
     connected: Mutex<Vec<RuntimeConnected>>,
+    passed: Passed,
     changed: Arc<Notify>,
     teller: OnceLock<Teller>,
 }

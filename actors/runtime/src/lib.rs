@@ -10,7 +10,8 @@
 //! anew and tries again. What the Runtime answers comes back on the same request, and dropping the [`Attempt`] drops the
 //! request, which cancels at the Runtime. When the link breaks the Runtime may have run the call: the contract's effects say
 //! whether it is tried elsewhere or its outcome is unknown. A result that comes later, at whichever node, is passed once to the
-//! owner of the session's shard (`late`), and the acknowledgement goes the other way.
+//! owner of the session's shard (`late`), and the acknowledgement goes the other way. So is one that the last hop passed on and
+//! that was never acknowledged (`cluster::passed`).
 
 mod actor;
 mod attempt;

@@ -7,6 +7,8 @@ use crate::{queue::Bounds, state::Limits};
 pub struct Options {
     /// How long a Runtime may take to announce itself.
     pub announce_timeout: Duration,
+    /// How long another node may take to acknowledge a result, before that is settled as a late one.
+    pub acknowledge_timeout: Duration,
     /// How often a Runtime must be heard; after three intervals of silence it counts as lost.
     pub heartbeat: Duration,
     /// How long the node's lease is at most: Runtimes are told to expect a word so much sooner that silence means something.
@@ -29,6 +31,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             announce_timeout: Duration::from_secs(10),
+            acknowledge_timeout: Duration::from_secs(10),
             heartbeat: Duration::from_secs(5),
             lease: Duration::from_secs(2),
             max_connections: 10_000,

@@ -12,7 +12,7 @@ use aesp_proto::{
         runtime_frame::Frame,
     },
 };
-use aesp_runtime::{Attempt, Dispatch, Error, Lost, LostReason, Update};
+use aesp_runtime::{Attempt, Dispatch, Error, Lost, LostReason, Options, Update};
 use futures::{StreamExt as _, future::join_all};
 use tokio::time::timeout;
 
@@ -23,6 +23,7 @@ use self::{
 
 const A: Incarnation = Incarnation(1);
 const B: Incarnation = Incarnation(2);
+const C: Incarnation = Incarnation(3);
 
 fn lost(sent: bool, reason: LostReason) -> Update {
     Update::Lost(Lost { sent, reason, retry_after: None })
@@ -41,8 +42,14 @@ async fn acked(runtime: &mut Runtime, dispatch: &[u8]) {
 
 /// Two nodes with a link.
 async fn pair() -> (std::sync::Arc<Mesh>, Node, Node) {
+    pair_waiting(Duration::from_secs(3_600)).await
+}
+
+/// The same; the second waits so long for acknowledgements.
+async fn pair_waiting(acknowledge_timeout: Duration) -> (std::sync::Arc<Mesh>, Node, Node) {
+    let options = Options { acknowledge_timeout, ..Options::default() };
     let mesh = Mesh::new(7);
-    let (a, b) = (Node::start().await, Node::start().await);
+    let (a, b) = (Node::start().await, Node::with(options, usize::MAX).await);
     mesh.join(A, &a.runtimes);
     mesh.join(B, &b.runtimes);
     (mesh, a, b)
@@ -174,6 +181,55 @@ async fn a_peer_lost_in_the_middle_may_have_run_the_call_and_its_result_still_co
     acked(&mut runtime, &called.dispatch_id).await;
     assert_eq!(*a.ledger.settled.lock().unwrap(), [("spiffe://test/git".to_owned(), dispatch)]);
     knows(&a, &["echo@1.0.0"]).await;
+}
+
+#[tokio::test]
+async fn a_result_whose_peer_dies_before_it_acknowledges_goes_to_the_next_owner() {
+    for weather in [Weather::Fair, Weather::Stalled] {
+        let (mesh, a, b) = pair().await;
+        let c = Node::start().await;
+        mesh.join(C, &c.runtimes);
+        *b.ledger.owner.lock().unwrap() = Some(C);
+        let mut runtime = b.runtime("git", 4).await;
+        knows(&a, &["echo@1.0.0"]).await;
+        let mut recorded = a.runtimes.dispatch(a.call()).unwrap();
+        let called = runtime.called().await;
+        runtime.answer(called.dispatch_id.clone()).await;
+        assert!(matches!(next(&mut recorded).await, Update::Result(_)));
+        recorded.acknowledge();
+        acked(&mut runtime, &called.dispatch_id).await;
+
+        mesh.weather(weather);
+        let mut attempt = a.runtimes.dispatch(a.call()).unwrap();
+        let called = runtime.called().await;
+        mesh.weather(Weather::Fair);
+        runtime.answer(called.dispatch_id.clone()).await;
+        if weather == Weather::Fair {
+            assert!(matches!(next(&mut attempt).await, Update::Result(_)));
+        } else {
+            // Frames are taken in order: by this answer the node has the result.
+            runtime.fulfil("other").await;
+        }
+        mesh.cut(A, B);
+        acked(&mut runtime, &called.dispatch_id).await;
+        assert_eq!(*c.ledger.settled.lock().unwrap(), [("spiffe://test/git".to_owned(), attempt.id())]);
+    }
+}
+
+#[tokio::test]
+async fn a_result_that_a_living_peer_never_acknowledges_is_settled() {
+    let (_mesh, a, b) = pair_waiting(Duration::ZERO).await;
+    *b.ledger.owner.lock().unwrap() = Some(A);
+    let mut runtime = b.runtime("git", 4).await;
+    knows(&a, &["echo@1.0.0"]).await;
+    let mut attempt = a.runtimes.dispatch(a.call()).unwrap();
+    let called = runtime.called().await;
+    runtime.answer(called.dispatch_id.clone()).await;
+    assert!(matches!(next(&mut attempt).await, Update::Result(_)));
+    let dispatch = attempt.id();
+    drop(attempt);
+    acked(&mut runtime, &called.dispatch_id).await;
+    assert_eq!(*a.ledger.settled.lock().unwrap(), [("spiffe://test/git".to_owned(), dispatch)]);
 }
 
 #[tokio::test]

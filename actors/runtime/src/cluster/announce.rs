@@ -17,7 +17,7 @@ use tokio::{
 };
 use tracing::{debug, warn};
 
-use super::{Cluster, Joined, encode, fulfilment::Announced, newest};
+use super::{Cluster, Joined, encode, fulfilment::Announced, newest, passed};
 use crate::{Peers, shared::Shared};
 
 /// Changes of who fulfils what wait so long for others.
@@ -27,7 +27,7 @@ const TICK: Duration = Duration::from_millis(200);
 /// After so many quiet ticks the version is told, for whoever missed the last change.
 const QUIET_TICKS: u32 = 5;
 
-/// The task that tells peers what has changed. Ends with the node's Runtimes.
+/// The task that tells peers what has changed, and looks after the results that they left. Ends with the node's Runtimes.
 pub(super) struct Teller(JoinHandle<()>);
 
 impl Drop for Teller {
@@ -50,6 +50,7 @@ pub(crate) fn join(shared: &Arc<Shared>, own: Incarnation, peers: Arc<dyn Peers>
                 sleep(GATHER).await;
             }
             let Some(shared) = weak.upgrade() else { return };
+            passed::settle_abandoned(&shared);
             quiet = if shared.cluster.flush(&shared) { 0 } else { quiet + 1 };
             if quiet >= QUIET_TICKS {
                 quiet = 0;
@@ -97,6 +98,7 @@ fn acknowledged(shared: &Shared, ack: &DispatchAck) {
     if let (Ok(dispatch), Ok(connection)) =
         (DispatchId::from_slice(&ack.dispatch_id), ConnectionId::from_slice(&ack.connection_id))
     {
+        shared.cluster.passed.acknowledged(dispatch);
         shared.acknowledge_at(connection, &ack.identity, dispatch);
     }
 }

@@ -47,8 +47,27 @@ struct Served {
     peer: Incarnation,
 }
 
+impl Served {
+    /// Encodes an update for the peer. A result is kept before it leaves, so that its acknowledgement finds it.
+    fn pass(&self, update: Update) -> Bytes {
+        let is_result = matches!(update, Update::Result(_));
+        let part = wire::encode(wire::part(update));
+        if is_result
+            && let Some(attempt) = &self.attempt
+            && let Some(link) = attempt.link()
+        {
+            self.shared.cluster.passed.keep(attempt.id(), self.peer, link, part.clone());
+        }
+        part
+    }
+}
+
 impl Drop for Served {
     fn drop(&mut self) {
+        // The connection takes it for delivered, so it counts as one that was lost on its way.
+        if let Some(update) = self.attempt.as_mut().and_then(Attempt::unread) {
+            self.pass(update);
+        }
         let is_linked = self.shared.cluster.peers().is_some_and(|peers| peers.is_linked(self.peer));
         if let Some(attempt) = self.attempt.take()
             && !is_linked
@@ -78,7 +97,7 @@ fn dispatch(shared: &Arc<Shared>, from: Incarnation, message: RemoteDispatch) ->
 
 async fn updates(mut served: Served) -> Option<(Result<Bytes, Error>, Served)> {
     let update = served.attempt.as_mut()?.next().await?;
-    Some((Ok(wire::encode(wire::part(update))), served))
+    Some((Ok(served.pass(update)), served))
 }
 
 /// INVARIANT: a call goes over one link between nodes at most: it is given to a Runtime of this node or to none.

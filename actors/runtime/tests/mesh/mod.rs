@@ -27,12 +27,14 @@ struct Way {
     cut: CancellationToken,
 }
 
-/// What happens to tells.
+/// What happens to tells and answers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Weather {
     Fair,
-    /// A third are lost, come twice, or come late.
+    /// A third of the tells are lost, come twice, or come late.
     Foul,
+    /// Requests arrive, and nothing of their answers is read.
+    Stalled,
 }
 
 pub(crate) struct Mesh {
@@ -121,7 +123,10 @@ impl Mesh {
                     }
                 }
                 Item::Request(payload, parts) => {
-                    let answer = to.asked(from, payload);
+                    let mut answer = to.asked(from, payload);
+                    if *self.weather.lock().unwrap() == Weather::Stalled {
+                        answer = stream::pending().chain(answer).boxed();
+                    }
                     tokio::spawn(answered(answer, parts, cut.clone()));
                 }
             }
