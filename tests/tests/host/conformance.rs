@@ -11,7 +11,7 @@ use aesp_sdk::{
 };
 use aesp_tests::{
     Certificate, Contract, Host, Tenant, Trio, World, balanced, object, peers, platform, program_beside,
-    soon, until,
+    scrape, soon, until,
 };
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
@@ -72,6 +72,17 @@ fn fits(answer: &Value, expected: &Value) -> bool {
     }
 }
 
+/// Returns the node at which a Runtime works on a call. One that found a node slow has gone on to another; then the death of the
+/// client's node alone would cancel the call, as any client does that leaves.
+async fn busy_node(nodes: &[Host]) -> anyhow::Result<Option<usize>> {
+    for (index, node) in nodes.iter().enumerate() {
+        if scrape(node, "aesp_runtime_outstanding_calls").await? > 0.0 {
+            return Ok(Some(index));
+        }
+    }
+    Ok(None)
+}
+
 async fn play(script: &str, driver: &mut Driver, nodes: &mut [Host]) -> anyhow::Result<()> {
     let text = std::fs::read_to_string(sdk().join("conformance").join(script))?;
     let steps: Vec<Value> = serde_json::from_str(&text)?;
@@ -82,7 +93,8 @@ async fn play(script: &str, driver: &mut Driver, nodes: &mut [Host]) -> anyhow::
         let expected = fields.remove("expect").unwrap_or_else(|| json!({}));
         let eventually = fields.remove("eventually").is_some();
         let node = fields.get("node").and_then(Value::as_u64).unwrap_or_default();
-        let node = &mut nodes[usize::try_from(node)?];
+        let busy = if fields.contains_key("prefer_busy") { busy_node(nodes).await? } else { None };
+        let node = &mut nodes[busy.unwrap_or(usize::try_from(node)?)];
         match fields["do"].as_str() {
             Some("kill") => drop(node.process().kill().await?),
             Some("restart") => {
