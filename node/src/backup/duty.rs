@@ -22,7 +22,7 @@ use super::{
 };
 use crate::services::Context;
 
-/// The rows that one chunk of a snapshot takes.
+/// The rows that one chunk of a snapshot takes. Smaller ones would mean more syncs beside the commits, and more objects to list.
 const CHUNK_BYTES: usize = 4 << 20;
 /// Snapshots that are kept, however old.
 const LEAST_SNAPSHOTS: usize = 2;
@@ -154,7 +154,10 @@ impl Duty {
         let mut snapshotter = Snapshotter::resume(writer.clone(), options).await?;
         let complete = loop {
             match snapshotter.step().await? {
-                SnapshotStep::Chunk { pause, .. } => sleep(pause).await,
+                SnapshotStep::Chunk { pause, .. } => {
+                    let journal_bytes = self.live.watched.seen.borrow().journal_bytes;
+                    sleep(ahead_of_writes(pause, journal_bytes, self.live.watched.section.segment())).await;
+                }
                 SnapshotStep::Complete(info) => break info,
             }
         };
@@ -202,5 +205,23 @@ impl Duty {
             .boxed()
         };
         self.lead.drills(ready, make).await
+    }
+}
+
+/// Shortens the pause after a chunk to the time in which half a chunk is committed, if `journal_bytes` are in a `segment`: a snapshot
+/// that reads a log more slowly than it grows would never end.
+fn ahead_of_writes(pause: Duration, journal_bytes: u64, segment: Duration) -> Duration {
+    pause.min(segment.mul_f64(CHUNK_BYTES as f64 / 2.0 / journal_bytes.max(1) as f64))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_snapshot_keeps_its_throttle_unless_writes_would_outrun_it() {
+        let pause =
+            |bytes| ahead_of_writes(Duration::from_secs(1), bytes, Duration::from_secs(4)).as_millis();
+        assert_eq!([0, 4 << 20, 32 << 20].map(pause), [1_000, 1_000, 250]);
     }
 }

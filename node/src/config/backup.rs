@@ -24,7 +24,7 @@ pub struct Backup {
     pub snapshot_minutes: u32,
     /// For how long one can go back. Snapshots and journal that are not needed for it are removed.
     pub keep_days: u32,
-    /// How fast a snapshot may read, so that running calls hardly notice it.
+    /// How fast a snapshot may read, so that running calls hardly notice it; or twice as fast as is committed, if that is more.
     pub throttle_mib_per_second: u32,
     /// How large the journal may grow while the archive is away. Beyond that journalling stops, and a new snapshot is needed.
     pub journal_max_mib: u32,
@@ -47,7 +47,7 @@ impl Default for Backup {
             segment_seconds: 5,
             snapshot_minutes: 24 * 60,
             keep_days: 30,
-            throttle_mib_per_second: 64,
+            throttle_mib_per_second: 4,
             journal_max_mib: 4_096,
             object_lock_days: 0,
             drill_hours: 7 * 24,

@@ -2,6 +2,7 @@ mod frame;
 mod keys;
 pub(crate) mod name;
 mod objects;
+mod pace;
 mod plan;
 mod rows;
 
@@ -17,6 +18,7 @@ pub(crate) use self::{
     frame::{FORMAT, Kind},
     name::{OfLine, OfSnapshot},
     objects::{Digest, Objects, Put},
+    pace::{Pace, aside},
     plan::{Chain, LineState, Overview, info as snapshot_info},
     rows::{
         ChunkEnd, ChunkHead, LineHead, Manifest, ManifestChunk, SegmentHead, read_segment, write_segment,
@@ -125,36 +127,42 @@ impl Archive {
 }
 
 impl Shared {
-    fn place<'a>(&'a self, kind: Kind, line: Line, name: &'a str) -> frame::Place<'a> {
-        frame::Place { kind, cluster: &self.cluster, line, name }
-    }
-
     /// Seals and writes an object that must not be there yet.
     pub(crate) async fn put(
         &self,
         (kind, line, name): (Kind, Line, &str),
-        clear: &impl Serialize,
-        body: &[u8],
+        clear: impl Serialize + Send + 'static,
+        body: Vec<u8>,
     ) -> Result<(Put, u64), Error> {
         let (number, key) = self.keys.current()?;
-        let object = frame::encode(self.place(kind, line, name), (number, &key), clear, body)?;
+        let (cluster, owned) = (self.cluster.clone(), name.to_owned());
+        let encode = move || {
+            let place = frame::Place { kind, cluster: &cluster, line, name: &owned };
+            frame::encode(place, (number, &key), &clear, &body)
+        };
+        let object = aside(encode).await?;
         let size = object.len() as u64;
-        Ok((self.objects.create(name, object.into()).await?, size))
+        Ok((self.objects.create_paced(name, object.into(), kind.pace()).await?, size))
     }
 
     /// Reads and opens an object.
-    pub(crate) async fn get<T: DeserializeOwned>(
+    pub(crate) async fn get<T: DeserializeOwned + Send + 'static>(
         &self,
         kind: Kind,
         line: Line,
         name: &str,
     ) -> Result<Opened<T>, Error> {
         let object = self.objects.get(name).await?;
-        let place = self.place(kind, line, name);
+        let place = frame::Place { kind, cluster: &self.cluster, line, name };
         let header = frame::header(place, &object)?;
         let key = self.keys.get(&self.objects, header.key).await?;
-        let (clear, body) = frame::decode(place, &header, &key, &object)?;
-        Ok(Opened { clear, body, digest: Digest::of(&object), size: object.len() as u64 })
+        let (cluster, name) = (self.cluster.clone(), name.to_owned());
+        aside(move || {
+            let place = frame::Place { kind, cluster: &cluster, line, name: &name };
+            let (clear, body) = frame::decode(place, &header, &key, &object)?;
+            Ok(Opened { clear, body, digest: Digest::of(&object, Pace::Full), size: object.len() as u64 })
+        })
+        .await
     }
 }
 

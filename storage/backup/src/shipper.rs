@@ -89,7 +89,7 @@ impl Shipper {
             if segment.to == segment.from {
                 return Ok(*shipped);
             }
-            let Some(size) = self.put(&segment, &write_segment(&part.records)).await? else { continue };
+            let Some(size) = self.put(&segment, write_segment(&part.records)).await? else { continue };
             shipped.bytes += size;
             shipped.segments += 1;
             shipped.commits += segment.commits;
@@ -102,11 +102,11 @@ impl Shipper {
     }
 
     /// Writes a segment and returns its size; nothing if there was one already, behind which the next one belongs.
-    async fn put(&self, segment: &SegmentHead, body: &[u8]) -> Result<Option<u64>, Error> {
+    async fn put(&self, segment: &SegmentHead, body: Vec<u8>) -> Result<Option<u64>, Error> {
         let writer = &self.0;
         let (line, archive) = (writer.0.line, &writer.0.archive.0);
         let object = name::segment(line, segment.from);
-        match archive.put((Kind::Segment, line, &object), segment, body).await? {
+        match archive.put((Kind::Segment, line, &object), segment.clone(), body).await? {
             (Put::Written(tail), size) => {
                 writer.set_head(segment, tail);
                 Ok(Some(size))

@@ -4,7 +4,7 @@ use aesp_proto::{TenantId, Timestamp};
 
 use crate::{
     Error, SnapshotId, SnapshotInfo, Version, Writer,
-    archive::{ChunkEnd, ChunkHead, Kind, Manifest, ManifestChunk, Opened, Put, name, snapshot_info},
+    archive::{ChunkEnd, ChunkHead, Kind, Manifest, ManifestChunk, Opened, Put, aside, name, snapshot_info},
 };
 
 /// Copies the rows to the archive, a chunk at a time, each in a short read transaction of its own, while the store is in use.
@@ -36,7 +36,7 @@ pub struct SnapshotOptions {
 
 impl Default for SnapshotOptions {
     fn default() -> Self {
-        Self { chunk_bytes: 4 << 20, bytes_per_second: 32 << 20 }
+        Self { chunk_bytes: 4 << 20, bytes_per_second: 4 << 20 }
     }
 }
 
@@ -45,7 +45,7 @@ impl Default for SnapshotOptions {
 pub enum SnapshotStep {
     /// One chunk more is in the archive. Wait so long before the next step.
     Chunk {
-        /// How long to wait, so that the rate is kept.
+        /// How long to wait, so that the rate is kept; not at all after the last chunk.
         pause: Duration,
         /// The rows copied by now.
         rows: u64,
@@ -135,8 +135,9 @@ impl Snapshotter {
         let (rows, bytes) = (chunk.rows, chunk.bytes);
         let head = ChunkHead { snapshot: begun.id, index, version, time, rows, bytes };
         let end = ChunkEnd { next: chunk.next, tenants: chunk.tenants };
-        let (object, body) = (name::chunk(begun.id, index), end.before(&chunk.changes)?);
-        let put = self.writer.0.archive.0.put((Kind::Chunk, line, &object), &head, &body).await?;
+        let (object, changes) = (name::chunk(begun.id, index), chunk.changes);
+        let (body, end) = aside(move || Ok((end.before(&changes)?, end))).await?;
+        let put = self.writer.0.archive.0.put((Kind::Chunk, line, &object), head, body).await?;
         match put {
             (Put::Written(digest), size) => {
                 let part = ManifestChunk { digest, size, version, time, rows, bytes };
@@ -149,6 +150,7 @@ impl Snapshotter {
             }
         }
         let pause = Duration::from_secs_f64(bytes as f64 / self.options.bytes_per_second.max(1) as f64);
+        let pause = if begun.is_copied() { Duration::ZERO } else { pause };
         Ok(SnapshotStep::Chunk { pause, rows: begun.rows(), bytes: begun.bytes() })
     }
 
@@ -170,7 +172,7 @@ impl Snapshotter {
         };
         let body = serde_json::to_vec(&begun.chunks).map_err(|error| Error::Target(error.to_string()))?;
         let object = name::manifest(id);
-        let (put, _) = archive.put((Kind::Manifest, id.line, &object), &manifest, &body).await?;
+        let (put, _) = archive.put((Kind::Manifest, id.line, &object), manifest.clone(), body).await?;
         if put == Put::Taken {
             // Ours, as a chunk may be, or else that of another writer.
             self.writer.check().await?;

@@ -110,7 +110,7 @@ impl Archive {
         let began = SystemClock.now();
         let (from, object) = (Version(state.trimmed), name::line(line));
         let head = LineHead { journal: id(state), from, began };
-        match self.0.put((Kind::Line, line, &object), &head, &[]).await? {
+        match self.0.put((Kind::Line, line, &object), head, Vec::new()).await? {
             (Put::Written(tail), _) => Ok(Head { to: from, to_time: began, tail }),
             (Put::Taken, _) => Err(Error::Fenced { current: self.last_writer().await? }),
         }

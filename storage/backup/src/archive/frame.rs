@@ -2,11 +2,15 @@
 //! | clear (JSON) | sealed (nonce, zstd of the body, tag)`, numbers big-endian. Sealed under the backup key `key`; everything
 //! before it and the object's name are authenticated with it, so that nothing can stand in another's place.
 
-use std::sync::Arc;
+use std::{
+    io::{self, Write},
+    sync::Arc,
+};
 
 use aesp_storage::BackupKey;
 use serde::{Serialize, de::DeserializeOwned};
 
+use super::Pace;
 use crate::{ClusterId, Error, Line};
 
 pub(crate) const FORMAT: u16 = 1;
@@ -23,6 +27,13 @@ pub(crate) enum Kind {
     Segment = 2,
     Chunk = 3,
     Manifest = 4,
+}
+
+impl Kind {
+    /// Returns how an object of this kind is written.
+    pub(crate) fn pace(self) -> Pace {
+        if self == Self::Chunk { Pace::Yielding } else { Pace::Full }
+    }
 }
 
 /// What an object is and where it lies.
@@ -56,10 +67,24 @@ pub(crate) fn encode(
     out.extend_from_slice(cluster);
     out.extend_from_slice(&clear_length.to_be_bytes());
     out.extend_from_slice(&clear);
-    let packed = zstd::bulk::compress(body, COMPRESSION).map_err(|error| invalid(&error.to_string()))?;
+    let packed = compress(body, place.kind.pace()).map_err(|error| invalid(&error.to_string()))?;
     let sealed = key.seal(&[&out, place.name.as_bytes()].concat(), &packed)?;
     out.extend_from_slice(&sealed);
     Ok(out)
+}
+
+fn compress(body: &[u8], pace: Pace) -> io::Result<Vec<u8>> {
+    if pace == Pace::Full {
+        return zstd::bulk::compress(body, COMPRESSION);
+    }
+    let room = Vec::with_capacity(zstd::zstd_safe::compress_bound(body.len()));
+    let mut encoder = zstd::Encoder::new(room, COMPRESSION)?;
+    // Readers refuse a frame that does not say how long it is.
+    encoder.set_pledged_src_size(Some(body.len() as u64))?;
+    for slice in pace.slices(body) {
+        encoder.write_all(slice)?;
+    }
+    encoder.finish()
 }
 
 /// The clear part of an object, which tells how to open the rest. Not to be trusted before that is open.

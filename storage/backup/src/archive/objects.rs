@@ -1,12 +1,13 @@
 use std::{fmt, io};
 
 use aesp_proto::chain;
+use aws_lc_rs::digest::{Context, SHA256};
 use bytes::Bytes;
 use futures::TryStreamExt;
 use object_store::{ObjectStore, ObjectStoreExt, PutMode, PutOptions, PutPayload, path::Path};
-use sha2::{Digest as _, Sha256};
 use tokio::time::timeout;
 
+use super::{Pace, aside};
 use crate::{Error, Target, target::Connection};
 
 /// The objects of an archive, by their names within it.
@@ -17,8 +18,14 @@ pub(crate) struct Objects(Connection);
 pub(crate) struct Digest(pub(crate) [u8; 32]);
 
 impl Digest {
-    pub(crate) fn of(object: &[u8]) -> Self {
-        Self(Sha256::digest(object).into())
+    pub(crate) fn of(object: &[u8], pace: Pace) -> Self {
+        let mut hash = Context::new(&SHA256);
+        for slice in pace.slices(object) {
+            hash.update(slice);
+        }
+        let mut digest = [0; 32];
+        digest.copy_from_slice(hash.finish().as_ref());
+        Self(digest)
     }
 }
 
@@ -59,6 +66,11 @@ impl Objects {
 
     /// Writes an object that must not be there yet, and reads it back.
     pub(crate) async fn create(&self, name: &str, object: Bytes) -> Result<Put, Error> {
+        self.create_paced(name, object, Pace::Full).await
+    }
+
+    /// Does as [`create`](Self::create), at this pace.
+    pub(crate) async fn create_paced(&self, name: &str, object: Bytes, pace: Pace) -> Result<Put, Error> {
         let path = self.path(name);
         let store = self.0.writer()?;
         let options = PutOptions { mode: PutMode::Create, ..PutOptions::default() };
@@ -73,10 +85,11 @@ impl Objects {
             Err(error) => return Err(error.into_error(name)),
         };
         let found = self.get(name).await?;
-        match (found == object, taken) {
-            (true, _) => Ok(Put::Written(Digest::of(&object))),
-            (false, true) => Ok(Put::Taken),
-            (false, false) => Err(Error::damaged(name, "what was read back is not what was written")),
+        let same = aside(move || Ok((found == object).then(|| Digest::of(&object, pace)))).await?;
+        match (same, taken) {
+            (Some(digest), _) => Ok(Put::Written(digest)),
+            (None, true) => Ok(Put::Taken),
+            (None, false) => Err(Error::damaged(name, "what was read back is not what was written")),
         }
     }
 

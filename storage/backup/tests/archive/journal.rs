@@ -1,4 +1,4 @@
-use aesp_backup::{Error, Point, Scope, Shipper, Version};
+use aesp_backup::{Error, Point, Scope, Shipper, SnapshotOptions, SnapshotStep, Snapshotter, Version};
 use aesp_storage::{Commit, Engine, LmdbEngine, LmdbOptions, StopReason};
 use bytes::Bytes;
 
@@ -171,4 +171,23 @@ async fn a_backup_key_can_be_changed() {
     Shipper::new(writer).step().await.unwrap();
     let (found, _) = restored(&fixture.archive().await, Point::Latest).await.unwrap();
     assert_eq!(found.len(), 2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn chunks_of_many_slices_are_paced_and_come_back() {
+    let fixture = Fixture::new().await;
+    for n in 0..8_u8 {
+        fixture.set(&n.to_string(), &[n; 40_000]).await;
+    }
+    let archive = fixture.archive().await;
+    let writer = archive.claim(&fixture.engine, LIMIT_BYTES).await.unwrap();
+    let paced = SnapshotOptions { chunk_bytes: 200_000, bytes_per_second: 100_000 };
+    let mut snapshotter = Snapshotter::new(writer.clone(), paced);
+    let mut pauses = Vec::new();
+    while let SnapshotStep::Chunk { pause, .. } = snapshotter.step().await.unwrap() {
+        pauses.push(pause.as_secs());
+    }
+    assert_eq!(pauses, [2, 0]);
+    Shipper::new(writer).step().await.unwrap();
+    assert_eq!(restored(&archive, Point::Latest).await.unwrap().0, rows(&fixture.engine).await);
 }

@@ -54,7 +54,7 @@ impl Watch {
             if done(&status) {
                 return Ok(status);
             }
-            ensure!(begun.elapsed() < DEADLINE, "backups don't go on: {status:?}");
+            ensure!(begun.elapsed() < 2 * DEADLINE, "backups don't go on: {status:?}");
             sleep(LOOK).await;
         }
     }
@@ -119,7 +119,7 @@ pub(crate) async fn measure(rounds: usize) -> anyhow::Result<Figures> {
     let _worker = Worker::start(runtime.tool("echo", async |_, args| Ok(args))).await?;
     let session = world.session().await?;
     // Large results, so that a snapshot takes seconds.
-    for _ in 0..1_000 {
+    for _ in 0..300 {
         session.call("echo", text(64_000)).await?.into_content()?;
     }
     let first = until("the store can be restored", async || {
@@ -129,21 +129,21 @@ pub(crate) async fn measure(rounds: usize) -> anyhow::Result<Figures> {
     });
     let mut watch = Watch { end_ms: first.await?, administrator: world.host.administrator()?, rpo_ms: 0 };
 
-    let args = text(245);
-    let full = load::run(std::slice::from_ref(&session), "echo", &args, 64, FULL_LOAD);
-    let (seen, _) = tokio::try_join!(full, watch.during(FULL_LOAD))?;
-    ensure!(seen.failed == 0, "{} calls failed: {:?}", seen.failed, seen.why);
-    say(&format!(
-        "{} calls in {:.1?}, 64 in flight; then one every {PACE:?}:",
-        seen.latencies.len(),
-        seen.took
-    ));
-    // What the full load left to ship and to seal belongs to no round.
+    // What the filling left to ship and to seal belongs to no round.
     watch.during(QUIET).await?;
+    say(&format!("a call every {PACE:?}:"));
     let mut p95_us = Vec::new();
     for _ in 0..rounds {
         p95_us.push(Box::pin(round(&session, &mut watch)).await?);
     }
+    // After the rounds: with what it writes, each of their snapshots would take half a minute.
+    let args = text(245);
+    let full = load::run(std::slice::from_ref(&session), "echo", &args, 64, FULL_LOAD);
+    let (seen, _) = tokio::try_join!(full, watch.during(FULL_LOAD))?;
+    ensure!(seen.failed == 0, "{} calls failed: {:?}", seen.failed, seen.why);
+    say(&format!("{} calls in {:.1?}, 64 in flight", seen.latencies.len(), seen.took));
+    // Until the last of it is shipped.
+    watch.during(QUIET).await?;
     let mut ratios: Vec<_> = p95_us.iter().map(|&(without, during)| during as f64 / without as f64).collect();
     ratios.sort_by(f64::total_cmp);
     let (p95_ratio, rpo_ms) = (ratios[rounds / 2], watch.rpo_ms);

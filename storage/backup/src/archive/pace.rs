@@ -1,0 +1,33 @@
+//! Compressing, sealing and hashing megabytes takes as long as dozens of calls, so none of it is done on their threads.
+
+use crate::Error;
+
+/// What is compressed or hashed in a fraction of a millisecond.
+const SLICE_BYTES: usize = 64 << 10;
+
+/// How work shares a processor with others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Pace {
+    /// In one go: the recovery point, or somebody, waits for it.
+    Full,
+    /// In slices, between which whoever waits for the processor gets it. Unlike a thread of the lowest priority, it goes on under any load.
+    Yielding,
+}
+
+impl Pace {
+    /// Returns the bytes, slice by slice. For use [`aside`] only.
+    pub(crate) fn slices(self, bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
+        bytes.chunks(SLICE_BYTES).inspect(move |slice| {
+            if self == Self::Yielding && slice.len() == SLICE_BYTES {
+                std::thread::yield_now();
+            }
+        })
+    }
+}
+
+/// Computes on a thread that serves no calls. `work` goes on if this is cut off, so it must change nothing.
+pub(crate) async fn aside<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, Error> + Send + 'static,
+) -> Result<T, Error> {
+    tokio::task::spawn_blocking(work).await.map_err(|error| Error::unavailable(error.to_string()))?
+}
