@@ -1,6 +1,8 @@
 use std::{fs, os::unix::fs::PermissionsExt, path::Path, sync::Arc};
 
-use aesp_backup::{ArchiveKey, Credentials, Target};
+use aesp_backup::{ArchiveKey, Credentials, Error as ArchiveError, Target};
+use aesp_keys::{SecretRef, Secrets};
+use aesp_outbound::{Cause, LateSecret};
 use aesp_storage::{KeyProvider, LmdbOptions};
 
 use super::Error;
@@ -27,6 +29,9 @@ impl Place {
         let section = config.backup.as_ref().ok_or(Error::Unconfigured)?;
         let files = (section.credentials_file.as_deref(), section.ca.as_deref());
         let mut target = target(&section.target, files)?;
+        if let Some(reference) = &section.credentials {
+            target = following(target, crate::sinks::secrets(&config.keys)?, reference);
+        }
         if section.object_lock_days > 0 {
             target = target.with_object_lock(section.object_lock_days)?;
         }
@@ -49,6 +54,27 @@ pub(crate) fn target(url: &str, (file, ca): (Option<&Path>, Option<&Path>)) -> R
         credentials.roots_pem = Some(pem);
     }
     Ok(Target::parse(url, credentials)?)
+}
+
+/// Has the target show what a secret holds. It is read when it is first needed: a place of secrets that is away holds up the backups
+/// and not the node.
+fn following(target: Target, secrets: Secrets, reference: &SecretRef) -> Target {
+    let secret = Arc::new(LateSecret::new(secrets, Some(reference.clone())));
+    target.with_rotation(move || Box::pin(newest(Arc::clone(&secret))))
+}
+
+async fn newest(secret: Arc<LateSecret>) -> Result<Credentials, ArchiveError> {
+    let wrong = |why: &str| ArchiveError::Target(format!("backup.credentials: {why}"));
+    let text = secret.needed().await.map_err(|failure| match failure.cause {
+        Cause::Unreachable => ArchiveError::Unavailable(failure.why.into()),
+        _ => wrong(&failure.why),
+    })?;
+    let credentials = parse(text.expose()).map_err(|(line, what)| wrong(&format!("line {line}: {what}")))?;
+    // Without one the machine's own identity would be shown, which nobody asked for.
+    if credentials.secret.is_none() {
+        return Err(wrong(&format!("it has none of {}", SECRET.join(", "))));
+    }
+    Ok(credentials)
 }
 
 /// Returns how the store of this configuration is opened, where it is lmdb's.
@@ -84,29 +110,33 @@ pub(super) fn check_private(path: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Reads `NAME=VALUE` lines. Empty lines and those that begin with `#` are passed over.
 fn read(path: &Path) -> Result<Credentials, Error> {
     let failed = |error: std::io::Error| unusable(path, &error.to_string());
     check_private(path)?;
     let text = fs::read_to_string(path).map_err(failed)?;
+    parse(&text).map_err(|(line, what)| Error::Credentials {
+        path: path.to_owned(),
+        line: Some(line),
+        what: what.to_owned(),
+    })
+}
+
+/// Reads `NAME=VALUE` lines, or tells which is wrong and how. Empty lines and those that begin with `#` are passed over.
+fn parse(text: &str) -> Result<Credentials, (usize, &'static str)> {
     let mut pairs = Vec::new();
     for (at, line) in text.lines().map(str::trim).enumerate() {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        let wrong = |what: &str| Error::Credentials {
-            path: path.to_owned(),
-            line: Some(at + 1),
-            what: what.to_owned(),
-        };
-        let (name, value) = line.split_once('=').ok_or_else(|| wrong("not NAME=VALUE"))?;
+        let (name, value) = line.split_once('=').ok_or((at + 1, "not NAME=VALUE"))?;
         let name = name.trim();
         if ![ID, SECRET, SESSION_TOKEN].concat().contains(&name) {
-            return Err(wrong(&format!("`{name}` is no credential that is known here")));
+            // The name is not repeated: a bare key in base 64 looks like one.
+            return Err((at + 1, "no credential that is known here"));
         }
-        pairs.push((name.to_owned(), value.trim().to_owned()));
+        pairs.push((name, value.trim()));
     }
-    Ok(found(|name| pairs.iter().find(|(known, _)| known == name).map(|(_, value)| value.clone())))
+    Ok(found(|name| pairs.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).to_owned())))
 }
 
 #[cfg(test)]
@@ -121,6 +151,27 @@ mod tests {
         read(&path).map_err(|error| error.to_string())
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn credentials_by_reference_are_followed_and_never_repeated() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("credentials");
+        let secret = Arc::new(LateSecret::new(Secrets::new(Vec::new()), Some(SecretRef::File(path.clone()))));
+        assert!(newest(Arc::clone(&secret)).await.is_err());
+        for (text, expected) in [
+            ("AWS_SECRET_ACCESS_KEY=one", Some("one")),
+            ("canary==", None),
+            ("AWS_ACCESS_KEY_ID=canary", None),
+            ("AWS_SECRET_ACCESS_KEY=two", Some("two")),
+        ] {
+            fs::write(&path, text).unwrap();
+            tokio::time::sleep(std::time::Duration::from_secs(130)).await;
+            let read = newest(Arc::clone(&secret)).await;
+            assert!(!format!("{read:?}").contains("canary"));
+            let read = read.ok().map(|credentials| credentials.secret.unwrap());
+            assert_eq!(read.as_deref().map(String::as_str), expected);
+        }
+    }
+
     #[test]
     fn credentials_are_read_and_never_repeated() {
         let text = "# for the bucket\nAWS_ACCESS_KEY_ID = one\nAWS_SECRET_ACCESS_KEY=two=three\n";
@@ -133,7 +184,7 @@ mod tests {
         let Err(exposed) = written(text, 0o640) else { panic!("others may read it") };
         assert!(exposed.contains("chmod 600") && !exposed.contains("two"));
         let Err(unknown) = written("AWS_SECRET=two\n", 0o600) else { panic!("a name that is none") };
-        assert!(unknown.ends_with(":1: `AWS_SECRET` is no credential that is known here"), "{unknown}");
+        assert!(unknown.ends_with(":1: no credential that is known here"), "{unknown}");
         assert!(written("canary\n", 0o600).err().is_some_and(|text| !text.contains("canary")));
     }
 }

@@ -1,8 +1,9 @@
 use std::{path::PathBuf, time::Duration};
 
+use aesp_keys::SecretRef;
 use serde::{Deserialize, Serialize};
 
-use super::BackupFdb;
+use super::{BackupFdb, Error, validate::Check};
 
 /// Continuous backups of a store. Without this section there are none.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,6 +16,10 @@ pub struct Backup {
     /// asked for the same names. For FoundationDB its own JSON file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credentials_file: Option<PathBuf>,
+    /// Instead of the file, a secret with the same lines, which is followed when it is rotated. One secret, so that a key and its id
+    /// change together. Not for FoundationDB.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub credentials: Option<SecretRef>,
     /// The authorities that the object store's certificate must come from, PEM; absent for those of the system.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca: Option<PathBuf>,
@@ -43,6 +48,7 @@ impl Default for Backup {
         Self {
             target: String::new(),
             credentials_file: None,
+            credentials: None,
             ca: None,
             segment_seconds: 5,
             snapshot_minutes: 24 * 60,
@@ -80,5 +86,18 @@ impl Backup {
     #[must_use]
     pub fn drill(&self) -> Option<Duration> {
         (self.drill_hours > 0).then(|| Duration::from_secs(u64::from(self.drill_hours) * 3_600))
+    }
+}
+
+impl Check<'_> {
+    pub(super) fn backup_credentials(&self, backup: &Backup) -> Result<Option<SecretRef>, Error> {
+        let key = "backup.credentials";
+        match backup.credentials.clone() {
+            Some(reference) if backup.credentials_file.is_some() => {
+                self.invalid(key, reference, "left out where there is a backup.credentials_file")
+            }
+            Some(SecretRef::File(path)) => Ok(Some(SecretRef::File(self.beside(key, path)))),
+            other => Ok(other),
+        }
     }
 }

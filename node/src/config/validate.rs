@@ -184,6 +184,11 @@ impl Check<'_> {
                 );
             }
         }
+        if let Some(reference) = &backup.credentials {
+            let expected =
+                "left out for a store on FoundationDB: its agents read backup.credentials_file themselves";
+            return self.invalid("backup.credentials", reference, expected);
+        }
         if let Some(ca) = &backup.ca {
             let expected = "left out for a store on FoundationDB: its agents believe what store.fdb.ca names";
             return self.invalid("backup.ca", ca.display(), expected);
@@ -211,6 +216,7 @@ impl Check<'_> {
             let expected = "0 where backup.target is no `s3://`: only S3 locks objects";
             return self.invalid("backup.object_lock_days", backup.object_lock_days, expected);
         }
+        backup.credentials = self.backup_credentials(&backup)?;
         backup.ca = backup.ca.map(|path| self.beside("backup.ca", path));
         backup.scratch_dir = self.beside("backup.scratch_dir", backup.scratch_dir);
         Ok(backup)

@@ -1,8 +1,9 @@
 mod connect;
 mod http;
 
-use std::{fmt, path::PathBuf, time::Duration};
+use std::{fmt, path::PathBuf, sync::Arc, time::Duration};
 
+use futures::future::BoxFuture;
 use reqwest::Url;
 use zeroize::Zeroizing;
 
@@ -20,9 +21,12 @@ pub struct Target {
     place: Place,
     prefix: String,
     credentials: Credentials,
+    newest: Option<Arc<Newest>>,
     lock_days: Option<u32>,
     patience: Duration,
 }
+
+type Newest = dyn Fn() -> BoxFuture<'static, Result<Credentials, Error>> + Send + Sync;
 
 #[derive(Clone)]
 enum Place {
@@ -34,7 +38,7 @@ enum Place {
 
 /// What the object store asks for. Without a secret, the identity that the cloud gives to the machine is used. Nothing is read
 /// from the environment.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub struct Credentials {
     /// S3: the access key id.
     pub id: Option<String>,
@@ -93,7 +97,14 @@ impl Target {
             "gs" => (Place::Gcs { bucket: host().ok_or_else(|| wrong("no bucket"))?, endpoint }, path),
             other => return Err(wrong(&format!("{other} is none of file, s3, az, gs"))),
         };
-        Ok(Self { place, prefix: prefix.into(), credentials, lock_days: None, patience: PATIENCE })
+        Ok(Self {
+            place,
+            prefix: prefix.into(),
+            credentials,
+            newest: None,
+            lock_days: None,
+            patience: PATIENCE,
+        })
     }
 
     /// Locks every object against deletion for so many days (S3 object lock in compliance mode; the bucket must allow it).
@@ -113,6 +124,16 @@ impl Target {
 }
 
 impl Target {
+    /// Asks `newest` for the credentials before each request, which is not made if it fails. The certificates to trust stay as they are.
+    #[must_use]
+    pub fn with_rotation(
+        mut self,
+        newest: impl Fn() -> BoxFuture<'static, Result<Credentials, Error>> + Send + Sync + 'static,
+    ) -> Self {
+        self.newest = Some(Arc::new(newest));
+        self
+    }
+
     /// Gives up on a request after so long a silence, and on the retries of a request after six times as long.
     #[must_use]
     pub fn with_patience(mut self, patience: Duration) -> Self {

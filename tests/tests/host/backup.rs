@@ -217,7 +217,8 @@ async fn a_cluster_is_restored_from_s3() {
     let target = seaweed.target("one");
     let mut settings = settings(folder.path());
     settings[0] = format!("backup.target={target}");
-    settings.push(format!("backup.credentials_file={}", credentials.display()));
+    // The nodes have them by reference, the restore as a file.
+    settings.push(format!("backup.credentials=file:{}", credentials.display()));
     let mut disaster = disaster(target, settings).await;
     disaster.credentials = Some(credentials);
     let into = disaster.trio.site.folder().join("restored");

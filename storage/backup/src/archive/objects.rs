@@ -72,7 +72,7 @@ impl Objects {
     /// Does as [`create`](Self::create), at this pace.
     pub(crate) async fn create_paced(&self, name: &str, object: Bytes, pace: Pace) -> Result<Put, Error> {
         let path = self.path(name);
-        let store = self.0.writer()?;
+        let store = self.0.writer().await?;
         let options = PutOptions { mode: PutMode::Create, ..PutOptions::default() };
         let put = store.put_opts(&path, PutPayload::from_bytes(object.clone()), options);
         let put = self.in_time(name, put).await;
@@ -101,7 +101,8 @@ impl Objects {
     /// Reads a whole object that may not be there.
     pub(crate) async fn find(&self, name: &str) -> Result<Option<Bytes>, Error> {
         let path = self.path(name);
-        let get = async { self.0.reader.get(&path).await?.bytes().await };
+        let store = self.0.reader().await?;
+        let get = async { store.get(&path).await?.bytes().await };
         match self.in_time(name, get).await {
             Ok(object) => Ok(Some(object)),
             Err(Failure::Store(object_store::Error::NotFound { .. })) => Ok(None),
@@ -112,7 +113,8 @@ impl Objects {
     /// Returns the names below `folder` with their sizes, in the order of the names.
     pub(crate) async fn list(&self, folder: &str) -> Result<Vec<(String, u64)>, Error> {
         let path = self.path(folder);
-        let list = self.0.reader.list(Some(&path)).try_collect::<Vec<_>>();
+        let store = self.0.reader().await?;
+        let list = store.list(Some(&path)).try_collect::<Vec<_>>();
         let found = self.in_time(folder, list).await.map_err(|error| error.into_error(folder))?;
         let names = found.into_iter().filter_map(|meta| {
             let rest: Vec<_> =
@@ -141,7 +143,8 @@ impl Objects {
     /// Removes an object; tells whether the object store let it.
     pub(crate) async fn delete(&self, name: &str) -> Result<bool, Error> {
         let path = self.path(name);
-        match self.in_time(name, self.0.reader.delete(&path)).await {
+        let store = self.0.reader().await?;
+        match self.in_time(name, store.delete(&path)).await {
             Ok(()) | Err(Failure::Store(object_store::Error::NotFound { .. })) => Ok(true),
             // An object lock says it like this.
             Err(Failure::Store(object_store::Error::PermissionDenied { .. })) => Ok(false),

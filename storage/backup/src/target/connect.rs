@@ -15,16 +15,22 @@ use object_store::{
 };
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
-use super::{Place, Target, http::Connector};
+use super::{Credentials, Place, Target, http::Connector};
 use crate::Error;
 
 /// An object store that can be asked.
 pub(crate) struct Connection {
     target: Target,
-    pub(crate) reader: Arc<dyn ObjectStore>,
+    clients: Mutex<Arc<Clients>>,
+    pub(crate) prefix: Path,
+}
+
+/// The clients that show one set of credentials.
+struct Clients {
+    credentials: Credentials,
+    reader: Arc<dyn ObjectStore>,
     /// What writes with an object lock, and the day for which it was made.
     locking: Mutex<Option<(i64, Arc<dyn ObjectStore>)>>,
-    pub(crate) prefix: Path,
 }
 
 const RETRIES: usize = 3;
@@ -40,8 +46,8 @@ impl Connection {
             return Err(Error::NoArchive(target.to_string()));
         }
         let prefix = Path::parse(&target.prefix).map_err(|error| Error::Target(error.to_string()))?;
-        let reader = target.build(HeaderMap::new())?;
-        Ok(Self { target: target.clone(), reader, locking: Mutex::default(), prefix })
+        let clients = Mutex::new(target.clients(target.credentials.clone())?);
+        Ok(Self { target: target.clone(), clients, prefix })
     }
 
     /// The longest that one request may take, with all its retries.
@@ -49,12 +55,32 @@ impl Connection {
         self.target.patience * 6
     }
 
+    /// Returns the clients, which are made anew if the credentials were rotated.
+    async fn clients(&self) -> Result<Arc<Clients>, Error> {
+        let newest = match &self.target.newest {
+            Some(newest) => Some(newest().await?),
+            None => None,
+        };
+        let mut clients = self.clients.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(newest) = newest.filter(|newest| *newest != clients.credentials) {
+            *clients = self.target.clients(newest)?;
+        }
+        Ok(Arc::clone(&clients))
+    }
+
+    /// Returns what to read, list and remove with.
+    pub(crate) async fn reader(&self) -> Result<Arc<dyn ObjectStore>, Error> {
+        let clients = self.clients().await?;
+        Ok(Arc::clone(&clients.reader))
+    }
+
     /// Returns what to write with.
-    pub(crate) fn writer(&self) -> Result<Arc<dyn ObjectStore>, Error> {
-        let Some(days) = self.target.lock_days else { return Ok(Arc::clone(&self.reader)) };
+    pub(crate) async fn writer(&self) -> Result<Arc<dyn ObjectStore>, Error> {
+        let clients = self.clients().await?;
+        let Some(days) = self.target.lock_days else { return Ok(Arc::clone(&clients.reader)) };
         let now = SystemClock.now();
         let today = now.0.div_euclid(DAY.as_millis() as i64);
-        let mut locking = self.locking.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut locking = clients.locking.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((day, store)) = &*locking
             && *day == today
         {
@@ -62,7 +88,7 @@ impl Connection {
         }
         // To the end of the day, so that one client serves for all of it.
         let until = Timestamp((today + 1) * DAY.as_millis() as i64).plus(DAY * days);
-        let store = self.target.build(lock_headers(until)?)?;
+        let store = self.target.build(&clients.credentials, lock_headers(until)?)?;
         *locking = Some((today, Arc::clone(&store)));
         Ok(store)
     }
@@ -81,16 +107,20 @@ fn lock_headers(until: Timestamp) -> Result<HeaderMap, Error> {
 }
 
 impl Target {
-    fn build(&self, headers: HeaderMap) -> Result<Arc<dyn ObjectStore>, Error> {
+    fn clients(&self, credentials: Credentials) -> Result<Arc<Clients>, Error> {
+        let reader = self.build(&credentials, HeaderMap::new())?;
+        Ok(Arc::new(Clients { credentials, reader, locking: Mutex::default() }))
+    }
+
+    fn build(&self, credentials: &Credentials, headers: HeaderMap) -> Result<Arc<dyn ObjectStore>, Error> {
         let wrong = |error: object_store::Error| Error::Target(error.to_string());
-        let credentials = &self.credentials;
         let options = || ClientOptions::new().with_allow_http(true).with_default_headers(headers.clone());
         let retry = RetryConfig {
             backoff: BackoffConfig::default(),
             max_retries: RETRIES,
             retry_timeout: self.patience * 2,
         };
-        let connector = || Connector::new(credentials.roots_pem.as_deref(), self.patience);
+        let connector = || Connector::new(self.credentials.roots_pem.as_deref(), self.patience);
         let secret = credentials.secret.as_ref().map(|secret| secret.as_str().to_owned());
         Ok(match &self.place {
             Place::File(folder) => {

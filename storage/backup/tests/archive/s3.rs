@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use aesp_backup::{Archive, Credentials, Error, Point, Target};
+use aesp_backup::{Archive, Credentials, Error, Files, Point, Target};
 use object_store::{
     aws::{AwsAuthorizer, AwsCredential},
     client::{HttpClient, HttpRequest, HttpResponse},
@@ -127,6 +127,21 @@ async fn an_archive_on_s3_gives_everything_back() {
     let fixture = Fixture::new().await;
     everything::comes_back(&fixture, &server.target("a/b", SECRET)).await;
     everything::is_refused(&fixture, &server.target("a/b", "not the secret")).await;
+    credentials_are_rotated(server.target("rotated", SECRET).with_object_lock(1).unwrap()).await;
+}
+
+async fn credentials_are_rotated(target: Target) {
+    let (rotate, newest) = tokio::sync::watch::channel("not the secret");
+    let target = target.with_rotation(move || {
+        let secret = Some(String::from(*newest.borrow()).into());
+        Box::pin(async move { Ok(Credentials { id: Some(ID.into()), secret, ..Credentials::default() }) })
+    });
+    let files = Files::open(&target).unwrap();
+    assert!(files.create("a", "one".into()).await.is_err());
+    rotate.send_replace(SECRET);
+    assert!(files.create("a", "one".into()).await.unwrap());
+    rotate.send_replace("another");
+    assert!(files.read("a").await.is_err());
 }
 
 #[tokio::test(flavor = "multi_thread")]
