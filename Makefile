@@ -107,6 +107,11 @@ chaos: ## Breaks real nodes and Runtimes and checks the invariants. DURATION=540
 chaos-short: ## The same in three minutes: part of `make test`.
 	$(BUILD)
 	$(CARGO_TARGET_DIR)/debug/aesp-chaos run --short --nodes $(NODES) --within 150 --out $(OUT)
+ifeq ($(AESP_TEST_FDB_CLUSTER),)
+	@[ -n "$${AESP_TEST_STORE:-}" ] || echo "SKIPPED: chaos on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/foundationdb.md)"
+else ifneq ($(AESP_TEST_STORE),fdb:$(AESP_TEST_FDB_CLUSTER))
+	AESP_TEST_STORE="fdb:$(AESP_TEST_FDB_CLUSTER)" $(CARGO_TARGET_DIR)/debug/aesp-chaos run --short --nodes $(NODES) --within 150 --out $(OUT)/fdb
+endif
 
 simulate: setup ## Shakes clusters on a simulated network and checks the invariants. SEEDS=300; AESP_SEED=17 runs one.
 	AESP_SEEDS=$(SEEDS) cargo test --workspace --locked --test simulation invariants_hold
