@@ -19,7 +19,11 @@ use aesp_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter, explanation, governed, role_edit};
+use super::{
+    Context, enter, explanation, governed,
+    lock_out::{self, Change},
+    role_edit,
+};
 
 /// Roles, and what they decide.
 pub(crate) struct Authorization(pub(crate) Context);
@@ -123,21 +127,6 @@ impl Authorization {
         }
     }
 
-    /// Tells whether the author of a revocation may give roles now, and could not with the rights that it leaves.
-    async fn locks_out(
-        &self,
-        granted: &Granted,
-        leaves: impl FnOnce(&Snapshot) -> Snapshot + Send,
-    ) -> Result<bool, Error> {
-        // Operators of the platform have their rights from there.
-        if granted.caller().tenant() != granted.tenant() {
-            return Ok(false);
-        }
-        let view = self.0.views.get(granted.tenant()).await?;
-        Ok(self.0.would_keep(granted, "role.assign", &view.policy)
-            && !self.0.would_keep(granted, "role.assign", &leaves(&view.policy)))
-    }
-
     async fn asked(
         &self,
         granted: &Granted,
@@ -159,11 +148,6 @@ impl Authorization {
         answer.conditions.extend(changes);
         Ok(answer)
     }
-}
-
-fn locked_out() -> Error {
-    Error::new(ErrorCode::StateConflict, "this change would keep you from taking it back")
-        .remedy("keep role.assign by another assignment, or say --even-if-locked-out")
 }
 
 /// Reads what is to become of data of a classification.
@@ -402,27 +386,26 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
-        let author = granted.caller().principal_id();
-        let needed = !asked.even_if_locked_out
-            && self.locks_out(&granted, |now| now.without_assignment(author, &asked.role)).await?;
+        let resource = format!("principal:{} role:{}", asked.principal_id, asked.role);
+        if !asked.even_if_locked_out && lock_out::is_author(&granted, &asked.principal_id) {
+            let author = granted.caller().principal_id();
+            let kept = lock_out::check(&self.0, &granted, Change::Revocation, |now| {
+                Ok(now.without_assignment(author, &asked.role))
+            })
+            .await;
+            self.0.checked(&granted, &resource, kept).await?;
+        }
         let elsewhere = self.0.watch_calls(tenant, &asked.principal_id).await;
-        let revoked = self.0.commit(
-            &granted,
-            format!("principal:{} role:{}", asked.principal_id, asked.role),
-            move |tx| {
-                let asked = asked.clone();
-                Box::pin(async move {
-                    let id = aesp_identity::find(tx, tenant, &asked.principal_id).await?.id;
-                    if needed && id == author {
-                        return Err(locked_out());
-                    }
-                    if !aesp_policy::revoke_role(tx, tenant, id, &asked.role).await? {
-                        return Err(Error::new(ErrorCode::NotFound, "the principal does not have the role"));
-                    }
-                    Ok(id)
-                })
-            },
-        );
+        let revoked = self.0.commit(&granted, resource, move |tx| {
+            let asked = asked.clone();
+            Box::pin(async move {
+                let id = aesp_identity::find(tx, tenant, &asked.principal_id).await?.id;
+                if !aesp_policy::revoke_role(tx, tenant, id, &asked.role).await? {
+                    return Err(Error::new(ErrorCode::NotFound, "the principal does not have the role"));
+                }
+                Ok(id)
+            })
+        });
         // They hear of the new revision themselves, some before this does, and end where the right was lost.
         let running = self.0.calls.running(tenant);
         let principal = revoked.await?;
@@ -477,17 +460,20 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let RevokeGroupRoleRequest { group, role, even_if_locked_out, .. } = entry.message;
-        let needed = !even_if_locked_out
-            && self.locks_out(&granted, |now| now.without_group_assignment(&group, &role)).await?;
+        let resource = format!("group:{group} role:{role}");
+        if !even_if_locked_out {
+            let kept = lock_out::check(&self.0, &granted, Change::Revocation, |now| {
+                Ok(now.without_group_assignment(&group, &role))
+            })
+            .await;
+            self.0.checked(&granted, &resource, kept).await?;
+        }
         let taken = GroupRole { group, role, ..GroupRole::default() };
         let answer = taken.clone();
         self.0
-            .change(&granted, format!("group:{} role:{}", taken.group, taken.role), move |tx| {
+            .change(&granted, resource, move |tx| {
                 let taken = taken.clone();
                 Box::pin(async move {
-                    if needed {
-                        return Err(locked_out());
-                    }
                     if aesp_policy::revoke_group_role(tx, tenant, &taken.group, &taken.role).await? {
                         return Ok(());
                     }

@@ -16,7 +16,7 @@ use aesp_proto::{
 use aesp_storage::Transaction;
 use tonic::{Request, Response, Status};
 
-use super::{Context, agent::shows, enter, governed, logins::SESSIONS_SHOWN};
+use super::{Context, agent::shows, enter, governed, lock_out, logins::SESSIONS_SHOWN};
 
 /// How long two API keys of one account may hold.
 const LONGEST_OVERLAP: Duration = Duration::from_secs(30 * 24 * 3_600);
@@ -364,10 +364,13 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
+        let resource = format!("principal:{}", asked.principal_id);
+        let kept = lock_out::check_role_list(&self.0, &granted, &asked.principal_id, &asked.roles).await;
+        self.0.checked(&granted, &resource, kept).await?;
         let wanted = asked.clone();
         let changed = self.0.governed(
             &granted,
-            format!("principal:{}", asked.principal_id),
+            resource,
             move |tx| {
                 let asked = wanted.clone();
                 Box::pin(async move {

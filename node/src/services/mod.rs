@@ -31,6 +31,7 @@ mod join;
 mod keys;
 mod lifecycle;
 mod lint;
+mod lock_out;
 mod logins;
 mod one_time_codes;
 mod overrides;

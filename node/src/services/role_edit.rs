@@ -4,12 +4,17 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use aesp_call::Granted;
 use aesp_governance::Sort;
-use aesp_policy::{Role, RoleEdit, Snapshot};
-use aesp_proto::{Error, ErrorCode, TenantId, v1};
+use aesp_policy::{Role, RoleEdit};
+use aesp_proto::{Error, TenantId, v1};
 use aesp_storage::Transaction;
 use serde_json::json;
 
-use super::{Context, aside, context::Fields, governed};
+use super::{
+    Context, aside,
+    context::Fields,
+    governed,
+    lock_out::{self, Change},
+};
 
 /// Changes a role, and returns it when it holds on every node.
 pub(super) async fn update(
@@ -31,9 +36,11 @@ pub(super) async fn update(
         view.policy.check_edit(&role, now)?;
         view.policy.with_role(&role)
     });
-    let kept =
-        then.await.and_then(|then| if warned { Ok(()) } else { keeps_author(context, granted, &then) });
-    context.checked(granted, &resource, kept).await?;
+    let then = context.checked(granted, &resource, then.await).await?;
+    if !warned {
+        let kept = lock_out::check(context, granted, Change::RoleEdit, move |_| Ok(then)).await;
+        context.checked(granted, &resource, kept).await?;
+    }
     let shown = Arc::clone(&edit);
     let changed = context.governed(
         granted,
@@ -49,19 +56,6 @@ pub(super) async fn update(
     );
     changed.await?;
     Ok(wire)
-}
-
-/// Refuses a change that its author could not take back.
-fn keeps_author(context: &Context, granted: &Granted, then: &Snapshot) -> Result<(), Error> {
-    let needed = ["role.update", "role.create", "role.assign"];
-    // Operators of the platform have their rights from there.
-    if granted.caller().tenant() != granted.tenant()
-        || needed.into_iter().all(|action| context.would_keep(granted, action, then))
-    {
-        return Ok(());
-    }
-    Err(Error::new(ErrorCode::StateConflict, "this change would keep you from taking it back")
-        .remedy("keep role.update, role.create and role.assign, or say --even-if-locked-out"))
 }
 
 /// Says for the record which inherited roles and grants come and go.

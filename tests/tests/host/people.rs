@@ -155,6 +155,24 @@ async fn who_is_in_a_group_there_may_do_what_the_group_may_here() {
     let bob = log_in(&world.host, &idp, "bob").await.unwrap();
     refused(with(&world.host, &bob.access_token).session(HOUR).await, &[ErrorCode::InsufficientPermissions]);
 
+    // She is warned before she takes from her own group what she would give it back with.
+    for group in ["idp:eng", "idp:ops"] {
+        json_of(aesp_for(&world, &["role", "assign", "tenant-admin", "--group", group])).await.unwrap();
+    }
+    let revoke = async |group: &str, even_if_locked_out: bool| {
+        let request = v1::RevokeGroupRoleRequest {
+            tenant_id: world.acme.id().into(),
+            group: group.into(),
+            role: "tenant-admin".into(),
+            even_if_locked_out,
+        };
+        let revoked = ann.authorization().revoke_group_role(request).await;
+        revoked.map(drop).map_err(|status| aesp_sdk::Error::from_status(&status))
+    };
+    refused(revoke("idp:eng", false).await, &[ErrorCode::StateConflict]);
+    revoke("idp:ops", false).await.expect("she is not in it");
+    revoke("idp:eng", true).await.unwrap();
+
     // A lost group is a lost right, as soon as the next login tells.
     idp.tell("/__people", &json!({ "ann": { "groups": [] } })).await.unwrap();
     log_in(&world.host, &idp, "ann").await.unwrap();

@@ -1,6 +1,6 @@
 //! Roles that nobody may have together, and roles that count only under conditions.
 
-use aesp_sdk::ErrorCode;
+use aesp_sdk::{Error, ErrorCode, v1};
 use aesp_tests::{HOUR, World, command::json_of};
 use serde_json::{Value, json};
 
@@ -66,6 +66,29 @@ async fn who_pays_does_not_sign_whichever_way_the_roles_come() {
     assert!(told(&["role", "separate", "four-eyes", "pays", "signs"]).await.contains("ann"));
     run(&["role", "revoke", "pays", "--from", "ann"]).await;
     run(&["role", "separate", "four-eyes", "pays", "signs"]).await;
+}
+
+#[tokio::test]
+async fn who_replaces_their_own_roles_keeps_the_way_back() {
+    let world = World::new().await.unwrap();
+    let ann = world.acme.account("ann", &["tenant-admin", "auditor"]).await.unwrap();
+    world.acme.account("bob", &["tenant-admin"]).await.unwrap();
+    let client = ann.client(&world.host).unwrap();
+    let leave = async |named: &str, role: &str| {
+        let request = v1::UpdatePrincipalRolesRequest {
+            tenant_id: world.acme.id().into(),
+            principal_id: named.into(),
+            roles: vec![role.into()],
+        };
+        let replaced = client.identity().update_principal_roles(request).await;
+        replaced.map(drop).map_err(|status| Error::from_status(&status))
+    };
+    for named in ["ann", ann.principal.principal_id.as_str()] {
+        let warning = refused(leave(named, "auditor").await, &[ErrorCode::StateConflict]);
+        assert!(warning.remediation().unwrap().contains("RevokeRole"), "{warning:?}");
+    }
+    leave("bob", "auditor").await.expect("another's roles are not her way back");
+    leave("ann", "tenant-admin").await.expect("she keeps it");
 }
 
 #[tokio::test]

@@ -1,40 +1,11 @@
 //! What is looked at before a policy changes: that its author keeps the way back, and that no required stage is left out.
 
 use aesp_call::Granted;
-use aesp_policy::{
-    Canary, OwnedAuthentication, OwnedResource, Policy, PolicyVersion, Question, Snapshot, Stage,
-    StoredPolicy, Verdict,
-};
+use aesp_policy::{Canary, Policy, PolicyVersion, Stage, StoredPolicy};
 use aesp_proto::{Error, ErrorCode, TokenId};
 
-use super::{Context, Policies};
-
-impl Context {
-    /// Tells whether the author of a change could do something in the tenant under these rights.
-    pub(crate) fn would_keep(&self, granted: &Granted, action: &str, rights: &Snapshot) -> bool {
-        let caller = granted.caller();
-        let question = Question {
-            principal: caller.principal_id(),
-            principal_kind: caller.principal().kind.as_str_name().to_owned(),
-            tenant: caller.tenant(),
-            on_behalf_of: None,
-            action: action.into(),
-            resource: OwnedResource::Tenant(granted.tenant()),
-            now: self.clock.now(),
-            source_ip: caller.source().ip,
-            session: None,
-            depth: 0,
-            arguments: None,
-            history: None,
-            authentication: caller.proof().map(|proof| OwnedAuthentication {
-                at: proof.at,
-                acr: proof.acr.clone(),
-                amr: proof.amr.clone(),
-            }),
-        };
-        aesp_policy::authorize(rights, &self.entropy, &question.as_request()).verdict() == Verdict::Permit
-    }
-}
+use super::Policies;
+use crate::services::lock_out::{self, Change};
 
 impl Policies {
     /// Refuses a change that its author could not take back, once the policy says `text` to them; empty if it says nothing.
@@ -44,25 +15,20 @@ impl Policies {
         id: TokenId,
         text: String,
     ) -> Result<(), Error> {
-        let caller = granted.caller();
-        // Operators of the platform have their rights from there.
-        if caller.tenant() != granted.tenant() {
-            return Ok(());
+        if text.is_empty() {
+            return lock_out::check(
+                &self.0,
+                granted,
+                Change::PolicyRemoval,
+                |now| Ok(now.without_policy(id)),
+            )
+            .await;
         }
-        let view = self.0.views.get(granted.tenant()).await?;
-        let kept = if text.is_empty() {
-            // Who may only delete, as in an emergency, has nothing to lose.
-            !self.may_activate(granted, &view.policy)
-                || self.may_activate(granted, &view.policy.without_policy(id))
-        } else {
-            let stored = StoredPolicy::new(id, "", text, caller.principal_id(), self.0.clock.now())?;
-            self.may_activate(granted, &view.policy.with_policy(&stored))
-        };
-        if kept {
-            return Ok(());
-        }
-        Err(Error::new(ErrorCode::StateConflict, "this change would keep you from taking it back")
-            .remedy("see that you keep policy.activate, or say --even-if-locked-out"))
+        let (author, at) = (granted.caller().principal_id(), self.0.clock.now());
+        lock_out::check(&self.0, granted, Change::PolicyText, move |now| {
+            Ok(now.with_policy(&StoredPolicy::new(id, "", text, author, at)?))
+        })
+        .await
     }
 
     /// As [`Policies::keeps_author`], for a step back.
@@ -76,10 +42,6 @@ impl Policies {
             _ => policy.text,
         };
         self.keeps_author(granted, policy.id, text).await
-    }
-
-    fn may_activate(&self, granted: &Granted, rights: &Snapshot) -> bool {
-        self.0.would_keep(granted, "policy.activate", rights)
     }
 
     /// Refuses to leave out a stage where the tenant requires them. `missing` is the command that leads to it.

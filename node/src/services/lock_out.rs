@@ -1,0 +1,123 @@
+//! The warning before a change that its author could not take back. It guards against mistakes and is no barrier: it looks at the
+//! node's view, before the transaction.
+
+use aesp_call::Granted;
+use aesp_policy::{OwnedAuthentication, OwnedResource, Question, Snapshot, Verdict};
+use aesp_proto::{Error, ErrorCode, PrincipalId};
+
+use super::Context;
+
+/// What may lock its author out.
+#[derive(Clone, Copy)]
+pub(super) enum Change {
+    PolicyText,
+    PolicyRemoval,
+    RoleEdit,
+    Revocation,
+    RoleList,
+}
+
+impl Change {
+    /// Returns the actions that it is taken back with.
+    fn way_back(self) -> &'static [&'static str] {
+        match self {
+            Self::PolicyText | Self::PolicyRemoval => &["policy.activate"],
+            Self::RoleEdit => &["role.update", "role.create", "role.assign"],
+            Self::Revocation | Self::RoleList => &["role.assign"],
+        }
+    }
+
+    fn is_removal(self) -> bool {
+        matches!(self, Self::PolicyRemoval | Self::Revocation | Self::RoleList)
+    }
+
+    fn remedy(self) -> &'static str {
+        match self {
+            Self::PolicyText | Self::PolicyRemoval => {
+                "see that you keep policy.activate, or say --even-if-locked-out"
+            }
+            Self::RoleEdit => "keep role.update, role.create and role.assign, or say --even-if-locked-out",
+            Self::Revocation => "keep role.assign by another assignment, or say --even-if-locked-out",
+            Self::RoleList => {
+                "keep role.assign by a role that you have already (add a new one first, with AssignRole), \
+                 or use RevokeRole with even_if_locked_out"
+            }
+        }
+    }
+}
+
+/// Refuses a change if its author could not take it back with the rights that it `leaves` of those in force.
+pub(super) async fn check(
+    context: &Context,
+    granted: &Granted,
+    change: Change,
+    leaves: impl FnOnce(&Snapshot) -> Result<Snapshot, Error> + Send,
+) -> Result<(), Error> {
+    // Operators of the platform have their rights from there.
+    if granted.caller().tenant() != granted.tenant() {
+        return Ok(());
+    }
+    let view = context.views.get(granted.tenant()).await?;
+    let has_way_back =
+        |rights: &Snapshot| change.way_back().iter().all(|action| may(context, granted, action, rights));
+    // Who may only remove, as in an emergency, has nothing to lose.
+    if (change.is_removal() && !has_way_back(&view.policy)) || has_way_back(&leaves(&view.policy)?) {
+        return Ok(());
+    }
+    Err(Error::new(ErrorCode::StateConflict, "this change would keep you from taking it back")
+        .remedy(change.remedy()))
+}
+
+/// As [`check`], for replacing the roles of the principal that is `named`. Only the roles that stay count, not those that come.
+pub(super) async fn check_role_list(
+    context: &Context,
+    granted: &Granted,
+    named: &str,
+    roles: &[String],
+) -> Result<(), Error> {
+    if !is_author(granted, named) {
+        return Ok(());
+    }
+    let (tenant, author) = (granted.tenant(), granted.caller().principal_id());
+    let held = context.store.run(move |tx| {
+        Box::pin(async move { Ok::<_, Error>(aesp_policy::list_assignments(tx, tenant, author).await?) })
+    });
+    let mut lost = held.await?;
+    lost.retain(|given| !roles.contains(&given.role));
+    check(context, granted, Change::RoleList, |now| {
+        Ok(lost.iter().fold(now.clone(), |then, given| then.without_assignment(author, &given.role)))
+    })
+    .await
+}
+
+/// Tells whether a name or id is that of the author of a change.
+pub(super) fn is_author(granted: &Granted, named: &str) -> bool {
+    let author = granted.caller().principal();
+    author.tenant == granted.tenant()
+        && (author.name.as_str() == named || named.parse::<PrincipalId>().is_ok_and(|id| id == author.id))
+}
+
+/// Tells whether the author of a change could do something in the tenant under these rights.
+fn may(context: &Context, granted: &Granted, action: &str, rights: &Snapshot) -> bool {
+    let caller = granted.caller();
+    let question = Question {
+        principal: caller.principal_id(),
+        principal_kind: caller.principal().kind.as_str_name().to_owned(),
+        tenant: caller.tenant(),
+        on_behalf_of: None,
+        action: action.into(),
+        resource: OwnedResource::Tenant(granted.tenant()),
+        now: context.clock.now(),
+        source_ip: caller.source().ip,
+        session: None,
+        depth: 0,
+        arguments: None,
+        history: None,
+        authentication: caller.proof().map(|proof| OwnedAuthentication {
+            at: proof.at,
+            acr: proof.acr.clone(),
+            amr: proof.amr.clone(),
+        }),
+    };
+    aesp_policy::authorize(rights, &context.entropy, &question.as_request()).verdict() == Verdict::Permit
+}
