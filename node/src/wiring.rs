@@ -1,38 +1,39 @@
 //! Builds the components and connects them. The only place that knows them all.
 
+mod membership;
+mod stored;
+
 use std::{sync::Arc, time::Duration};
 
 use aesp_alerts::Alerts;
 use aesp_audit::{Recorder, Refused};
 use aesp_call::{Access, Authenticator, CallParts, Calls, Late, Views};
-use aesp_cluster::Cluster;
 use aesp_directory::Directories;
 use aesp_federation::Federation;
-use aesp_identity::{TokenOptions, Tokens};
 use aesp_keys::Measured;
 use aesp_proto::{Clock, Entropy, SystemClock};
 use aesp_runtime::Runtimes;
 use aesp_search::Index;
 use aesp_session::Sessions;
 use aesp_sinks::Sinks;
-use aesp_storage::{KeyProvider, LmdbOptions, MemoryOptions, Store};
+use aesp_storage::{KeyProvider, Store};
 use aesp_supervision::Supervisor;
 use aesp_tenant::Tenants;
 use aesp_witness::Witnessing;
 use anyhow::Context as _;
-use tokio::{
-    sync::Mutex,
-    time::{Instant, timeout},
-};
+use tokio::{sync::Mutex, time::timeout};
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use self::stored::open_store;
+use self::{
+    membership::{join, runtime_options, takes_up},
+    stored::load_tokens,
+};
 use crate::{
     Build, Config, Host, accounts,
     backup::{self, Backups},
     cluster::{Duties, Member, Others, Outside, QuotaLinks, Router, RuntimeLinks, Witness},
-    components,
-    config::Engine,
-    decision_points,
+    components, decision_points,
     directory::{RuntimeQuota, ViewDirectory},
     duties,
     end::End,
@@ -51,9 +52,6 @@ use crate::{
     web::{self, Front, Inside},
 };
 
-/// How long a starting node waits until it owns something, or the cluster has nothing for it.
-const TAKES_UP: Duration = Duration::from_secs(10);
-const TAKES_UP_LOOK: Duration = Duration::from_millis(10);
 /// Who may follow audit logs at this node: one tenant's, and all.
 const FOLLOWERS_A_TENANT: usize = 32;
 const FOLLOWERS: usize = 512;
@@ -403,99 +401,4 @@ fn audit_archive(config: &Config) -> anyhow::Result<Option<aesp_retention::Archi
     let files =
         aesp_backup::Files::open(&target).map_err(backup::Error::from).map_err(aesp_proto::Error::from)?;
     Ok(Some(aesp_retention::Archive::new(files, section.after())))
-}
-
-async fn join(
-    store: &Store,
-    config: &Config,
-    member: Option<&Member>,
-    registry: &prometheus::Registry,
-    clock: &Arc<dyn Clock>,
-    entropy: &Entropy,
-    witness: &Arc<Witness>,
-) -> anyhow::Result<Cluster> {
-    let mut options = aesp_cluster::Options::new(config.node.name.as_str());
-    options.version = env!("CARGO_PKG_VERSION").to_owned();
-    options.endpoint = member.map(Member::endpoint).unwrap_or_default();
-    options.fingerprints = member.map(Member::fingerprints).unwrap_or_default();
-    options.locality = config.node.locality();
-    if let Some(section) = &config.cluster {
-        options.lease = section.lease();
-    }
-    // Hand-overs end before the shutdown that waits for them.
-    options.grace = options.grace.min(Duration::from_secs(config.limits.drain_seconds.into()));
-    let brings = aesp_cluster::Context {
-        store: store.clone(),
-        clock: Arc::clone(clock),
-        entropy: entropy.clone(),
-        metrics: aesp_cluster::Metrics::register(registry)?,
-        notices: Arc::<Witness>::clone(witness),
-    };
-    Cluster::join(brings, options).await.context("the cluster does not take this node")
-}
-
-/// Lets Runtimes expect word within the same lease that the node has.
-fn runtime_options(config: &Config) -> aesp_runtime::Options {
-    let mut options = aesp_runtime::Options::default();
-    if let Some(section) = &config.cluster {
-        options.lease = section.lease();
-    }
-    options
-}
-
-/// Waits until the node has what is its to take, so that the first request finds it ready. In a cluster it may take longer: then
-/// the others answer.
-async fn takes_up(cluster: &Cluster) {
-    let until = Instant::now() + TAKES_UP;
-    while let Err(why) = cluster.ready() {
-        if Instant::now() >= until {
-            tracing::warn!(why, "the node begins before it is ready");
-            return;
-        }
-        tokio::time::sleep(TAKES_UP_LOOK).await;
-    }
-}
-
-pub(crate) async fn open_store(config: &Config, key: Arc<dyn KeyProvider>) -> anyhow::Result<Store> {
-    match config.store.engine() {
-        Some(Engine::Lmdb(path)) => {
-            let options = LmdbOptions {
-                map_size_bytes: (config.store.map_size_gib as usize) << 30,
-                ..LmdbOptions::default()
-            };
-            Ok(Store::lmdb(&path, options, key).await?)
-        }
-        Some(Engine::Fdb(path)) => Ok(Store::fdb(config.store.fdb.options(&path), key).await?),
-        Some(Engine::Memory) => Ok(Store::memory(MemoryOptions::default(), key)),
-        None => {
-            anyhow::bail!("store.path names no engine: use lmdb:/path, fdb:/path/of/fdb.cluster or memory")
-        }
-    }
-}
-
-async fn load_tokens(
-    store: &Store,
-    config: &Config,
-    clock: &dyn Clock,
-    entropy: &Entropy,
-) -> Result<Arc<Tokens>, aesp_identity::Error> {
-    let now = clock.now();
-    let entropy = entropy.clone();
-    store
-        .run(move |tx| {
-            let entropy = entropy.clone();
-            Box::pin(async move { aesp_identity::ensure_signing_key(tx, &entropy, now).await })
-        })
-        .await?;
-    let options = TokenOptions {
-        issuer: config.tokens.issuer.clone(),
-        audience: config.tokens.audience.clone(),
-        lifetime: Duration::from_secs(config.tokens.access_ttl_seconds.into()),
-        ..TokenOptions::default()
-    };
-    let tokens = store.run(move |tx| {
-        let options = options.clone();
-        Box::pin(async move { Tokens::load(tx, options).await })
-    });
-    Ok(Arc::new(tokens.await?))
 }

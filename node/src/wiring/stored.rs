@@ -1,0 +1,53 @@
+//! Opens the store, and reads from it the keys that sign tokens.
+
+use std::{sync::Arc, time::Duration};
+
+use aesp_identity::{TokenOptions, Tokens};
+use aesp_proto::{Clock, Entropy};
+use aesp_storage::{KeyProvider, LmdbOptions, MemoryOptions, Store};
+
+use crate::{Config, config::Engine};
+
+pub(crate) async fn open_store(config: &Config, key: Arc<dyn KeyProvider>) -> anyhow::Result<Store> {
+    match config.store.engine() {
+        Some(Engine::Lmdb(path)) => {
+            let options = LmdbOptions {
+                map_size_bytes: (config.store.map_size_gib as usize) << 30,
+                ..LmdbOptions::default()
+            };
+            Ok(Store::lmdb(&path, options, key).await?)
+        }
+        Some(Engine::Fdb(path)) => Ok(Store::fdb(config.store.fdb.options(&path), key).await?),
+        Some(Engine::Memory) => Ok(Store::memory(MemoryOptions::default(), key)),
+        None => {
+            anyhow::bail!("store.path names no engine: use lmdb:/path, fdb:/path/of/fdb.cluster or memory")
+        }
+    }
+}
+
+pub(super) async fn load_tokens(
+    store: &Store,
+    config: &Config,
+    clock: &dyn Clock,
+    entropy: &Entropy,
+) -> Result<Arc<Tokens>, aesp_identity::Error> {
+    let now = clock.now();
+    let entropy = entropy.clone();
+    store
+        .run(move |tx| {
+            let entropy = entropy.clone();
+            Box::pin(async move { aesp_identity::ensure_signing_key(tx, &entropy, now).await })
+        })
+        .await?;
+    let options = TokenOptions {
+        issuer: config.tokens.issuer.clone(),
+        audience: config.tokens.audience.clone(),
+        lifetime: Duration::from_secs(config.tokens.access_ttl_seconds.into()),
+        ..TokenOptions::default()
+    };
+    let tokens = store.run(move |tx| {
+        let options = options.clone();
+        Box::pin(async move { Tokens::load(tx, options).await })
+    });
+    Ok(Arc::new(tokens.await?))
+}
