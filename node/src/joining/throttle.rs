@@ -41,6 +41,7 @@ impl Throttle {
     }
 }
 
+/// Wider than [`aesp_identity::network`], which tells IPv4 addresses apart: here a /24 shares one allowance.
 fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V4(v4) => Ipv4Addr::from_bits(v4.to_bits() & (u32::MAX << 8)).into(),
