@@ -240,7 +240,7 @@ impl Pipeline {
             invocation_id: invocation,
             call: Some(call),
             // Of one that is never answered nothing more is to be seen.
-            timeout_ms: if args == UNANSWERED { 100 } else { 0 },
+            timeout_ms: if args == UNANSWERED { 500 } else { 0 },
             ..InvokeRequest::default()
         }
     }
