@@ -348,9 +348,10 @@ impl Running<'_> {
             LostReason::Disconnected
             | LostReason::Draining
             | LostReason::NoLease
-            // The right may have been the Runtime's alone; the caller's is checked before every attempt.
-            | LostReason::Revoked
             | LostReason::Unreachable => true,
+            // The right may have been the Runtime's alone; the caller's is checked before every attempt. But a Runtime that has the
+            // attempt which an intent names could settle the call while another runs it.
+            LostReason::Revoked => !lost.sent || self.intended.is_none(),
             LostReason::Overloaded | LostReason::DeadlineExceeded | LostReason::Stale => false,
         };
         if harmless && elsewhere && time_left && self.attempts < MAX_ATTEMPTS {

@@ -121,7 +121,9 @@ impl Key {
 /// Collects what `Hash` writes, which is prefix-free: values that differ write different bytes.
 impl Hasher for Key {
     fn write(&mut self, bytes: &[u8]) {
-        self.0.extend_from_slice(bytes);
+        // One byte too many is enough for the key to be refused.
+        let room = MAX_KEY_BYTES + 1 - self.0.len();
+        self.0.extend_from_slice(&bytes[..bytes.len().min(room)]);
     }
 
     fn finish(&self) -> u64 {

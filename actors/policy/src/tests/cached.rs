@@ -92,6 +92,21 @@ fn what_no_condition_looks_at_is_not_in_the_key() {
 }
 
 #[test]
+fn long_arguments_are_not_taken_for_each_other() {
+    let ends_well =
+        r#"context.arguments.strings.hasTag("/s") && context.arguments.strings.getTag("/s") like "*y""#;
+    let cached = rights([("permit", ends_well)]);
+    for (length, end) in (400..600).flat_map(|length| [(length, "y"), (length, "n")]) {
+        let arguments = PolicyArguments::from([("/s".into(), PolicyValue::String("x".repeat(length) + end))]);
+        assert_eq!(
+            matches!(invoke(&cached, 1, "t", &arguments), Decision::Permit(_)),
+            end == "y",
+            "{length}"
+        );
+    }
+}
+
+#[test]
 fn another_budget_or_environment_is_another_question() {
     let cached = rights([("permit", r#"context.budget == "WITHIN" && context.environment == "PRODUCTION""#)]);
     assert!(decide(&cached, 0).starts_with("Permit"));
