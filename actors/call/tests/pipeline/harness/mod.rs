@@ -339,6 +339,8 @@ async fn populate(tx: &Transaction, entropy: &Entropy, now: Timestamp) -> Result
     let quotas = aesp_tenant::Quotas::default();
     let new = NewTenant { id: TENANT, name, display_name, quotas, metadata: BTreeMap::new() };
     aesp_tenant::create(tx, new, now).await?;
+    // Late results are judged by the registrations in the store.
+    aesp_runtime::register(tx, registration("runtime")).await?;
     let kind = PrincipalType::ServiceAccount;
     let agent = aesp_identity::create_principal(tx, TENANT, kind, &"agent".parse()?, entropy, now).await?;
     let role = Role {
@@ -478,17 +480,7 @@ struct Everything(Views, Arc<AtomicU64>);
 
 impl Directory for Everything {
     fn registration(&self, runtime_id: &str) -> Option<Arc<Registration>> {
-        Some(Arc::new(Registration {
-            runtime_id: runtime_id.to_owned(),
-            certificate_identity: "spiffe://test/runtime".into(),
-            tenants: vec![TENANT],
-            contracts: vec!["*".into()],
-            zones: Vec::new(),
-            created_at: Timestamp(0),
-            revoked: false,
-            quarantined: Vec::new(),
-            key_pins: Vec::new(),
-        }))
+        Some(Arc::new(registration(runtime_id)))
     }
 
     fn tenant(&self, id_or_name: &str) -> Option<TenantId> {
@@ -530,5 +522,19 @@ struct Everybody;
 impl Admission for Everybody {
     async fn admit(&self, _: &[TenantId]) -> Result<RuntimeSlot, Error> {
         Ok(Box::new(()))
+    }
+}
+
+fn registration(runtime_id: &str) -> Registration {
+    Registration {
+        runtime_id: runtime_id.to_owned(),
+        certificate_identity: "spiffe://test/runtime".into(),
+        tenants: vec![TENANT],
+        contracts: vec!["*".into()],
+        zones: Vec::new(),
+        created_at: Timestamp(0),
+        revoked: false,
+        quarantined: Vec::new(),
+        key_pins: Vec::new(),
     }
 }
