@@ -214,10 +214,16 @@ impl Calls {
             .record_with_receipt(tenant, events, move |tx| {
                 let (row, memory) = (Arc::clone(&row), memory.clone());
                 Box::pin(async move {
-                    let written = aesp_session::write_outcome(tx, fence, tenant, session, &row);
+                    let written = aesp_session::write_first_outcome(tx, fence, tenant, session, &row);
                     let (written, past) = join(written, remember(tx, tenant, session, memory.as_ref())).await;
                     past?;
-                    written?;
+                    if !written? {
+                        return Err(Error::new(
+                            ErrorCode::ServiceUnavailable,
+                            "another attempt of the call ended first",
+                        )
+                        .remedy("call again with the same invocation_id for its answer"));
+                    }
                     if let Some(intended) = intended {
                         tx.delete::<DispatchRow>(TenantId::PLATFORM, &intended).await?;
                     }

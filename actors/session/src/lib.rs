@@ -38,8 +38,8 @@ pub use memory::{Memory, Past, Recalled, remember};
 pub use metrics::Metrics;
 pub use origin::Origin;
 pub use outcome::{
-    Outcome, OutcomeRow, OutcomeState, Settled, read_outcome, resolve, withdraw_intent, write_intent,
-    write_outcome, write_unknown,
+    Outcome, OutcomeRow, OutcomeState, Settled, read_outcome, resolve, withdraw_intent, write_first_outcome,
+    write_intent, write_outcome, write_unknown,
 };
 pub use payload::Payload;
 pub use sessions::{Context, Options, Sessions};

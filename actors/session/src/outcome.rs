@@ -152,6 +152,24 @@ pub async fn write_outcome(
     put
 }
 
+/// Writes what came of a call unless it has an outcome already, and tells whether it did.
+///
+/// INVARIANT A1: a repeat may have begun while the first attempt's commit was on its way, under the same fence: only the store can
+/// tell which of them came first.
+///
+/// # Errors
+/// As [`write_outcome`].
+pub async fn write_first_outcome(
+    tx: &Transaction,
+    fence: Fence,
+    tenant: TenantId,
+    session: SessionId,
+    row: &OutcomeRow,
+) -> Result<bool, Error> {
+    // What stands in the way of another attempt stands in the way of its outcome.
+    Ok(write_intent(tx, fence, tenant, session, row, true).await?.is_none())
+}
+
 /// Writes that nobody knows what came of a call, and tells whether that is so: its Runtime may have settled it a moment ago, and
 /// forgets what was acknowledged.
 ///

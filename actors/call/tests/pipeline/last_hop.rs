@@ -11,10 +11,11 @@ use aesp_proto::{
     v1::{InvocationStatus, ToolResult},
 };
 use aesp_runtime::{LateResults, Settled};
+use aesp_session::{OutcomeRow, read_outcome, write_outcome};
 use aesp_storage::{MemoryOptions, Store};
 use tokio::time::timeout;
 
-use crate::harness::{Pipeline, REFUSED_ONCE, REFUSED_THEN_HELD, UNANSWERED};
+use crate::harness::{HELD, Pipeline, REFUSED_ONCE, REFUSED_THEN_HELD, TENANT, UNANSWERED};
 
 const SOON: Duration = Duration::from_secs(20);
 
@@ -132,4 +133,29 @@ async fn what_an_intent_named_is_forgotten_with_the_outcome() {
     let dispatch = *pipeline.dispatches.lock().unwrap().last().unwrap();
     let settled = pipeline.late.never_received("spiffe://test/runtime", dispatch).await;
     assert_eq!((settled, pipeline.named_dispatches().await), (Settled::Recorded, 0));
+}
+
+#[tokio::test]
+async fn an_outcome_that_lands_while_its_repeat_runs_stays_the_only_one() {
+    let (_folder, pipeline) = pipeline().await;
+    pipeline.answers.add_permits(1);
+    let first = pipeline.call("read", "model".into(), HELD).await.expect("permitted");
+    let session = pipeline.session;
+    let fence = pipeline.shards.fence(session.as_bytes()).expect("owned");
+    let landing = async {
+        pipeline.dispatched(2).await;
+        let landed = pipeline.store.run(move |tx| {
+            Box::pin(async move {
+                let model = read_outcome(tx, TENANT, session, "model").await?.expect("recorded");
+                let row = OutcomeRow { invocation: "twice".into(), ..model };
+                write_outcome(tx, fence, TENANT, session, &row).await
+            })
+        });
+        landed.await.expect("written");
+        pipeline.answers.add_permits(1);
+    };
+    let (second, ()) = tokio::join!(pipeline.call("read", "twice".into(), HELD), landing);
+    assert!(second.expect_err("it came second").is_retryable());
+    let repeated = pipeline.call("read", "twice".into(), HELD).await.expect("replayed");
+    assert_eq!(repeated.event_id, first.event_id);
 }
