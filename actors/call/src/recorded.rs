@@ -94,8 +94,9 @@ impl Running<'_> {
                         let (row, belongs, event) = (Arc::clone(&row), belongs.clone(), event.clone());
                         let memory = memory.clone();
                         Box::pin(async move {
+                            // Its Runtime may have settled it a moment ago, and forgets what was acknowledged.
                             let is_open =
-                                aesp_session::write_unknown(tx, fence, tenant, session, &row).await?;
+                                aesp_session::write_first_outcome(tx, fence, tenant, session, &row).await?;
                             remember(tx, tenant, session, memory.as_ref()).await?;
                             if let Some(first) = intended.filter(|first| *first != dispatch) {
                                 tx.delete::<DispatchRow>(TenantId::PLATFORM, &first).await?;

@@ -39,7 +39,7 @@ pub use metrics::Metrics;
 pub use origin::Origin;
 pub use outcome::{
     Outcome, OutcomeRow, OutcomeState, Settled, read_outcome, resolve, withdraw_intent, write_first_outcome,
-    write_intent, write_outcome, write_unknown,
+    write_intent, write_outcome,
 };
 pub use payload::Payload;
 pub use sessions::{Context, Options, Sessions};

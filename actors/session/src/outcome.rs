@@ -170,27 +170,6 @@ pub async fn write_first_outcome(
     Ok(write_intent(tx, fence, tenant, session, row, true).await?.is_none())
 }
 
-/// Writes that nobody knows what came of a call, and tells whether that is so: its Runtime may have settled it a moment ago, and
-/// forgets what was acknowledged.
-///
-/// # Errors
-/// As [`write_outcome`].
-pub async fn write_unknown(
-    tx: &Transaction,
-    fence: Fence,
-    tenant: TenantId,
-    session: SessionId,
-    row: &OutcomeRow,
-) -> Result<bool, Error> {
-    let found = read_outcome(tx, tenant, session, &row.invocation).await?;
-    if found.is_some_and(|found| matches!(found.state, OutcomeState::Resolved(_))) {
-        fence.check(tx).await?;
-        return Ok(false);
-    }
-    write_outcome(tx, fence, tenant, session, row).await?;
-    Ok(true)
-}
-
 /// Settles a call whose outcome is open, and returns its row.
 ///
 /// # Errors
