@@ -21,6 +21,7 @@ mod provider;
 mod range;
 mod raw;
 mod rebirth;
+mod rehearsal;
 mod request;
 mod reseal;
 mod rewrap;
@@ -55,6 +56,7 @@ pub use limits::{MAX_KEY_BYTES, MAX_ROW_BYTES, MAX_TRANSACTION_BYTES, MAX_VALUE_
 pub use position::{SHARDS, ShardRow, cluster_changes_key, revision_key, shard_of};
 pub use provider::{KeyProvider, KeyVersion};
 pub use range::Range;
+pub use rehearsal::Rehearsal;
 pub use reseal::DataKeyRotation;
 pub use rewrap::MasterKeyRewrap;
 pub use rights::{RightsPosition, RightsSince, rights_key};

@@ -1,5 +1,5 @@
 /// Which raw keys to read.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Range {
     /// The first key, inclusive.
     pub start: Vec<u8>,

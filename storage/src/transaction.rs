@@ -18,7 +18,7 @@ use crate::{
 pub struct Transaction {
     pub(crate) shared: Arc<Shared>,
     started: Instant,
-    snapshot: OnceCell<Box<dyn Snapshot>>,
+    pub(crate) snapshot: OnceCell<Box<dyn Snapshot>>,
     state: Mutex<State>,
 }
 

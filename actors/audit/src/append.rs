@@ -1,15 +1,16 @@
 //! One attempt at a batch, inside its transaction.
 
 use std::{
-    collections::{HashMap, hash_map::Entry},
+    collections::{HashMap, HashSet, hash_map::Entry},
     sync::Arc,
 };
 
 use aesp_merkle::{Hash, leaf_hash};
 use aesp_proto::{Clock, TenantId, Timestamp, WriterId};
-use aesp_storage::{AuditKey, Error as StoreError, TenantKeys, Transaction};
+use aesp_storage::{AuditKey, Error as StoreError, Rehearsal, TenantKeys, Transaction};
 use bytes::Bytes;
 use data_encoding::BASE64;
+use futures::{StreamExt, future::join_all, stream::FuturesUnordered};
 use prost::Message;
 
 use crate::{
@@ -82,6 +83,11 @@ impl From<StoreError> for Stop {
 impl Batch {
     /// Runs the units one after the other, each seeing what those before it wrote, and appends their events.
     pub(crate) async fn append(&self, tx: &Transaction) -> Result<Appended, Stop> {
+        if self.units.len() > 1
+            && let Some(rehearsal) = tx.rehearsal().await?
+        {
+            self.rehearse(&rehearsal).await;
+        }
         let mut growth = Growth::new(self);
         let mut written = Vec::with_capacity(self.units.len());
         for (index, unit) in self.units.iter().enumerate() {
@@ -111,6 +117,20 @@ impl Batch {
         let receipt = |last: Written| Some(Receipt::new(signed[last.chain].clone()?, last.index, last.leaf));
         let receipts = written.into_iter().map(|last| last.and_then(receipt)).collect();
         Ok(Appended { ran, events, links, timestamp, receipts })
+    }
+
+    /// Reads side by side what the units will read in turn, and the keys of their events. What fails here is reported when it fails again.
+    async fn rehearse(&self, rehearsal: &Rehearsal) {
+        let mut runs = FuturesUnordered::new();
+        for unit in &self.units {
+            runs.push(async move { unit.run(&rehearsal.transaction()).await });
+        }
+        let mut tenants = HashSet::new();
+        while let Some(ran) = runs.next().await {
+            tenants.extend(ran.unwrap_or_default().iter().map(|draft| draft.event.tenant));
+        }
+        let tx = rehearsal.transaction();
+        join_all(tenants.into_iter().map(|tenant| keys(&tx, tenant))).await;
     }
 }
 

@@ -178,6 +178,10 @@ impl Engine for FaultEngine {
         if unknown { Err(Error::CommitUnknown) } else { Ok(stamp) }
     }
 
+    fn is_remote(&self) -> bool {
+        self.inner.is_remote()
+    }
+
     fn watch(&self, key: &[u8]) -> Watch {
         self.inner.watch(key)
     }

@@ -90,6 +90,10 @@ impl Engine for FdbEngine {
         commit::commit(&self.0.database, &self.0.space, commit).await
     }
 
+    fn is_remote(&self) -> bool {
+        true
+    }
+
     fn watch(&self, key: &[u8]) -> Watch {
         let inner = &self.0;
         inner.arming.watch(&inner.runtime, Arc::clone(&inner.database), &inner.space, key)

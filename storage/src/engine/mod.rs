@@ -45,6 +45,11 @@ pub trait Engine: Send + Sync + 'static {
 
     /// Watches a key from the moment of the call.
     fn watch(&self, key: &[u8]) -> Watch;
+
+    /// Tells whether a read is a round trip over the network, so that reading ahead pays.
+    fn is_remote(&self) -> bool {
+        false
+    }
 }
 
 /// A state of the store that stands still. An engine that finds its own in a commit may know more of it than its version.

@@ -65,7 +65,7 @@ on_every_engine! {
     serializable::{
         write_skew_is_refused, lost_updates_do_not_happen, phantoms_are_refused, snapshot_reads_do_not_conflict,
         a_snapshot_stands_still, transfers_keep_the_sum, an_error_writes_nothing, a_swallowed_conflict_still_reruns,
-        a_removed_row_conflicts,
+        a_removed_row_conflicts, what_was_read_ahead_conflicts_and_rehearsals_write_nothing,
     };
     ranges::{both_directions_with_limits, own_writes_are_merged, bounds_are_half_open};
     atomics::{adds_do_not_conflict, own_operations_are_read, max_is_unsigned, odd_lengths_are_filled_up};

@@ -172,3 +172,24 @@ pub(crate) async fn a_removed_row_conflicts(store: Fixture) {
         .unwrap();
     assert!(!seen, "the attempt that saw the row before it was removed must not commit");
 }
+
+pub(crate) async fn what_was_read_ahead_conflicts_and_rehearsals_write_nothing(store: Fixture) {
+    let overlap = &Overlap::of(2);
+    let count_up = || {
+        store.run_borrowing(move |tx| {
+            Box::pin(async move {
+                if let Some(rehearsal) = tx.rehearsal().await? {
+                    let rehearsed = rehearsal.transaction();
+                    rehearsed.get_raw(&raw("n")).await?;
+                    rehearsed.set_raw(&raw("n"), b"100")?;
+                }
+                let next = number(tx.get_raw(&raw("n")).await?.as_deref()) + 1;
+                overlap.meet().await;
+                tx.set_raw(&raw("n"), next.to_string().as_bytes())
+            })
+        })
+    };
+    let (a, b) = join(count_up(), count_up()).await;
+    a.and(b).unwrap();
+    assert_eq!(store.count("n").await, 2);
+}

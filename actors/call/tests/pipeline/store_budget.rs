@@ -64,6 +64,10 @@ impl Engine for Counting {
         self.inner.commit(commit).await
     }
 
+    fn is_remote(&self) -> bool {
+        true
+    }
+
     fn watch(&self, key: &[u8]) -> Watch {
         self.inner.watch(key)
     }
@@ -89,8 +93,7 @@ impl Snapshot for CountingSnapshot {
     }
 }
 
-#[tokio::test]
-async fn a_call_reads_twice_and_commits_once_or_twice_with_its_intent() {
+async fn counted() -> (Pipeline, Arc<Counts>, tempfile::TempDir) {
     let folder = tempfile::tempdir().expect("a folder");
     let key = FileKeyProvider::create(&folder.path().join("master.key")).expect("a key");
     let counts = Arc::new(Counts::default());
@@ -101,7 +104,22 @@ async fn a_call_reads_twice_and_commits_once_or_twice_with_its_intent() {
     // The first call of a process unwraps the tenant's keys and begins the writer's chain.
     pipeline.call("read", "first".into(), b"{}").await.expect("permitted");
     counts.take();
+    (pipeline, counts, folder)
+}
 
+#[tokio::test]
+async fn calls_that_are_committed_together_read_together() {
+    let (pipeline, counts, _folder) = counted().await;
+    let calls = (0..48).map(|number| pipeline.call("read", format!("call-{number}"), b"{}"));
+    let replies = futures::future::try_join_all(calls).await.expect("permitted");
+    assert!(replies.iter().all(|reply| !reply.replayed));
+    let (rounds, commits) = counts.take();
+    assert!(rounds < 24, "{rounds} rounds of reads for {commits} commits");
+}
+
+#[tokio::test]
+async fn a_call_reads_twice_and_commits_once_or_twice_with_its_intent() {
+    let (pipeline, counts, _folder) = counted().await;
     let reply = pipeline.call("read", "second".into(), b"{}").await.expect("permitted");
     assert!(!reply.replayed);
     assert_eq!(counts.take(), (2, 1), "rounds of reads, commits");
