@@ -3,22 +3,31 @@
 //! argument is one that is not there.
 #![expect(clippy::print_stdout, reason = "prints what it measures")]
 
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use std::{
+    path::PathBuf,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
 
 use aesp_proto::{Clock, Entropy, SystemClock, TenantId};
-use aesp_storage::{Engine, Error, FdbEngine, FdbOptions, FileKeyProvider, Kind, Store, row_key};
+use aesp_storage::{
+    Engine, Error, FdbEngine, FdbOptions, FileKeyProvider, Kind, Store, Transaction, row_key,
+};
 use foundationdb::{
     Database, FdbBindingError,
-    options::{MutationType, TransactionOption},
+    options::{ConflictRangeType, MutationType, TransactionOption},
 };
-use futures::future::try_join_all;
+use futures::future::{BoxFuture, try_join, try_join_all};
 use serde::Serialize;
 use serde_json::json;
 use tokio::time::Instant;
 
 const TENANT: TenantId = TenantId::from_bytes([9; 16]);
-const MEASURED: Duration = Duration::from_secs(4);
-const ROUNDS: usize = 3;
+const MEASURED: Duration = Duration::from_secs(1);
+const ROUNDS: usize = 9;
 const BATCH: u16 = 200;
 const EVENT: [u8; 500] = [7; 500];
 
@@ -64,6 +73,9 @@ async fn main() -> Result<(), Error> {
         println!("  store/raw crate {ratio:.2} (medians)");
         measured.push(json!({ "what": what, "store": store, "raw": raw, "ratio": ratio }));
     }
+    for writers in [1, 3, 16] {
+        measured.push(shared_rows(&store, writers).await?);
+    }
     if let Some(file) = figures {
         let text =
             serde_json::to_vec_pretty(&measured).map_err(|error| Error::unavailable(error.to_string()))?;
@@ -72,6 +84,51 @@ async fn main() -> Result<(), Error> {
     store.run(|tx| Box::pin(async move { tx.clear_range_raw(&[0], &[u8::MAX; 501]) })).await?;
     raw.clear().await?;
     std::fs::remove_dir_all(&folder).map_err(|error| Error::unavailable(error.to_string()))
+}
+
+/// Measures the rows that nodes share. Changes of rights are ordered by one row, so their writers conflict; renewals of leases, which
+/// look at that row and write one of their own, must not feel it.
+async fn shared_rows(store: &Store, writers: u64) -> Result<serde_json::Value, Error> {
+    println!("{writers} that change rights without a pause, beside 3 that renew leases");
+    let counted = async |who: &str, tasks: u64, body: Body| {
+        let (store, attempts) = (store.clone(), Arc::new(AtomicUsize::new(0)));
+        let counter = Arc::clone(&attempts);
+        let turn = move |task, _| {
+            let (store, counter) = (store.clone(), Arc::clone(&counter));
+            async move {
+                let run = store.run(|tx| {
+                    counter.fetch_add(1, Ordering::Relaxed);
+                    body(tx, task)
+                });
+                run.await
+            }
+        };
+        let times = measure(tasks, turn).await?;
+        let (rate, conflicts) =
+            (report(who, Work::Small, &times), attempts.load(Ordering::Relaxed) - times.len());
+        println!("  {who:10} {conflicts:10} conflicts");
+        Ok::<_, Error>(json!({ "rate": rate, "conflicts": conflicts }))
+    };
+    let (revisions, leases) =
+        try_join(counted("revisions", writers, revise), counted("leases", 3, renew)).await?;
+    Ok(json!({ "what": "shared rows", "writers": writers, "revisions": revisions, "leases": leases }))
+}
+
+type Body = fn(&Transaction, u64) -> BoxFuture<'_, Result<(), Error>>;
+
+fn revise(tx: &Transaction, _: u64) -> BoxFuture<'_, Result<(), Error>> {
+    Box::pin(async move { tx.bump_revision(TenantId::PLATFORM).await.map(drop) })
+}
+
+/// Reads and writes as a node's renewal does (`cluster/src/renew.rs`).
+fn renew(tx: &Transaction, node: u64) -> BoxFuture<'_, Result<(), Error>> {
+    Box::pin(async move {
+        let own = row_key(TENANT, Kind::NODE, &node.to_be_bytes());
+        tx.get_raw(&own).await?;
+        tx.glance_rights_position().await?;
+        tx.get_raw(&row_key(TENANT, Kind::CLUSTER, &node.to_be_bytes())).await?;
+        tx.set_raw(&own, &EVENT)
+    })
 }
 
 #[derive(Clone, Copy)]
@@ -182,7 +239,8 @@ impl Raw {
     }
 
     fn key(&self, parts: &[&[u8]]) -> Vec<u8> {
-        [&[self.prefix.as_slice()], parts].concat().concat()
+        // With a tenant, so that keys are as long as the store's.
+        [&[self.prefix.as_slice(), TENANT.as_bytes()], parts].concat().concat()
     }
 
     async fn work(self, kind: Work, task: u64, turn: u64) -> Result<(), Error> {
@@ -205,7 +263,10 @@ impl Raw {
                     }
                 }
             }
-            tx.set(&raw.key(&[b"request", task, &turn.to_be_bytes()]), &[1]);
+            let request =
+                raw.key(&[b"request", &SystemClock.now().0.to_be_bytes(), task, &turn.to_be_bytes()]);
+            tx.add_conflict_range(&request, &[&request[..], &[0]].concat(), ConflictRangeType::Read)?;
+            tx.set(&request, &[1]);
             Ok::<_, FdbBindingError>(())
         });
         done.await.map_err(|error| Error::unavailable(error.to_string()))

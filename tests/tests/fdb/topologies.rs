@@ -5,11 +5,12 @@ use std::{
     time::Duration,
 };
 
-use aesp_storage::Store;
+use aesp_proto::TenantId;
+use aesp_storage::{Engine, FdbEngine, FdbOptions, Kind, Store, row_key};
 use aesp_tests::{FdbCluster, localities};
 use tempfile::TempDir;
 
-use crate::store::{open, options, read, written_within};
+use crate::store::{open, options, written_within};
 
 /// How long a cluster may be away after the loss of what it survives, with all of it on one busy machine.
 const AWAY: Duration = Duration::from_secs(90);
@@ -45,10 +46,41 @@ async fn opened(cluster: &FdbCluster) -> (Store, TempDir) {
 
 /// Loses some machines at once: what was committed is there, and commits go on.
 async fn survives(cluster: &mut FdbCluster, store: &Store, lost: &[&str]) {
+    let last = &row_key(TenantId::PLATFORM, Kind::SESSION, b"the last commit");
+    store.run_borrowing(|tx| Box::pin(async move { tx.set_raw(last, b"kept") })).await.unwrap();
     cluster.kill(lost).await.unwrap();
     let away = written_within(store, 2, AWAY).await;
     println!("{lost:?} lost: commits after {away:?}");
-    assert_eq!(read(store).await.unwrap(), Some(2));
+    let kept = store.run_borrowing(|tx| Box::pin(tx.get_raw(last))).await.unwrap();
+    assert_eq!(kept.as_deref(), Some(&b"kept"[..]));
+}
+
+/// Returns how many reads the storage servers of a data centre have told of.
+async fn served_in(cluster: &FdbCluster, datacenter: &str) -> u64 {
+    let status = cluster.status().await.unwrap();
+    let processes = status["cluster"]["processes"].as_object().unwrap().values();
+    let there = processes.filter(|process| process["locality"]["dcid"] == datacenter);
+    let roles = there.flat_map(|process| process["roles"].as_array().unwrap());
+    roles.filter_map(|role| role["total_queries"]["counter"].as_u64()).sum()
+}
+
+/// Of the reads of a client that names its data centre, most are served there, where a third would be by chance.
+async fn reads_nearby(cluster: &FdbCluster, datacenter: &str) {
+    const READS: u64 = 10_000;
+    let options = FdbOptions { datacenter: Some(datacenter.into()), ..options(&cluster.file(), None) };
+    let engine = FdbEngine::open(options).await.unwrap();
+    let before = served_in(cluster, datacenter).await;
+    for _ in 0..READS / 100 {
+        let snapshot = engine.snapshot().await.unwrap();
+        for _ in 0..100 {
+            snapshot.get(b"any").await.unwrap();
+        }
+    }
+    // Servers tell their counts every five seconds. Waiting for the count instead would let their own reads make it up.
+    tokio::time::sleep(Duration::from_secs(7)).await;
+    let served = served_in(cluster, datacenter).await - before;
+    println!("{datacenter} served {served} reads while its client made {READS}");
+    assert!(served > READS * 8 / 10);
 }
 
 #[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]
@@ -85,6 +117,7 @@ async fn three_data_centres_survive_one_and_a_machine_of_another() {
     let mut cluster = FdbCluster::start(&machines(&topology, &files), 9, None).unwrap();
     cluster.configured(&configure(&topology)).await.unwrap();
     let (store, _folder) = opened(&cluster).await;
+    reads_nearby(&cluster, "dc3").await;
     survives(&mut cluster, &store, &["a1", "a2", "a3", "b1"]).await;
 }
 
