@@ -8,7 +8,7 @@ use aesp_proto::{
 };
 use aesp_storage::{Error as StoreError, Opened, Transaction};
 use data_encoding::HEXLOWER;
-use futures::future::try_join_all;
+use futures::{FutureExt, future::try_join_all};
 use prost::Message;
 
 use crate::leaf::sealed_aad;
@@ -67,6 +67,13 @@ impl Keys {
         wanted.sort_unstable();
         wanted.dedup();
         let tenant = self.tenant;
+        // Most are in memory, and to set up a wait for each costs more than to find it. The first that must be waited for only
+        // reads, so it can be dropped and begun again with the rest.
+        while let Some(&id) = wanted.last() {
+            let Some(found) = tx.audit_opener(tenant, id).now_or_never() else { break };
+            self.known.insert(id.to_vec(), found?);
+            wanted.pop();
+        }
         for part in wanted.chunks(AT_ONCE) {
             let found = try_join_all(part.iter().map(|id| tx.audit_opener(tenant, id))).await?;
             self.known.extend(part.iter().map(|id| id.to_vec()).zip(found));
