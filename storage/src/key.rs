@@ -192,6 +192,10 @@ kinds! {
     SEARCH_COUNTS = 0x0083;
     /// Which events of a segment have which terms.
     SEARCH_TERMS = 0x0084;
+    /// The terms of several segments together.
+    SEARCH_BLOCK = 0x0085;
+    /// A block of the index that is not merged yet.
+    SEARCH_MERGE = 0x0086;
     /// A head of a tenant's log that is not in the platform log yet.
     PLATFORM_LOG_NEWS = 0x0090;
     /// A tile of the Merkle tree over the heads of all tenants' logs.

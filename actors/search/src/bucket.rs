@@ -10,6 +10,8 @@ use crate::{
 
 /// How many rows a segment's terms are spread over.
 pub(crate) const BUCKETS: usize = 256;
+/// How many slices a bucket is cut into in a [`block`](crate::block), by the next four bits of the blind.
+pub(crate) const SLICES: usize = 16;
 const HASH_BYTES: usize = 7;
 
 /// A term, known by the first 8 bytes of its HMAC under the tenant's index key. Two terms with the same would only cost reading:
@@ -30,6 +32,11 @@ impl Term {
         self.0[0]
     }
 
+    /// Returns its bucket, and its slice of that.
+    pub(crate) fn slice(self) -> [u8; 2] {
+        [self.bucket(), slice_of(self.rest())]
+    }
+
     fn rest(&self) -> &[u8] {
         &self.0[1..]
     }
@@ -45,6 +52,22 @@ pub(crate) fn pack(mut terms: Vec<(Term, Vec<u16>)>) -> Vec<Vec<u8>> {
         ordinals::pack(row, &events);
     }
     rows
+}
+
+fn slice_of(rest: &[u8]) -> u8 {
+    rest[0] >> 4
+}
+
+/// Cuts a row into its slices, each of which has the form of a row.
+pub(crate) fn slices(row: &[u8]) -> Result<Vec<Vec<u8>>, Malformed> {
+    let (mut reader, mut out) = (Reader(row), vec![Vec::<u8>::new(); SLICES]);
+    while !reader.is_empty() {
+        let entry = reader.0;
+        let slice = slice_of(reader.take(HASH_BYTES)?);
+        ordinals::skip(&mut reader)?;
+        out[usize::from(slice)].extend_from_slice(&entry[..entry.len() - reader.0.len()]);
+    }
+    Ok(out)
 }
 
 /// Adds the events with one of the terms to `found`; the terms are those of this row.

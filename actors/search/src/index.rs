@@ -9,7 +9,7 @@ use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Error as StoreError, Store, Transaction};
 
 use crate::{
-    Error, Metrics,
+    Error, Metrics, block,
     ordinals::SEGMENT_EVENTS,
     rows::{self, Place, StateRow},
     segment,
@@ -43,7 +43,7 @@ struct Waiting {
 /// How a step of the index went.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// There is another segment's worth of events.
+    /// Something was built, and there may be more to build.
     More,
     /// What remains does not fill a segment.
     AtEnd,
@@ -77,30 +77,38 @@ impl Index {
         Self { segment_events: events.clamp(1, SEGMENT_EVENTS), ..self }
     }
 
-    /// Adds the next segment to the tenant's index, if there are as many events: in one transaction, which fails if the shard of
-    /// `fence` has a newer owner.
+    /// Adds the next segment to the tenant's index, if there are as many events, or else merges a part of a block: in one
+    /// transaction, which fails if the shard of `fence` has a newer owner.
     ///
     /// # Errors
     /// The store's, or that of a damaged log.
     pub async fn advance(&self, tenant: TenantId, fence: Fence) -> Result<Step, Error> {
         if let Some(waiting) = self.waiting(tenant)
-            && !self.is_full(tenant, waiting, fence).await?
+            && !self.has_work(tenant, waiting, fence).await?
         {
             return Ok(Step::AtEnd);
         }
         let events = self.segment_events;
-        let built = self.store.run(move |tx| {
-            Box::pin(async move {
-                fence.check(tx).await?;
-                build(tx, tenant, events).await
+        let built = self
+            .store
+            .run(move |tx| {
+                Box::pin(async move {
+                    fence.check(tx).await?;
+                    build(tx, tenant, events).await
+                })
             })
-        });
-        match built.await? {
+            .await;
+        let built = match built {
+            Err(Error::Segment(number)) => return self.repair(tenant, number).await.map(|()| Step::More),
+            built => built?,
+        };
+        match built {
             Built::Segment => {
                 self.metrics.indexed_events.inc_by(events as u64);
                 self.remember(tenant, None);
                 Ok(Step::More)
             }
+            Built::Merged => Ok(Step::More),
             Built::Nothing => Ok(Step::AtEnd),
             Built::Waits { base, seen, events } => {
                 self.remember(tenant, Some(Waiting { base, seen, events }));
@@ -109,19 +117,21 @@ impl Index {
         }
     }
 
-    /// Counts what has come since the last look; tells whether it fills a segment.
-    async fn is_full(&self, tenant: TenantId, waiting: Waiting, fence: Fence) -> Result<bool, Error> {
+    /// Counts what has come since the last look; tells whether it fills a segment, or a block is to be merged.
+    async fn has_work(&self, tenant: TenantId, waiting: Waiting, fence: Fence) -> Result<bool, Error> {
         let most = self.segment_events - waiting.events.min(self.segment_events);
         let looked = self.store.run(move |tx| {
             Box::pin(async move {
                 fence.check(tx).await?;
                 let state = rows::state(tx, tenant).await?;
+                let segments = state.as_ref().map_or(0, |state| state.segments);
+                let due = block::due(tx, tenant, segments).await?.is_some();
                 let same = state.is_some_and(|state| state.last.map(|place| place.0) == waiting.base);
                 let span = Span { after: Some(waiting.seen), upto: None };
-                Ok::<_, Error>((same, read_span(tx, tenant, span, most).await?))
+                Ok::<_, Error>((same, due, read_span(tx, tenant, span, most).await?))
             })
         });
-        let (same, more) = looked.await?;
+        let (same, due, more) = looked.await?;
         if !same {
             self.remember(tenant, None);
             return Ok(true);
@@ -129,7 +139,7 @@ impl Index {
         let events = waiting.events + more.len();
         let seen = more.last().map_or(waiting.seen, |stored| stored.position);
         self.remember(tenant, Some(Waiting { seen, events, ..waiting }));
-        Ok(events >= self.segment_events)
+        Ok(due || events >= self.segment_events)
     }
 
     fn waiting(&self, tenant: TenantId) -> Option<Waiting> {
@@ -188,6 +198,7 @@ impl Index {
 /// What came of the attempt to build a segment.
 enum Built {
     Segment,
+    Merged,
     Nothing,
     Waits { base: Option<Position>, seen: Position, events: usize },
 }
@@ -197,6 +208,10 @@ async fn build(tx: &Transaction, tenant: TenantId, events: usize) -> Result<Buil
     let Some(state) = rows::state(tx, tenant).await? else { return Ok(Built::Nothing) };
     let base = state.last.map(|place| place.0);
     let stored = read_span(tx, tenant, Span { after: base, upto: None }, events).await?;
+    // Segments come first: to read the log costs a search far more than to do without a block.
+    if stored.len() < events && block::merge(tx, tenant, state.segments).await? {
+        return Ok(Built::Merged);
+    }
     let Some(seen) = stored.last().map(|stored| stored.position) else { return Ok(Built::Nothing) };
     if stored.len() < events {
         return Ok(Built::Waits { base, seen, events: stored.len() });

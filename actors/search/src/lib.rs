@@ -3,6 +3,7 @@
 //! [`Index::advance`] builds it, [`Index::search`] answers with pages and [`Index::statistics`] with counts; both are complete
 //! whatever the index holds, because the rest is read from the log.
 
+mod block;
 mod bucket;
 mod cells;
 mod error;

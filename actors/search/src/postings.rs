@@ -4,20 +4,20 @@ use std::ops::Range;
 
 use aesp_proto::TenantId;
 use aesp_storage::{Error as StoreError, Scan, Transaction, encode};
-use futures::future::try_join_all;
+use futures::{FutureExt, future::try_join_all};
 
 use crate::{
-    Error,
+    Error, block,
     bucket::{Term, look_up},
     ordinals::Ordinals,
     rows::{Packed, TermsKey, TermsRow},
     segment::sound,
 };
 
-/// Rows that are read at once.
-const ROWS_AT_ONCE: usize = 64;
+/// For fewer segments of a block their own rows are read: that of the block may be as large as all 16.
+const WORTH_A_BLOCK: usize = 4;
 
-/// What was found of each segment, and how many rows that took.
+/// What was found of each segment, and how many rows of segments, or slices of them, that took.
 pub(crate) struct Candidates {
     /// By the segment, ascending; without those that have none.
     pub(crate) events: Vec<(u64, Ordinals)>,
@@ -39,9 +39,9 @@ pub(crate) async fn candidates(
         let mut found = vec![Ordinals::NONE; out.events.len()];
         let mut terms = terms.clone();
         terms.sort_unstable();
-        for terms in terms.chunk_by(|a, b| a.bucket() == b.bucket()) {
+        for terms in terms.chunk_by(|a, b| a.slice() == b.slice()) {
             let numbers: Vec<u64> = out.events.iter().map(|(number, _)| *number).collect();
-            let rows = read(tx, tenant, terms[0].bucket(), &numbers).await?;
+            let rows = read(tx, tenant, terms[0], &numbers).await?;
             out.rows += rows.len();
             for ((row, number), found) in rows.iter().zip(numbers).zip(&mut found) {
                 look_up(row, terms, found).map_err(|_| Error::Segment(number))?;
@@ -55,8 +55,39 @@ pub(crate) async fn candidates(
     Ok(out)
 }
 
-/// Reads one row of each segment: all that lie between if most of them are wanted.
+/// Reads of each segment at least the term's slice, all blocks side by side.
 async fn read(
+    tx: &Transaction,
+    tenant: TenantId,
+    term: Term,
+    numbers: &[u64],
+) -> Result<Vec<Vec<u8>>, Error> {
+    let mut reads = Vec::new();
+    for numbers in numbers.chunk_by(|a, b| a / block::SEGMENTS == b / block::SEGMENTS) {
+        reads.push(of_block(tx, tenant, term, numbers).boxed());
+    }
+    Ok(try_join_all(reads).await?.into_iter().flatten().collect())
+}
+
+async fn of_block(
+    tx: &Transaction,
+    tenant: TenantId,
+    term: Term,
+    numbers: &[u64],
+) -> Result<Vec<Vec<u8>>, Error> {
+    if numbers.len() >= WORTH_A_BLOCK
+        && let Some(slices) = block::read(tx, tenant, term, numbers).await?
+    {
+        return Ok(slices);
+    }
+    of_segments(tx, tenant, term.bucket(), numbers).await
+}
+
+/// Reads one row of each of these segments of a block: all that lie between if most of them are wanted.
+///
+/// # Errors
+/// As [`candidates`].
+pub(crate) async fn of_segments(
     tx: &Transaction,
     tenant: TenantId,
     bucket: u8,
@@ -93,13 +124,9 @@ async fn one_by_one(
     bucket: u8,
     numbers: &[u64],
 ) -> Result<Vec<Vec<u8>>, Error> {
-    let mut out = Vec::with_capacity(numbers.len());
-    for numbers in numbers.chunks(ROWS_AT_ONCE) {
-        let one = async |&segment: &u64| {
-            let row = tx.get::<TermsRow>(tenant, &TermsKey { bucket, segment }).await;
-            sound(row, segment).map(|TermsRow(Packed(row))| row)
-        };
-        out.extend(try_join_all(numbers.iter().map(one)).await?);
-    }
-    Ok(out)
+    let one = async |&segment: &u64| {
+        let row = tx.get::<TermsRow>(tenant, &TermsKey { bucket, segment }).await;
+        sound(row, segment).map(|TermsRow(Packed(row))| row)
+    };
+    try_join_all(numbers.iter().map(one)).await
 }

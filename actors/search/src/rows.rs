@@ -1,6 +1,6 @@
 //! What the index stores, all of it under the tenant and sealed: `SEARCH_STATE`, and of each segment one `SEARCH_SEGMENT`, one
 //! `SEARCH_PLACES`, one `SEARCH_COUNTS` and 256 `SEARCH_TERMS`. A segment is written once, in one transaction, and is the same
-//! whenever it is made again.
+//! whenever it is made again. Of each [`block`](crate::block) 4,096 `SEARCH_BLOCK`, and one `SEARCH_MERGE` until they are all there.
 
 use aesp_audit::Position;
 use aesp_proto::{TenantId, Timestamp};
@@ -93,6 +93,28 @@ impl aesp_storage::RowKey for TermsKey {
         let [bucket] = input.array()?;
         Ok(Self { bucket, segment: u64::from_be_bytes(input.array()?) })
     }
+}
+
+/// One slice of each of a block's segments, behind its length: by the block, then by bucket and slice.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct BlockRow(pub(crate) Packed);
+
+impl Row for BlockRow {
+    const KIND: Kind = Kind::SEARCH_BLOCK;
+    type Key = (u64, [u8; 2]);
+}
+
+/// How far the merge of a block is.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct MergeRow {
+    pub(crate) next_bucket: u8,
+}
+
+impl Row for MergeRow {
+    const KIND: Kind = Kind::SEARCH_MERGE;
+    type Key = u64;
 }
 
 /// Bytes, in base 64 within the JSON of a row.

@@ -5,7 +5,7 @@ use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Error as StoreError, Row, Transaction};
 
 use crate::{
-    Error, bucket,
+    Error, block, bucket,
     cells::{Cells, Counter},
     places,
     rows::{CountsRow, Packed, Place, PlacesRow, SegmentRow, TermsKey, TermsRow},
@@ -41,6 +41,7 @@ pub(crate) async fn write(
     for (bucket, row) in (0_u8..=u8::MAX).zip(bucket::pack(terms.finish())) {
         tx.put(tenant, &TermsKey { bucket, segment: number }, &TermsRow(Packed(row))).await?;
     }
+    block::discard(tx, tenant, number).await?;
     let positions: Vec<Position> = events.iter().map(|stored| stored.position).collect();
     tx.put(tenant, &number, &PlacesRow(Packed(places::pack(&positions)))).await?;
     let (coarse, fine) = counter.finish();

@@ -110,6 +110,48 @@ async fn an_index_without_its_head_or_state_grows_again() {
 }
 
 #[tokio::test]
+async fn blocks_answer_for_their_segments_and_outlive_no_change_of_one() {
+    const BLOCK_ROWS: usize = 4_096;
+    let mut world = World::new().await;
+    world.index = world.index.clone().in_segments_of(3);
+    let tenant = world.tenant;
+    world.record(100).await;
+    assert_eq!(world.build().await, 33);
+    assert_eq!(rows(&world, Kind::SEARCH_BLOCK).await.len(), 2 * BLOCK_ROWS);
+    all_is_well(&world, "two blocks and a segment").await;
+
+    // A search that read the rows of this segment would make them anew.
+    let terms = rows(&world, Kind::SEARCH_TERMS).await;
+    let gone = terms.into_iter().filter(|(key, _)| key.ends_with(&11_u64.to_be_bytes()));
+    write(&world, gone.map(|(key, _)| (key, Vec::new())).collect()).await;
+    let query = Query { filter: world.filters()[10].clone(), ..world.query() };
+    assert_eq!(world.found(&query).await.len(), 2);
+    assert_eq!(rows(&world, Kind::SEARCH_TERMS).await.len(), 32 * 256);
+
+    // What an erasure does leaves no copy.
+    let revised = world
+        .store
+        .run(move |tx| Box::pin(async move { Index::revise(tx, tenant, 4, |_, _| true, |_| true).await }));
+    assert!(revised.await.unwrap().is_continue());
+    assert_eq!(rows(&world, Kind::SEARCH_BLOCK).await.len(), BLOCK_ROWS);
+
+    // The merge gets over its own damaged row, and over the rows that are gone.
+    let merge = row_key(tenant, Kind::SEARCH_MERGE, &0_u64.to_be_bytes());
+    write(&world, vec![(merge, b"nonsense".to_vec())]).await;
+    assert_eq!(world.build().await, 33);
+    let mut blocks = rows(&world, Kind::SEARCH_BLOCK).await;
+    assert_eq!(blocks.len(), 2 * BLOCK_ROWS);
+
+    let mut second = blocks.split_off(BLOCK_ROWS);
+    for (_, value) in &mut second {
+        *value.last_mut().unwrap() ^= 1;
+    }
+    write(&world, second).await;
+    all_is_well(&world, "a block that was changed").await;
+    assert_eq!(rows(&world, Kind::SEARCH_BLOCK).await.len(), BLOCK_ROWS);
+}
+
+#[tokio::test]
 async fn a_rebuild_makes_the_same_index() {
     let world = World::new().await;
     world.record(100).await;
