@@ -9,12 +9,37 @@ use super::{super::Error, tools::Tools};
 /// After how long an agent that ended is started again.
 const PAUSE: Duration = Duration::from_secs(2);
 
+/// What agents that back up are told. None of it changes the form of keys or files, as `LOG_RANGE_BLOCK_SIZE` would.
+///
+/// Source: FoundationDB 7.3, `BackupLogsDispatchTask`, `BackupLogRangeTaskFunc`, `BackupSnapshotDispatchTask`.
+const PROMPT: &[(&str, &str)] = &[
+    // A file of the log holds one second less than this (21).
+    ("--knob_backup_max_log_ranges", "6"),
+    // The least that an agent sleeps when the last of these seconds has not passed yet (15).
+    ("--knob_backup_range_minwait", "0.5"),
+    // How long an order to end the snapshot may go unnoticed (600).
+    ("--knob_backup_snapshot_dispatch_interval_sec", "10"),
+];
+
 /// Agents that work for a cluster until this is dropped. They keep nothing: what one has begun, any other ends.
 pub(super) struct Agents {
     _running: JoinSet<()>,
 }
 
 impl Agents {
+    /// Starts so many that write the log every five seconds. Not for restores: an agent looks back for files by the length of those
+    /// that it would write, and could miss a longer one.
+    ///
+    /// # Errors
+    /// As [`start`](Self::start).
+    pub(super) fn start_prompt(
+        tools: &Tools,
+        cluster_file: &std::path::Path,
+        count: u32,
+    ) -> Result<Self, Error> {
+        Self::start(&tools.clone().with_agent_knobs(PROMPT), cluster_file, count)
+    }
+
     /// Starts so many of them.
     ///
     /// # Errors

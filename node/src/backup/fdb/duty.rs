@@ -20,13 +20,13 @@ use super::{
 use crate::services::Context;
 
 /// How often the cluster is asked how its backup does. Each time a program connects to it.
-const ASKED: Duration = Duration::from_secs(5);
+const ASKED: Duration = Duration::from_secs(3);
 /// How often it is written down which version the cluster is at.
 const MARKED: Duration = Duration::from_secs(10);
 /// How often what is older than it must be is removed.
 const EXPIRED: Duration = Duration::from_secs(3_600);
-/// How old the end of the backup may be before somebody is told. Agents write the log of some seconds at once.
-const LATE: Duration = Duration::from_secs(60);
+/// How old the end of the backup may be before somebody is told. As on lmdb: 15 s more than a file of the log holds.
+const LATE: Duration = Duration::from_secs(20);
 
 /// Looks after FoundationDB's backup of this store whenever this node owns the platform's shard, until `closing`. The backup is
 /// the cluster's: it goes on while nobody looks after it, as long as some agent runs.
@@ -63,7 +63,8 @@ struct Known {
 impl Duty {
     async fn work(&self) -> Error {
         let count = self.live.watched.section.fdb.agents;
-        let _agents = match Agents::start(&self.live.place.tools, &self.live.place.cluster_file, count) {
+        let _agents = match Agents::start_prompt(&self.live.place.tools, &self.live.place.cluster_file, count)
+        {
             Ok(agents) => agents,
             Err(error) => return error,
         };
@@ -94,6 +95,8 @@ impl Duty {
             self.mark().await?;
             known.marked = Some(Instant::now());
         }
+        // The answer says how far the backup was behind at some moment after this one.
+        let asked = self.lead.context.clock.now();
         let mut status = self.live.status().await?;
         if !status.status.running {
             status = self.begin().await?;
@@ -102,7 +105,7 @@ impl Duty {
             return Err(Error::Paused);
         }
         let container = self.live.running(&status)?;
-        self.follow(known, &status, &container).await?;
+        self.follow(known, &status, &container, asked).await?;
         self.pass_on(known, &status).await?;
         if known.expired.is_none_or(|at| at.elapsed() >= EXPIRED) {
             self.expire(&container).await?;
@@ -143,15 +146,20 @@ impl Duty {
     }
 
     /// Notes how far the backup is, and that a snapshot was completed.
-    async fn follow(&self, known: &mut Known, status: &Status, container: &Container) -> Result<(), Error> {
-        let now = self.lead.context.clock.now();
+    async fn follow(
+        &self,
+        known: &mut Known,
+        status: &Status,
+        container: &Container,
+        now: Timestamp,
+    ) -> Result<(), Error> {
         let end = status.latest_restorable_point;
         self.live.watched.note(|seen| {
             seen.restorable_to = end.map(|end| (moment(end, now), end.version));
             seen.snapshot_running =
                 status.current_snapshot.as_ref().is_some_and(|running| running.begin.is_some());
         });
-        let completed = status.latest_snapshot_end.map(|end| end.version);
+        let completed = status.restorable_snapshot_end();
         if completed.is_none() || completed == known.snapshot {
             return Ok(());
         }

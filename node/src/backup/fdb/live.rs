@@ -142,7 +142,8 @@ impl FdbLive {
 
 /// Returns until when everything is in a backup that ends there.
 pub(super) fn moment(end: At, now: Timestamp) -> Timestamp {
-    let behind = end.lag_seconds.unwrap_or_default().max(0).saturating_mul(1_000);
+    // FoundationDB rounds the lag down.
+    let behind = end.lag_seconds.unwrap_or_default().max(0).saturating_add(1).saturating_mul(1_000);
     Timestamp(now.0.saturating_sub(behind))
 }
 

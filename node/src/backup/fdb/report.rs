@@ -66,6 +66,14 @@ pub(super) struct Snapshot {
     pub(super) total_bytes: u64,
 }
 
+impl Status {
+    /// Returns the end of the last snapshot once the log has reached it. Until then, a description shows the one before as the last.
+    pub(super) fn restorable_snapshot_end(&self) -> Option<u64> {
+        let end = self.latest_snapshot_end?.version;
+        (end <= self.latest_restorable_point?.version).then_some(end)
+    }
+}
+
 impl Described {
     /// Returns the versions that can be restored, the first and the last.
     pub(super) fn range(&self) -> Option<(u64, u64)> {
@@ -105,6 +113,10 @@ mod tests {
         assert!(status.status.running);
         let point = status.latest_restorable_point.unwrap();
         assert_eq!((point.version, point.lag_seconds), (5_000_000, Some(7)));
+        assert_eq!(status.restorable_snapshot_end(), Some(4_000_000));
+        let ahead: Status = read("fdbbackup", &text.replace("4000000", "6000000")).unwrap();
+        assert_eq!(ahead.restorable_snapshot_end(), None);
+        assert_eq!(super::super::live::moment(point, aesp_proto::Timestamp(10_000)).0, 2_000);
         assert_eq!(status.current_snapshot.unwrap().begin.unwrap().version, 4_500_000);
     }
 

@@ -16,6 +16,7 @@ use crate::config;
 pub(crate) struct Tools {
     programs: PathBuf,
     agent: PathBuf,
+    agent_knobs: &'static [(&'static str, &'static str)],
     environment: Vec<(OsString, OsString)>,
 }
 
@@ -51,7 +52,12 @@ impl Tools {
         if let Some(file) = credentials {
             give("FDB_BLOB_CREDENTIALS", file.as_os_str());
         }
-        let tools = Self { programs: section.programs.clone(), agent: section.agent.clone(), environment };
+        let tools = Self {
+            programs: section.programs.clone(),
+            agent: section.agent.clone(),
+            agent_knobs: &[],
+            environment,
+        };
         let agent = (section.agents > 0).then_some(&tools.agent);
         for program in [&tools.path("fdbbackup"), &tools.path("fdbrestore")].into_iter().chain(agent) {
             std::fs::metadata(program).map_err(|source| Error::program(program, source))?;
@@ -61,7 +67,16 @@ impl Tools {
 
     #[cfg(test)]
     pub(super) fn unchecked(section: &config::BackupFdb) -> Self {
-        Self { programs: section.programs.clone(), agent: section.agent.clone(), environment: Vec::new() }
+        Self {
+            programs: section.programs.clone(),
+            agent: section.agent.clone(),
+            agent_knobs: &[],
+            environment: Vec::new(),
+        }
+    }
+
+    pub(super) fn with_agent_knobs(self, agent_knobs: &'static [(&'static str, &'static str)]) -> Self {
+        Self { agent_knobs, ..self }
     }
 
     fn path(&self, program: &str) -> PathBuf {
@@ -78,6 +93,9 @@ impl Tools {
     pub(super) fn agent(&self, cluster_file: &Path) -> Command {
         let mut command = self.command(&self.agent);
         command.arg("-C").arg(cluster_file).stdout(Stdio::null()).stderr(Stdio::null());
+        for (knob, value) in self.agent_knobs {
+            command.arg(knob).arg(value);
+        }
         command
     }
 
