@@ -13,7 +13,7 @@ const BUCKET: &str = "backups";
 /// SeaweedFS as an S3 server of the test's own, with one bucket.
 pub struct Seaweed {
     port: u16,
-    _process: Process,
+    process: Process,
     _folder: TempDir,
 }
 
@@ -65,13 +65,34 @@ impl Seaweed {
             Ok(())
         })
         .await?;
-        Ok(Self { port: ports[0], _process: process, _folder: folder })
+        Ok(Self { port: ports[0], process, _folder: folder })
     }
 
     /// Returns the target of backups below a prefix.
     #[must_use]
     pub fn target(&self, prefix: &str) -> String {
         format!("s3://{BUCKET}/{prefix}?endpoint=http://127.0.0.1:{}", self.port)
+    }
+
+    /// Returns the same in FoundationDB's words.
+    #[must_use]
+    pub fn blobstore(&self, prefix: &str) -> String {
+        format!(
+            "blobstore://{ID}@127.0.0.1:{}/{prefix}?bucket={BUCKET}&region=us-east-1&secure_connection=0",
+            self.port
+        )
+    }
+
+    /// Returns FoundationDB's file of credentials, with another secret if one is given.
+    #[must_use]
+    pub fn blob_credentials(&self, secret: Option<&str>) -> String {
+        let account = format!("{ID}@127.0.0.1");
+        serde_json::json!({ "accounts": { account: { "secret": secret.unwrap_or(SECRET) } } }).to_string()
+    }
+
+    /// Stops or continues it where it stands.
+    pub fn freeze(&self, frozen: bool) {
+        if frozen { self.process.freeze() } else { self.process.thaw() }
     }
 
     /// Returns the lines of a file with its credentials.

@@ -10,7 +10,7 @@ use super::{BackupFdb, Error, validate::Check};
 #[serde(deny_unknown_fields, default)]
 pub struct Backup {
     /// Where the archive is: `file:///PATH`, `s3://BUCKET/PREFIX`, `az://ACCOUNT/CONTAINER/PREFIX` or `gs://BUCKET/PREFIX`; for a
-    /// store on FoundationDB in its words: `file:///PATH` or `blobstore://KEY@HOST/NAME?bucket=BUCKET`.
+    /// store on FoundationDB in its words: `file:///PATH` or `blobstore://KEY@HOST/NAME?bucket=BUCKET&region=REGION`.
     pub target: String,
     /// A file with the credentials for the target, mode 0600: one `NAME=VALUE` a line. Without it the process's environment is
     /// asked for the same names. For FoundationDB its own JSON file.

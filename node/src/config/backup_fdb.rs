@@ -38,17 +38,27 @@ pub(super) fn check_target(backup: &Backup) -> Result<(), &'static str> {
     if target.strip_prefix("file:///").is_some_and(|path| !path.is_empty() && !path.contains('?')) {
         return Ok(());
     }
-    let wrong =
-        "`file:///PATH` or `blobstore://KEY@HOST[:PORT]/NAME?bucket=BUCKET` for a store on FoundationDB";
+    let wrong = "`file:///PATH` or `blobstore://KEY@HOST[:PORT]/NAME?bucket=BUCKET&region=REGION` for a store on FoundationDB";
     let rest = target.strip_prefix(BLOBSTORE).ok_or(wrong)?;
-    let (head, options) = rest.split_once('?').ok_or(wrong)?;
-    let (host, name) = head.split_once('/').ok_or(wrong)?;
-    if host.rsplit_once('@').is_some_and(|(login, _)| login.contains(':')) {
+    // FoundationDB takes all before the first `@` for the login; a secret may have a slash in it.
+    let (login, rest) = rest.split_once('@').unwrap_or(("", rest));
+    if login.contains(':') {
         return Err("without the secret, which belongs into backup.credentials_file");
     }
-    let bucket =
-        options.split('&').any(|option| option.strip_prefix("bucket=").is_some_and(|b| !b.is_empty()));
-    if host.is_empty() || name.trim_matches('/').is_empty() || !bucket { Err(wrong) } else { Ok(()) }
+    let (head, options) = rest.split_once('?').ok_or(wrong)?;
+    let (host, name) = head.split_once('/').ok_or(wrong)?;
+    if !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-./".contains(&byte)) {
+        return Err("a URL whose NAME has only letters, digits and `_-./`");
+    }
+    let has = |key: &str| {
+        options.split('&').any(|option| option.strip_prefix(key).is_some_and(|value| !value.is_empty()))
+    };
+    let malformed = login.contains(['/', '?'])
+        || host.contains('@')
+        || host.is_empty()
+        || name.trim_matches('/').is_empty();
+    // Without a region FoundationDB guesses one from the host's name, or refuses.
+    if malformed || !has("bucket=") || !has("region=") { Err(wrong) } else { Ok(()) }
 }
 
 #[cfg(test)]
@@ -58,9 +68,11 @@ mod tests {
     #[test]
     fn targets_are_checked() {
         let check = |target: &str| check_target(&Backup { target: target.into(), ..Default::default() });
-        for good in
-            ["file:///b", "blobstore://key@host:443/name?bucket=b", "blobstore://host/a/b?region=r&bucket=b"]
-        {
+        for good in [
+            "file:///b",
+            "blobstore://key@host:443/name?bucket=b&region=r",
+            "blobstore://host/a/b?region=r&bucket=b",
+        ] {
             assert!(check(good).is_ok(), "{good}");
         }
         for wrong in [
@@ -70,13 +82,17 @@ mod tests {
             "file://b",
             "s3://b/p",
             "blobstore://key@host/name",
-            "blobstore://key@host/?bucket=b",
-            "blobstore://key@host/name?bucket=",
-            "blobstore:///name?bucket=b",
+            "blobstore://key@host/?bucket=b&region=r",
+            "blobstore://key@host/name?bucket=&region=r",
+            "blobstore://key@host/name?bucket=b",
+            "blobstore://key@host/a%20b?bucket=b&region=r",
+            "blobstore:///name?bucket=b&region=r",
             "file:///b?x=y",
         ] {
             assert!(check(wrong).is_err(), "{wrong}");
         }
-        assert!(check("blobstore://key:canary@host/name?bucket=b").unwrap_err().contains("credentials_file"));
+        assert!(
+            check("blobstore://key:can/ary@host/name?bucket=b").unwrap_err().contains("credentials_file")
+        );
     }
 }

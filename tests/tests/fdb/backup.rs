@@ -11,11 +11,11 @@ use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use tokio::{process::Command, time::Instant};
 
 /// No drill but those that a test makes itself.
-const NO_DRILLS: &str = "backup.drill_hours=0";
+pub(crate) const NO_DRILLS: &str = "backup.drill_hours=0";
 /// Snapshot, log and a look at both take their time.
 const BACKED_UP_WITHIN: Duration = Duration::from_secs(180);
 
-fn settings(cluster: &FdbCluster, drills: &FdbCluster, archive: &Path) -> Vec<String> {
+pub(crate) fn settings(cluster: &FdbCluster, drills: &FdbCluster, archive: &Path) -> Vec<String> {
     let programs = cluster.programs();
     let mut set = vec![
         format!("store.path=fdb:{}", cluster.file().display()),
@@ -31,19 +31,19 @@ fn settings(cluster: &FdbCluster, drills: &FdbCluster, archive: &Path) -> Vec<St
 }
 
 /// The command `aesp` at this node, as the administrator.
-fn aesp(host: &Host, arguments: &[&str]) -> Command {
+pub(crate) fn aesp(host: &Host, arguments: &[&str]) -> Command {
     let mut command = host.command();
     command.env("AESP_API_KEY", host.administrator_key()).args(arguments);
     command
 }
 
-async fn status(host: &Host) -> anyhow::Result<v1::BackupStatus> {
+pub(crate) async fn status(host: &Host) -> anyhow::Result<v1::BackupStatus> {
     let asked = host.administrator()?.backup().get_backup_status(v1::GetBackupStatusRequest {}).await;
     Ok(asked.map_err(|status| Error::from_status(&status))?.into_inner())
 }
 
 /// Waits until everything until a moment can be restored.
-async fn backed_up(host: &Host, at: Timestamp) -> v1::BackupStatus {
+pub(crate) async fn backed_up(host: &Host, at: Timestamp) -> v1::BackupStatus {
     let until = Instant::now() + BACKED_UP_WITHIN;
     loop {
         match status(host).await {
@@ -54,7 +54,7 @@ async fn backed_up(host: &Host, at: Timestamp) -> v1::BackupStatus {
     }
 }
 
-async fn calls(world: &World, prefix: &str) -> Vec<String> {
+pub(crate) async fn calls(world: &World, prefix: &str) -> Vec<String> {
     let session = world.session().await.unwrap();
     let mut events = Vec::new();
     for n in 0..10 {
@@ -125,7 +125,7 @@ async fn a_store_comes_back_from_foundationdbs_own_backup() {
 }
 
 /// Returns the ids of the tenant's events.
-async fn events(world: &World) -> Vec<String> {
+pub(crate) async fn events(world: &World) -> Vec<String> {
     let query = aesp(&world.host, &["audit", "query", "--limit", "1000", "--tenant", world.acme.id()]);
     let found: Value = json_of(query).await.unwrap();
     let events = found["events"].as_array().cloned().unwrap_or_default();

@@ -6,6 +6,7 @@
 #![expect(clippy::print_stdout, reason = "what was measured is printed")]
 
 mod backup;
+mod blobstore;
 mod store;
 mod tls;
 mod topologies;

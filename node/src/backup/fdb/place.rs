@@ -77,9 +77,13 @@ impl FdbPlace {
 
     /// Returns a backup by its URL, if it lies where this store's backups do.
     pub(super) fn container(&self, url: &str) -> Option<Container> {
-        let whole = url.split('?').next()?.trim_end_matches('/');
-        let name = whole.strip_prefix(&self.home().0)?.strip_prefix('/')?;
-        name.starts_with("backup-").then(|| Container { name: name.to_owned(), url: url.to_owned() })
+        let (whole, told) = url.split_once('?').unwrap_or((url, ""));
+        let (home, options) = self.home();
+        let name = whole.trim_end_matches('/').strip_prefix(&home)?.strip_prefix('/')?;
+        let ours = name.starts_with("backup-") && bucket(told) == options.and_then(bucket);
+        // With the target's options: `fdbbackup list` leaves out the region, without which no request can be signed.
+        let url = options.map_or_else(|| url.to_owned(), |options| format!("{whole}?{options}"));
+        ours.then(|| Container { name: name.to_owned(), url })
     }
 
     /// Returns all backups, the oldest first.
@@ -112,6 +116,10 @@ impl FdbPlace {
 }
 
 const BLOBSTORE: &str = "blobstore://";
+
+fn bucket(options: &str) -> Option<&str> {
+    options.rsplit('&').find_map(|option| option.strip_prefix("bucket="))
+}
 
 /// Writes a time as FoundationDB does in the names of folders, to the second, so that names sort by it.
 fn stamp(now: Timestamp) -> String {
@@ -167,9 +175,11 @@ mod tests {
         assert_eq!(folder.container("file:///b/x/aesp/backup-2/").unwrap().name, "backup-2");
         assert_eq!(folder.container("file:///b/x/aesp2/backup-2"), None, "that of another store");
         assert_eq!(folder.container("file:///b/x/backup-2"), None);
-        let bucket = place("blobstore://k@h:80/n?bucket=b&sc=0");
+        let bucket = place("blobstore://k@h:80/n?bucket=b&region=r&sc=0");
         let url = bucket.begin_at(Timestamp(1_764_220_000_000));
-        assert_eq!(url, "blobstore://k@h:80/n/aesp/backup-2025-11-27-05-06-40?bucket=b&sc=0");
+        assert_eq!(url, "blobstore://k@h:80/n/aesp/backup-2025-11-27-05-06-40?bucket=b&region=r&sc=0");
+        assert_eq!(bucket.container(&url.replace("&region=r", "")).unwrap().url, url, "as it is listed");
+        assert_eq!(bucket.container(&url.replace("bucket=b", "bucket=c")), None);
         assert_eq!(bucket.container(&url).unwrap().name, "backup-2025-11-27-05-06-40");
         assert_eq!(bucket.container("blobstore://k@h:80/other/aesp/backup-1?bucket=b"), None);
         assert_eq!(folder.tag(), "aesp-aesp");
