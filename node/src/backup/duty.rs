@@ -8,7 +8,7 @@ use aesp_proto::v1::Outcome;
 use futures::FutureExt;
 use tokio::{
     task::JoinSet,
-    time::{MissedTickBehavior, interval, sleep},
+    time::{Instant, MissedTickBehavior, interval, sleep},
 };
 use tokio_util::sync::CancellationToken;
 
@@ -22,8 +22,11 @@ use super::{
 };
 use crate::services::Context;
 
-/// The rows that one chunk of a snapshot takes. Smaller ones would mean more syncs beside the commits, and more objects to list.
-const CHUNK_BYTES: usize = 4 << 20;
+/// The fewest rows that one chunk of a snapshot takes. Calls wait while one is copied, sealed and, on their disk, synced; a smaller one
+/// is synced no faster, only more often.
+const LEAST_CHUNK_BYTES: usize = 1 << 20;
+/// The most, for a snapshot in a hurry: each chunk costs three requests.
+const MOST_CHUNK_BYTES: usize = 4 << 20;
 /// Snapshots that are kept, however old.
 const LEAST_SNAPSHOTS: usize = 2;
 /// How much older than a segment the archive's end may be before somebody is told.
@@ -148,15 +151,19 @@ impl Duty {
     async fn snapshot(&self, writer: &Writer) -> Result<SnapshotInfo, Error> {
         self.live.watched.note(|seen| seen.snapshot_running = true);
         let options = SnapshotOptions {
-            chunk_bytes: CHUNK_BYTES,
+            chunk_bytes: LEAST_CHUNK_BYTES,
             bytes_per_second: u64::from(self.live.watched.section.throttle_mib_per_second) << 20,
         };
         let mut snapshotter = Snapshotter::resume(writer.clone(), options).await?;
         let complete = loop {
+            let begun = Instant::now();
             match snapshotter.step().await? {
                 SnapshotStep::Chunk { pause, .. } => {
                     let journal_bytes = self.live.watched.seen.borrow().journal_bytes;
-                    sleep(ahead_of_writes(pause, journal_bytes, self.live.watched.section.segment())).await;
+                    let segment = self.live.watched.section.segment();
+                    sleep(ahead_of_writes(pause, journal_bytes, segment)).await;
+                    let committed = journal_bytes as f64 * begun.elapsed().div_duration_f64(segment);
+                    snapshotter.set_chunk_bytes(next_chunk_bytes(options.bytes_per_second, committed as u64));
                 }
                 SnapshotStep::Complete(info) => break info,
             }
@@ -208,15 +215,27 @@ impl Duty {
     }
 }
 
-/// Shortens the pause after a chunk to the time in which half a chunk is committed, if `journal_bytes` are in a `segment`: a snapshot
+/// Shortens the pause after a chunk to the time in which half the largest chunk is committed, if `journal_bytes` are in a `segment`: a snapshot
 /// that reads a log more slowly than it grows would never end.
 fn ahead_of_writes(pause: Duration, journal_bytes: u64, segment: Duration) -> Duration {
-    pause.min(segment.mul_f64(CHUNK_BYTES as f64 / 2.0 / journal_bytes.max(1) as f64))
+    pause.min(segment.mul_f64(MOST_CHUNK_BYTES as f64 / 2.0 / journal_bytes.max(1) as f64))
+}
+
+/// Returns a quarter of a second of the throttle, or twice what was committed during the last chunk and its pause if that is more.
+fn next_chunk_bytes(bytes_per_second: u64, committed_bytes: u64) -> usize {
+    let wanted = (bytes_per_second / 4).max(committed_bytes.saturating_mul(2));
+    usize::try_from(wanted).unwrap_or(usize::MAX).clamp(LEAST_CHUNK_BYTES, MOST_CHUNK_BYTES)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn chunks_are_small_unless_the_throttle_or_writes_ask_for_more() {
+        let mib = |(throttle, committed): (u64, u64)| next_chunk_bytes(throttle << 20, committed << 20) >> 20;
+        assert_eq!([(1, 0), (4, 0), (64, 0), (4, 1), (4, 9)].map(mib), [1, 1, 4, 2, 4]);
+    }
 
     #[test]
     fn a_snapshot_keeps_its_throttle_unless_writes_would_outrun_it() {

@@ -89,6 +89,11 @@ impl Snapshotter {
         Ok(out)
     }
 
+    /// Sets [`SnapshotOptions::chunk_bytes`] for the chunks to come.
+    pub fn set_chunk_bytes(&mut self, chunk_bytes: usize) {
+        self.options.chunk_bytes = chunk_bytes;
+    }
+
     /// Reads how far a snapshot has come.
     async fn read(&self, id: SnapshotId, chunks: usize) -> Result<Option<Begun>, Error> {
         let mut begun: Option<Begun> = None;
