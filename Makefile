@@ -78,9 +78,11 @@ bench: setup ## Measures a bare relay and the governed path in one run.
 	@[ -n "$${AESP_TEST_FDB_CLUSTER:-}" ] || echo "SKIPPED: the store on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/foundationdb.md)"
 	@[ -z "$${AESP_TEST_FDB_CLUSTER:-}" ] || $(EXAMPLES)/fdb_rate "$$AESP_TEST_FDB_CLUSTER" "$${AESP_TEST_FDB_LIBRARY:-}" $(OUT)/fdb.json
 
-bench-backup: setup ## Measures the RPO, what snapshots cost running calls, and a restore, on lmdb.
+bench-backup: setup ## Measures the RPO, what snapshots cost running calls, and a restore, on lmdb and FoundationDB.
 	$(BENCH_BUILD)
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup
+	@[ -n "$${AESP_TEST_FDB_BIN:-}" ] || echo "SKIPPED: FoundationDB's backup; AESP_TEST_FDB_BIN names no folder with the server's programs (docs/foundationdb.md)"
+	@[ -z "$${AESP_TEST_FDB_BIN:-}" ] || $(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup --fdb
 
 bench-large: setup ## Measures 100,000 principals with 10,000 policies, searches in 10 million events, and writes behind 100 million.
 	$(BENCH_BUILD)

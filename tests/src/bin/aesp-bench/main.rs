@@ -43,7 +43,11 @@ enum Command {
     /// Measure a tenant with 10,000 roles, 10,000 policies and 100,000 principals, and write rights.json.
     Rights,
     /// Measure the RPO, what snapshots cost running calls, and a restore, and write backup.json.
-    Backup,
+    Backup {
+        /// On a FoundationDB server of its own, from the programs in `AESP_TEST_FDB_BIN`; writes backup-fdb.json.
+        #[arg(long)]
+        fdb: bool,
+    },
     /// Be the bare relay. The bench starts this itself.
     #[command(hide = true)]
     Relay {
@@ -79,10 +83,11 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
         std::fs::create_dir_all(&arguments.out)?;
         return Ok(std::fs::write(arguments.out.join("rights.json"), serde_json::to_vec_pretty(&rights)?)?);
     }
-    if let Some(Command::Backup) = arguments.command {
-        let figures = Box::pin(backup::measure(if arguments.quick { 1 } else { 5 })).await?;
+    if let Some(Command::Backup { fdb }) = arguments.command {
+        let figures = Box::pin(backup::measure(fdb, arguments.quick)).await?;
+        let name = if fdb { "backup-fdb.json" } else { "backup.json" };
         std::fs::create_dir_all(&arguments.out)?;
-        return Ok(std::fs::write(arguments.out.join("backup.json"), serde_json::to_vec_pretty(&figures)?)?);
+        return Ok(std::fs::write(arguments.out.join(name), serde_json::to_vec_pretty(&figures)?)?);
     }
     let mut report = Report::default();
 
