@@ -8,6 +8,7 @@ mod azure;
 mod bad_input;
 mod everything;
 mod fixture;
+mod gcs_stub;
 mod journal;
 mod model;
 mod s3;
