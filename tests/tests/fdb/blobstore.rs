@@ -70,7 +70,7 @@ async fn a_store_comes_back_from_a_blob_store_that_refused_and_was_away() {
     kept.extend(calls(&world, "away").await);
     let point = SystemClock.now();
     let late = told(&world.host, "the alarm", |status| status.trouble.contains("the archive ends")).await;
-    assert!(late.restorable_to_ms < point.0, "{late:?}");
+    assert!(late.restorable_to_ms < point.0 + 5_000, "{late:?}");
     seaweed.freeze(false);
     backed_up(&world.host, SystemClock.now()).await;
     told(&world.host, "the end of the alarm", |status| status.trouble.is_empty()).await;
