@@ -128,8 +128,18 @@ impl Connection {
     /// Looks for entries. References to other servers are not followed.
     pub(crate) async fn search(&mut self, search: &Search<'_>) -> Result<Found, Failure> {
         let mut found = self.ask(search).await?;
+        let members = self.settings.member_attribute();
+        if search.attributes.iter().any(|name| name.eq_ignore_ascii_case(members)) {
+            Box::pin(self.add_ranges(search, &mut found.entries)).await?;
+        }
+        Ok(found)
+    }
+
+    /// Fetches the rest of the members of groups that came with the first ones only.
+    async fn add_ranges(&mut self, search: &Search<'_>, entries: &mut [Entry]) -> Result<(), Failure> {
         let members = self.settings.member_attribute().to_owned();
-        for entry in &mut found.entries {
+        let mut room = Room::for_page();
+        for entry in entries {
             let mut next = entry.rest_from(&members);
             while let Some(from) = next {
                 let attributes = [format!("{members};range={from}-*")];
@@ -140,11 +150,12 @@ impl Connection {
                 let rest =
                     Search { base, scope: Scope::Base, filter: ANYTHING, attributes, most: 1, controls };
                 let Some(part) = self.ask(&rest).await?.entries.pop() else { break };
+                room.take_range(&part)?;
                 next = part.rest_from(&members).filter(|next| *next > from);
                 entry.add_part(&members, part);
             }
         }
-        Ok(found)
+        Ok(())
     }
 
     /// Asks what every server tells everybody.

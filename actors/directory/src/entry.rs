@@ -53,6 +53,11 @@ impl Entry {
         self.attributes.get(&name.to_ascii_lowercase()).map(Vec::as_slice).unwrap_or_default()
     }
 
+    /// Returns how much memory its values take.
+    pub(crate) fn size_bytes(&self) -> usize {
+        self.attributes.values().flatten().map(|value| size_of::<Vec<u8>>() + value.len()).sum()
+    }
+
     /// Returns from which value on the rest of an attribute must be asked for: Active Directory sends no more than 1,500 at once.
     ///
     /// Source: MS-ADTS 3.1.1.3.1.3.3.

@@ -17,6 +17,7 @@ use crate::{
     entry::Entry,
     mirror::Sort,
     record::guid,
+    room::Reading,
 };
 
 /// How many changed entries one search reads.
@@ -98,7 +99,7 @@ impl Asked<'_> {
         connection: &mut Connection,
         mut cookie: Vec<u8>,
     ) -> Result<(BTreeMap<Vec<u8>, bool>, Vec<u8>), Failure> {
-        let mut changed = BTreeMap::new();
+        let (mut changed, mut reading) = (BTreeMap::new(), Reading::default());
         loop {
             let search = Search {
                 base: self.domain,
@@ -109,8 +110,9 @@ impl Asked<'_> {
                 controls: vec![ber::changes_since(&cookie)],
             };
             let found = connection.search(&search).await?;
+            reading.page(found.entries.len())?;
             for entry in &found.entries {
-                let id = entry.bytes("objectGUID").ok_or_else(garbled)?;
+                let id = entry.bytes("objectGUID").filter(|id| id.len() == 16).ok_or_else(garbled)?;
                 changed.insert(
                     id.to_vec(),
                     entry.text("isDeleted").is_some_and(|deleted| deleted.eq_ignore_ascii_case("true")),

@@ -9,6 +9,7 @@ use crate::{
     Settings, ber,
     connection::{Connection, Search},
     mirror::Sort,
+    room::Reading,
 };
 
 /// Entries a page.
@@ -22,6 +23,7 @@ pub(super) async fn all(
 ) -> Result<(), Failure> {
     for sort in [Sort::Users, Sort::Groups] {
         let (mut named, mut cookie) = (HashSet::new(), Vec::new());
+        let mut reading = Reading::default();
         loop {
             let mut controls = vec![ber::page(PAGE, &cookie)];
             if settings.is_active_directory() {
@@ -36,6 +38,7 @@ pub(super) async fn all(
                 controls,
             };
             let found = connection.search(&search).await?;
+            reading.page(found.entries.len())?;
             cookie = found.control(ber::PAGED_RESULTS).and_then(ber::next_page).unwrap_or_default();
             for entry in found.entries {
                 if let Some((id, record)) = settings.record(sort, entry).await? {

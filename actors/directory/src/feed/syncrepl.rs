@@ -22,6 +22,7 @@ use crate::{
     entry::Entry,
     mirror::Sort,
     record::uuid,
+    room::Reading,
 };
 
 /// The cookie is too old, or of another server: everything must be told anew.
@@ -39,8 +40,16 @@ pub(super) async fn follow(
     let telling = |sort: Sort, cookie: Vec<u8>| {
         let (ldap, refreshed) = (ldap.clone(), &refreshed);
         let whole = cookie.is_empty();
-        let telling =
-            Telling { settings, sort, news, refreshed, whole, refreshing: true, named: HashSet::new() };
+        let telling = Telling {
+            settings,
+            sort,
+            news,
+            refreshed,
+            whole,
+            refreshing: true,
+            named: HashSet::new(),
+            reading: Reading::default(),
+        };
         telling.run(ldap, cookie)
     };
     let (users, groups) = (telling(Sort::Users, from.users), telling(Sort::Groups, from.groups));
@@ -75,6 +84,7 @@ struct Telling<'a> {
     refreshing: bool,
     /// What was named until then.
     named: HashSet<String>,
+    reading: Reading,
 }
 
 impl Telling<'_> {
@@ -110,6 +120,7 @@ impl Telling<'_> {
             control.and_then(|control| ber::sync_state(control.1.val.as_deref()?)).ok_or_else(garbled)?;
         let id = uuid(&state.id);
         if self.refreshing && state.state != EntryState::Deleted {
+            self.reading.entries(1)?;
             self.named.insert(id.clone());
         }
         let told = match state.state {
@@ -137,6 +148,7 @@ impl Telling<'_> {
                     if deleted {
                         tell(self.news, News::Gone(id)).await?;
                     } else {
+                        self.reading.entries(1)?;
                         self.named.insert(id);
                     }
                 }
