@@ -59,6 +59,8 @@ TLSCertificateKeyFile @DIR@/srv.key
 TLSVerifyClient allow
 # As Debian installs it. Otherwise every request is sent to syslog, whether there is one or not.
 loglevel none
+# Four for each of two cores. A connection gets half of them, and searches that stay open count.
+threads 8
 serverID 1
 sizelimit unlimited
 sortvals member
@@ -81,6 +83,7 @@ overlay ppolicy
 overlay syncprov
 syncprov-checkpoint 100 10
 syncprov-sessionlog 1000
+database monitor
 ";
 
 const SAMBA: &str = "[global]
@@ -292,6 +295,16 @@ impl Ldap {
     /// What the server says.
     pub async fn change(&self, ldif: &str) -> anyhow::Result<()> {
         self.run("ldapmodify", &["-a"], ldif).await.map(drop)
+    }
+
+    /// Returns how many searches OpenLDAP has begun, with the one that asks.
+    ///
+    /// # Errors
+    /// What the server says.
+    pub async fn searches(&self) -> anyhow::Result<u64> {
+        let asked = ["-LLL", "-s", "base", "-b", "cn=Search,cn=Operations,cn=Monitor", "monitorOpInitiated"];
+        let answer = self.run("ldapsearch", &asked, "").await?;
+        Ok(answer.split_whitespace().next_back().context("it does not count")?.parse()?)
     }
 
     async fn run(&self, program: &str, arguments: &[&str], input: &str) -> anyhow::Result<String> {

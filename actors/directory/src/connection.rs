@@ -37,17 +37,26 @@ enum Line {
 pub(crate) struct Search<'a> {
     pub(crate) base: &'a str,
     pub(crate) scope: Scope,
-    pub(crate) filter: &'a str,
+    pub(crate) filter: Filter<'a>,
     pub(crate) attributes: &'a [String],
     /// The most entries that are of use; 0 for all.
     pub(crate) most: i32,
     pub(crate) controls: Vec<RawControl>,
 }
 
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Filter<'a> {
+    Text(&'a str),
+    /// As it travels. Not for connections that the library drives.
+    Encoded(&'a [u8]),
+}
+
 /// What was found.
 #[derive(Debug, Default)]
 pub(crate) struct Found {
     pub(crate) entries: Vec<Entry>,
+    /// Whether there are more than the server has sent.
+    pub(crate) is_cut: bool,
     controls: Vec<Control>,
 }
 
@@ -115,7 +124,8 @@ impl Connection {
         if name.is_empty() || password.is_empty() {
             return Ok(Verdict::Wrong(Refusal::Malformed));
         }
-        self.judge(Request::simple_bind(name, password, vec![ber::password_policy()])).await
+        let bind = Request::simple_bind(name, password, &[ber::password_policy()]);
+        self.judge(bind).await
     }
 
     async fn judge(&mut self, bind: Request) -> Result<Verdict, Failure> {
@@ -147,8 +157,14 @@ impl Connection {
                 controls.retain(|control| control.ctype == ber::EXTENDED_DN);
                 let base = plain(&entry.dn).to_owned();
                 let (base, attributes) = (base.as_str(), attributes.as_slice());
-                let rest =
-                    Search { base, scope: Scope::Base, filter: ANYTHING, attributes, most: 1, controls };
+                let rest = Search {
+                    base,
+                    scope: Scope::Base,
+                    filter: Filter::Text(ANYTHING),
+                    attributes,
+                    most: 1,
+                    controls,
+                };
                 let Some(part) = self.ask(&rest).await?.entries.pop() else { break };
                 room.take_range(&part)?;
                 next = part.rest_from(&members).filter(|next| *next > from);
@@ -164,7 +180,7 @@ impl Connection {
         let search = Search {
             base: "",
             scope: Scope::Base,
-            filter: ANYTHING,
+            filter: Filter::Text(ANYTHING),
             attributes: &attributes,
             most: 1,
             controls: Vec::new(),
@@ -185,7 +201,11 @@ impl Connection {
             _ => return Err(Failure::new(Cause::Refused, result.to_string())),
         }
         let entries = found.into_iter().map(Entry::read).collect::<Option<_>>();
-        Ok(Found { entries: entries.ok_or_else(garbled)?, controls: result.ctrls })
+        Ok(Found {
+            entries: entries.ok_or_else(garbled)?,
+            is_cut: result.rc == SIZE_LIMIT,
+            controls: result.ctrls,
+        })
     }
 
     pub(crate) fn is_closed(&mut self) -> bool {
@@ -204,12 +224,13 @@ impl Line {
                 dialogue.ask(request).await
             }
             Self::Shared(ldap) => {
+                let Filter::Text(filter) = search.filter else { return Err(shared()) };
                 ldap.with_search_options(SearchOptions::new().sizelimit(search.most));
                 ldap.with_controls(search.controls.clone());
                 let asked = Box::pin(ldap.streaming_search(
                     search.base,
                     search.scope,
-                    search.filter,
+                    filter,
                     search.attributes.to_vec(),
                 ));
                 let mut answer = Box::new(asked.await.map_err(failure)?);

@@ -87,7 +87,7 @@ mod tests {
         let answer = [element(2, &[id]), element(kind, &result), controls.to_vec()].concat();
         let (ours, mut server) = duplex(256);
         server.write_all(&element(0x30, &answer)).await.unwrap();
-        let answered = Dialogue::new(ours).ask(Request::simple_bind("n", "p", Vec::new())).await;
+        let answered = Dialogue::new(ours).ask(Request::simple_bind("n", "p", &[])).await;
         let asked = wire::message(&mut server).await.unwrap().unwrap();
         assert_eq!(asked, b"\x30\x0e\x02\x01\x01\x60\x09\x02\x01\x03\x04\x01n\x80\x01p");
         answered.ok().map(|(_, result)| verdict(&result))

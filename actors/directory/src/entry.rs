@@ -20,7 +20,8 @@ impl Entry {
         let mut attributes = HashMap::new();
         for attribute in parts.next()?.expect_constructed()? {
             let mut parts = attribute.expect_constructed()?.into_iter();
-            let name = text(parts.next()?)?.to_ascii_lowercase();
+            let mut name = text(parts.next()?)?;
+            name.make_ascii_lowercase();
             let values = parts.next()?.expect_constructed()?;
             let values = values.into_iter().map(StructureTag::expect_primitive).collect::<Option<_>>()?;
             attributes.insert(name, values);
@@ -50,7 +51,9 @@ impl Entry {
 
     /// Returns all values of an attribute.
     pub(crate) fn all(&self, name: &str) -> &[Vec<u8>] {
-        self.attributes.get(&name.to_ascii_lowercase()).map(Vec::as_slice).unwrap_or_default()
+        // Among a handful this is quicker than spelling the name anew and hashing it.
+        let found = self.attributes.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
+        found.map(|(_, values)| values.as_slice()).unwrap_or_default()
     }
 
     /// Returns how much memory its values take.

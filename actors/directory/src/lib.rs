@@ -17,8 +17,10 @@ mod dialogue;
 mod directories;
 mod dn;
 mod duty;
+mod encoder;
 mod entry;
 mod error;
+mod expected;
 mod feed;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;

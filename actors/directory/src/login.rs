@@ -7,7 +7,12 @@ use futures::FutureExt as _;
 use ldap3::{Scope, ldap_escape};
 
 use crate::{
-    Error, Refusal, connection::Search, entry::Entry, membership, pool::Pool, username::Username,
+    Error, Refusal,
+    connection::{Filter, Search},
+    entry::Entry,
+    membership,
+    pool::Pool,
+    username::Username,
     verdict::Verdict,
 };
 
@@ -82,7 +87,7 @@ pub(crate) async fn find(pool: &Pool, username: Username<'_>) -> Result<Option<E
     let search = Search {
         base: settings.user_base(),
         scope: Scope::Subtree,
-        filter: &filter,
+        filter: Filter::Text(&filter),
         attributes: &settings.user_attributes(),
         most: 2,
         controls: Vec::new(),

@@ -2,23 +2,26 @@
 //!
 //! Source: RFC 4511 §4.
 
-use bytes::BytesMut;
 use ldap3::{
     LdapResult,
-    asn1::{ASNTag, Boolean, Enumerated, PL, Sequence, StructureTag, Tag, TagClass, Types, write},
+    asn1::{StructureTag, TagClass, Types},
     controls::{Control, RawControl},
-    parse_filter,
 };
 
 use crate::{
-    ber::{integer, octets, parts},
-    connection::Search,
+    ber::parts,
+    connection::{Filter, Search},
+    encoder::{BOOLEAN, ENUMERATED, Encoder, INTEGER, OCTETS, SEQUENCE},
 };
 
-const VERSION: i64 = 3;
-const BIND: u64 = 0;
+const VERSION: u32 = 3;
+const BIND: u8 = 0x60;
+const SEARCH: u8 = 0x63;
+const SIMPLE: u8 = 0x80;
+const SASL: u8 = 0xa3;
+const CONTROLS: u8 = 0xa0;
+
 const BIND_DONE: u64 = 1;
-const SEARCH: u64 = 3;
 const ENTRY: u64 = 4;
 const SEARCH_DONE: u64 = 5;
 const REFERENCE: u64 = 19;
@@ -26,78 +29,85 @@ const INTERMEDIATE: u64 = 25;
 
 /// What a server is asked. Not `Debug`: it may have a password.
 pub(crate) struct Request {
-    operation: Tag,
-    controls: Vec<RawControl>,
+    /// The operation and its controls.
+    body: Vec<u8>,
     /// The kind of answer that ends it.
     pub(crate) done: u64,
 }
 
 impl Request {
-    pub(crate) fn simple_bind(name: &str, password: &str, controls: Vec<RawControl>) -> Self {
-        let payload = PL::P(password.as_bytes().to_vec());
-        Self::bind(
-            name,
-            Tag::StructureTag(StructureTag { class: TagClass::Context, id: 0, payload }),
-            controls,
-        )
+    pub(crate) fn simple_bind(name: &str, password: &str, controls: &[RawControl]) -> Self {
+        Self::bind(name, controls, |out| out.value(SIMPLE, password.as_bytes()))
     }
 
     /// Asks to be whom the connection's certificate names.
     pub(crate) fn external_bind() -> Self {
-        Self::bind("", tagged(TagClass::Context, 3, vec![octets(b"EXTERNAL"), octets(b"")]), Vec::new())
+        Self::bind("", &[], |out| {
+            out.within(SASL, |out| {
+                out.text("EXTERNAL");
+                out.text("");
+            });
+        })
     }
 
-    fn bind(name: &str, proof: Tag, controls: Vec<RawControl>) -> Self {
-        let inner = vec![integer(VERSION), octets(name.as_bytes()), proof];
-        Self { operation: tagged(TagClass::Application, BIND, inner), controls, done: BIND_DONE }
+    fn bind(name: &str, controls: &[RawControl], proof: impl FnOnce(&mut Encoder)) -> Self {
+        let mut out = Encoder::new();
+        out.within(BIND, |out| {
+            out.number(INTEGER, VERSION);
+            out.text(name);
+            proof(out);
+        });
+        Self::with_controls(out, controls, BIND_DONE)
     }
 
     /// Returns nothing if the filter can't be read.
     pub(crate) fn search(search: &Search<'_>) -> Option<Self> {
-        let choice = |inner| Tag::Enumerated(Enumerated { inner, ..Default::default() });
-        let (no_aliases, no_time_limit, names_only) = (choice(0), integer(0), boolean(false));
-        let inner = vec![
-            octets(search.base.as_bytes()),
-            choice(search.scope as i64),
-            no_aliases,
-            integer(search.most.into()),
-            no_time_limit,
-            names_only,
-            parse_filter(search.filter).ok()?,
-            sequence(search.attributes.iter().map(|name| octets(name.as_bytes())).collect()),
-        ];
-        let operation = tagged(TagClass::Application, SEARCH, inner);
-        Some(Self { operation, controls: search.controls.clone(), done: SEARCH_DONE })
+        let (no_aliases, no_time_limit, with_values) = (0, 0, [0]);
+        let mut out = Encoder::new();
+        out.within(SEARCH, |out| {
+            out.text(search.base);
+            out.number(ENUMERATED, search.scope as u32);
+            out.number(ENUMERATED, no_aliases);
+            out.number(INTEGER, search.most.unsigned_abs());
+            out.number(INTEGER, no_time_limit);
+            out.value(BOOLEAN, &with_values);
+            match search.filter {
+                Filter::Text(text) => out.filter(text)?,
+                Filter::Encoded(bytes) => out.encoded(bytes),
+            }
+            out.within(SEQUENCE, |out| search.attributes.iter().for_each(|name| out.text(name)));
+            Some(())
+        })?;
+        Some(Self::with_controls(out, &search.controls, SEARCH_DONE))
     }
 
-    pub(crate) fn encode(self, id: u32) -> BytesMut {
-        let mut inner = vec![integer(id.into()), self.operation];
-        if !self.controls.is_empty() {
-            let controls = self.controls.iter().map(|control| {
-                let mut inner = vec![octets(control.ctype.as_bytes())];
-                inner.extend(control.crit.then(|| boolean(true)));
-                inner.extend(control.val.as_deref().map(octets));
-                sequence(inner)
-            });
-            inner.push(tagged(TagClass::Context, 0, controls.collect()));
+    fn with_controls(mut out: Encoder, controls: &[RawControl], done: u64) -> Self {
+        if !controls.is_empty() {
+            out.within(CONTROLS, |out| controls.iter().for_each(|control| write_control(out, control)));
         }
-        let mut bytes = BytesMut::new();
-        write::encode_into(&mut bytes, sequence(inner).into_structure())
-            .expect("memory takes what is written");
-        bytes
+        Self { body: out.finish(), done }
+    }
+
+    pub(crate) fn encode(self, id: u32) -> Vec<u8> {
+        let mut out = Encoder::new();
+        out.within(SEQUENCE, |out| {
+            out.number(INTEGER, id);
+            out.encoded(&self.body);
+        });
+        out.finish()
     }
 }
 
-fn tagged(class: TagClass, id: u64, inner: Vec<Tag>) -> Tag {
-    Tag::Sequence(Sequence { id, class, inner })
-}
-
-fn sequence(inner: Vec<Tag>) -> Tag {
-    tagged(TagClass::Universal, Types::Sequence as u64, inner)
-}
-
-fn boolean(inner: bool) -> Tag {
-    Tag::Boolean(Boolean { inner, ..Default::default() })
+fn write_control(out: &mut Encoder, control: &RawControl) {
+    out.within(SEQUENCE, |out| {
+        out.text(&control.ctype);
+        if control.crit {
+            out.value(BOOLEAN, &[0xff]);
+        }
+        if let Some(value) = &control.val {
+            out.value(OCTETS, value);
+        }
+    });
 }
 
 /// One message of a server's answer.

@@ -17,6 +17,7 @@ use tokio::{
 use crate::{
     Error, Server, Settings,
     connection::{Connection, Found, Search},
+    expected::{Expectations, expectations},
     guesses::Guesses,
     verdict::Verdict,
 };
@@ -35,6 +36,7 @@ const WAITING: usize = 16;
 pub(crate) struct Pool {
     pub(crate) settings: Arc<Settings>,
     pub(crate) guesses: Guesses,
+    pub(crate) expected: Expectations,
     secret: LateSecret,
     readers: Mutex<Vec<Connection>>,
     checkers: Mutex<Vec<Connection>>,
@@ -49,6 +51,7 @@ impl Pool {
         Self {
             secret: LateSecret::new(secrets, settings.password.clone()),
             guesses: Guesses::new(),
+            expected: expectations(),
             readers: Mutex::default(),
             checkers: Mutex::default(),
             places: Semaphore::new(settings.connections as usize),
@@ -116,7 +119,7 @@ impl Pool {
             return Ok(found);
         }
         // A connection that was kept may have broken meanwhile: the next answer counts.
-        let mut connection = self.reader().await?;
+        let mut connection = Box::pin(self.reader()).await?;
         let found = connection.search(search).await?;
         keep(&self.readers, connection);
         Ok(found)
@@ -131,7 +134,7 @@ impl Pool {
         let kept = usable(&self.checkers).await;
         let mut connection = match kept {
             Some(connection) => connection,
-            None => self.connect().await?,
+            None => Box::pin(self.connect()).await?,
         };
         // Asked once only: each failure counts against the account.
         let verdict = connection.bind(name, password).await?;
@@ -174,7 +177,7 @@ async fn usable(kept: &Mutex<Vec<Connection>>) -> Option<Connection> {
         if connection.is_closed() || silent >= STALE {
             continue;
         }
-        if silent < SILENT || connection.greet().await.is_ok() {
+        if silent < SILENT || Box::pin(connection.greet()).await.is_ok() {
             return Some(connection);
         }
         // The others lead to the same server.

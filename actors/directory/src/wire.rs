@@ -16,6 +16,8 @@ use crate::Server;
 
 /// The longest message; a group with half a million members has less.
 pub(crate) const MAX_BYTES: usize = 64 << 20;
+/// Holds most answers to a login without growing.
+const USUAL_BYTES: usize = 512;
 /// What lies within what; a search has less than ten.
 const MAX_DEPTH: usize = 32;
 /// Has a server begin TLS.
@@ -80,7 +82,8 @@ async fn relay(server: Stream, client: UnixStream) {
 /// Reads one message; nothing at the end.
 pub(crate) async fn message(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
     let wrong = |why: &str| io::Error::new(io::ErrorKind::InvalidData, why.to_owned());
-    let mut message = vec![0; 2];
+    let mut message = Vec::with_capacity(USUAL_BYTES);
+    message.extend_from_slice(&[0_u8; 2]);
     if stream.read(&mut message[..1]).await? == 0 {
         return Ok(None);
     }
@@ -116,7 +119,8 @@ pub(crate) async fn message(stream: &mut (impl AsyncRead + Unpin)) -> io::Result
 
 /// Tells whether everything within a message ends within what it is in, and nothing lies too deep.
 pub(crate) fn is_harmless(message: &[u8]) -> bool {
-    let (mut at, mut ends) = (0, vec![message.len()]);
+    let (mut at, mut ends) = (0, Vec::with_capacity(MAX_DEPTH));
+    ends.push(message.len());
     while let Some(end) = ends.last().copied() {
         if at == end {
             ends.pop();

@@ -126,7 +126,8 @@ pub(crate) async fn begin_family(
     }
     let tenant = principal.tenant;
     let keys = tx.tenant_keys(tenant).await?;
-    let token = RefreshToken::new(tenant, TokenId::random(entropy), Secret::generate()?);
+    // By time, so that the logins of one commit share pages of the store. The id is no secret: access tokens show it.
+    let token = RefreshToken::new(tenant, TokenId::timed(now, entropy), Secret::generate()?);
     let ends_at = now.plus(lifetime.total);
     let (proof, came_of) = vouched.unzip();
     let row = RefreshFamilyRow {

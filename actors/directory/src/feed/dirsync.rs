@@ -13,7 +13,7 @@ use tokio::{
 use super::{ALIVE, News, listing, tell};
 use crate::{
     Settings, ber,
-    connection::{ANYTHING, Connection, Search, failure, garbled},
+    connection::{ANYTHING, Connection, Filter, Search, failure, garbled},
     entry::Entry,
     mirror::Sort,
     record::guid,
@@ -104,7 +104,7 @@ impl Asked<'_> {
             let search = Search {
                 base: self.domain,
                 scope: Scope::Subtree,
-                filter: "(|(objectClass=user)(objectClass=group))",
+                filter: Filter::Text("(|(objectClass=user)(objectClass=group))"),
                 attributes: &self.attributes,
                 most: 0,
                 controls: vec![ber::changes_since(&cookie)],
@@ -143,10 +143,11 @@ impl Asked<'_> {
             let mut left = some.iter().map(|(id, _)| text(id)).collect::<Result<Vec<_>, _>>()?;
             let any: String = some.iter().map(|(id, _)| format!("(objectGUID={})", escaped(id))).collect();
             for sort in [Sort::Users, Sort::Groups] {
+                let filter = format!("(&{}(|{any}))", self.settings.filter(sort));
                 let search = Search {
                     base: self.settings.base(sort),
                     scope: Scope::Subtree,
-                    filter: &format!("(&{}(|{any}))", self.settings.filter(sort)),
+                    filter: Filter::Text(&filter),
                     attributes: &self.settings.wanted(sort),
                     most: 0,
                     controls: vec![ber::extended_names()],

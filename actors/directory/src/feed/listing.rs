@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 use super::{News, tell};
 use crate::{
     Settings, ber,
-    connection::{Connection, Search},
+    connection::{Connection, Filter, Search},
     mirror::Sort,
     room::Reading,
 };
@@ -32,7 +32,7 @@ pub(super) async fn all(
             let search = Search {
                 base: settings.base(sort),
                 scope: Scope::Subtree,
-                filter: settings.filter(sort),
+                filter: Filter::Text(settings.filter(sort)),
                 attributes: &settings.wanted(sort),
                 most: 0,
                 controls,

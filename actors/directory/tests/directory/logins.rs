@@ -92,6 +92,45 @@ async fn openldap_says_who_somebody_is_and_in_which_groups() {
 }
 
 #[tokio::test]
+async fn one_search_confirms_the_last_groups_and_misses_no_change() {
+    let ldap = match organisation().await {
+        Ok(ldap) => ldap,
+        Err(error) => return skip(&error.to_string()),
+    };
+    let world = World::new().await;
+    world.add("corp", &ldap, "").await;
+    world.log_in("alice").await;
+    // The least of several: on a slow machine a connection may be greeted in between.
+    let mut least = u64::MAX;
+    for _ in 0..3 {
+        let before = ldap.searches().await.unwrap();
+        assert_eq!(world.log_in("alice").await.len(), 2);
+        least = least.min(ldap.searches().await.unwrap() - before - 1);
+    }
+    assert_eq!(least, 2, "one for her, one for her groups");
+
+    let change =
+        |name: &str, how: &str| format!("dn: cn={name},ou=groups,dc=ex,dc=test\nchangetype: {how}\n");
+    let leave = |name: &str, member: &str| {
+        change(name, &format!("modify\ndelete: member\nmember: {member},dc=ex,dc=test"))
+    };
+    let steps = [
+        (group("top", &["cn=staff", "cn=top"]), names(&["agents", "staff", "top"])),
+        // It is still a member of itself.
+        (leave("top", "cn=staff,ou=groups"), names(&["agents", "staff"])),
+        (group("own", &["uid=alice"]), names(&["agents", "own", "staff"])),
+        (change("own", "modrdn\nnewrdn: cn=hers\ndeleteoldrdn: 1"), names(&["agents", "hers", "staff"])),
+        (change("hers", "delete"), names(&["agents", "staff"])),
+        // The two are still members of each other.
+        (leave("agents", "uid=alice,ou=people"), names(&[])),
+    ];
+    for (step, groups) in steps {
+        ldap.change(&step).await.unwrap();
+        assert_eq!(Vec::from_iter(world.log_in("alice").await), groups, "{step}");
+    }
+}
+
+#[tokio::test]
 async fn servers_are_reached_in_each_way_and_stand_in_for_each_other() {
     let ldap = match organisation().await {
         Ok(ldap) => ldap,

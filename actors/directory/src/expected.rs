@@ -1,0 +1,108 @@
+//! Somebody's groups are nearly always those of the last login. One search has the directory confirm that, where finding them takes one for
+//! each level and one more. Nothing is believed without it.
+//!
+//! The user is level 0, and a group's level is that at which it was found. The search finds each group that has a member of some level and
+//! is not itself of that level or a lower one. If that is exactly what is expected, then
+//! - none is too many: each has a member of a lower level, and so a way down to the user. A cycle does not hold itself up;
+//! - none is missing: any other group with one of them, or the user, as a member would have been found.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use aesp_identity::GroupName;
+use quick_cache::{Weighter, sync::Cache};
+
+use crate::{
+    Settings,
+    encoder::{AND, Encoder, NOT, OR},
+    entry::Entry,
+};
+
+/// What tells groups apart in a filter, as their names do not.
+pub(crate) const ID: &str = "entryUUID";
+/// Stands for the user's id. It excludes nothing, but a server that can't search by ids then finds nothing (RFC 4511 §4.5.1.7).
+const NO_ID: &str = "00000000-0000-0000-0000-000000000000";
+/// Beyond these the filter is longer or deeper than servers like.
+const MAX_GROUPS: usize = 100;
+const MAX_LEVELS: usize = 4;
+/// What is kept at each node for each directory: some 15,000 people in six groups.
+const KEPT_BYTES: u64 = 32 << 20;
+
+/// A group as a login finds it.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Group {
+    pub(crate) dn: String,
+    pub(crate) name: GroupName,
+    id: String,
+}
+
+impl Group {
+    /// Returns nothing for one without a name, which does not count.
+    pub(crate) fn read(settings: &Settings, entry: Entry) -> Option<Self> {
+        let name = entry.text(settings.group_name_attribute())?.parse().ok()?;
+        let id = entry.text(ID).unwrap_or_default().to_owned();
+        Some(Self { dn: entry.dn, name, id })
+    }
+}
+
+/// The groups that somebody was in, and how to ask whether that still holds.
+pub(crate) struct Expected {
+    pub(crate) filter: Box<[u8]>,
+    /// Sorted.
+    groups: Vec<Group>,
+}
+
+impl Expected {
+    /// Takes groups level by level; returns nothing if one search would not do, or does anyway.
+    pub(crate) fn new(settings: &Settings, user: &str, levels: Vec<Vec<Group>>) -> Option<Self> {
+        let all = || levels.iter().flatten();
+        let fits = levels.len() <= MAX_LEVELS && (1..=MAX_GROUPS).contains(&all().count());
+        if !fits || all().any(|group| group.id.is_empty()) {
+            return None;
+        }
+        let mut out = Encoder::new();
+        out.within(AND, |out| {
+            above(out, settings.member_attribute(), &[(user, NO_ID)], &levels);
+            out.filter(settings.group_filter())
+        })?;
+        let mut groups: Vec<Group> = levels.into_iter().flatten().collect();
+        groups.sort_unstable();
+        Some(Self { filter: out.finish().into_boxed_slice(), groups })
+    }
+
+    /// Returns the names of all that the filter has found, if it is what was expected.
+    pub(crate) fn confirm(&self, mut found: Vec<Group>) -> Option<BTreeSet<GroupName>> {
+        found.sort_unstable();
+        (found == self.groups).then(|| found.into_iter().map(|group| group.name).collect())
+    }
+}
+
+/// Writes `(&(|(member=DN)…HIGHER)(!(|(entryUUID=ID)…)))` for the names and ids of a level.
+fn above(out: &mut Encoder, member: &str, level: &[(&str, &str)], higher: &[Vec<Group>]) {
+    out.within(AND, |out| {
+        out.within(OR, |out| {
+            level.iter().for_each(|(dn, _)| out.equals(member, dn));
+            if let Some((next, rest)) = higher.split_first() {
+                let next: Vec<_> = next.iter().map(|group| (group.dn.as_str(), group.id.as_str())).collect();
+                above(out, member, &next, rest);
+            }
+        });
+        out.within(NOT, |out| out.within(OR, |out| level.iter().for_each(|(_, id)| out.equals(ID, id))));
+    });
+}
+
+/// By the distinguished names of users.
+pub(crate) type Expectations = Cache<String, Arc<Expected>, Weight>;
+
+pub(crate) fn expectations() -> Expectations {
+    Cache::with_weighter(15_000, KEPT_BYTES, Weight)
+}
+
+#[derive(Clone)]
+pub(crate) struct Weight;
+
+impl Weighter<String, Arc<Expected>> for Weight {
+    fn weight(&self, _: &String, expected: &Arc<Expected>) -> u64 {
+        // Names and ids are there twice, once in the filter.
+        (2 * expected.filter.len() + size_of_val(expected.groups.as_slice())) as u64
+    }
+}
