@@ -11,15 +11,19 @@ use aesp_proto::{Clock, Entropy, SystemClock, TenantId};
 use aesp_storage::Store;
 use tokio::time::Instant;
 
-const TOKENS: usize = 2_000;
-const REPEATS: usize = 500;
+/// Enough for seconds, so that a busy moment of the machine is not all that is measured.
+const TOKENS: usize = 40_000;
+/// How many of them are verified again and again.
+const IN_USE: usize = 2_000;
+const REPEATS: usize = 1_000_000;
+/// How many are timed together: a look at the clock takes as long as a check.
+const BATCH: usize = 20;
 
 /// The node's.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 #[tokio::main(flavor = "current_thread")]
-#[expect(clippy::print_stdout, reason = "a benchmark's output")]
 async fn main() -> Result<(), Box<dyn StdError>> {
     let store = Store::for_tests();
     let entropy = Entropy::from_system();
@@ -39,32 +43,30 @@ async fn main() -> Result<(), Box<dyn StdError>> {
         })
         .await?;
 
-    let started = Instant::now();
-    let issued =
-        (0..TOKENS).map(|_| tokens.issue(&principal, None, &entropy, now)).collect::<Result<Vec<_>, _>>()?;
-    let report = |what: &str, started: Instant, count: usize| {
-        let each = started.elapsed().as_secs_f64() / f64::from(u32::try_from(count).unwrap_or(u32::MAX));
-        println!("{what:<28} {:>9.2} us", each * 1e6);
-    };
-    report("issue", started, TOKENS);
-
-    let started = Instant::now();
-    for token in &issued {
-        black_box(tokens.verify(token.reveal(), now)?);
-    }
-    report("verify, first time", started, TOKENS);
-
-    let started = Instant::now();
-    for token in issued.iter().cycle().take(TOKENS * REPEATS) {
-        black_box(tokens.verify(token.reveal(), now)?);
-    }
-    report("verify, again", started, TOKENS * REPEATS);
-
+    let mut issued = Vec::with_capacity(TOKENS);
+    measure("issue", TOKENS, |_| {
+        tokens.issue(&principal, None, &entropy, now).map(|token| issued.push(token))
+    })?;
+    measure("verify, first time", TOKENS, |number| tokens.verify(issued[number].reveal(), now))?;
+    measure("verify, again", REPEATS, |number| tokens.verify(issued[number % IN_USE].reveal(), now))?;
     let claims = tokens.verify(issued[0].reveal(), now)?;
-    let started = Instant::now();
-    for _ in 0..TOKENS * REPEATS {
-        black_box(snapshot.check(black_box(&claims))?);
+    measure("check against the snapshot", REPEATS, |_| snapshot.check(black_box(&claims)))?;
+    Ok(())
+}
+
+/// Prints the median time of a step, and the spread, over batches.
+#[expect(clippy::print_stdout, reason = "a benchmark's output")]
+fn measure<T, E>(what: &str, count: usize, mut step: impl FnMut(usize) -> Result<T, E>) -> Result<(), E> {
+    let mut micros = Vec::with_capacity(count / BATCH);
+    for first in (0..count).step_by(BATCH) {
+        let started = Instant::now();
+        for number in first..first + BATCH {
+            black_box(step(number)?);
+        }
+        micros.push(started.elapsed().as_secs_f64() * 1e6 / BATCH as f64);
     }
-    report("check against the snapshot", started, TOKENS * REPEATS);
+    micros.sort_by(f64::total_cmp);
+    let [low, median, high] = [1_usize, 5, 9].map(|tenths| micros[micros.len() * tenths / 10]);
+    println!("{what:<28} {median:>9.2} us (median; p10 {low:.2}, p90 {high:.2})");
     Ok(())
 }

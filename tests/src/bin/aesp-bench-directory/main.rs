@@ -4,6 +4,7 @@
 mod organisation;
 mod slow;
 mod stage;
+mod storm;
 
 use std::{
     io::Write,
@@ -19,10 +20,7 @@ use aesp_tests::load::{Call, Figures, measure};
 use clap::Parser;
 use futures::{StreamExt, TryStreamExt, stream};
 use serde_json::{Map, Value, json};
-use tokio::{
-    sync::Mutex,
-    time::{Instant, interval},
-};
+use tokio::time::Instant;
 
 use crate::{
     organisation::{Sizes, changes},
@@ -95,15 +93,11 @@ async fn loads(
     report: &mut Report,
 ) -> anyhow::Result<()> {
     let call = stage.call().await?;
-    let calls = || measure(&call, stage.pid, CALLS_AT_ONCE, duration);
-    let storm = async |login: Call| measure(&login, stage.pid, LOGINS_AT_ONCE, duration).await;
-    let alone = storm(login(stage, "", people)).await?;
+    let logins = login(stage, "", people);
+    let alone = measure(&logins, stage.pid, LOGINS_AT_ONCE, duration).await?;
     report.load("logins alone", &alone);
     report.figure("logins alone, µs of the node each", alone.cpu_us as f64);
-    report.load("calls alone", &calls().await?);
-    let (beside, logins) = tokio::try_join!(calls(), storm(paced(login(stage, "", people))))?;
-    report.figure("logins of a storm of up to 1,000, a second", logins.per_second);
-    report.load("calls beside the storm", &beside);
+    Box::pin(storm::compare(&call, &logins, stage.pid, duration / 4, report)).await?;
 
     let slow = Slow::before(&stage.ldap.url()).await?;
     let only_one =
@@ -128,17 +122,5 @@ fn login(stage: &Arc<Stage>, domain: &'static str, people: usize) -> Call {
     Arc::new(move || {
         let (stage, name) = (Arc::clone(&stage), format!("{domain}u{}", next.fetch_add(1, Relaxed) % people));
         Box::pin(async move { stage.log_in(name).await.map(drop) })
-    })
-}
-
-/// Begins one a millisecond.
-fn paced(call: Call) -> Call {
-    let ticks = Arc::new(Mutex::new(interval(Duration::from_millis(1))));
-    Arc::new(move || {
-        let (ticks, call) = (Arc::clone(&ticks), call());
-        Box::pin(async move {
-            ticks.lock().await.tick().await;
-            call.await
-        })
     })
 }
