@@ -6,13 +6,15 @@ use aesp_outbound::{Cause, LateSecret};
 use aesp_storage::{KeyProvider, LmdbOptions};
 
 use super::Error;
-use crate::Config;
+use crate::{Config, config::AuditArchive};
 
 /// Where the archive is, and what opens it.
 #[derive(Clone)]
 pub(crate) struct Place {
     pub(crate) target: Target,
     pub(crate) key: ArchiveKey,
+    /// Where the old audit events lie, which are in no backup.
+    pub(crate) audit: Option<AuditArchive>,
 }
 
 /// What an object store asks for, in the words of its own tools.
@@ -36,7 +38,7 @@ impl Place {
             target = target.with_object_lock(section.object_lock_days)?;
         }
         let description = provider.describe();
-        Ok(Self { target, key: ArchiveKey { provider, description } })
+        Ok(Self { target, key: ArchiveKey { provider, description }, audit: config.audit.archive.clone() })
     }
 }
 

@@ -1,4 +1,7 @@
-use std::io::{self, BufReader, Read};
+use std::{
+    io::{self, BufReader, Read},
+    sync::Arc,
+};
 
 use aesp_audit::{Broken, Export, Report, verify};
 use aesp_proto::{Clock, TenantId};
@@ -7,7 +10,8 @@ use aesp_transparency::LogKeys;
 use bytes::{Buf, Bytes};
 use tokio::{sync::mpsc, task::spawn_blocking};
 
-use super::Error;
+use super::{Error, target};
+use crate::config::AuditArchive;
 
 /// Parts of an export that wait for the verifier.
 const AHEAD: usize = 4;
@@ -19,6 +23,18 @@ const TENANTS_AT_ONCE: usize = 256;
 pub(crate) struct Logs {
     pub(crate) tenants: u64,
     pub(crate) events: u64,
+}
+
+/// Lets a store without a node read the events that were moved to the audit archive: no log goes on or verifies without them.
+///
+/// # Errors
+/// [`Error::Credentials`], or that the target can't be one.
+pub(crate) fn attach_shelf(store: &Store, section: Option<&AuditArchive>) -> Result<(), Error> {
+    let Some(section) = section else { return Ok(()) };
+    let target = target(&section.target, (section.credentials_file.as_deref(), section.ca.as_deref()))?;
+    let archive = aesp_retention::Archive::new(aesp_backup::Files::open(&target)?, section.after());
+    store.attach(Arc::new(aesp_retention::shelf(&archive)));
+    Ok(())
 }
 
 /// Exports the log of every tenant and verifies the export, as anybody could offline.

@@ -20,6 +20,7 @@ pub(crate) use self::{
     error::Error,
     fdb::{Destination, FdbLive, drill as drill_fdb, restore as restore_fdb},
     live::Backups,
+    logs::attach_shelf,
     metrics::Metrics,
     restore::{Step, Wanted, restore},
     rows::{DrillRow, last_drill, order_snapshot},

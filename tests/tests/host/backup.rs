@@ -435,6 +435,27 @@ async fn one_tenant_moves_to_another_cluster_with_its_calls_and_its_log() {
 }
 
 #[tokio::test]
+async fn a_store_whose_old_events_lie_in_the_audit_archive_is_restored() {
+    let (archive, shelf) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let target = format!("file://{}", archive.path().display());
+    let shelf_url = format!("file://{}", shelf.path().display());
+    let init = vec![format!("audit.archive.target={shelf_url}"), "audit.archive.after_days=0".into()];
+    let world = World::with(aesp_tests::HostOptions { init, set: settings(archive.path()) }).await.unwrap();
+    let host = &world.host;
+    until("events are moved", async || {
+        json_of(aesp(host, &target, &["-t", "acme", "audit", "archive", "run"])).await?;
+        let moved = json_of(aesp(host, &target, &["-t", "acme", "audit", "archive", "status"])).await?;
+        ensure!(moved["events"].as_u64().unwrap_or_default() > 0, "{moved}");
+        Ok(())
+    })
+    .await
+    .unwrap();
+    json_of(aesp(host, &target, &["backup", "now", "--wait", "25"])).await.unwrap();
+    shipped(host, moment().await).await;
+    assert_eq!(json_of(aesp(host, &target, &["drill"])).await.unwrap()["passed"], true);
+}
+
+#[tokio::test]
 async fn a_node_without_backups_says_so() {
     let world = World::new().await.unwrap();
     for arguments in

@@ -94,6 +94,7 @@ pub(crate) async fn restore(
     pour(&place, &container, version, &[(&from, &kept), (&behind, &end)], to).await?;
 
     let Opened { engine, store } = opened;
+    logs::attach_shelf(&store, config.audit.archive.as_ref())?;
     store.initialise().await?;
     let cluster = store.run(|tx| Box::pin(aesp_cluster::stored_id(tx))).await?.unwrap_or_default();
     let time = times::load(&store).await?.time_of(version).unwrap_or(Timestamp(0));
