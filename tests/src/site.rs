@@ -55,6 +55,16 @@ impl Site {
         Self::init(&["--listen-peers", "127.0.0.1:0"], settings).await
     }
 
+    /// As [`Site::cluster`], with settings that `aesp init` gets, such as the store.
+    ///
+    /// # Errors
+    /// When a step fails, with what the command said.
+    pub async fn cluster_from(init: &[String], settings: Vec<String>) -> anyhow::Result<Self> {
+        let mut flags: Vec<_> = init.iter().flat_map(|setting| ["--set", setting]).collect();
+        flags.extend(["--listen-peers", "127.0.0.1:0"]);
+        Self::init(&flags, settings).await
+    }
+
     async fn init(flags: &[&str], settings: Vec<String>) -> anyhow::Result<Self> {
         crate::cryptography::settle();
         let binary = aesp_binary()?;

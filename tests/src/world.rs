@@ -1,8 +1,11 @@
 use std::time::Duration;
 
 use aesp_sdk::{Client, RuntimeBuilder, Session};
+use anyhow::ensure;
+use serde_json::json;
+use tokio::process::Command;
 
-use crate::{Account, Certificate, Host, HostOptions, Tenant, Worker, echo, platform};
+use crate::{Account, Certificate, Host, HostOptions, Tenant, Worker, command::json_of, echo, platform};
 
 /// The life of a session that a test uses.
 pub const HOUR: Duration = Duration::from_secs(3600);
@@ -68,5 +71,28 @@ impl World {
     /// When the Host refuses it.
     pub async fn echo(&self) -> anyhow::Result<Worker> {
         Worker::start(self.runtime()?.tool("echo", async |_, args| Ok(args))).await
+    }
+
+    /// Exports the tenant by `aesp`, a command that is set to some copy of the store, imports it at another Host, and makes sure
+    /// that its agent's call is answered there.
+    ///
+    /// # Errors
+    /// When a step fails, with what the command or the Host said.
+    pub async fn move_acme(&self, mut aesp: Command, to: &mut Host) -> anyhow::Result<()> {
+        let file = to.folder().join("acme.export");
+        aesp.args(["store", "export", "--tenant", self.acme.id(), "--file"]).arg(&file);
+        aesp.arg("--for-key").arg(to.folder().join("data/master.key"));
+        json_of(aesp).await?;
+        to.process().stop().await?;
+        let mut import = to.command();
+        import.args(["store", "import", "--tenant", self.acme.id(), "--file"]).arg(&file);
+        json_of(import).await?;
+        to.restart().await?;
+        let certificate = platform::register(to, "worker", &[&self.acme]).await?;
+        let runtime = Worker::builder(to, "worker", &certificate)?;
+        let _worker = Worker::start(runtime.tool("echo", async |_, args| Ok(args))).await?;
+        let (session, text) = (self.agent.client(to)?.session(HOUR).await?, json!({ "text": "again" }));
+        ensure!(session.call("echo", text.clone()).send().await?.into_content()? == text);
+        Ok(())
     }
 }

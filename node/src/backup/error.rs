@@ -98,6 +98,22 @@ pub(crate) enum Error {
     /// Wait, or look elsewhere.
     #[error("there is no backup at {0} that can be restored")]
     NoBackup(String),
+    /// Restore another point, or from another copy.
+    #[error("the backup {backup} is damaged: {what}")]
+    Damaged {
+        /// Which one.
+        backup: String,
+        /// What was found.
+        what: String,
+    },
+    /// Look at the agents and the object store.
+    #[error("the restore was given up after {seconds} s without progress; FoundationDB's last error: {last}")]
+    Stalled {
+        /// How long it had.
+        seconds: u64,
+        /// What an agent complained of.
+        last: String,
+    },
     /// Choose another moment.
     #[error("version {version} can't be restored; the backups hold {}", ranges(held))]
     Beyond {
@@ -155,8 +171,12 @@ impl Error {
                 ErrorCode::ConfigurationError
             }
             Self::NoBackup(_) | Self::Beyond { .. } | Self::BeforeMarks(_) => ErrorCode::NotFound,
-            Self::Tool { .. } | Self::Silent { .. } | Self::Answer { .. } => ErrorCode::ServiceUnavailable,
-            Self::Folder { .. } | Self::Log { .. } | Self::Crashed(_) => ErrorCode::InternalError,
+            Self::Tool { .. } | Self::Silent { .. } | Self::Answer { .. } | Self::Stalled { .. } => {
+                ErrorCode::ServiceUnavailable
+            }
+            Self::Folder { .. } | Self::Log { .. } | Self::Damaged { .. } | Self::Crashed(_) => {
+                ErrorCode::InternalError
+            }
             Self::Archive(error) => error.code(),
             Self::Rebirth(error) => error.code(),
             Self::Store(error) => error.code(),
@@ -173,7 +193,7 @@ impl Error {
             Self::Credentials { .. } => "correct the file; docs/backup.md lists the names",
             Self::Occupied(_) => "name a folder that is not there yet, or is empty, with --into",
             Self::Folder { .. } => "check the right to it and the room on its disk",
-            Self::Log { .. } => "keep the folder for an investigation, and restore an earlier point",
+            Self::Log { .. } => "keep what was restored for an investigation, and restore an earlier point",
             Self::Program { .. } => {
                 "install the servers' release of FoundationDB's programs, or correct [backup.fdb]: docs/backup.md"
             }
@@ -190,6 +210,12 @@ impl Error {
                 "correct backup.target, or end that backup: fdbbackup abort -t TAG, where TAG is aesp- and store.fdb.prefix"
             }
             Self::NoBackup(_) => "check backup.target; the first snapshot of a large store takes its time",
+            Self::Damaged { .. } => {
+                "restore an earlier point (aesp backup list), or from another copy of the backup"
+            }
+            Self::Stalled { .. } => {
+                "see that the agents reach backup.target and the cluster has room, then restore again"
+            }
             Self::Beyond { .. } => "see what there is: aesp backup list",
             Self::BeforeMarks(_) => "choose a later moment, or a version: aesp backup list",
             Self::PrefixInUse { .. } => {

@@ -54,11 +54,7 @@ impl Restore {
         };
         let config = config::load(ctx, Vec::new())?;
         if let Some(Engine::Fdb(cluster_file)) = config.store.engine() {
-            if scope != Scope::Everything {
-                let next = "leave --tenant out, and look the tenant up in what was restored elsewhere";
-                return Err(Failure::usage("FoundationDB restores a store as a whole", next));
-            }
-            return self.run_fdb(ctx, &config, cluster_file).await;
+            return self.run_fdb(ctx, &config, scope, cluster_file).await;
         }
         if self.prefix.is_some() {
             return Err(Failure::usage("a store on lmdb has no prefix", "leave --prefix out"));
@@ -77,10 +73,7 @@ impl Restore {
         let (restored, took) = (&outcome.restored, started.elapsed());
         ctx.console.value(&json!({
             "restored": into,
-            "scope": match scope {
-                Scope::Everything => "everything".to_owned(),
-                Scope::Tenant(tenant) => tenant.to_string(),
-            },
+            "scope": name_of(scope),
             "cluster_id": outcome.cluster,
             "version": restored.version.0,
             "restored_to_ms": restored.time.0,
@@ -97,14 +90,17 @@ impl Restore {
             "took_ms": u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
             "bytes_per_second": per_second(restored.bytes, took),
         }))?;
-        ctx.console.note(&format!(
-            "\nEverybody logs in again. API keys and passwords are as they were at that moment: revoke again what was revoked since.\n\
-             Next:  set store.path = \"lmdb:{}\", start the nodes, then aesp backup now",
-            into.display(),
-        ))
+        let store = format!("store.path = \"lmdb:{}\"", into.display());
+        advise(ctx, scope, &store, restored.unread_after.is_some())
     }
 
-    async fn run_fdb(self, ctx: &Context, config: &Config, own: PathBuf) -> Result<(), Failure> {
+    async fn run_fdb(
+        self,
+        ctx: &Context,
+        config: &Config,
+        scope: Scope,
+        own: PathBuf,
+    ) -> Result<(), Failure> {
         let to = Destination {
             cluster_file: self.into.unwrap_or(own),
             prefix: self.prefix.unwrap_or_else(|| config.store.fdb.prefix.clone()),
@@ -114,31 +110,59 @@ impl Restore {
         let mut bar = progress::Steps::new();
         let (clock, entropy) = (Arc::new(SystemClock), Entropy::from_system());
         let restored =
-            restore_fdb(config, self.at, &to, provider, clock, &entropy, &mut |step| bar.show(step)).await;
+            restore_fdb(config, (self.at, scope), &to, provider, clock, &entropy, &mut |step| bar.show(step))
+                .await;
         bar.finish();
         let (outcome, took) = (restored?, started.elapsed());
         ctx.console.value(&json!({
             "restored": to.cluster_file,
             "prefix": to.prefix,
+            "scope": name_of(scope),
             "cluster_id": outcome.cluster,
             "version": outcome.version,
             "restored_to_ms": outcome.time.0,
             "backup_id": outcome.backup,
             "rows": outcome.rows,
             "bytes": outcome.bytes,
+            "keys_destroyed_since": outcome.destroyed.iter().map(ToString::to_string).collect::<Vec<_>>(),
+            "unread_after": outcome.unread_after,
             "log_epoch": outcome.reborn.log_epoch,
             "tenants": outcome.logs.tenants,
             "events_verified": outcome.logs.events,
             "took_ms": u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
             "bytes_per_second": per_second(outcome.bytes, took),
         }))?;
-        ctx.console.note(&format!(
-            "\nEverybody logs in again. API keys and passwords are as they were at that moment: revoke again what was revoked since.\n\
-             Next:  set store.path = \"fdb:{}\" and store.fdb.prefix = \"{}\", and start the nodes",
+        let store = format!(
+            "store.path = \"fdb:{}\" and store.fdb.prefix = \"{}\"",
             to.cluster_file.display(),
-            to.prefix,
-        ))
+            to.prefix
+        );
+        advise(ctx, scope, &store, outcome.unread_after.is_some())
     }
+}
+
+fn name_of(scope: Scope) -> String {
+    match scope {
+        Scope::Everything => "everything".to_owned(),
+        Scope::Tenant(tenant) => tenant.to_string(),
+    }
+}
+
+/// Says what to do with the store that these settings name.
+fn advise(ctx: &Context, scope: Scope, store: &str, unread: bool) -> Result<(), Failure> {
+    if unread {
+        ctx.console.note("\nKeys that were destroyed after that moment may be back (unread_after): delete and erase again.")?;
+    }
+    let next = match scope {
+        Scope::Everything => format!("set {store}, start the nodes, then aesp backup now"),
+        Scope::Tenant(tenant) => {
+            format!("with {store}: aesp store export --tenant {tenant}; see docs/backup.md")
+        }
+    };
+    ctx.console.note(&format!(
+        "\nEverybody logs in again. API keys and passwords are as they were at that moment: revoke again what was revoked since.\n\
+         Next:  {next}",
+    ))
 }
 
 fn per_second(bytes: u64, took: Duration) -> u64 {

@@ -7,6 +7,8 @@
 
 mod backup;
 mod blobstore;
+mod restore;
+mod restore_faults;
 mod store;
 mod tls;
 mod topologies;

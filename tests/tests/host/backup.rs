@@ -456,6 +456,26 @@ async fn a_store_whose_old_events_lie_in_the_audit_archive_is_restored() {
 }
 
 #[tokio::test]
+async fn one_tenant_is_restored_and_serves_again() {
+    let archive = tempfile::tempdir().unwrap();
+    let target = format!("file://{}", archive.path().display());
+    let options = aesp_tests::HostOptions { set: settings(archive.path()), ..Default::default() };
+    let old = World::with(options).await.unwrap();
+    aesp_tests::platform::create_tenant(&old.administrator, "other").await.unwrap();
+    json_of(aesp(&old.host, &target, &["backup", "now", "--wait", "25"])).await.unwrap();
+    shipped(&old.host, moment().await).await;
+    let into = old.host.folder().join("restored").display().to_string();
+    let restore = ["restore", "--at", "latest", "--tenant", old.acme.id(), "--into", &into];
+    let restored = json_of(aesp(&old.host, &target, &restore)).await.unwrap();
+    assert_eq!(restored["tenants"], 2, "it and the platform: {restored}");
+
+    let mut at_copy = old.host.command();
+    at_copy.env("AESP_STORE__PATH", format!("lmdb:{into}"));
+    let mut new = Host::start().await.unwrap();
+    old.move_acme(at_copy, &mut new).await.unwrap();
+}
+
+#[tokio::test]
 async fn a_node_without_backups_says_so() {
     let world = World::new().await.unwrap();
     for arguments in

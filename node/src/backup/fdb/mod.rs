@@ -4,8 +4,10 @@ mod agents;
 mod duty;
 mod live;
 mod place;
+mod pour;
 mod report;
 mod restore;
+mod shredded;
 mod times;
 mod tools;
 

@@ -1,17 +1,12 @@
-use std::{
-    ffi::{OsStr, OsString},
-    path::PathBuf,
-    sync::Arc,
-    time::Duration,
-};
+use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use aesp_backup::{
-    Point,
+    Point, Scope,
     rebirth::{self, Descent, Reborn, rebirth},
 };
 use aesp_proto::{Clock, Entropy, TenantId, Timestamp, chain};
 use aesp_storage::{
-    Commit, Engine, FdbEngine, KeyProvider, Kind, MAX_KEY_BYTES, Mutation, Range, Store, row_key,
+    Commit, Engine, FdbEngine, KeyProvider, Kind, MAX_KEY_BYTES, Mutation, Range, Store, Transaction, row_key,
 };
 use tokio::time::Instant;
 
@@ -23,13 +18,13 @@ use super::{
         restore::Step,
     },
     agents::Agents,
-    place::{Container, FdbPlace, range, space},
+    place::{Container, FdbPlace},
+    pour::{abort, pour},
+    shredded::Shredded,
     times::{self, Times},
 };
 use crate::{Config, config::Fdb};
 
-/// As long as nobody waits for a restore.
-const RESTORED_WITHIN: Duration = Duration::from_secs(7 * 86_400);
 /// Agents that restore, where the section has none run.
 const LEAST_AGENTS: u32 = 1;
 /// Rows that are counted at once.
@@ -53,9 +48,16 @@ pub(crate) struct FdbOutcome {
     pub(crate) time: Timestamp,
     pub(crate) rows: u64,
     pub(crate) bytes: u64,
+    /// The tenants whose keys were destroyed after the point, and were not brought back.
+    pub(crate) destroyed: Vec<TenantId>,
+    /// What after the point could not be read, so that keys destroyed there could not be found.
+    pub(crate) unread_after: Option<String>,
     pub(crate) reborn: Reborn,
     pub(crate) logs: Logs,
 }
+
+/// A backup, and a version that it holds.
+type Moment = (Container, u64);
 
 /// A store at its destination.
 struct Opened {
@@ -63,14 +65,14 @@ struct Opened {
     store: Store,
 }
 
-/// Has FoundationDB restore a store, gives it its new life and verifies its audit logs. Nodes are kept away until then.
+/// Has FoundationDB restore a store, verifies its audit logs and gives it its new life. Nodes are kept away until then.
 ///
 /// # Errors
 /// [`Error::PrefixInUse`], [`Error::NoBackup`], [`Error::Beyond`], those of FoundationDB's programs, or what is wrong with what
-/// was restored, which then stays there for an investigation.
+/// was restored. A store whose audit log does not verify stays for an investigation; of all other failures nothing is left.
 pub(crate) async fn restore(
     config: &Config,
-    at: Point,
+    wanted: (Point, Scope),
     to: &Destination,
     provider: Arc<dyn KeyProvider>,
     clock: Arc<dyn Clock>,
@@ -78,29 +80,56 @@ pub(crate) async fn restore(
     told: &mut (dyn FnMut(Step) + Send),
 ) -> Result<FdbOutcome, Error> {
     let place = FdbPlace::of(config)?;
-    let fdb = &config.store.fdb;
-    let opened = open(fdb, to, Arc::clone(&provider), &clock, entropy).await?;
-    if !is_empty(&*opened.engine).await? {
+    let opened = open(&config.store.fdb, to, Arc::clone(&provider), &clock, entropy).await?;
+    logs::attach_shelf(&opened.store, config.audit.archive.as_ref())?;
+    if !opened.store.run(|tx| Box::pin(claim(tx))).await? {
         return Err(in_use(to));
     }
+    let made = Box::pin(make(config, &place, wanted, to, &opened, (&provider, &clock, entropy), told)).await;
+    let stays = matches!(made, Ok(_) | Err(Error::Log { .. }));
+    if !stays && let Err(error) = clear_all(&*opened.engine).await {
+        tracing::warn!(error = %chain(&error), "what a failed restore wrote is still there");
+    }
+    made
+}
+
+async fn make(
+    config: &Config,
+    place: &FdbPlace,
+    (at, scope): (Point, Scope),
+    to: &Destination,
+    opened: &Opened,
+    (provider, clock, entropy): (&Arc<dyn KeyProvider>, &Arc<dyn Clock>, &Entropy),
+    told: &mut (dyn FnMut(Step) + Send),
+) -> Result<FdbOutcome, Error> {
+    let fdb = &config.store.fdb;
     let count = config.backup.as_ref().map_or(0, |section| section.fdb.agents).max(LEAST_AGENTS);
     let _agents = Agents::start(&place.tools, &to.cluster_file, count)?;
-    let (container, version) = find(&place, fdb, at, to, (&provider, &clock, entropy)).await?;
-    keep_away(&opened).await?;
-    // The row that keeps nodes away is not the backup's but the one that stands there now.
-    let life = rebirth::life_key();
-    let (from, end) = space(&place.prefix);
-    let (kept, behind) = ([from.as_slice(), &life].concat(), [from.as_slice(), &life, &[0]].concat());
-    pour(&place, &container, version, &[(&from, &kept), (&behind, &end)], to).await?;
+    let (point, ends) = find(place, fdb, at, to, (provider, clock, entropy)).await?;
+    let (mut shredded, mut unread_after) = (Shredded::default(), None);
+    for end in ends {
+        // A store of its own, so that none of its keys is remembered.
+        let later = open(fdb, to, Arc::clone(provider), clock, entropy).await?;
+        let learnt = async {
+            load(place, &end, scope, to, &later).await?;
+            Ok::<_, Error>(shredded.learn(&later.store).await?)
+        };
+        match learnt.await {
+            Ok(()) => {}
+            Err(Error::Store(error)) if error.is_retryable() => return Err(error.into()),
+            // An end that can't be read is why earlier points are restored.
+            Err(error) => unread_after = Some(chain(&error)),
+        }
+    }
+    load(place, &point, scope, to, opened).await?;
 
-    let Opened { engine, store } = opened;
-    logs::attach_shelf(&store, config.audit.archive.as_ref())?;
-    store.initialise().await?;
+    let ((container, version), Opened { engine, store }) = (point, opened);
+    let destroyed = shredded.remove_from(store).await?;
     let cluster = store.run(|tx| Box::pin(aesp_cluster::stored_id(tx))).await?.unwrap_or_default();
-    let time = times::load(&store).await?.time_of(version).unwrap_or(Timestamp(0));
+    let time = times::load(store).await?.time_of(version).unwrap_or(Timestamp(0));
     // Versions of another cluster mean nothing here.
     let (first, last) = times::keys();
-    clear(&*engine, first, last).await?;
+    clear(&**engine, first, last).await?;
     let descent = Descent {
         cause: "restore",
         life: format!("{cluster}/{}/{version}", container.name),
@@ -108,10 +137,22 @@ pub(crate) async fn restore(
         version,
         time,
     };
-    let reborn = rebirth(&store, Arc::clone(&clock), entropy, &descent, Duration::ZERO).await?;
-    let logs = logs::check(&store, &*clock, &mut |logs| told(Step::Verifying(logs))).await?;
-    let (rows, bytes) = count_rows(&*engine).await?;
-    Ok(FdbOutcome { cluster, backup: container.name, version, time, rows, bytes, reborn, logs })
+    let logs = logs::check(store, &**clock, &mut |logs| told(Step::Verifying(logs))).await?;
+    let (rows, bytes) = count_rows(&**engine).await?;
+    // Last: it lets nodes start, and a failure after it would remove a store that serves.
+    let reborn = rebirth(store, Arc::clone(clock), entropy, &descent, Duration::ZERO).await?;
+    Ok(FdbOutcome {
+        cluster,
+        backup: container.name,
+        version,
+        time,
+        rows,
+        bytes,
+        destroyed,
+        unread_after,
+        reborn,
+        logs,
+    })
 }
 
 /// Restores the end of the backup into the cluster that the section names for drills, checks it, and removes it.
@@ -141,10 +182,12 @@ async fn attempt(
     let section = config.backup.as_ref().ok_or(Error::Unconfigured)?;
     let cluster_file = section.fdb.drill_cluster.clone().ok_or(Error::NoDrillCluster)?;
     let to = Destination { cluster_file, prefix: DRILL_PREFIX.into() };
+    // A drill that was cut off has left the cluster locked, and rows in it.
+    abort(&FdbPlace::of(config)?, &to).await;
     let engine = engine(&config.store.fdb, &to).await?;
-    // What a drill that was cut off has left.
     clear_all(&engine).await?;
-    let restored = restore(config, Point::Latest, &to, provider, clock, entropy, told).await;
+    let restored =
+        restore(config, (Point::Latest, Scope::Everything), &to, provider, clock, entropy, told).await;
     let cleared = clear_all(&engine).await;
     let restored = restored?;
     cleared.map(|()| restored)
@@ -178,10 +221,6 @@ fn everything() -> Range {
     Range::new(Vec::new(), vec![u8::MAX; MAX_KEY_BYTES + 1])
 }
 
-async fn is_empty(engine: &dyn Engine) -> Result<bool, Error> {
-    Ok(engine.snapshot().await?.range(&everything().limit(1)).await?.is_empty())
-}
-
 /// Removes what lies between two keys, and leaves no name of a transaction as a store would.
 async fn clear(engine: &dyn Engine, start: Vec<u8>, end: Vec<u8>) -> Result<(), Error> {
     let mutations = vec![Mutation::ClearRange { start, end }];
@@ -189,11 +228,50 @@ async fn clear(engine: &dyn Engine, start: Vec<u8>, end: Vec<u8>) -> Result<(), 
     Ok(())
 }
 
-/// Keeps nodes away from what is not a whole store yet. Nothing else may be there when FoundationDB begins.
-async fn keep_away(opened: &Opened) -> Result<(), Error> {
-    opened.store.run(|tx| Box::pin(rebirth::keep_away(tx, "restore"))).await?;
-    let requests = Range::prefix(&row_key(TenantId::PLATFORM, Kind::REQUEST, &[]));
-    clear(&*opened.engine, requests.start, requests.end).await
+/// Keeps nodes and other restores away from a prefix, and tells whether it was empty; if not, nothing is changed.
+async fn claim(tx: &Transaction) -> Result<bool, aesp_storage::Error> {
+    let empty = tx.range_raw(Range::new([0], everything().end).limit(1)).await?.is_empty();
+    if empty {
+        rebirth::keep_away(tx, "restore").await?;
+    }
+    Ok(empty)
+}
+
+/// Returns the keys that are restored. The row that keeps nodes away is not the backup's but the one that stands there now.
+fn ranges(scope: Scope) -> Vec<Range> {
+    let around_life = |keys: Range| {
+        let life = rebirth::life_key();
+        let behind = [life.as_slice(), &[0]].concat();
+        vec![Range::new(keys.start, life), Range::new(behind, keys.end)]
+    };
+    let Scope::Tenant(tenant) = scope else { return around_life(everything()) };
+    let mut ranges = around_life(Range::prefix(TenantId::PLATFORM.as_bytes()));
+    if tenant != TenantId::PLATFORM {
+        ranges.push(Range::prefix(tenant.as_bytes()));
+    }
+    ranges
+}
+
+/// Puts the store of a version in the place of what the claimed destination holds.
+async fn load(
+    place: &FdbPlace,
+    (container, version): &Moment,
+    scope: Scope,
+    to: &Destination,
+    opened: &Opened,
+) -> Result<(), Error> {
+    // FoundationDB restores only to where nothing is.
+    for keys in ranges(Scope::Everything) {
+        clear(&*opened.engine, keys.start, keys.end).await?;
+    }
+    pour(place, container, *version, &ranges(scope), to).await?;
+    // An emptied file is none of FoundationDB's errors, and what is empty would be initialised as a new store.
+    let keys = row_key(TenantId::PLATFORM, Kind::TENANT_KEYS, &[]);
+    if opened.engine.snapshot().await?.get(&keys).await?.is_none() {
+        let what = format!("it holds no store at version {version}");
+        return Err(Error::Damaged { backup: container.name.clone(), what });
+    }
+    Ok(opened.store.initialise().await?)
 }
 
 async fn clear_all(engine: &dyn Engine) -> Result<(), Error> {
@@ -201,14 +279,14 @@ async fn clear_all(engine: &dyn Engine) -> Result<(), Error> {
     clear(engine, all.start, all.end).await
 }
 
-/// Finds the backup and the version that a point means.
+/// Finds the backup and the version that a point means, and the ends of backups that come after it.
 async fn find(
     place: &FdbPlace,
     fdb: &Fdb,
     at: Point,
     to: &Destination,
     opens: (&Arc<dyn KeyProvider>, &Arc<dyn Clock>, &Entropy),
-) -> Result<(Container, u64), Error> {
+) -> Result<(Moment, Vec<Moment>), Error> {
     let mut held = Vec::new();
     for container in place.containers().await?.into_iter().rev() {
         if let Some(range) = place.describe(&container).await?.range() {
@@ -219,7 +297,7 @@ async fn find(
         return Err(Error::NoBackup(place.target.clone()));
     };
     let version = match at {
-        Point::Latest => return Ok((newest, last)),
+        Point::Latest => return Ok(((newest, last), Vec::new())),
         Point::Version(version) => version.0,
         Point::Time(time) => {
             let times = match times_of_source(place, fdb, opens).await {
@@ -233,7 +311,10 @@ async fn find(
     let found = held.iter().find(|(_, (first, last))| (*first..=*last).contains(&version)).cloned();
     let versions = || held.iter().rev().map(|(_, range)| *range).collect();
     let (container, _) = found.ok_or_else(|| Error::Beyond { version, held: versions() })?;
-    Ok((container, version))
+    let point = (container, version);
+    let ends = held.into_iter().map(|(container, (_, last))| (container, last));
+    let later = ends.filter(|end| *end > point).collect();
+    Ok((point, later))
 }
 
 /// Asks the store that the backup is of when its versions were, if it is still there.
@@ -254,7 +335,7 @@ async fn times_of_source(
     (times != Times::default()).then_some(times)
 }
 
-/// Restores the part of a backup that says when its versions were, reads it and removes it.
+/// Restores the part of a backup that says when its versions were, and reads it.
 async fn times_of_backup(
     place: &FdbPlace,
     container: &Container,
@@ -262,51 +343,10 @@ async fn times_of_backup(
     fdb: &Fdb,
     to: &Destination,
 ) -> Result<Times, Error> {
-    let (from, _) = space(&place.prefix);
     let (first, last) = times::keys();
-    let (first, last) = ([from.as_slice(), &first].concat(), [from.as_slice(), &last].concat());
-    pour(place, container, version, &[(&first, &last)], to).await?;
+    pour(place, container, version, &[Range::new(first, last)], to).await?;
     let engine = engine(fdb, to).await?;
-    let times = times::load_raw(&engine).await;
-    clear_all(&engine).await?;
-    Ok(times?)
-}
-
-/// Has FoundationDB restore some ranges of keys to a version.
-async fn pour(
-    place: &FdbPlace,
-    container: &Container,
-    version: u64,
-    ranges: &[(&[u8], &[u8])],
-    to: &Destination,
-) -> Result<(), Error> {
-    let tag = format!("aesp-{}", to.prefix);
-    let at = |verb: &str| -> Vec<OsString> {
-        let cluster = to.cluster_file.clone().into_os_string();
-        vec![verb.into(), "--dest-cluster-file".into(), cluster, "-t".into(), tag.clone().into()]
-    };
-    let mut start = at("start");
-    start.extend(["-w", "-r", &container.url, "-v", &version.to_string()].map(OsString::from));
-    for range in ranges {
-        start.extend(["-k".into(), OsString::from(self::range(*range))]);
-    }
-    if to.prefix != place.prefix {
-        // Without the zero behind them: so both ends of a range begin with it.
-        let (old, new) = (place.prefix.as_bytes(), to.prefix.as_bytes());
-        let (old, new) = (super::place::argument(old), super::place::argument(new));
-        start.extend(["--remove-prefix", &old, "--add-prefix", &new].map(OsString::from));
-    }
-    let poured = place.tools.restore(start, RESTORED_WITHIN).await;
-    if poured.is_err() {
-        // So that the cluster does not stay locked; that it can't be aborted either is not what went wrong.
-        drop(
-            place
-                .tools
-                .restore::<&OsStr>(at("abort").iter().map(AsRef::as_ref), super::tools::LOOKED_WITHIN)
-                .await,
-        );
-    }
-    poured.map(drop)
+    Ok(times::load_raw(&engine).await?)
 }
 
 /// Counts rows and their bytes.
