@@ -37,7 +37,8 @@ pub fn load(sources: &Sources) -> Result<Config, Error> {
     let loaded = Loaded::read(sources)?;
     let mut figment = Figment::new().merge(Toml::string(&loaded.text));
     for (path, _, text) in &loaded.overrides {
-        figment = figment.merge(Serialized::default(&path.join("."), typed(path, text)));
+        let key = path.join(".");
+        figment = figment.merge(Serialized::default(&key, typed(&key, text)));
     }
     let config: Config = figment.extract().map_err(|error| loaded.explain(&error, &figment))?;
     validate(config, &loaded)
@@ -122,7 +123,7 @@ impl Loaded {
 }
 
 /// Gives the text of a variable or flag the type that its key has.
-fn typed(path: &[String], text: &str) -> Value {
+pub(crate) fn typed(key: &str, text: &str) -> Value {
     // A section that may be absent has types, too.
     let backup = Some(Backup::default());
     let keys = Keys {
@@ -136,7 +137,7 @@ fn typed(path: &[String], text: &str) -> Value {
     let pki = aesp_pki::Config { vault, ..Default::default() };
     let full = Config { cluster: Some(Cluster::default()), backup, keys, audit, pki, ..Config::default() };
     let template = Figment::from(Serialized::defaults(full));
-    match template.find_value(&path.join(".")) {
+    match template.find_value(key) {
         Ok(Value::Num(..)) => text.trim().parse::<i64>().map_or_else(|_| text.into(), Value::from),
         Ok(Value::Array(..)) => {
             text.split(',').map(str::trim).filter(|item| !item.is_empty()).collect::<Vec<_>>().into()

@@ -33,6 +33,7 @@ pub use default::DEFAULT_FILE;
 pub use error::Error;
 pub use fdb::Fdb;
 pub use keys::{Keys, KeysProvider};
+pub(crate) use load::typed;
 pub use load::{Sources, load};
 pub use mcp::Mcp;
 pub use model::{Config, Engine, Limits, Listen, Log, LogFormat, Node, Store, Tls, Tokens};

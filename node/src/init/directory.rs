@@ -117,7 +117,7 @@ async fn fill(
     Box::pin(first_administrator(&config::load(&sources)?)).await
 }
 
-/// Sets a key to a text, or to a number where there is one.
+/// Sets a key to a value of its type.
 fn assign(table: &mut toml::Table, key: &str, value: &str) -> anyhow::Result<()> {
     let (section, name) =
         key.rsplit_once('.').context("a key is SECTION.KEY, for example store.fdb.prefix")?;
@@ -126,10 +126,7 @@ fn assign(table: &mut toml::Table, key: &str, value: &str) -> anyhow::Result<()>
         let inner = table.entry(part).or_insert_with(|| toml::Value::Table(toml::Table::new()));
         table = inner.as_table_mut().with_context(|| format!("{part} of {key} is no section"))?;
     }
-    let value = match table.get(name) {
-        Some(toml::Value::Integer(_)) => value.parse().map(toml::Value::Integer)?,
-        _ => toml::Value::String(value.to_owned()),
-    };
+    let value = toml::Value::try_from(config::typed(key, value))?;
     table.insert(name.to_owned(), value);
     Ok(())
 }

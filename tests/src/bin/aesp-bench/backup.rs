@@ -116,18 +116,16 @@ struct Stage {
 impl Stage {
     async fn start(fdb: bool) -> anyhow::Result<Self> {
         let archive = tempfile::tempdir()?;
-        let mut init = vec![format!("backup.target=file://{}", archive.path().display())];
-        let set = vec!["backup.drill_hours=0".into()];
+        let mut init =
+            vec![format!("backup.target=file://{}", archive.path().display()), "backup.drill_hours=0".into()];
         let cluster = if fdb { Some(FdbCluster::single().await?) } else { None };
         if let Some(cluster) = &cluster {
             init.push(format!("store.path=fdb:{}", cluster.file().display()));
             init.push(format!("backup.fdb.programs={}", cluster.programs().display()));
             init.push(format!("backup.fdb.agent={}", cluster.programs().join("backup_agent").display()));
-            // `aesp init` asks for one; the node makes no drills.
-            init.push("backup.fdb.drill_cluster=unused.cluster".into());
             init.extend(FdbCluster::library().map(|path| format!("store.fdb.library={}", path.display())));
         }
-        let world = Box::pin(World::with(HostOptions { init, set })).await?;
+        let world = Box::pin(World::with(HostOptions { init, ..Default::default() })).await?;
         let runtime = world.runtime()?.concurrency(4_096);
         let worker = Worker::start(runtime.tool("echo", async |_, args| Ok(args))).await?;
         let session = world.session().await?;
