@@ -28,6 +28,7 @@ mod rewrap;
 mod rights;
 mod row;
 mod runner;
+mod scrub;
 mod seal;
 mod store;
 mod tenant_keys;

@@ -41,7 +41,7 @@ const STEP_ROWS: usize = 500;
 const STEP_BYTES: usize = 500_000;
 
 /// What lies under a tenant and is never sealed under its data key.
-const NEVER_SEALED: [Kind; 16] = [
+const NEVER_SEALED: [Kind; 20] = [
     Kind::REQUEST,
     Kind::SHARD,
     Kind::TENANT_KEYS,
@@ -58,6 +58,10 @@ const NEVER_SEALED: [Kind; 16] = [
     Kind::LOG_BUNDLE,
     Kind::LOG_CHECKPOINT,
     Kind::LOG_LEAF,
+    Kind::PLATFORM_LOG_NEWS,
+    Kind::PLATFORM_LOG_TILE,
+    Kind::PLATFORM_LOG_ENTRY,
+    Kind::PLATFORM_LOG_HEAD,
 ];
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
@@ -188,6 +192,6 @@ impl Transaction {
     }
 }
 
-fn never_sealed(key: &[u8]) -> Option<Kind> {
+pub(crate) fn never_sealed(key: &[u8]) -> Option<Kind> {
     NEVER_SEALED.into_iter().find(|kind| key.get(16..PREFIX_BYTES) == Some(&kind.to_bytes()[..]))
 }

@@ -106,6 +106,14 @@ pub(crate) enum Error {
         /// What was found.
         what: String,
     },
+    /// Prefer another copy; what was restored can serve without these rows.
+    #[error("the backup {backup} was restored, but {rows} of its sealed rows are altered")]
+    Altered {
+        /// Which one.
+        backup: String,
+        /// How many don't open.
+        rows: u64,
+    },
     /// Look at the agents and the object store.
     #[error("the restore was given up after {seconds} s without progress; FoundationDB's last error: {last}")]
     Stalled {
@@ -174,9 +182,11 @@ impl Error {
             Self::Tool { .. } | Self::Silent { .. } | Self::Answer { .. } | Self::Stalled { .. } => {
                 ErrorCode::ServiceUnavailable
             }
-            Self::Folder { .. } | Self::Log { .. } | Self::Damaged { .. } | Self::Crashed(_) => {
-                ErrorCode::InternalError
-            }
+            Self::Folder { .. }
+            | Self::Log { .. }
+            | Self::Damaged { .. }
+            | Self::Altered { .. }
+            | Self::Crashed(_) => ErrorCode::InternalError,
             Self::Archive(error) => error.code(),
             Self::Rebirth(error) => error.code(),
             Self::Store(error) => error.code(),
@@ -212,6 +222,9 @@ impl Error {
             Self::NoBackup(_) => "check backup.target; the first snapshot of a large store takes its time",
             Self::Damaged { .. } => {
                 "restore an earlier point (aesp backup list), or from another copy of the backup"
+            }
+            Self::Altered { .. } => {
+                "restore another point or copy; if there is none, nodes can start on this one and refuse what needs these rows"
             }
             Self::Stalled { .. } => {
                 "see that the agents reach backup.target and the cluster has room, then restore again"

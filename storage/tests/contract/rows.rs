@@ -127,6 +127,8 @@ pub(crate) async fn sealed_rows_are_bound_to_their_place(store: Fixture) {
         Box::pin(async move {
             let value = tx.get_raw(from).await?.unwrap();
             assert!(!value.windows(13).any(|part| part == b"administrator"), "sealed");
+            assert!(!tx.is_altered(from, value.clone()).await?);
+            assert!(tx.is_altered(to, value.clone()).await?);
             tx.set_raw(to, &value)
         })
     });

@@ -5,8 +5,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use aesp_proto::{Clock, SystemClock};
-use aesp_storage::{FdbOptions, FileKeyProvider, Store};
+use aesp_proto::{Clock, SystemClock, TenantId};
+use aesp_storage::{FdbOptions, FileKeyProvider, Kind, Store, row_key};
 use aesp_tests::{FdbCluster, HostOptions, Site, World, balanced, platform, scrape, until};
 use anyhow::ensure;
 use tokio::process::Command;
@@ -46,6 +46,16 @@ async fn refused_with(files: &[Written], damage: Damage, command: Command) -> St
         fs::write(path, bytes).unwrap();
     }
     said
+}
+
+/// Changes the keys of the platform's principals, to which their seals are bound.
+fn misplace(bytes: &mut [u8]) {
+    let start = [b"aesp\0".as_slice(), &row_key(TenantId::PLATFORM, Kind::PRINCIPAL, &[])].concat();
+    for at in 0..bytes.len().saturating_sub(start.len() + 8) {
+        if bytes[at..].starts_with(&start) {
+            bytes[at + start.len() + 8] ^= 1;
+        }
+    }
 }
 
 /// Changes the action of audit events, and leaves the form of the file as it is.
@@ -92,7 +102,11 @@ async fn bad_input_is_refused_and_leaves_no_cluster_locked() {
         assert_eq!(rows(&scratch, "copy", &[]).await, 0, "{expected}");
     }
 
-    let said = refused_with(&[snapshot, log].concat(), |bytes| forge(bytes), latest("forged")).await;
+    let all = [snapshot, log].concat();
+    let said = refused_with(&all, |bytes| misplace(bytes), latest("altered")).await;
+    assert!(said.contains("sealed rows are altered"), "{said}");
+
+    let said = refused_with(&all, |bytes| forge(bytes), latest("forged")).await;
     assert!(said.contains("does not verify"), "{said}");
     let key = FileKeyProvider::open(&host.folder().join("data/master.key")).unwrap();
     let forged = FdbOptions { prefix: "forged".into(), ..options(&scratch.file(), None) };
@@ -143,6 +157,6 @@ async fn the_node_that_leads_the_backup_is_killed_and_the_other_goes_on() {
     let backup = restored["backup_id"].as_str().unwrap();
     let first = before["backups"][0]["backup_id"].as_str().unwrap();
     assert!(first.starts_with(backup), "the same backup goes on: {before} {restored}");
-    let later: aesp_proto::TenantId = later.id().parse().unwrap();
+    let later: TenantId = later.id().parse().unwrap();
     assert!(rows(&scratch, "copy", later.as_bytes()).await > 0);
 }

@@ -1,6 +1,7 @@
 //! FoundationDB's own continuous backup, driven: `fdbbackup` and `fdbrestore` do it, agents carry it out.
 
 mod agents;
+mod census;
 mod duty;
 mod live;
 mod place;

@@ -18,6 +18,7 @@ use super::{
         restore::Step,
     },
     agents::Agents,
+    census::Census,
     place::{Container, FdbPlace},
     pour::{abort, pour},
     shredded::Shredded,
@@ -27,8 +28,6 @@ use crate::{Config, config::Fdb};
 
 /// Agents that restore, where the section has none run.
 const LEAST_AGENTS: u32 = 1;
-/// Rows that are counted at once.
-const COUNTED_AT_ONCE: usize = 5_000;
 
 /// Where a store is restored to.
 #[derive(Clone, Debug)]
@@ -69,7 +68,8 @@ struct Opened {
 ///
 /// # Errors
 /// [`Error::PrefixInUse`], [`Error::NoBackup`], [`Error::Beyond`], those of FoundationDB's programs, or what is wrong with what
-/// was restored. A store whose audit log does not verify stays for an investigation; of all other failures nothing is left.
+/// was restored. A store whose audit log does not verify stays for an investigation, and one with altered rows can serve: they
+/// may have been so in every backup. Of all other failures nothing is left.
 pub(crate) async fn restore(
     config: &Config,
     wanted: (Point, Scope),
@@ -86,7 +86,7 @@ pub(crate) async fn restore(
         return Err(in_use(to));
     }
     let made = Box::pin(make(config, &place, wanted, to, &opened, (&provider, &clock, entropy), told)).await;
-    let stays = matches!(made, Ok(_) | Err(Error::Log { .. }));
+    let stays = matches!(made, Ok(_) | Err(Error::Log { .. } | Error::Altered { .. }));
     if !stays && let Err(error) = clear_all(&*opened.engine).await {
         tracing::warn!(error = %chain(&error), "what a failed restore wrote is still there");
     }
@@ -138,9 +138,12 @@ async fn make(
         time,
     };
     let logs = logs::check(store, &**clock, &mut |logs| told(Step::Verifying(logs))).await?;
-    let (rows, bytes) = count_rows(&**engine).await?;
+    let Census { rows, bytes, altered } = Census::of(store).await?;
     // Last: it lets nodes start, and a failure after it would remove a store that serves.
     let reborn = rebirth(store, Arc::clone(clock), entropy, &descent, Duration::ZERO).await?;
+    if altered > 0 {
+        return Err(Error::Altered { backup: container.name, rows: altered });
+    }
     Ok(FdbOutcome {
         cluster,
         backup: container.name,
@@ -217,7 +220,7 @@ fn in_use(to: &Destination) -> Error {
     Error::PrefixInUse { cluster_file: to.cluster_file.clone(), prefix: to.prefix.clone() }
 }
 
-fn everything() -> Range {
+pub(super) fn everything() -> Range {
     Range::new(Vec::new(), vec![u8::MAX; MAX_KEY_BYTES + 1])
 }
 
@@ -347,18 +350,4 @@ async fn times_of_backup(
     pour(place, container, version, &[Range::new(first, last)], to).await?;
     let engine = engine(fdb, to).await?;
     Ok(times::load_raw(&engine).await?)
-}
-
-/// Counts rows and their bytes.
-async fn count_rows(engine: &dyn Engine) -> Result<(u64, u64), Error> {
-    let (mut rows, mut bytes, mut range) = (0, 0, everything());
-    loop {
-        let page = engine.snapshot().await?.range(&range.clone().limit(COUNTED_AT_ONCE)).await?;
-        rows += page.len() as u64;
-        bytes += page.iter().map(|(key, value)| (key.len() + value.len()) as u64).sum::<u64>();
-        let Some((last, _)) = page.last().filter(|_| page.len() == COUNTED_AT_ONCE) else {
-            return Ok((rows, bytes));
-        };
-        range.start = [last, &[0][..]].concat();
-    }
 }
