@@ -12,6 +12,7 @@ use aesp_proto::{
 };
 use aesp_search::{GroupBy, Question};
 use aesp_session::{Origin, Scope};
+use futures::future::try_join_all;
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
@@ -26,6 +27,8 @@ const ORPHANS: Duration = Duration::from_secs(60);
 const TENANTS: usize = 256;
 /// Parts of a count that one look adds up.
 const PARTS: usize = 200;
+/// Accounts of one transaction: each takes several reads, and a transaction has five seconds.
+const ACCOUNTS: usize = 200;
 pub(crate) const DAY: Duration = Duration::from_secs(24 * 3_600);
 const ADMINISTRATOR: &str = "tenant-admin";
 
@@ -93,21 +96,21 @@ pub(crate) async fn unused(
         one.kind == PrincipalType::ServiceAccount && (one.is_active() || one.unused_since.is_some())
     };
     let accounts: Vec<_> = view.identity.principals().filter(is_program).cloned().collect();
-    let ids: Vec<_> = accounts.iter().map(|one| one.id).collect();
-    let read = context.store.run(move |tx| {
-        let ids = ids.clone();
-        Box::pin(async move {
-            let mut found = Vec::with_capacity(ids.len());
-            for id in ids {
-                let used = aesp_identity::last_use(tx, tenant, id).await?;
-                found.push((used, aesp_identity::care_of(tx, tenant, id).await?));
-            }
-            Ok::<_, Error>(found)
-        })
-    });
     let start = now.0.saturating_sub(i64::try_from(time.as_millis()).unwrap_or(i64::MAX));
     let active = active_since(context, tenant, Timestamp(start)).await?;
-    let known = accounts.into_iter().zip(read.await?).map(|(account, (used, care))| {
+    let mut read = Vec::with_capacity(accounts.len());
+    for some in accounts.chunks(ACCOUNTS) {
+        let ids: Vec<_> = some.iter().map(|one| one.id).collect();
+        let found = context.store.run(move |tx| {
+            let reads = ids.iter().copied().map(|id| async move {
+                let used = aesp_identity::last_use(tx, tenant, id).await?;
+                Ok::<_, Error>((used, aesp_identity::care_of(tx, tenant, id).await?))
+            });
+            Box::pin(try_join_all(reads))
+        });
+        read.extend(found.await?);
+    }
+    let known = accounts.into_iter().zip(read).map(|(account, (used, care))| {
         let since = account.created_at.max(used.unwrap_or_default()).max(care.enabled_at.unwrap_or_default());
         Unused { account, since, care }
     });
@@ -199,9 +202,21 @@ pub(crate) async fn disable_unused(
             && !one.care.exempt.as_ref().is_some_and(|exempt| exempt.holds(now))
     });
     let found: Vec<_> = found.map(|one| (one.account.id, one.since)).collect();
-    if found.is_empty() {
-        return Ok(0);
+    let mut disabled = 0;
+    for some in found.chunks(ACCOUNTS) {
+        disabled += disable_these(context, tenant, fence, some.to_vec(), now).await?;
     }
+    Ok(disabled)
+}
+
+/// Disables accounts, each with the time since which it is unused, in one commit.
+async fn disable_these(
+    context: &Context,
+    tenant: TenantId,
+    fence: Fence,
+    found: Vec<(PrincipalId, Timestamp)>,
+    now: Timestamp,
+) -> Result<usize, Error> {
     let entropy = context.entropy.clone();
     let disabled = context.recorder.record_for(tenant, move |tx| {
         let (found, entropy) = (found.clone(), entropy.clone());

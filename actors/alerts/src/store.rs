@@ -6,6 +6,7 @@ use aesp_audit::Event;
 use aesp_cluster::Fence;
 use aesp_proto::{AlertId, TenantId, Timestamp};
 use aesp_storage::{Blind, Error as StoreError, Transaction};
+use futures::future::try_join_all;
 
 use crate::{
     Alert, Document, Error, Silence,
@@ -103,10 +104,9 @@ pub(crate) async fn load(
             }
         }
     }
-    for id in wanted {
-        if let Some(alert) = tx.get::<Alert>(tenant, &id).await? {
-            desk.alerts.insert(id, alert);
-        }
+    let reads: Vec<_> = wanted.iter().map(|id| tx.get::<Alert>(tenant, id)).collect();
+    for alert in try_join_all(reads).await?.into_iter().flatten() {
+        desk.alerts.insert(alert.id, alert);
     }
     let mut changes = Changes::default();
     for id in lost {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use aesp_catalog::Contract;
 use aesp_proto::{ApprovalId, PrincipalId, TenantId, Timestamp};
 use aesp_storage::{Kind, Scan, Transaction, encode};
+use futures::future::try_join_all;
 use serde_json::Value;
 
 use crate::{
@@ -285,11 +286,9 @@ pub async fn open_requests(
     limit: usize,
 ) -> Result<Vec<Approval>, Error> {
     let scan = Scan { after: after.map(|id| encode(&id)), limit, ..Scan::default() };
-    let mut found = Vec::new();
-    for (id, _) in tx.scan::<OpenRow>(tenant, scan).await? {
-        found.extend(tx.get::<Approval>(tenant, &id).await?);
-    }
-    Ok(found)
+    let open = tx.scan::<OpenRow>(tenant, scan).await?;
+    let reads: Vec<_> = open.iter().map(|(id, _)| tx.get::<Approval>(tenant, id)).collect();
+    Ok(try_join_all(reads).await?.into_iter().flatten().collect())
 }
 
 /// Returns up to `limit` requests that are wanted, the newest first, and where to go on.

@@ -14,6 +14,7 @@ use aesp_proto::{
     },
 };
 use aesp_storage::Transaction;
+use futures::future::try_join_all;
 use tonic::{Request, Response, Status};
 
 use super::{Context, agent::shows, enter, governed, lock_out, logins::SESSIONS_SHOWN};
@@ -82,10 +83,8 @@ impl Identity {
             let page = page.clone();
             Box::pin(async move {
                 let listed = aesp_identity::list(tx, tenant, kind, &page.cursor, super::limit(&page)).await?;
-                let mut principals = Vec::with_capacity(listed.principals.len());
-                for principal in &listed.principals {
-                    principals.push(wire(tx, tenant, principal).await?);
-                }
+                let reads: Vec<_> = listed.principals.iter().map(|one| wire(tx, tenant, one)).collect();
+                let principals = try_join_all(reads).await?;
                 Ok(ListPrincipalsResponse { principals, next_cursor: listed.next_cursor })
             })
         });

@@ -6,6 +6,7 @@ use aesp_proto::{TenantId, Timestamp, v1::AuditLeaf};
 use aesp_storage::{Range, Transaction};
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
+use futures::{StreamExt, stream};
 use prost::Message;
 
 use super::{Bundle, bundle, read::end};
@@ -18,6 +19,8 @@ use crate::{
 const COMMITS: usize = 2_000;
 /// Bytes of rows after which a bundle ends.
 const BYTES: usize = 8 << 20;
+/// Commits that are read at the same time.
+const AT_ONCE: usize = 8;
 
 /// A bundle that is to be written.
 #[derive(Clone, Debug)]
@@ -45,14 +48,20 @@ pub async fn pack(
     let shelved = end(tx, tenant).await?;
     let batches = Range::prefix(&rows::batches(tenant)).limit(COMMITS).snapshot(true);
     let batches = tx.range_raw(batches).await?;
-    let mut start = rows::events(tenant);
-    let (mut events, mut kept, mut bytes, mut last) = (Vec::new(), Vec::new(), 0, None);
-    let (mut first_at, mut last_at) = (None::<Timestamp>, None::<Timestamp>);
+    let (mut start, mut reads) = (rows::events(tenant), Vec::new());
     for batch in batches {
         let commit = rows::commit(&batch.0).ok_or(Error::Damaged("a batch has a bad key"))?;
         let stop = past_commit(rows::events(tenant), &commit);
         // With what lies between: it is no writer's, and stays where it is found.
-        let leaves = tx.range_raw(Range::new(start, stop.as_slice()).snapshot(true)).await?;
+        let range = Range::new(start, stop.as_slice()).snapshot(true);
+        reads.push(async move { (batch, commit, tx.range_raw(range).await) });
+        start = stop;
+    }
+    let mut reads = stream::iter(reads).buffered(AT_ONCE).boxed();
+    let (mut events, mut kept, mut bytes, mut last) = (Vec::new(), Vec::new(), 0, None);
+    let (mut first_at, mut last_at) = (None::<Timestamp>, None::<Timestamp>);
+    while let Some((batch, commit, leaves)) = reads.next().await {
+        let leaves = leaves?;
         let mut times = Vec::with_capacity(leaves.len());
         for (_, leaf) in &leaves {
             let leaf = AuditLeaf::decode(leaf.as_ref()).map_err(|_| Error::Damaged("an event"))?;
@@ -69,7 +78,6 @@ pub async fn pack(
         events.extend(leaves);
         kept.push(batch);
         last = Some(commit);
-        start = stop;
         if bytes >= BYTES {
             break;
         }

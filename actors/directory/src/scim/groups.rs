@@ -1,10 +1,11 @@
 use std::collections::BTreeSet;
 
 use aesp_scim::{Error as Refusal, Schema};
+use futures::future::{join, join_all};
 use serde_json::{Map, Value, json};
 
 use super::{
-    Change, GroupRow, NameRow, ScimId, UserRow,
+    Change, GroupRow, NameRow, ScimId, UserRow, source,
     users::{group_name, name_key},
 };
 use crate::Error;
@@ -57,6 +58,14 @@ impl Change<'_> {
         row.ok_or_else(|| Refusal::NotFound.into())
     }
 
+    /// Has the transaction remember a member's rows: thousands of round trips in turn would outlast it.
+    async fn read_ahead(&self, member: ScimId) {
+        let (source, id) = (source(), member.to_string());
+        let person = aesp_identity::find_person(self.tx, self.tenant, &source, &id);
+        // What fails here is reported when it is read again.
+        drop(join(self.user(member), person).await);
+    }
+
     /// Keeps a group, and brings everybody up to date who came, left, or is in a group that has another name.
     async fn keep_group(&mut self, id: ScimId, row: GroupRow, before: Option<GroupRow>) -> Result<(), Error> {
         if group_name(&row.resource).is_none() {
@@ -76,6 +85,8 @@ impl Change<'_> {
             return Err(Refusal::TooMany(why).into());
         }
         self.tx.put(self.tenant, &id.0, &row).await?;
+        let reads: Vec<_> = concerned.iter().map(|member| self.read_ahead(*member)).collect();
+        join_all(reads).await;
         for member in concerned {
             let Some(mut user) = self.tx.get::<UserRow>(self.tenant, &member.0).await? else {
                 return Err(Refusal::Value(format!("there is no user {member}")).into());

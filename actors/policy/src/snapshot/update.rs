@@ -7,6 +7,7 @@ use std::{
 
 use aesp_proto::{PrincipalId, Revision, TenantId, TokenId};
 use aesp_storage::{Blind, Changes, Transaction};
+use futures::future::try_join_all;
 use rpds::HashTrieMapSync;
 
 use super::{Parts, Snapshot, texts::Texts};
@@ -48,9 +49,11 @@ impl Update {
             assignments.entry(principal).or_default().extend(row);
         }
         if !changes.is_everything() {
-            for (principal, held) in &mut assignments {
-                *held = assignments_of(tx, tenant, *principal).await?;
-            }
+            // Side by side: a role that is deleted may have had thousands of holders.
+            let principals: Vec<PrincipalId> = assignments.keys().copied().collect();
+            let reads: Vec<_> = principals.iter().map(|one| assignments_of(tx, tenant, *one)).collect();
+            let held = try_join_all(reads).await?;
+            assignments.extend(principals.into_iter().zip(held));
         }
         // The platform's own rights are not within them, so that a wrong one can be mended.
         let rails = if tenant == TenantId::PLATFORM {

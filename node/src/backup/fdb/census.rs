@@ -27,7 +27,7 @@ impl Census {
     /// Returns where the next page starts, too.
     async fn with_page(mut self, tx: &Transaction, start: Vec<u8>) -> Result<(Self, Option<Vec<u8>>), Error> {
         let page = tx.range_raw(Range { start, ..everything() }.limit(ROWS_AT_ONCE).snapshot(true)).await?;
-        let next = page.get(ROWS_AT_ONCE - 1).map(|(last, _)| [last, &[0][..]].concat());
+        let next = page.get(ROWS_AT_ONCE - 1).map(|(last, _)| [&last[..], &[0]].concat());
         for (key, value) in page {
             self.rows += 1;
             self.bytes += (key.len() + value.len()) as u64;
