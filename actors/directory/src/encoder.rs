@@ -18,6 +18,7 @@ pub(crate) const SEQUENCE: u8 = 0x30;
 pub(crate) const AND: u8 = 0xa0;
 pub(crate) const OR: u8 = 0xa1;
 pub(crate) const NOT: u8 = 0xa2;
+pub(crate) const PRESENT: u8 = 0x87;
 const EQUALS: u8 = 0xa3;
 
 pub(crate) struct Encoder(Vec<u8>);

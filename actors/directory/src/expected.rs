@@ -13,7 +13,7 @@ use quick_cache::{Weighter, sync::Cache};
 
 use crate::{
     Settings,
-    encoder::{AND, Encoder, NOT, OR},
+    encoder::{AND, Encoder, NOT, OR, PRESENT},
     entry::Entry,
 };
 
@@ -62,6 +62,8 @@ impl Expected {
         let mut out = Encoder::new();
         out.within(AND, |out| {
             above(out, settings.member_attribute(), &[(user, NO_ID)], &levels);
+            // Some servers take what they can't search by for false, and its negation for true: a cycle would hold itself up there.
+            out.value(PRESENT, ID.as_bytes());
             out.filter(settings.group_filter())
         })?;
         let mut groups: Vec<Group> = levels.into_iter().flatten().collect();
@@ -104,5 +106,24 @@ impl Weighter<String, Arc<Expected>> for Weight {
     fn weight(&self, _: &String, expected: &Arc<Expected>) -> u64 {
         // Names and ids are there twice, once in the filter.
         (2 * expected.filter.len() + size_of_val(expected.groups.as_slice())) as u64
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_groups_that_can_be_searched_by_their_ids_are_confirmed() {
+        let settings =
+            "kind = 'ldap'\nservers = ['ldaps://x']\nbase = 'dc=x'\nbind = 'cn=x'\npassword = 'env:X'";
+        let settings = Settings::parse(settings, "").unwrap();
+        let group = Group { dn: "cn=g".into(), name: "g".parse().unwrap(), id: "7".into() };
+        let expected = Expected::new(&settings, "uid=u", vec![vec![group]]).unwrap();
+        let higher = "(&(|(member=cn=g))(!(|(entryUUID=7))))";
+        let levels = format!("(&(|(member=uid=u){higher})(!(|(entryUUID={NO_ID}))))");
+        let mut out = Encoder::new();
+        out.filter(&format!("(&{levels}(entryUUID=*){})", settings.group_filter())).unwrap();
+        assert_eq!(expected.filter.into_vec(), out.finish());
     }
 }
