@@ -2,12 +2,13 @@
 
 use aesp_audit::Query;
 use aesp_proto::TenantId;
-use aesp_search::{GroupBy, Index, Question};
+use aesp_search::{GroupBy, Index, Question, Step};
 use aesp_storage::{Kind, Range, row_key};
 
 use crate::world::World;
 
 const KINDS: [Kind; 4] = [Kind::SEARCH_SEGMENT, Kind::SEARCH_PLACES, Kind::SEARCH_COUNTS, Kind::SEARCH_TERMS];
+const BLOCK_ROWS: usize = 4_096;
 
 type Rows = Vec<(Vec<u8>, Vec<u8>)>;
 
@@ -111,7 +112,6 @@ async fn an_index_without_its_head_or_state_grows_again() {
 
 #[tokio::test]
 async fn blocks_answer_for_their_segments_and_outlive_no_change_of_one() {
-    const BLOCK_ROWS: usize = 4_096;
     let mut world = World::new().await;
     world.index = world.index.clone().in_segments_of(3);
     let tenant = world.tenant;
@@ -148,6 +148,28 @@ async fn blocks_answer_for_their_segments_and_outlive_no_change_of_one() {
     }
     write(&world, second).await;
     all_is_well(&world, "a block that was changed").await;
+    assert_eq!(rows(&world, Kind::SEARCH_BLOCK).await.len(), BLOCK_ROWS);
+}
+
+#[tokio::test]
+async fn a_half_merged_block_answers_in_full_and_begins_again_after_an_erasure() {
+    let mut world = World::new().await;
+    world.index = world.index.clone().in_segments_of(6);
+    let tenant = world.tenant;
+    world.record(100).await;
+    while rows(&world, Kind::SEARCH_BLOCK).await.len() < BLOCK_ROWS / 2 {
+        assert_eq!(world.index.advance(tenant, world.fence).await.unwrap(), Step::More);
+    }
+    all_is_well(&world, "half a block").await;
+    // What is not there yet was not taken for damage, whose repair would have removed the rest.
+    assert_eq!(rows(&world, Kind::SEARCH_BLOCK).await.len(), BLOCK_ROWS / 2);
+
+    let revised = world
+        .store
+        .run(move |tx| Box::pin(async move { Index::revise(tx, tenant, 4, |_, _| true, |_| true).await }));
+    assert!(revised.await.unwrap().is_continue());
+    assert!(rows(&world, Kind::SEARCH_BLOCK).await.is_empty());
+    assert_eq!(world.build().await, 16);
     assert_eq!(rows(&world, Kind::SEARCH_BLOCK).await.len(), BLOCK_ROWS);
 }
 
