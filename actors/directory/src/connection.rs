@@ -22,6 +22,7 @@ use crate::{
 pub(crate) struct Connection {
     line: Line,
     settings: Arc<Settings>,
+    pub(crate) server: Server,
     /// When it answered last.
     pub(crate) answered: Instant,
 }
@@ -84,12 +85,14 @@ impl Connection {
         let stream =
             timeout(settings.timeout(), Box::pin(wire::connect(server, tls))).await.map_err(|_| slow())??;
         let line = Line::Own(Box::new(Dialogue::new(stream)));
-        Ok(Self { line, settings: Arc::clone(settings), answered: Instant::now() })
+        Ok(Self { line, settings: Arc::clone(settings), server: server.clone(), answered: Instant::now() })
     }
 
     /// Hands the connection to the library, and returns a handle for searches that stay open beside its own.
     pub(crate) async fn share(self) -> Result<(Self, Ldap), Failure> {
-        let Self { line: Line::Own(dialogue), settings, answered } = self else { return Err(shared()) };
+        let Self { line: Line::Own(dialogue), settings, server, answered } = self else {
+            return Err(shared());
+        };
         let stream = wire::screened(dialogue.into_stream())?;
         let options = LdapConnSettings::new().set_std_stream(StdStream::Unix(stream));
         let (connection, ldap) = LdapConnAsync::with_settings(options, "ldapi:///").await.map_err(failure)?;
@@ -99,7 +102,7 @@ impl Connection {
                 tracing::debug!(%error, "a connection to a directory broke");
             }
         });
-        Ok((Self { line: Line::Shared(Box::new(ldap.clone())), settings, answered }, ldap))
+        Ok((Self { line: Line::Shared(Box::new(ldap.clone())), settings, server, answered }, ldap))
     }
 
     /// Becomes the Host's own account there.

@@ -61,8 +61,8 @@ impl Pool {
         }
     }
 
-    /// Connects to the first server that answers, as nobody yet.
-    async fn connect(&self) -> Result<Connection, Failure> {
+    /// Connects to the first server that answers: as the Host's own account if its `secret` is given, else as nobody.
+    async fn connect(&self, secret: Option<&LateSecret>) -> Result<Connection, Failure> {
         let now = Instant::now();
         let resting: Vec<bool> = {
             let failed = self.failed.lock().unwrap_or_else(PoisonError::into_inner);
@@ -72,7 +72,16 @@ impl Pool {
         order.sort_by_key(|server| resting[*server]);
         let mut last = Failure::new(Cause::Unreachable, "it has no server");
         for server in order {
-            let opened = Connection::open(&self.settings, &self.settings.servers[server]).await;
+            let mut opened = Connection::open(&self.settings, &self.settings.servers[server]).await;
+            if let (Ok(connection), Some(secret)) = (opened.as_mut(), secret) {
+                let logged_in = Box::pin(connection.log_in(secret)).await;
+                match logged_in {
+                    Ok(()) => {}
+                    // The others would say the same, and each would count it against the account.
+                    Err(failure) if failure.cause == Cause::Refused => return Err(failure),
+                    Err(failure) => opened = Err(failure),
+                }
+            }
             let trouble = opened.as_ref().err().map(|_| Instant::now());
             self.failed.lock().unwrap_or_else(PoisonError::into_inner)[server] = trouble;
             match opened {
@@ -88,9 +97,14 @@ impl Pool {
 
     /// Returns a new connection that reads, to be kept by the caller.
     pub(crate) async fn reader(&self) -> Result<Connection, Failure> {
-        let mut connection = self.connect().await?;
-        connection.log_in(&self.secret).await?;
-        Ok(connection)
+        self.connect(Some(&self.secret)).await
+    }
+
+    /// Has new connections go to other servers for a while: this one takes them, and does not serve.
+    fn rest(&self, server: &Server) {
+        if let Some(number) = self.settings.servers.iter().position(|one| one == server) {
+            self.failed.lock().unwrap_or_else(PoisonError::into_inner)[number] = Some(Instant::now());
+        }
     }
 
     /// Tries each server as the Host's own account.
@@ -120,9 +134,13 @@ impl Pool {
         }
         // A connection that was kept may have broken meanwhile: the next answer counts.
         let mut connection = Box::pin(self.reader()).await?;
-        let found = connection.search(search).await?;
-        keep(&self.readers, connection);
-        Ok(found)
+        let found = connection.search(search).await;
+        match &found {
+            Ok(_) => keep(&self.readers, connection),
+            Err(failure) if failure.cause == Cause::Refused => {}
+            Err(_) => self.rest(&connection.server),
+        }
+        found.map_err(Error::Away)
     }
 
     /// Asks whether a password is right.
@@ -134,12 +152,17 @@ impl Pool {
         let kept = usable(&self.checkers).await;
         let mut connection = match kept {
             Some(connection) => connection,
-            None => Box::pin(self.connect()).await?,
+            None => Box::pin(self.connect(None)).await?,
         };
         // Asked once only: each failure counts against the account.
-        let verdict = connection.bind(name, password).await?;
-        keep(&self.checkers, connection);
-        Ok(verdict)
+        let verdict = connection.bind(name, password).await;
+        match &verdict {
+            Err(_) => self.rest(&connection.server),
+            // The only server would get nothing but another handshake from being left.
+            Ok(Verdict::None(_)) if self.settings.servers.len() > 1 => self.rest(&connection.server),
+            Ok(_) => keep(&self.checkers, connection),
+        }
+        verdict.map_err(Error::Away)
     }
 
     /// Waits for a place, if not too many do: what a slow directory holds up is logins, and few of them.

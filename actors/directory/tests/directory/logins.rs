@@ -1,9 +1,14 @@
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use aesp_directory::{Error, Refusal};
 use aesp_proto::ErrorCode;
 use futures::future::join_all;
-use tokio::time::Instant;
+use rustls::{
+    ServerConfig,
+    pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject},
+};
+use tokio::{net::TcpListener, time::Instant};
+use tokio_rustls::TlsAcceptor;
 
 use crate::{
     ldap::{Ldap, PASSWORD, domain_group, domain_user, group, person},
@@ -130,6 +135,22 @@ async fn one_search_confirms_the_last_groups_and_misses_no_change() {
     }
 }
 
+/// Returns an address that speaks TLS as the server does and then hangs up, like a proxy with nothing behind it.
+async fn hollow(ldap: &Ldap) -> String {
+    let certificate = CertificateDer::from_pem_file(ldap.ca().with_file_name("srv.crt")).unwrap();
+    let key = PrivateKeyDer::from_pem_file(ldap.ca().with_file_name("srv.key")).unwrap();
+    let config = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![certificate], key);
+    let acceptor = TlsAcceptor::from(Arc::new(config.unwrap()));
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("ldaps://{}", listener.local_addr().unwrap());
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            drop(acceptor.accept(stream).await);
+        }
+    });
+    url
+}
+
 #[tokio::test]
 async fn servers_are_reached_in_each_way_and_stand_in_for_each_other() {
     let ldap = match organisation().await {
@@ -138,6 +159,7 @@ async fn servers_are_reached_in_each_way_and_stand_in_for_each_other() {
     };
     let world = World::new().await;
     let dead = "ldaps://127.0.0.1:1";
+    let hollow = hollow(&ldap).await;
     let [certificate, key] = ldap.client_certificate();
     let usual = ldap.settings().unwrap();
     let external = format!(
@@ -148,7 +170,7 @@ async fn servers_are_reached_in_each_way_and_stand_in_for_each_other() {
     );
     let ways = [
         usual.replace(&ldap.url(), &ldap.starttls()),
-        usual.replace("servers = [", &format!("servers = [\"{dead}\", ")),
+        usual.replace("servers = [", &format!("servers = [\"{dead}\", \"{hollow}\", ")),
         external,
     ];
     for settings in &ways {
