@@ -75,7 +75,9 @@ impl Site {
             init.args([listener, "127.0.0.1:0"]);
         }
         init.args(flags);
-        init.args(store_flags());
+        if !flags.iter().any(|flag| flag.starts_with("store.path=")) {
+            init.args(store_flags());
+        }
         let made = json_of(init).await?;
         let key = text(&made, "administrator_api_key")?;
         Ok(Self(Arc::new(Inner { folder, binary, key, settings })))

@@ -113,6 +113,7 @@ async fn loads(
     let (beside, _) = tokio::try_join!(meanwhile, waiting)?;
     report.figure("logins at a slow directory, s", begun.elapsed().as_secs_f64());
     report.load("calls beside the slow directory", &beside);
+    report.load("calls after it", &measure(&call, stage.pid, CALLS_AT_ONCE, duration / 2).await?);
     Ok(())
 }
 
