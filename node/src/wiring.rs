@@ -97,11 +97,10 @@ pub(crate) async fn assemble(
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     let entropy = Entropy::from_system();
     let Prepared { registry, keys: key_metrics, pki } = prepared;
-    let archive = audit_archive(config).context("the archive of audit events can't be used")?;
-    if let Some(archive) = &archive {
-        // Before anybody reads a log. Only a test's store is assembled twice; it reads through what it had first.
-        store.attach(Arc::new(aesp_retention::shelf(archive)));
-    }
+    let archive = backup::audit_archive(config).map_err(aesp_proto::Error::from);
+    let archive = archive.context("the archive of audit events can't be used")?;
+    // Before anybody reads a log. Only a test's store is assembled twice; it reads through what it had first.
+    backup::attach_shelf(&store, archive.as_ref());
     aesp_backup::rebirth::check(&store)
         .await
         .map_err(|error| aesp_proto::Error::from(backup::Error::from(error)))?;
@@ -391,14 +390,4 @@ pub(crate) async fn assemble(
         }),
     };
     Ok((host, context))
-}
-
-/// Opens where old audit events lie, and are moved to.
-fn audit_archive(config: &Config) -> anyhow::Result<Option<aesp_retention::Archive>> {
-    let Some(section) = &config.audit.archive else { return Ok(None) };
-    let files = (section.credentials_file.as_deref(), section.ca.as_deref());
-    let target = backup::target(&section.target, files).map_err(aesp_proto::Error::from)?;
-    let files =
-        aesp_backup::Files::open(&target).map_err(backup::Error::from).map_err(aesp_proto::Error::from)?;
-    Ok(Some(aesp_retention::Archive::new(files, section.after())))
 }

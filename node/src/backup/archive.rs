@@ -1,12 +1,12 @@
 use std::{fs, os::unix::fs::PermissionsExt, path::Path, sync::Arc};
 
-use aesp_backup::{ArchiveKey, Credentials, Error as ArchiveError, Target};
-use aesp_keys::{SecretRef, Secrets};
+use aesp_backup::{ArchiveKey, Credentials, Error as ArchiveError, Files, Target};
+use aesp_keys::{SecretRef, SecretText};
 use aesp_outbound::{Cause, LateSecret};
 use aesp_storage::{KeyProvider, LmdbOptions};
 
 use super::Error;
-use crate::{Config, config::AuditArchive};
+use crate::Config;
 
 /// Where the archive is, and what opens it.
 #[derive(Clone)]
@@ -14,7 +14,7 @@ pub(crate) struct Place {
     pub(crate) target: Target,
     pub(crate) key: ArchiveKey,
     /// Where the old audit events lie, which are in no backup.
-    pub(crate) audit: Option<AuditArchive>,
+    pub(crate) audit: Option<aesp_retention::Archive>,
 }
 
 /// What an object store asks for, in the words of its own tools.
@@ -30,23 +30,33 @@ impl Place {
     pub(crate) fn of(config: &Config, provider: Arc<dyn KeyProvider>) -> Result<Self, Error> {
         let section = config.backup.as_ref().ok_or(Error::Unconfigured)?;
         let files = (section.credentials_file.as_deref(), section.ca.as_deref());
-        let mut target = target(&section.target, files)?;
-        if let Some(reference) = &section.credentials {
-            target = following(target, crate::sinks::secrets(&config.keys)?, reference);
-        }
+        let secret = late_secret(config, section.credentials.as_ref())?;
+        let mut target = following(target(&section.target, files)?, "backup.credentials", secret);
         if section.object_lock_days > 0 {
             target = target.with_object_lock(section.object_lock_days)?;
         }
         let description = provider.describe();
-        Ok(Self { target, key: ArchiveKey { provider, description }, audit: config.audit.archive.clone() })
+        Ok(Self { target, key: ArchiveKey { provider, description }, audit: audit_archive(config)? })
     }
+}
+
+/// Opens where old audit events lie, and are moved to.
+///
+/// # Errors
+/// [`Error::Credentials`], or that the target can't be one.
+pub(crate) fn audit_archive(config: &Config) -> Result<Option<aesp_retention::Archive>, Error> {
+    let Some(section) = &config.audit.archive else { return Ok(None) };
+    let files = (section.credentials_file.as_deref(), section.ca.as_deref());
+    let secret = late_secret(config, section.credentials.as_ref())?;
+    let target = following(target(&section.target, files)?, "audit.archive.credentials", secret);
+    Ok(Some(aesp_retention::Archive::new(Files::open(&target)?, section.after())))
 }
 
 /// Returns an object store with the credentials of a file, or of the environment, and the authorities of another.
 ///
 /// # Errors
 /// [`Error::Credentials`], or that the target can't be one.
-pub(crate) fn target(url: &str, (file, ca): (Option<&Path>, Option<&Path>)) -> Result<Target, Error> {
+fn target(url: &str, (file, ca): (Option<&Path>, Option<&Path>)) -> Result<Target, Error> {
     let mut credentials = match file {
         Some(path) => read(path)?,
         None => found(|name| std::env::var(name).ok()),
@@ -58,19 +68,32 @@ pub(crate) fn target(url: &str, (file, ca): (Option<&Path>, Option<&Path>)) -> R
     Ok(Target::parse(url, credentials)?)
 }
 
-/// Has the target show what a secret holds. It is read when it is first needed: a place of secrets that is away holds up the backups
-/// and not the node.
-fn following(target: Target, secrets: Secrets, reference: &SecretRef) -> Target {
-    let secret = Arc::new(LateSecret::new(secrets, Some(reference.clone())));
-    target.with_rotation(move || Box::pin(newest(Arc::clone(&secret))))
+/// Prepares to read a secret when it is first needed: a place of secrets that is away holds up what needs it and not the node.
+pub(super) fn late_secret(
+    config: &Config,
+    reference: Option<&SecretRef>,
+) -> Result<Option<LateSecret>, Error> {
+    let Some(reference) = reference else { return Ok(None) };
+    Ok(Some(LateSecret::new(crate::sinks::secrets(&config.keys)?, Some(reference.clone()))))
 }
 
-async fn newest(secret: Arc<LateSecret>) -> Result<Credentials, ArchiveError> {
-    let wrong = |why: &str| ArchiveError::Target(format!("backup.credentials: {why}"));
-    let text = secret.needed().await.map_err(|failure| match failure.cause {
+/// Returns the newest value of the secret that `key` of the configuration names.
+pub(super) async fn read_secret(key: &str, secret: &LateSecret) -> Result<SecretText, ArchiveError> {
+    secret.needed().await.map_err(|failure| match failure.cause {
         Cause::Unreachable => ArchiveError::Unavailable(failure.why.into()),
-        _ => wrong(&failure.why),
-    })?;
+        _ => ArchiveError::Target(format!("{key}: {}", failure.why)),
+    })
+}
+
+/// Has the target show what a secret holds, if there is one.
+fn following(target: Target, key: &'static str, secret: Option<LateSecret>) -> Target {
+    let Some(secret) = secret.map(Arc::new) else { return target };
+    target.with_rotation(move || Box::pin(newest(key, Arc::clone(&secret))))
+}
+
+async fn newest(key: &str, secret: Arc<LateSecret>) -> Result<Credentials, ArchiveError> {
+    let wrong = |why: &str| ArchiveError::Target(format!("{key}: {why}"));
+    let text = read_secret(key, &secret).await?;
     let credentials = parse(text.expose()).map_err(|(line, what)| wrong(&format!("line {line}: {what}")))?;
     // Without one the machine's own identity would be shown, which nobody asked for.
     if credentials.secret.is_none() {
@@ -143,6 +166,8 @@ fn parse(text: &str) -> Result<Credentials, (usize, &'static str)> {
 
 #[cfg(test)]
 mod tests {
+    use aesp_keys::Secrets;
+
     use super::*;
 
     fn written(text: &str, mode: u32) -> Result<Credentials, String> {
@@ -158,7 +183,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("credentials");
         let secret = Arc::new(LateSecret::new(Secrets::new(Vec::new()), Some(SecretRef::File(path.clone()))));
-        assert!(newest(Arc::clone(&secret)).await.is_err());
+        assert!(newest("key", Arc::clone(&secret)).await.is_err());
         for (text, expected) in [
             ("AWS_SECRET_ACCESS_KEY=one", Some("one")),
             ("canary==", None),
@@ -167,7 +192,7 @@ mod tests {
         ] {
             fs::write(&path, text).unwrap();
             tokio::time::sleep(std::time::Duration::from_secs(130)).await;
-            let read = newest(Arc::clone(&secret)).await;
+            let read = newest("key", Arc::clone(&secret)).await;
             assert!(!format!("{read:?}").contains("canary"));
             let read = read.ok().map(|credentials| credentials.secret.unwrap());
             assert_eq!(read.as_deref().map(String::as_str), expected);

@@ -10,8 +10,7 @@ use aesp_transparency::LogKeys;
 use bytes::{Buf, Bytes};
 use tokio::{sync::mpsc, task::spawn_blocking};
 
-use super::{Error, target};
-use crate::config::AuditArchive;
+use super::Error;
 
 /// Parts of an export that wait for the verifier.
 const AHEAD: usize = 4;
@@ -25,16 +24,11 @@ pub(crate) struct Logs {
     pub(crate) events: u64,
 }
 
-/// Lets a store without a node read the events that were moved to the audit archive: no log goes on or verifies without them.
-///
-/// # Errors
-/// [`Error::Credentials`], or that the target can't be one.
-pub(crate) fn attach_shelf(store: &Store, section: Option<&AuditArchive>) -> Result<(), Error> {
-    let Some(section) = section else { return Ok(()) };
-    let target = target(&section.target, (section.credentials_file.as_deref(), section.ca.as_deref()))?;
-    let archive = aesp_retention::Archive::new(aesp_backup::Files::open(&target)?, section.after());
-    store.attach(Arc::new(aesp_retention::shelf(&archive)));
-    Ok(())
+/// Lets a store read the events that were moved to the audit archive: no log goes on or verifies without them.
+pub(crate) fn attach_shelf(store: &Store, archive: Option<&aesp_retention::Archive>) {
+    if let Some(archive) = archive {
+        store.attach(Arc::new(aesp_retention::shelf(archive)));
+    }
 }
 
 /// Exports the log of every tenant and verifies the export, as anybody could offline.

@@ -15,7 +15,7 @@ mod rows;
 mod watched;
 
 pub(crate) use self::{
-    archive::{Place, map_size, target},
+    archive::{Place, audit_archive, map_size},
     drill::{Drilled, drill},
     error::Error,
     fdb::{Destination, FdbLive, drill as drill_fdb, restore as restore_fdb},

@@ -82,7 +82,7 @@ async fn make(
     let restored = archive.restore(wanted.at, wanted.scope, &engine, reading).await?;
     let provider = Arc::clone(&place.key.provider);
     let store = Store::new(Arc::new(engine), provider, Arc::clone(&clock), entropy.clone());
-    logs::attach_shelf(&store, place.audit.as_ref())?;
+    logs::attach_shelf(&store, place.audit.as_ref());
     store.initialise().await?;
     let cluster = archive.cluster().to_string();
     let descent = Descent {

@@ -22,7 +22,7 @@ use serde_json::json;
 use super::{config, context::Context, failure::Failure, progress};
 use crate::{
     Config,
-    backup::{attach_shelf, map_size},
+    backup::{attach_shelf, audit_archive, map_size},
 };
 
 /// For how long a snapshot of FoundationDB is read, which keeps it for 5 s.
@@ -210,7 +210,7 @@ async fn import(ctx: &Context, config: &Config, file: &Path) -> Result<(), Failu
     let key = crate::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
     let (engine, _) = engine(config).await?;
     let store = store_on(&engine, &key);
-    attach_shelf(&store, config.audit.archive.as_ref())?;
+    attach_shelf(&store, audit_archive(config)?.as_ref());
     let bar = progress::bytes("imported", None);
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     let told = &mut |rows| bar.set_position(rows);
@@ -238,7 +238,7 @@ async fn import_tenant(
     }
     let (engine, _) = engine(config).await?;
     let store = store_on(&engine, &key);
-    attach_shelf(&store, config.audit.archive.as_ref())?;
+    attach_shelf(&store, audit_archive(config)?.as_ref());
     store.initialise().await.map_err(anyhow::Error::from)?;
     let bar = progress::bytes("imported", None);
     let told = &mut |rows| bar.set_position(rows);

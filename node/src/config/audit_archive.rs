@@ -1,5 +1,6 @@
 use std::{path::PathBuf, time::Duration};
 
+use aesp_keys::SecretRef;
 use serde::{Deserialize, Serialize};
 
 use super::{Error, validate::Check};
@@ -13,6 +14,9 @@ pub struct AuditArchive {
     /// A file with the credentials for the target, as that of a backup.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credentials_file: Option<PathBuf>,
+    /// Instead of the file, a secret with the same lines. It is followed when it is rotated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub credentials: Option<SecretRef>,
     /// The authorities that the object store's certificate must come from, PEM; absent for those of the system.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca: Option<PathBuf>,
@@ -22,7 +26,7 @@ pub struct AuditArchive {
 
 impl Default for AuditArchive {
     fn default() -> Self {
-        Self { target: String::new(), credentials_file: None, ca: None, after_days: 90 }
+        Self { target: String::new(), credentials_file: None, credentials: None, ca: None, after_days: 90 }
     }
 }
 
@@ -48,6 +52,8 @@ impl Check<'_> {
         archive.ca = archive.ca.map(|path| self.beside("audit.archive.ca", path));
         archive.credentials_file =
             archive.credentials_file.map(|path| self.beside("audit.archive.credentials_file", path));
+        let has_file = archive.credentials_file.is_some();
+        archive.credentials = self.credentials("audit.archive.credentials", archive.credentials, has_file)?;
         Ok(archive)
     }
 }

@@ -17,7 +17,7 @@ pub struct Backup {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credentials_file: Option<PathBuf>,
     /// Instead of the file, a secret with the same lines, which is followed when it is rotated. One secret, so that a key and its id
-    /// change together. Not for FoundationDB.
+    /// change together. For FoundationDB what its JSON file would hold.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credentials: Option<SecretRef>,
     /// The authorities that the object store's certificate must come from, PEM; absent for those of the system.
@@ -90,11 +90,16 @@ impl Backup {
 }
 
 impl Check<'_> {
-    pub(super) fn backup_credentials(&self, backup: &Backup) -> Result<Option<SecretRef>, Error> {
-        let key = "backup.credentials";
-        match backup.credentials.clone() {
-            Some(reference) if backup.credentials_file.is_some() => {
-                self.invalid(key, reference, "left out where there is a backup.credentials_file")
+    /// Checks the reference that `key` has, in whose stead `key_file` may name a file.
+    pub(super) fn credentials(
+        &self,
+        key: &'static str,
+        reference: Option<SecretRef>,
+        has_file: bool,
+    ) -> Result<Option<SecretRef>, Error> {
+        match reference {
+            Some(reference) if has_file => {
+                self.invalid(key, reference, "left out where there is a credentials_file")
             }
             Some(SecretRef::File(path)) => Ok(Some(SecretRef::File(self.beside(key, path)))),
             other => Ok(other),

@@ -152,6 +152,8 @@ impl Check<'_> {
         self.range("backup.drill_hours", backup.drill_hours, 0..=24 * 366)?;
         backup.credentials_file =
             backup.credentials_file.map(|path| self.beside("backup.credentials_file", path));
+        backup.credentials =
+            self.credentials("backup.credentials", backup.credentials, backup.credentials_file.is_some())?;
         match config.store.engine() {
             Some(Engine::Lmdb(_)) => self.backup_lmdb(backup),
             Some(Engine::Fdb(_)) => self.backup_fdb(backup),
@@ -184,11 +186,6 @@ impl Check<'_> {
                 );
             }
         }
-        if let Some(reference) = &backup.credentials {
-            let expected =
-                "left out for a store on FoundationDB: its agents read backup.credentials_file themselves";
-            return self.invalid("backup.credentials", reference, expected);
-        }
         if let Some(ca) = &backup.ca {
             let expected = "left out for a store on FoundationDB: its agents believe what store.fdb.ca names";
             return self.invalid("backup.ca", ca.display(), expected);
@@ -216,7 +213,6 @@ impl Check<'_> {
             let expected = "0 where backup.target is no `s3://`: only S3 locks objects";
             return self.invalid("backup.object_lock_days", backup.object_lock_days, expected);
         }
-        backup.credentials = self.backup_credentials(&backup)?;
         backup.ca = backup.ca.map(|path| self.beside("backup.ca", path));
         backup.scratch_dir = self.beside("backup.scratch_dir", backup.scratch_dir);
         Ok(backup)

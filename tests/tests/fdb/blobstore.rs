@@ -54,7 +54,7 @@ async fn a_store_comes_back_from_a_blob_store_that_refused_and_was_away() {
     let mut init = settings(&cluster, &fresh, cluster.folder());
     init.retain(|setting| !setting.starts_with("backup.target="));
     init.push(format!("backup.target={}", seaweed.blobstore("a/b")));
-    init.push(format!("backup.credentials_file={}", credentials.path().display()));
+    init.push(format!("backup.credentials=file:{}", credentials.path().display()));
     let mut world = World::with(HostOptions { init, set: vec![NO_DRILLS.into()] }).await.unwrap();
     let _worker = world.echo().await.unwrap();
 

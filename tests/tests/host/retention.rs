@@ -242,7 +242,7 @@ async fn old_events_lie_on_a_real_s3_server_and_are_found_there() {
     std::fs::set_permissions(&credentials, std::os::unix::fs::PermissionsExt::from_mode(0o600)).unwrap();
     let set = vec![
         format!("audit.archive.target={}", seaweed.target("shelf")),
-        format!("audit.archive.credentials_file={}", credentials.display()),
+        format!("audit.archive.credentials=file:{}", credentials.display()),
         "audit.archive.after_days=0".into(),
     ];
     let mut world = World::with(HostOptions { set, ..HostOptions::default() }).await.unwrap();

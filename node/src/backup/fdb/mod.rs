@@ -2,6 +2,7 @@
 
 mod agents;
 mod census;
+mod credentials;
 mod duty;
 mod live;
 mod place;

@@ -4,7 +4,11 @@ use aesp_proto::Timestamp;
 use time::OffsetDateTime;
 
 use super::{
-    super::Error,
+    super::{
+        Error,
+        archive::{check_private, late_secret},
+    },
+    credentials::Credentials,
     report::{self, Described},
     tools::Tools,
 };
@@ -36,11 +40,12 @@ impl FdbPlace {
     pub(crate) fn of(config: &Config) -> Result<Self, Error> {
         let section = config.backup.as_ref().ok_or(Error::Unconfigured)?;
         let Some(Engine::Fdb(cluster_file)) = config.store.engine() else { return Err(Error::Unconfigured) };
-        if let Some(path) = &section.credentials_file {
-            super::super::archive::check_private(path)?;
-        }
+        let credentials = match &section.credentials_file {
+            Some(path) => Some(check_private(path).map(|()| Credentials::File(path.clone()))),
+            None => late_secret(config, section.credentials.as_ref())?.map(Credentials::referenced),
+        };
         let options = config.store.fdb.options(&cluster_file);
-        let tools = Tools::of(&section.fdb, options.tls.as_ref(), section.credentials_file.as_deref())?;
+        let tools = Tools::of(&section.fdb, options.tls.as_ref(), credentials.transpose()?)?;
         let target = section.target.trim_end_matches('/').to_owned();
         Ok(Self { tools, target, cluster_file, prefix: config.store.fdb.prefix.clone() })
     }

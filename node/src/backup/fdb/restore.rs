@@ -81,7 +81,7 @@ pub(crate) async fn restore(
 ) -> Result<FdbOutcome, Error> {
     let place = FdbPlace::of(config)?;
     let opened = open(&config.store.fdb, to, Arc::clone(&provider), &clock, entropy).await?;
-    logs::attach_shelf(&opened.store, config.audit.archive.as_ref())?;
+    logs::attach_shelf(&opened.store, super::super::audit_archive(config)?.as_ref());
     if !opened.store.run(|tx| Box::pin(claim(tx))).await? {
         return Err(in_use(to));
     }

@@ -2,13 +2,14 @@ use std::{
     ffi::{OsStr, OsString},
     path::{Path, PathBuf},
     process::Stdio,
+    sync::Arc,
     time::Duration,
 };
 
 use aesp_storage::FdbTls;
 use tokio::{process::Command, time::timeout};
 
-use super::super::Error;
+use super::{super::Error, credentials::Credentials};
 use crate::config;
 
 /// FoundationDB's programs, and what they are given: nothing of this process's environment but `PATH`.
@@ -18,6 +19,7 @@ pub(crate) struct Tools {
     agent: PathBuf,
     agent_knobs: &'static [(&'static str, &'static str)],
     environment: Vec<(OsString, OsString)>,
+    credentials: Option<Arc<Credentials>>,
 }
 
 /// For how long a program that only looks may take.
@@ -34,7 +36,7 @@ impl Tools {
     pub(super) fn of(
         section: &config::BackupFdb,
         tls: Option<&FdbTls>,
-        credentials: Option<&Path>,
+        credentials: Option<Credentials>,
     ) -> Result<Self, Error> {
         let mut environment = Vec::new();
         let mut give = |name: &str, value: &OsStr| environment.push((name.into(), value.to_owned()));
@@ -49,14 +51,15 @@ impl Tools {
                 give("FDB_TLS_VERIFY_PEERS", rule.as_ref());
             }
         }
-        if let Some(file) = credentials {
-            give("FDB_BLOB_CREDENTIALS", file.as_os_str());
+        if let Some(credentials) = &credentials {
+            give("FDB_BLOB_CREDENTIALS", credentials.path().as_os_str());
         }
         let tools = Self {
             programs: section.programs.clone(),
             agent: section.agent.clone(),
             agent_knobs: &[],
             environment,
+            credentials: credentials.map(Arc::new),
         };
         let agent = (section.agents > 0).then_some(&tools.agent);
         for program in [&tools.path("fdbbackup"), &tools.path("fdbrestore")].into_iter().chain(agent) {
@@ -72,6 +75,7 @@ impl Tools {
             agent: section.agent.clone(),
             agent_knobs: &[],
             environment: Vec::new(),
+            credentials: None,
         }
     }
 
@@ -106,7 +110,7 @@ impl Tools {
     /// Runs `fdbbackup` and returns what it prints.
     ///
     /// # Errors
-    /// [`Error::Program`], [`Error::Silent`] or [`Error::Tool`].
+    /// [`Error::Program`], [`Error::Silent`] or [`Error::Tool`]; that the credentials can't be read.
     pub(super) async fn backup<A: AsRef<OsStr>>(
         &self,
         arguments: impl IntoIterator<Item = A>,
@@ -132,6 +136,10 @@ impl Tools {
         arguments: impl IntoIterator<Item = A>,
         patience: Duration,
     ) -> Result<String, Error> {
+        // For the agents as well: whoever runs some asks every few seconds how far they are.
+        if let Some(credentials) = &self.credentials {
+            credentials.refresh().await?;
+        }
         let program = self.path(name);
         let mut command = self.command(&program);
         command.args(arguments);
@@ -175,7 +183,7 @@ mod tests {
             fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
         }
         let section = config::BackupFdb { programs: folder.path().into(), agents: 0, ..Default::default() };
-        let tools = Tools::of(&section, None, Some(Path::new("/blob.json"))).unwrap();
+        let tools = Tools::of(&section, None, Some(Credentials::File("/blob.json".into()))).unwrap();
         (folder, tools)
     }
 

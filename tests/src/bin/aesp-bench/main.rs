@@ -72,7 +72,7 @@ async fn main() -> ExitCode {
 
 async fn run(arguments: Arguments) -> anyhow::Result<()> {
     if let Some(Command::Relay { config }) = arguments.command {
-        return rival::serve(config).await;
+        return Box::pin(rival::serve(config)).await;
     }
     let length = if arguments.quick { 1 } else { arguments.seconds.max(1) };
     let length = Duration::from_secs(length);
