@@ -1,5 +1,5 @@
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fs,
     net::TcpListener,
     path::{Path, PathBuf},
@@ -77,19 +77,6 @@ impl FdbCluster {
         coordinators: usize,
         tls: Option<FdbFiles>,
     ) -> anyhow::Result<Self> {
-        Self::start_some(machines, machines.len(), coordinators, tls)
-    }
-
-    /// As [`FdbCluster::start`], with only the first `begun` machines; [`FdbCluster::start_rest`] starts the others.
-    ///
-    /// # Errors
-    /// When a process can't be started.
-    pub fn start_some(
-        machines: &[(&str, Vec<(String, String)>)],
-        begun: usize,
-        coordinators: usize,
-        tls: Option<FdbFiles>,
-    ) -> anyhow::Result<Self> {
         let programs = std::env::var_os("AESP_TEST_FDB_BIN").context("AESP_TEST_FDB_BIN names no folder")?;
         let folder = tempfile::Builder::new().prefix("aesp-fdb-").tempdir()?;
         // All at once, so that no two are the same.
@@ -107,23 +94,10 @@ impl FdbCluster {
             let localities = localities.clone();
             cluster.servers.push(Server { machine: (*machine).into(), port, localities, process: None });
         }
-        for at in 0..begun {
+        for at in 0..machines.len() {
             cluster.run(at)?;
         }
         Ok(cluster)
-    }
-
-    /// Starts the machines that were not yet.
-    ///
-    /// # Errors
-    /// When a process can't be started.
-    pub fn start_rest(&mut self) -> anyhow::Result<()> {
-        for at in 0..self.servers.len() {
-            if self.servers[at].process.is_none() {
-                self.run(at)?;
-            }
-        }
-        Ok(())
     }
 
     fn address(&self, port: u16) -> String {
@@ -276,7 +250,7 @@ impl FdbCluster {
     }
 }
 
-/// Reads the localities of a `foundationdb.conf`: what its `[fdbserver]` section says of them.
+/// Reads the localities of a `foundationdb.conf`: what its `[fdbserver]` section says of them, and the class of its processes.
 ///
 /// # Errors
 /// When it can't be read, or has no such section.
@@ -292,6 +266,13 @@ pub fn localities(conf: &Path) -> anyhow::Result<Vec<(String, String)>> {
         let (name, value) = line.split_once('=').with_context(|| format!("{line} is no setting"))?;
         sections.entry(section).or_default().push((name.trim().into(), value.trim().into()));
     }
-    let settings = sections.remove("fdbserver").context("no section [fdbserver]")?;
-    Ok(settings.into_iter().filter(|(name, _)| name.starts_with("locality-")).collect())
+    let mut settings = sections.remove("fdbserver").context("no section [fdbserver]")?;
+    settings.retain(|(name, _)| name.starts_with("locality-"));
+    // One process stands for all of a machine: it has a class only where they agree.
+    let processes = sections.values().flatten();
+    let classes: BTreeSet<_> = processes.filter(|(name, _)| name == "class").collect();
+    if classes.len() == 1 {
+        settings.extend(classes.into_iter().cloned());
+    }
+    Ok(settings)
 }

@@ -114,7 +114,10 @@ impl Site {
     /// # Errors
     /// When it does not come up, with what it said.
     pub async fn node_by(&self, name: &str, config: PathBuf) -> anyhow::Result<Host> {
-        Host::by(self.clone(), config, Some(name.to_owned()), Vec::new()).await
+        // Where the client library lies is each machine's own affair: no node is told when it joins.
+        let library = std::env::var("AESP_TEST_FDB_LIBRARY").ok().filter(|_| on_foundationdb());
+        let settings = library.map(|path| format!("store.fdb.library={path}")).into_iter().collect();
+        Host::by(self.clone(), config, Some(name.to_owned()), settings).await
     }
 
     /// Returns the folder with everything that its nodes stored and logged.

@@ -7,10 +7,11 @@ use std::{
 
 use aesp_proto::TenantId;
 use aesp_storage::{Engine, FdbEngine, FdbOptions, Kind, Store, row_key};
-use aesp_tests::{FdbCluster, localities};
+use aesp_tests::{FdbCluster, localities, until};
 use tempfile::TempDir;
+use tokio::time::Instant;
 
-use crate::store::{open, options, written_within};
+use crate::store::{open, options, read, written_within};
 
 /// How long a cluster may be away after the loss of what it survives, with all of it on one busy machine.
 const AWAY: Duration = Duration::from_secs(90);
@@ -121,26 +122,56 @@ async fn three_data_centres_survive_one_and_a_machine_of_another() {
     survives(&mut cluster, &store, &["a1", "a2", "a3", "b1"]).await;
 }
 
+/// Makes the two regions by the steps of their README.
+async fn two_regions() -> FdbCluster {
+    let topology = topology("two-regions");
+    let files: [(_, &[_]); 5] = [
+        ("r1a", &["a1", "a2", "a3"]),
+        ("r1b", &["s1", "s2"]),
+        ("r2a", &["b1", "b2", "b3"]),
+        ("r2b", &["t1", "t2"]),
+        ("r3", &["c1", "c2", "c3"]),
+    ];
+    let cluster = FdbCluster::start(&machines(&topology, &files), 1, None).unwrap();
+    let line = std::fs::read_to_string(topology.join("configure.fdbcli")).unwrap();
+    let line = line.trim().replace("regions.json", &topology.join("regions.json").to_string_lossy());
+    cluster.configured(&line).await.unwrap();
+    let coordinators = cluster.addresses(&["a1", "a2", "a3", "b1", "b2", "b3", "c1", "c2", "c3"]).join(" ");
+    cluster.configured(&format!("coordinators {coordinators}")).await.unwrap();
+    cluster
+}
+
 #[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]
 #[tokio::test]
 async fn two_regions_survive_the_data_centre_of_one_without_loss() {
-    let topology = topology("two-regions");
-    let first: [(_, &[_]); 2] = [("r1a", &["a1", "a2", "a3"]), ("r1b", &["s1", "s2"])];
-    let second: [(_, &[_]); 3] =
-        [("r2a", &["b1", "b2", "b3"]), ("r2b", &["t1", "t2"]), ("r3", &["c1", "c2", "c3"])];
-    let mut all = machines(&topology, &first);
-    let begun = all.len();
-    all.extend(machines(&topology, &second));
-    // Region 2 comes later, as its README says.
-    let mut cluster = FdbCluster::start_some(&all, begun, 1, None).unwrap();
-    cluster.configured(&configure(&topology)).await.unwrap();
-    let file = |name: &str| format!("fileconfigure {}", topology.join(name).display());
-    cluster.configured(&file("regions-begin.json")).await.unwrap();
-    cluster.start_rest().unwrap();
-    cluster.configured("configure usable_regions=2").await.unwrap();
-    let coordinators = cluster.addresses(&["a1", "a2", "a3", "b1", "b2", "b3", "c1", "c2", "c3"]).join(" ");
-    cluster.configured(&format!("coordinators {coordinators}")).await.unwrap();
-    cluster.configured(&file("regions.json")).await.unwrap();
+    let mut cluster = two_regions().await;
     let (store, _folder) = opened(&cluster).await;
     survives(&mut cluster, &store, &["a1", "a2", "a3"]).await;
+}
+
+#[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]
+#[tokio::test]
+async fn two_regions_go_on_without_one_when_an_operator_says_so() {
+    let mut cluster = two_regions().await;
+    let (store, _folder) = opened(&cluster).await;
+    // For longer than the lag that the README alerts on, so that the first of them has reached the other region.
+    let (begun, mut last) = (Instant::now(), 1);
+    while begun.elapsed() < Duration::from_secs(10) {
+        last += 1;
+        written_within(&store, last, AWAY).await;
+    }
+    cluster.kill(&["a1", "a2", "a3", "s1", "s2"]).await.unwrap();
+    assert!(read(&store).await.is_err(), "the cluster does not give up commits by itself");
+
+    let ordered = Instant::now();
+    until("the order is taken", async || cluster.cli("force_recovery_with_data_loss r2a").await)
+        .await
+        .unwrap();
+    let kept = until("the store answers", async || Ok(read(&store).await?)).await.unwrap().unwrap();
+    written_within(&store, 0, AWAY).await;
+    println!(
+        "a region lost: commits {:?} after the order; commit {kept} of {last} was kept",
+        ordered.elapsed()
+    );
+    assert!((2..=last).contains(&kept), "{kept} of {last}");
 }
