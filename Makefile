@@ -40,10 +40,11 @@ peers: setup
 build: setup ## Builds the binary, and the program that reads SAML for it.
 	cargo build --release -p aesp-node -p aesp-saml-worker
 
-demo: peers ## Shows one governed tool call and its refusals on real tools. ONCE=1 stops at the end.
-	cargo build --release -p aesp-node -p aesp-tests --bins
+demo: setup ## Shows one governed tool call and its refusals on real tools. ONCE=1 stops at the end.
+	@scripts/install-peers demo
+	cargo build --profile demo --locked -p aesp-node -p aesp-tests --bin aesp --bin aesp-demo
 	@mkdir -p $(OUT)
-	$(CARGO_TARGET_DIR)/release/aesp-demo $(if $(ONCE),--once) --out $(OUT)
+	$(CARGO_TARGET_DIR)/demo/aesp-demo $(if $(ONCE),--once) --out $(OUT)
 
 test: ## Lint, unit, integration and real-counterpart tests: what decides whether a change lands.
 	@scripts/setup test
