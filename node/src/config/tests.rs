@@ -188,7 +188,7 @@ fn backups_go_somewhere() {
         (good.replace("lmdb:s", "memory"), "store.path"),
         (good.replace("file:///var/b", "/var/b"), "backup.target"),
         (good.replace("file:///var/b", "file:///"), "backup.target"),
-        (format!("{good}credentials = \"env:C\"\ncredentials_file = \"c\"\n"), "backup.credentials"),
+        (format!("{good}credentials = \"env:C\"\n"), "backup.credentials"),
         (format!("{good}segment_seconds = 11\n"), "backup.segment_seconds"),
         (format!("{good}object_lock_days = 1\n"), "backup.object_lock_days"),
         (format!("{good}drill_hour = 1\n"), "backup.drill_hour"),
