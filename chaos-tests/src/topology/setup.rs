@@ -121,19 +121,14 @@ async fn configurations(
     network: Option<&Network>,
     base: &Base,
 ) -> anyhow::Result<Vec<(PathBuf, [SocketAddr; 3])>> {
-    if shape.nodes == 1 {
-        let Listens { grpc, https, metrics, .. } = match network {
-            Some(network) => Listens::alone_on(network.address(Some(0))),
-            None => Listens::on_loopback()?,
-        };
+    let listens = match network {
+        Some(network) => {
+            (0..shape.nodes).map(|node| Listens::alone_on(network.address(Some(node)))).collect()
+        }
+        None => Listens::on_loopback(shape.nodes)?,
+    };
+    if let [Listens { grpc, https, metrics, .. }] = listens[..] {
         return Ok(vec![(base.lone()?, [grpc, https, metrics])]);
-    }
-    let mut listens = Vec::new();
-    for node in 0..shape.nodes {
-        listens.push(match network {
-            Some(network) => Listens::alone_on(network.address(Some(node))),
-            None => Listens::on_loopback()?,
-        });
     }
     let seeds: Vec<SocketAddr> = listens.iter().map(|listens| listens.peers).collect();
     let mut files = Vec::new();
