@@ -90,7 +90,7 @@ impl Backup {
 }
 
 impl Check<'_> {
-    /// Checks the reference that `key` has, in whose stead `key_file` may name a file.
+    /// Checks the reference that `key` has. It is refused where the section names a file of credentials, too.
     pub(super) fn credentials(
         &self,
         key: &'static str,
