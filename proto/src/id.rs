@@ -11,9 +11,11 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use crate::{Entropy, Timestamp};
 
+const TIME_BYTES: usize = 6;
+
 /// Tells one kind of id from another, in the type and in the text.
 pub trait IdKind: 'static {
-    /// What the text of the id starts with, without the underscore.
+    /// What the text of the id starts with: three letters, without the underscore.
     const PREFIX: &'static str;
 }
 
@@ -39,6 +41,9 @@ pub mod kind {
     /// Of one attempt to run a call at a Runtime.
     #[derive(Debug)]
     pub enum Dispatch {}
+    /// Of a call, as the SDKs name it.
+    #[derive(Debug)]
+    pub enum Invocation {}
     /// Of one decision of the authoriser.
     #[derive(Debug)]
     pub enum Decision {}
@@ -91,6 +96,9 @@ pub mod kind {
     impl IdKind for Dispatch {
         const PREFIX: &'static str = "dsp";
     }
+    impl IdKind for Invocation {
+        const PREFIX: &'static str = "ivk";
+    }
     impl IdKind for Decision {
         const PREFIX: &'static str = "dec";
     }
@@ -139,6 +147,8 @@ pub type PrincipalId = Id<kind::Principal>;
 pub type ConnectionId = Id<kind::Connection>;
 /// Names one attempt at a call.
 pub type DispatchId = Id<kind::Dispatch>;
+/// Names a call, if the client likes: any other text does as well. Made by [`Id::timed`], it has the outcomes of a session stored side by side.
+pub type TimedInvocationId = Id<kind::Invocation>;
 /// Names a decision.
 pub type DecisionId = Id<kind::Decision>;
 /// Names an audit event.
@@ -193,8 +203,14 @@ impl<K> Id<K> {
     #[must_use]
     pub fn timed(at: Timestamp, entropy: &Entropy) -> Self {
         let mut bytes = entropy.bytes();
-        bytes[..6].copy_from_slice(&at.0.max(0).to_be_bytes()[2..]);
+        bytes[..TIME_BYTES].copy_from_slice(&at.0.max(0).to_be_bytes()[8 - TIME_BYTES..]);
         Self::from_bytes(bytes)
+    }
+
+    /// Returns the bytes in which [`timed`](Self::timed) puts the time.
+    #[must_use]
+    pub fn time_bytes(&self) -> &[u8] {
+        &self.0[..TIME_BYTES]
     }
 
     /// Returns the 16 bytes.
@@ -227,9 +243,12 @@ fn base32() -> &'static Encoding {
 
 impl<K: IdKind> fmt::Display for Id<K> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut text = [0; 26];
-        base32().encode_mut(&self.0, &mut text);
-        write!(f, "{}_{}", K::PREFIX, std::str::from_utf8(&text).expect("base 32 is ASCII"))
+        const { assert!(K::PREFIX.len() == 3, "a prefix has three letters") };
+        // In one piece, so that `to_string` allocates once.
+        let mut text = [b'_'; 30];
+        text[..3].copy_from_slice(K::PREFIX.as_bytes());
+        base32().encode_mut(&self.0, &mut text[4..]);
+        f.write_str(std::str::from_utf8(&text).expect("base 32 is ASCII"))
     }
 }
 

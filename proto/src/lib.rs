@@ -17,8 +17,8 @@ pub use entropy::Entropy;
 pub use error::{Error, Result};
 pub use id::{
     AlertId, ApprovalId, ConnectionId, DecisionId, DeliveryId, DispatchId, EventId, HoldId, Id, IdKind,
-    InvalidId, OverrideId, PrincipalId, RequestId, ReviewId, SessionId, SilenceId, TenantId, TokenId,
-    WriterId, kind,
+    InvalidId, OverrideId, PrincipalId, RequestId, ReviewId, SessionId, SilenceId, TenantId,
+    TimedInvocationId, TokenId, WriterId, kind,
 };
 pub use operation::{Access, Operation, Operations, descriptor_set};
 pub use position::{Epoch, Incarnation, Revision, ShardId};

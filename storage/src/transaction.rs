@@ -1,9 +1,7 @@
-use std::{
-    collections::{HashMap, HashSet},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use aesp_proto::TenantId;
+use ahash::{HashMap, HashSet};
 use bytes::Bytes;
 use tokio::{sync::OnceCell, time::Instant};
 

@@ -1,10 +1,11 @@
 //! What an event can be found by, and what a search looks for. A term is one letter for the sort and the value behind it.
 
-use std::{collections::HashMap, fmt::Write as _};
+use std::fmt::Write as _;
 
 use aesp_audit::{Filter, fields, policies_of, tool, words_of};
 use aesp_proto::v1::{AuditEvent, AuditLeaf};
 use aesp_storage::TenantKeys;
+use ahash::HashMap;
 use data_encoding::HEXLOWER;
 
 use crate::bucket::Term;

@@ -1,5 +1,5 @@
 use aesp_cluster::Fence;
-use aesp_proto::{DispatchId, EventId, SessionId, TenantId, Timestamp};
+use aesp_proto::{DispatchId, EventId, SessionId, TenantId, TimedInvocationId, Timestamp};
 use aesp_storage::{Blind, Kind, Row, Scan, Transaction, encode};
 use futures::future::join;
 use serde::{Deserialize, Serialize};
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{Error, Payload};
 
 /// What is known of a call, by its session and invocation id. The id is the client's own text, so it is in the row, which
-/// is sealed, and in the key only blinded.
+/// is sealed, and in the key only blinded, but for the time that a [`TimedInvocationId`] begins with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutcomeRow {
     /// The client's name of the call.
@@ -74,6 +74,15 @@ impl Row for OutcomeRow {
     type Key = (SessionId, Blind);
 }
 
+/// Returns where a call's outcome lies. An id that begins with the time keeps it, and 80 bits of the blind tell those of one
+/// millisecond apart: a commit of many outcomes then writes neighbouring pages, and not one page for each.
+fn key(session: SessionId, invocation: &str, mut blind: Blind) -> (SessionId, Blind) {
+    if let Ok(id) = invocation.parse::<TimedInvocationId>() {
+        blind.0[..id.time_bytes().len()].copy_from_slice(id.time_bytes());
+    }
+    (session, blind)
+}
+
 /// Returns what is known of a call.
 ///
 /// # Errors
@@ -84,7 +93,7 @@ pub async fn read_outcome(
     session: SessionId,
     invocation: &str,
 ) -> Result<Option<OutcomeRow>, Error> {
-    Ok(tx.get_blinded(tenant, invocation, |blind| (session, blind)).await?)
+    Ok(tx.get_blinded(tenant, invocation, |blind| key(session, invocation, blind)).await?)
 }
 
 /// Writes that a call is about to be given to a Runtime, unless what is known of an earlier attempt forbids it: then writes
@@ -131,7 +140,7 @@ pub async fn withdraw_intent(
     fenced?;
     if let Some(OutcomeRow { state: OutcomeState::Intended, .. }) = found? {
         let blind = tx.blind(tenant, Kind::OUTCOME, invocation).await?;
-        tx.delete::<OutcomeRow>(tenant, &(session, blind)).await?;
+        tx.delete::<OutcomeRow>(tenant, &key(session, invocation, blind)).await?;
     }
     Ok(())
 }
@@ -212,5 +221,5 @@ pub(crate) async fn purge_outcomes(
 async fn put(tx: &Transaction, tenant: TenantId, session: SessionId, row: &OutcomeRow) -> Result<(), Error> {
     let blind = tx.blind(tenant, Kind::OUTCOME, &row.invocation).await?;
     // Only an outcome makes a row long, and by I1 none is written over.
-    Ok(tx.put_over_whole(tenant, &(session, blind), row).await?)
+    Ok(tx.put_over_whole(tenant, &key(session, &row.invocation, blind), row).await?)
 }

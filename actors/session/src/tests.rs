@@ -161,6 +161,7 @@ macro_rules! eventually {
 }
 
 mod clock;
+mod places;
 
 #[tokio::test]
 async fn a_session_is_its_principals_and_its_tenants_only() {

@@ -3,6 +3,8 @@
 import asyncio
 import socket
 import ssl
+import time
+from base64 import b32hexdecode
 
 import pytest
 from stub import API_KEY, Pki, refusal, soon
@@ -30,6 +32,16 @@ async def test_a_call_is_repeated_under_one_invocation_id(pki, nodes):
         assert [invocation for _, invocation in node.heard["invoke"]] == [result.invocation_id] * 3
         again = await session.call("echo", {"a": 1}, invocation_id=result.invocation_id)
         assert again.replayed
+
+
+async def test_an_invocation_id_begins_with_the_time(pki, nodes):
+    (node,) = await nodes()
+    async with client(pki, node) as agent:
+        result = await (await agent.session(60)).call("echo", {})
+    prefix, digits = result.invocation_id.split("_")
+    assert (prefix, len(digits), digits.lower()) == ("ivk", 26, digits)
+    milliseconds = int.from_bytes(b32hexdecode(digits.upper() + "======")[:6], "big")
+    assert abs(milliseconds / 1000 - time.time()) < 60
 
 
 async def test_refusals_arrive_whole_and_are_not_repeated(pki, nodes):

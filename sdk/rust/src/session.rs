@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use aesp_proto::{
-    Error, Id, IdKind, Timestamp,
+    Clock, Error, SystemClock, TimedInvocationId, Timestamp,
     v1::{
         self, CancelInvocationRequest, DestroySessionRequest, Invocation, ListToolsRequest, Page,
         RenewSessionRequest, ToolSummary,
@@ -12,12 +12,6 @@ use serde_json::Value;
 use crate::{call::CallBuilder, client::Client, stream::CallStream};
 
 const TOOLS_A_PAGE: u32 = 1000;
-
-enum InvocationKind {}
-
-impl IdKind for InvocationKind {
-    const PREFIX: &'static str = "inv";
-}
 
 /// A session of the Host: bound to one tenant and one principal for life. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -96,7 +90,7 @@ impl Session {
     ///
     /// It has a fresh invocation id, under which it is repeated when the Host can't answer at the moment: the tool runs once.
     pub fn call(&self, name: impl Into<String>, args: Value) -> CallBuilder {
-        let invocation_id = Id::<InvocationKind>::random(self.client.entropy()).to_string();
+        let invocation_id = TimedInvocationId::timed(SystemClock.now(), self.client.entropy()).to_string();
         CallBuilder::new(self.client.clone(), self.id.clone(), invocation_id, name.into(), args)
     }
 

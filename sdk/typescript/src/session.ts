@@ -1,4 +1,4 @@
-import { randomUUID } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { create, type JsonObject, type JsonValue } from "@bufbuild/protobuf";
 import type { ClientReadableStream, ServiceError } from "@grpc/grpc-js";
 
@@ -175,7 +175,7 @@ export class Session {
   #invoke(name: string, args: JsonObject, options: CallOptions, onBehalfOfDispatchId: string): InvokeRequest {
     return create(InvokeRequestSchema, {
       sessionId: this.id,
-      invocationId: options.invocationId ?? `inv_${randomUUID()}`,
+      invocationId: options.invocationId ?? timedId(),
       call: { name, argsJson: encode(args), version: options.version ?? "" },
       correlationId: options.correlationId ?? "",
       // 0 would stand for the contract's own limit.
@@ -311,4 +311,11 @@ async function next(parts: AsyncIterator<InvokeStreamResponse>): Promise<InvokeS
   const { value, done } = await parts.next();
   if (done) throw new AespError("TRANSPORT_ERROR", "the stream broke off before its end");
   return value;
+}
+
+/** Draws an invocation id that begins with the time: the Host stores such outcomes side by side. */
+function timedId(): string {
+  const drawn = (BigInt(Date.now()) << 80n) | BigInt(`0x${randomBytes(10).toString("hex")}`);
+  // 26 digits of base 32 have two bits more than the id.
+  return `ivk_${(drawn << 2n).toString(32).padStart(26, "0")}`;
 }

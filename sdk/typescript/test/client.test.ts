@@ -42,6 +42,15 @@ test("a call is repeated under one invocation id", async () => {
   assert.deepEqual(host.of("Invoke"), [expected, expected, expected]);
 });
 
+test("an invocation id begins with the time", async () => {
+  const session = await client([await node()]).resume("ses_1");
+  const { invocationId } = await session.call("echo", {});
+  // The last digit ends in two bits that are no part of the id.
+  assert.match(invocationId, /^ivk_[0-9a-v]{25}[048cgkos]$/);
+  const milliseconds = Math.floor(Number.parseInt(invocationId.slice(4, 14), 32) / 4);
+  assert(Math.abs(milliseconds - Date.now()) < 60_000);
+});
+
 test("refusals arrive whole and are not repeated", async () => {
   const host = await node();
   const session = await client([host]).resume("ses_1");

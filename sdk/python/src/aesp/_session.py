@@ -2,11 +2,12 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import uuid
+import secrets
+from base64 import b32hexencode
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from datetime import datetime, timezone
-from time import monotonic
+from time import monotonic, time_ns
 from typing import TYPE_CHECKING, Any
 
 import grpc
@@ -217,7 +218,7 @@ class Session:
     ) -> wire.InvokeRequest:
         return wire.InvokeRequest(
             session_id=self.id,
-            invocation_id=invocation_id or f"inv_{uuid.uuid4().hex}",
+            invocation_id=invocation_id or _timed_id(),
             call=FunctionCall(name=name, args_json=msgspec.json.encode(args or {}), version=version),
             correlation_id=correlation_id,
             # 0 would stand for the contract's own limit.
@@ -389,3 +390,9 @@ def outcome(name: str, value: bytes | ToolFailure) -> FunctionResult:
     if isinstance(value, ToolFailure):
         return FunctionResult(name=name, status=ERROR, error=value.to_wire())
     return FunctionResult(name=name, status=SUCCESS, content_json=value)
+
+
+def _timed_id() -> str:
+    """Draws an invocation id that begins with the time: the Host stores such outcomes side by side."""
+    drawn = (time_ns() // 1_000_000).to_bytes(6, "big") + secrets.token_bytes(10)
+    return "ivk_" + b32hexencode(drawn).decode().rstrip("=").lower()

@@ -1,0 +1,35 @@
+//! Where outcomes lie.
+
+use aesp_proto::TimedInvocationId;
+use aesp_storage::Scan;
+
+use super::*;
+use crate::withdraw_intent;
+
+#[tokio::test]
+async fn outcomes_of_timed_ids_lie_in_the_order_of_time_and_those_of_one_moment_apart() {
+    let node = Node::new().await;
+    let session = node.create(3_600).await;
+    let (tenant, fence) = (node.tenant, node.run(session, "a").await.fence());
+    let entropy = Entropy::from_seed(1);
+    let ids: Vec<_> = (0..60).map(|n| TimedInvocationId::timed(Timestamp(n / 3 * 100), &entropy)).collect();
+    let stored = node.store.run_borrowing(|tx| {
+        Box::pin(async {
+            for id in ids.iter().rev() {
+                assert_eq!(
+                    write_intent(tx, fence, tenant, session, &row(&id.to_string()), false).await?,
+                    None
+                );
+            }
+            withdraw_intent(tx, fence, tenant, session, &ids[0].to_string()).await?;
+            Ok::<_, Error>(tx.scan::<OutcomeRow>(tenant, Scan::default()).await?)
+        })
+    });
+    let stored = stored.await.unwrap();
+    let times = stored.iter().map(|(_, row)| row.invocation.parse::<TimedInvocationId>().unwrap());
+    assert!(times.map(|id| id.time_bytes().to_vec()).eq(ids[1..].iter().map(|id| id.time_bytes().to_vec())));
+    for (number, id) in ids.iter().map(ToString::to_string).enumerate() {
+        let found = node.store.run_borrowing(|tx| Box::pin(read_outcome(tx, tenant, session, &id)));
+        assert_eq!(found.await.unwrap(), (number > 0).then(|| row(&id)));
+    }
+}
