@@ -20,6 +20,6 @@ pub use id::{
     InvalidId, OverrideId, PrincipalId, RequestId, ReviewId, SessionId, SilenceId, TenantId,
     TimedInvocationId, TokenId, WriterId, kind,
 };
-pub use operation::{Access, Operation, Operations, descriptor_set};
+pub use operation::{Access, Operation, Operations, descriptor_set, descriptors};
 pub use position::{Epoch, Incarnation, Revision, ShardId};
 pub use v1::ErrorCode;

@@ -1,11 +1,20 @@
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::LazyLock};
 
 use prost_reflect::{DescriptorPool, MethodDescriptor, Value};
 
-/// Returns the encoded `FileDescriptorSet` of `aesp.v1`, for reflection and for [`Operations`].
+/// Returns the encoded `FileDescriptorSet` of `aesp.v1`, for reflection.
 #[must_use]
 pub fn descriptor_set() -> &'static [u8] {
     include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"))
+}
+
+/// Returns the same, decoded once for the process.
+#[must_use]
+pub fn descriptors() -> &'static DescriptorPool {
+    static POOL: LazyLock<DescriptorPool> = LazyLock::new(|| {
+        DescriptorPool::decode(descriptor_set()).expect("descriptors were made by the build")
+    });
+    &POOL
 }
 
 /// Who may reach an RPC at all.
@@ -41,13 +50,13 @@ impl Operations {
     /// If an RPC declares none: such a build must not serve.
     #[must_use]
     pub fn load() -> Self {
-        let pool = DescriptorPool::decode(descriptor_set()).expect("descriptors were made by the build");
+        let pool = descriptors();
         let mut by_path = BTreeMap::new();
         for service in pool.services().filter(|s| s.package_name() == "aesp.v1") {
             for method in service.methods() {
                 let path = format!("/{}/{}", service.full_name(), method.name());
                 let operation =
-                    declared(&pool, &method).unwrap_or_else(|| panic!("{path} declares no operation"));
+                    declared(pool, &method).unwrap_or_else(|| panic!("{path} declares no operation"));
                 by_path.insert(path, operation);
             }
         }

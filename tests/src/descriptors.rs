@@ -7,9 +7,7 @@ use aesp_sdk::{Client, Error};
 use bytes::{Buf, BufMut};
 use futures::stream;
 use prost::Message;
-use prost_reflect::{
-    DescriptorPool, DynamicMessage, FieldDescriptor, Kind, MethodDescriptor, ReflectMessage, Value,
-};
+use prost_reflect::{DynamicMessage, FieldDescriptor, Kind, MethodDescriptor, ReflectMessage, Value};
 use tokio::time::timeout;
 use tonic::{
     Request, Status,
@@ -38,8 +36,7 @@ pub struct Rpc {
 /// When the descriptors, which the build made, can't be read.
 #[must_use]
 pub fn every_rpc() -> Vec<Rpc> {
-    let pool =
-        DescriptorPool::decode(aesp_proto::descriptor_set()).expect("descriptors were made by the build");
+    let pool = aesp_proto::descriptors();
     let operations = Operations::load();
     let mut all = Vec::new();
     for service in pool.services().filter(|service| service.package_name() == "aesp.v1") {

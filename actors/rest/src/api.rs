@@ -3,7 +3,7 @@ use std::cmp::Reverse;
 use aesp_proto::{Access, Operations};
 use bytes::Bytes;
 use http::Method;
-use prost_reflect::{DescriptorPool, DynamicMessage, MethodDescriptor};
+use prost_reflect::{DynamicMessage, MethodDescriptor};
 use serde_json::Value as Json;
 
 use crate::{Asked, Refusal, Route, comments::Comments, openapi, shape::Shapes};
@@ -31,11 +31,10 @@ impl Api {
     /// If an RPC declares what can't be served: such a build must not serve.
     #[must_use]
     pub fn load() -> Self {
-        let pool =
-            DescriptorPool::decode(aesp_proto::descriptor_set()).expect("descriptors were made by the build");
+        let pool = aesp_proto::descriptors();
         let http = pool.get_extension_by_name("aesp.v1.http").expect("options.proto has it");
         let operations = Operations::load();
-        let shapes = Shapes::new(&pool);
+        let shapes = Shapes::new(pool);
         let mut routes = Vec::new();
         for service in pool.services().filter(|service| service.package_name() == "aesp.v1") {
             for rpc in service.methods() {
@@ -59,7 +58,7 @@ impl Api {
         }
         // The first that matches is meant.
         routes.sort_by_key(|route| Reverse(route.template.exactness()));
-        let document = openapi::document(&pool, &Comments::read(&pool), &shapes, &routes);
+        let document = openapi::document(pool, &Comments::read(pool), &shapes, &routes);
         Self { routes, shapes, document: document.to_string().into() }
     }
 

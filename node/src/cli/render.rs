@@ -1,8 +1,7 @@
-use std::sync::OnceLock;
-
+use aesp_proto::descriptors;
 use data_encoding::{BASE64, HEXLOWER};
 use prost::Message;
-use prost_reflect::{DescriptorPool, DynamicMessage, SerializeOptions};
+use prost_reflect::{DynamicMessage, SerializeOptions};
 use serde_json::Value;
 
 use super::failure::Failure;
@@ -10,7 +9,7 @@ use super::failure::Failure;
 /// Returns a message of `aesp.v1` as JSON with the names of its fields; JSON inside bytes as JSON, digests as hexadecimal.
 pub(crate) fn to_json<M: Message>(name: &str, message: &M) -> Result<Value, Failure> {
     let unknown = || Failure::local(format!("the answer {name} can't be shown"), "report this");
-    let descriptor = pool().get_message_by_name(&format!("aesp.v1.{name}")).ok_or_else(unknown)?;
+    let descriptor = descriptors().get_message_by_name(&format!("aesp.v1.{name}")).ok_or_else(unknown)?;
     let dynamic =
         DynamicMessage::decode(descriptor, message.encode_to_vec().as_slice()).map_err(|_| unknown())?;
     let options = SerializeOptions::new()
@@ -28,18 +27,12 @@ pub(crate) fn from_json<M: Message + Default>(name: &str, text: &str) -> Result<
     let bad = |why: &dyn std::fmt::Display| {
         Failure::usage(format!("the file holds no {name}: {why}"), "name what --output json showed")
     };
-    let descriptor = pool().get_message_by_name(&format!("aesp.v1.{name}")).ok_or_else(|| bad(&"unknown"))?;
+    let descriptor =
+        descriptors().get_message_by_name(&format!("aesp.v1.{name}")).ok_or_else(|| bad(&"unknown"))?;
     let mut reader = serde_json::Deserializer::from_str(text);
     let message = DynamicMessage::deserialize(descriptor, &mut reader).map_err(|error| bad(&error))?;
     reader.end().map_err(|error| bad(&error))?;
     M::decode(message.encode_to_vec().as_slice()).map_err(|error| bad(&error))
-}
-
-fn pool() -> &'static DescriptorPool {
-    static POOL: OnceLock<DescriptorPool> = OnceLock::new();
-    POOL.get_or_init(|| {
-        DescriptorPool::decode(aesp_proto::descriptor_set()).expect("descriptors were made by the build")
-    })
 }
 
 fn open_bytes(value: &mut Value) {
