@@ -59,13 +59,14 @@ impl Running<'_> {
     pub(crate) async fn run(&mut self) -> (Ending, Option<Attempt>) {
         let mut renewals = 0;
         let mut wait_until = None;
-        let enclosed =
-            if self.encloses() { Box::pin(self.enclosed()).await } else { Ok(Enclosed::default()) };
-        let enclosed = match enclosed {
-            Ok(enclosed) => enclosed,
-            Err(error) => return (self.ended(error), None),
-        };
         loop {
+            // For each attempt: a credential may have been replaced since the last one.
+            let enclosed =
+                if self.encloses() { Box::pin(self.enclosed()).await } else { Ok(Enclosed::default()) };
+            let enclosed = match enclosed {
+                Ok(enclosed) => enclosed,
+                Err(error) => return (self.ended(error), None),
+            };
             // INVARIANT R1: what was cancelled, or whose session has ended, starts nothing.
             if self.cancel.is_cancelled() {
                 let error = Error::new(ErrorCode::Cancelled, "the call was cancelled");
@@ -75,7 +76,7 @@ impl Running<'_> {
             if let Err(error) = self.permitted.recheck(self.calls).await {
                 return (self.ended(error), None);
             }
-            let order = self.order(enclosed.clone());
+            let order = self.order(enclosed);
             let rights = order.rights;
             let attempt = match self.calls.runtimes().dispatch(order) {
                 Ok(attempt) => attempt,

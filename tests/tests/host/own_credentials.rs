@@ -54,6 +54,26 @@ async fn a_credential_goes_with_its_owners_calls_and_nobody_elses() {
 }
 
 #[tokio::test]
+async fn a_call_that_moves_to_another_runtime_takes_the_credential_of_that_moment() {
+    let world = World::new().await.unwrap();
+    world.acme.offer(Contract::new("mail").with_credential("mail")).await.unwrap();
+    let (first, second) = (Gate::new(), Gate::new());
+    let dying = Worker::start(mail(world.runtime().unwrap(), &first)).await.unwrap();
+    let agent = world.agent.client(&world.host).unwrap();
+    give(&agent, "old").await;
+    let call = agent.session(HOUR).await.unwrap().call("mail", json!({ "wait": true }));
+    let call = tokio::spawn(async move { call.await });
+    first.arrival().await;
+    give(&agent, "renewed").await;
+    let _other = Worker::start(mail(world.runtime().unwrap(), &second)).await.unwrap();
+    drop(dying);
+    second.arrival().await;
+    second.open();
+    let result = soon("the call ends", call).await.unwrap().unwrap().unwrap();
+    assert_eq!(result.into_content().unwrap(), json!({ "shown": "renewed".len() }));
+}
+
+#[tokio::test]
 async fn a_credential_serves_at_every_node_until_it_is_taken_back_at_one() {
     let trio = Trio::new().await.unwrap();
     trio.offer(Contract::new("mail").with_credential("mail")).await.unwrap();
