@@ -36,7 +36,7 @@ mod tests {
 
     #[test]
     fn the_corpus_holds() {
-        for file in fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../fuzz/corpus/saml_xml")).unwrap() {
+        for file in fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/fuzz/corpus/saml_xml")).unwrap() {
             super::message(&fs::read(file.unwrap().path()).unwrap());
         }
     }

@@ -88,8 +88,9 @@ impl Bao {
                 ),
             ),
         };
+        // With the default multiplier of 5 it waits five to ten seconds before it elects itself.
         let config = format!(
-            "storage \"raft\" {{\n  path = \"{data}\"\n  node_id = \"one\"\n}}\n\
+            "storage \"raft\" {{\n  path = \"{data}\"\n  node_id = \"one\"\n  performance_multiplier = 1\n}}\n\
              listener \"tcp\" {{\n  address = \"127.0.0.1:{port}\"\n  cluster_address = \"127.0.0.1:{cluster_port}\"\n  {tls}\n}}\n\
              api_addr = \"{scheme}://127.0.0.1:{port}\"\ncluster_addr = \"https://127.0.0.1:{cluster_port}\"\n",
             data = folder.path().join("data").display(),

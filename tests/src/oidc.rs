@@ -4,7 +4,7 @@ use std::{
     collections::{BTreeMap, HashMap},
     env, fs,
     net::{Ipv4Addr, TcpListener},
-    path::{Path, PathBuf},
+    path::PathBuf,
     process::Stdio,
     sync::Mutex,
     time::Duration,
@@ -82,11 +82,7 @@ impl OidcProvider {
     /// When it does not come up.
     pub async fn restart(&mut self) -> anyhow::Result<()> {
         self.kill().await?;
-        let script = Path::new(env!("CARGO_MANIFEST_DIR"))
-            .ancestors()
-            .map(|up| up.join("tests/peers/oidc-provider.mjs"));
-        let script =
-            script.into_iter().find(|path| path.is_file()).context("the provider's script is gone")?;
+        let script = concat!(env!("AESP_REPOSITORY"), "/tests/peers/oidc-provider.mjs");
         let log = fs::File::options().create(true).append(true).open(self.folder.path().join("log"))?;
         let mut command = Command::new("node");
         command.arg(script).env("OIDC_PROVIDER", package()?).env("PORT", self.port.to_string());

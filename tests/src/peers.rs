@@ -77,12 +77,12 @@ pub fn sdk_python() -> anyhow::Result<PathBuf> {
 /// When it can't be built.
 pub async fn install_python_sdk(folder: &Path) -> anyhow::Result<()> {
     // Each build generates into the same sources, and tests run side by side.
-    let turn = std::fs::File::open(concat!(env!("CARGO_MANIFEST_DIR"), "/../sdk/python/pyproject.toml"))?;
+    let turn = std::fs::File::open(concat!(env!("AESP_REPOSITORY"), "/sdk/python/pyproject.toml"))?;
     turn.lock()?;
     let mut pip = Command::new(sdk_python()?);
     pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check"]);
     pip.args(["--no-deps", "--no-build-isolation", "--target"]).arg(folder);
-    pip.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../sdk/python"));
+    pip.arg(concat!(env!("AESP_REPOSITORY"), "/sdk/python"));
     ensure!(crate::soon("pip installs", pip.status()).await??.success(), "pip did not install the SDK");
     Ok(())
 }
@@ -139,7 +139,7 @@ pub fn oauth_client() -> anyhow::Result<Command> {
     };
     ensure!(package.is_file(), "{} is not there: run scripts/install-peers", package.display());
     let mut command = Command::new("node");
-    command.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/peers/oauth-client.mjs")).env("OAUTH", package);
+    command.arg(concat!(env!("AESP_REPOSITORY"), "/tests/peers/oauth-client.mjs")).env("OAUTH", package);
     Ok(command)
 }
 

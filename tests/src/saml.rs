@@ -74,10 +74,7 @@ impl SamlIdp {
         credential(folder.path(), "idp")?;
         let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?.port();
         let http = Client::builder().redirect(Policy::none()).no_proxy().timeout(DEADLINE).build()?;
-        let script =
-            Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().map(|up| up.join("tests/peers/saml-idp.cjs"));
-        let script =
-            script.into_iter().find(|path| path.is_file()).context("the provider's script is gone")?;
+        let script = concat!(env!("AESP_REPOSITORY"), "/tests/peers/saml-idp.cjs");
         let log = fs::File::create(folder.path().join("log"))?;
         let mut command = Command::new("node");
         command

@@ -160,7 +160,7 @@ fn shown(page: &str) -> Vec<String> {
 
 #[test]
 fn the_documentation_shows_commands_that_there_are() {
-    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
+    let folder = std::path::Path::new(env!("AESP_REPOSITORY")).join("docs");
     let (mut seen, mut wrong) = (0, Vec::new());
     for entry in std::fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();

@@ -319,7 +319,7 @@ fn witnesses_and_anchors_are_checked_and_their_files_lie_beside() {
 
 #[test]
 fn the_reference_topologies_are_configurations() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/foundationdb");
+    let folder = Path::new(env!("AESP_REPOSITORY")).join("deploy/foundationdb");
     let mut found = 0;
     for topology in std::fs::read_dir(folder).unwrap() {
         let file = topology.unwrap().path().join("aesp.toml");

@@ -17,7 +17,7 @@ use crate::store::{open, options, read, written_within};
 const AWAY: Duration = Duration::from_secs(90);
 
 fn topology(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/foundationdb").join(name)
+    Path::new(env!("AESP_REPOSITORY")).join("deploy/foundationdb").join(name)
 }
 
 /// The machines of a topology: how many there are of each file.

@@ -146,7 +146,7 @@ async fn prepare(tenant: &Tenant, administrator: &Client, runtime: &Certificate)
 }
 
 fn sdk() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../sdk")
+    Path::new(env!("AESP_REPOSITORY")).join("sdk")
 }
 
 async fn conforms(driver: impl Fn() -> Command) -> anyhow::Result<()> {

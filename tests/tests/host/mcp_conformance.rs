@@ -114,7 +114,7 @@ async fn conforms(revision: &str) {
     let passing = Router::new().fallback(pass).with_state(client);
     tokio::spawn(async move { axum::serve(listener, passing).await.unwrap() });
 
-    let known = format!("{}/tests/host/mcp_conformance/{revision}.yaml", env!("CARGO_MANIFEST_DIR"));
+    let known = format!("{}/tests/tests/host/mcp_conformance/{revision}.yaml", env!("AESP_REPOSITORY"));
     conformance.args([
         "server",
         "--url",

@@ -49,7 +49,7 @@ fn every_action_is_in_the_table_of_events() {
         .filter_map(|action| action.split_once('.').map(|(object, _)| object.to_owned()))
         .chain(["log", "store", "tls"].map(str::to_owned))
         .collect();
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let root = Path::new(env!("AESP_REPOSITORY"));
     let mut files = Vec::new();
     let crates = fs::read_dir(root.join("actors")).unwrap().map(|entry| entry.unwrap().path());
     for folder in crates.chain([root.join("node"), root.join("cluster")]) {

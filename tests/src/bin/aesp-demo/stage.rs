@@ -125,7 +125,7 @@ fn name(server: &Server) -> String {
 
 /// The clone that this program was built from.
 fn repository() -> anyhow::Result<String> {
-    let root = fs::canonicalize(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))?;
+    let root = fs::canonicalize(env!("AESP_REPOSITORY"))?;
     ensure!(root.join(".git").exists(), "{} is no clone of a git repository", root.display());
     Ok(root.to_string_lossy().into_owned())
 }
