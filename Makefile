@@ -9,10 +9,7 @@ export PATH := $(AESP_TOOLS)/bin:$(HOME)/.cargo/bin:$(PATH)
 # Where demo, bench and chaos leave their figures.
 export OUT ?= target/out
 
-# The one debug build of tests and chaos runs. All targets at once, so that every dependency is compiled for one set of features only.
-BUILD = cargo build --workspace --bins --tests --locked
-
-# Likewise the one release build of everything that measures.
+# The one release build of everything that measures.
 BENCH_BUILD = cargo build --release --workspace --bins --examples --locked
 EXAMPLES = $(CARGO_TARGET_DIR)/release/examples
 
@@ -26,7 +23,7 @@ NODES ?= 1,3
 # How many seeds `make simulate` runs.
 SEEDS ?= 300
 
-.PHONY: help setup peers build check lint unit test demo bench bench-backup bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks
+.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks
 
 help: ## Lists the commands.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -37,6 +34,13 @@ setup:
 peers: setup
 	@scripts/install-peers
 
+counterparts: peers
+	@scripts/install-fault-tools
+
+# The one build of tests and chaos runs. All targets at once, so that every dependency is compiled for one set of features only.
+debug:
+	cargo build --workspace --bins --tests --locked
+
 build: setup ## Builds the binary, and the program that reads SAML for it.
 	cargo build --release -p aesp-node -p aesp-saml-worker
 
@@ -46,29 +50,34 @@ demo: setup ## Shows one governed tool call and its refusals on real tools. ONCE
 	@mkdir -p $(OUT)
 	$(CARGO_TARGET_DIR)/demo/aesp-demo $(if $(ONCE),--once) --out $(OUT)
 
-test: ## Lint, unit, integration and real-counterpart tests: what decides whether a change lands.
+# Made for a cold start. Clippy is the compiler, so that the code is read once for lints and tests, and nothing is kept for
+# a later edit, which takes a quarter longer. Between edits, `make check` is faster.
+test: export RUSTC_WORKSPACE_WRAPPER = clippy-driver
+test: export CLIPPY_ARGS = -Dwarnings
+test: export CARGO_INCREMENTAL = 0
+test: ## Lint, unit, integration and real-counterpart tests and three minutes of chaos; installs what is missing.
 	@scripts/setup test
-	@scripts/install-peers
-	@scripts/install-fault-tools
-	$(MAKE) check
+	@scripts/beside debug counterparts style
+	$(MAKE) unit
+	@scripts/beside sdks chaos-short
 
-check: lint unit sdks chaos-short
+check: lint unit sdks chaos-short ## All that CI checks, without the installation and with an incremental build.
 
-lint:
+style:
 	cargo fmt --all --check
-	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo deny --log-level error check bans licenses sources
+
+lint: style ## Format, licences, clippy on every target (the examples too), and rustdoc.
+	cargo clippy --workspace --all-targets --locked -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked --quiet
 
-unit:
+unit: debug
 	@[ -n "$${AESP_TEST_FDB_CLUSTER:-}" ] || echo "SKIPPED: everything on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/foundationdb.md)"
 	@[ -n "$${AESP_TEST_FDB_BIN:-}" ] || echo "SKIPPED: FoundationDB's TLS, topologies and backup; AESP_TEST_FDB_BIN names no folder with the server's programs (docs/foundationdb.md)"
-	$(BUILD)
-	cargo nextest run --workspace --locked
+	cargo nextest run --workspace --bins --tests --locked
 	cargo test --doc --workspace --locked --quiet
 
-sdks: ## Lints and tests the SDKs of Python and TypeScript; the conformance of all is part of `unit`.
-	$(BUILD)
+sdks: debug ## Lints and tests the SDKs of Python and TypeScript; the conformance of all is part of `unit`.
 	AESP_BINARY=$(CARGO_TARGET_DIR)/debug/aesp scripts/check-sdks
 
 bench: setup ## Measures a bare relay and the governed path in one run.
@@ -102,13 +111,12 @@ bench-mcp: peers ## Measures MCP calls through the Host beside the same server a
 	$(CARGO_TARGET_DIR)/release/aesp-bench-mcp --out $(OUT)
 
 chaos: ## Breaks real nodes and Runtimes and checks the invariants. DURATION=540 seconds, NODES=1,3.
-	@scripts/setup build
+	@scripts/setup test
 	@scripts/install-fault-tools
-	$(BUILD)
+	$(MAKE) debug
 	$(CARGO_TARGET_DIR)/debug/aesp-chaos run --nodes $(NODES) --within $(DURATION) --out $(OUT)
 
-chaos-short: ## The same in three minutes: part of `make test`.
-	$(BUILD)
+chaos-short: debug ## The same in three minutes: part of `make test`.
 	$(CARGO_TARGET_DIR)/debug/aesp-chaos run --short --nodes $(NODES) --within 150 --out $(OUT)
 ifeq ($(AESP_TEST_FDB_CLUSTER),)
 	@[ -n "$${AESP_TEST_STORE:-}" ] || echo "SKIPPED: chaos on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/foundationdb.md)"
