@@ -51,10 +51,11 @@ demo: setup ## Shows one governed tool call and its refusals on real tools. ONCE
 	$(CARGO_TARGET_DIR)/demo/aesp-demo $(if $(ONCE),--once) --out $(OUT)
 
 # Made for a cold start. Clippy is the compiler, so that the code is read once for lints and tests, and nothing is kept for
-# a later edit, which takes a quarter longer. Between edits, `make check` is faster.
+# a later edit or a debugger: a panic names its line, a backtrace only functions. Between edits, `make check` is faster.
 test: export RUSTC_WORKSPACE_WRAPPER = clippy-driver
 test: export CLIPPY_ARGS = -Dwarnings
 test: export CARGO_INCREMENTAL = 0
+test: export CARGO_PROFILE_DEV_DEBUG = false
 test: ## Lint, unit, integration and real-counterpart tests and three minutes of chaos; installs what is missing.
 	@scripts/setup test
 	@scripts/beside debug counterparts style
@@ -74,7 +75,7 @@ lint: style ## Format, licences, clippy on every target (the examples too), and 
 unit: debug
 	@[ -n "$${AESP_TEST_FDB_CLUSTER:-}" ] || echo "SKIPPED: everything on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/foundationdb.md)"
 	@[ -n "$${AESP_TEST_FDB_BIN:-}" ] || echo "SKIPPED: FoundationDB's TLS, topologies and backup; AESP_TEST_FDB_BIN names no folder with the server's programs (docs/foundationdb.md)"
-	cargo nextest run --workspace --bins --tests --locked
+	cargo nextest run --workspace --tests --locked
 	cargo test --doc --workspace --locked --quiet
 
 sdks: debug ## Lints and tests the SDKs of Python and TypeScript; the conformance of all is part of `unit`.
