@@ -67,6 +67,8 @@ check: lint unit sdks chaos-short ## All that CI checks, without the installatio
 style:
 	cargo fmt --all --check
 	cargo deny --log-level error check bans licenses sources
+	@# `make coverage` runs seldom, and would find a stale list only at its end.
+	/usr/bin/python3 scripts/coverage-report sources >/dev/null
 
 lint: style ## Format, licences, clippy on every target (the examples too), and rustdoc.
 	cargo clippy --workspace --all-targets --locked -- -D warnings

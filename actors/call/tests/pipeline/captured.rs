@@ -69,7 +69,7 @@ async fn content_is_kept_of_every_sort_of_call_and_goes_with_the_keys() {
     pipeline.log(&local, Duration::ZERO).await.unwrap();
     assert_eq!(last(&pipeline, &local).await.metadata["result_content"], "{}");
 
-    let mut parts = pipeline.stream("count", "streamed".into()).await.boxed();
+    let mut parts = pipeline.stream("count", "streamed".into(), b"{}").await.boxed();
     for _ in 0..3 {
         parts.next().await.unwrap().unwrap();
     }

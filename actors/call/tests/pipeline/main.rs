@@ -1,5 +1,6 @@
 //! The stages of a call, with a Runtime in memory.
 
+mod callers;
 mod captured;
 mod harness;
 mod last_hop;
@@ -7,4 +8,5 @@ mod local_permits;
 mod order;
 mod past;
 mod store_budget;
+mod stream_ends;
 mod withheld;

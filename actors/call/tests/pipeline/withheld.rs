@@ -30,7 +30,7 @@ fn is_withheld(error: &Error) {
 #[tokio::test]
 async fn parts_that_wait_for_the_reader_do_not_outlive_their_session() {
     let (_folder, _, pipeline) = pipeline().await;
-    let mut parts = Box::pin(pipeline.stream("count", "one".into()).await);
+    let mut parts = Box::pin(pipeline.stream("count", "one".into(), b"{}").await);
     let first = timeout(SOON, parts.next()).await.expect("the stream opens").expect("has parts");
     assert_eq!(first.expect("is permitted").payload_json, b"0");
     // The other parts wait for the reader.

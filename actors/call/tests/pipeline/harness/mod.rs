@@ -23,7 +23,7 @@ use aesp_proto::{
         AnnounceRuntime, AuthorizeToolCallRequest, AuthorizeToolCallResponse, ContractDraft,
         ContractReference, Effects, FulfillTools, FunctionCall, FunctionResult, InvocationStatus,
         InvokeRequest, InvokeResponse, InvokeStreamResponse, LogToolResultRequest, LogToolResultResponse,
-        PrincipalType, ResultStatus, Risk, RuntimeFrame, StreamChunk, ToolCall, ToolResult,
+        PrincipalType, ResultStatus, Risk, RuntimeFrame, StreamChunk, ToolCall, ToolError, ToolResult,
         host_frame::Frame as Host, runtime_frame::Frame,
     },
 };
@@ -51,7 +51,7 @@ pub(crate) struct Pipeline {
     pub(crate) sessions: Sessions,
     pub(crate) store: Store,
     pub(crate) agent: PrincipalId,
-    access: Authenticator,
+    pub(crate) authenticator: Authenticator,
     tokens: Arc<Tokens>,
     clock: Arc<dyn Clock>,
     token: String,
@@ -178,7 +178,7 @@ impl Pipeline {
             sessions,
             store,
             agent: principal.id,
-            access: authenticator,
+            authenticator,
             tokens,
             clock,
             token,
@@ -228,12 +228,13 @@ impl Pipeline {
         &self,
         tool: &str,
         invocation: String,
+        args: &'static [u8],
     ) -> impl Stream<Item = Result<InvokeStreamResponse>> + Send + use<> {
         let caller = self.caller().await.unwrap();
-        self.calls.invoke_stream(caller, self.request(tool, invocation, b"{}"))
+        self.calls.invoke_stream(caller, self.request(tool, invocation, args))
     }
 
-    fn request(&self, tool: &str, invocation: String, args: &'static [u8]) -> InvokeRequest {
+    pub(crate) fn request(&self, tool: &str, invocation: String, args: &'static [u8]) -> InvokeRequest {
         let call = FunctionCall { name: tool.into(), args_json: args.into(), ..FunctionCall::default() };
         InvokeRequest {
             session_id: self.session.to_string(),
@@ -328,7 +329,7 @@ impl Pipeline {
             correlation_id: "0123456789abcdefghijklmnop".into(),
             ..Source::default()
         };
-        self.access.by_token(&self.token, source).await
+        self.authenticator.by_token(&self.token, source).await
     }
 }
 
@@ -375,7 +376,7 @@ async fn populate(tx: &Transaction, entropy: &Entropy, now: Timestamp) -> Result
     Ok(agent)
 }
 
-async fn load_tokens(store: &Store) -> Arc<Tokens> {
+pub(crate) async fn load_tokens(store: &Store) -> Arc<Tokens> {
     let loaded = store.run(|tx| Box::pin(Tokens::load(tx, TokenOptions::default())));
     Arc::new(loaded.await.unwrap())
 }
@@ -424,16 +425,20 @@ async fn connect(
             }
             if let Some(Host::Call(call)) = frame.frame {
                 given.lock().unwrap().push(DispatchId::from_slice(&call.dispatch_id).unwrap());
+                let args = call.call.as_ref().map(|call| call.args_json.clone()).unwrap_or_default();
                 if call.streaming {
                     for chunk_id in 0..3 {
                         let (dispatch_id, payload) = (call.dispatch_id.clone(), b"0".to_vec());
                         let chunk = StreamChunk { chunk_id, payload, dispatch_id, ..StreamChunk::default() };
                         sender.send(Ok(say(Frame::Chunk(chunk)))).await.unwrap();
                     }
+                    if let Some(last) = last_chunk(&args) {
+                        let last = StreamChunk { chunk_id: 3, dispatch_id: call.dispatch_id, ..last };
+                        sender.send(Ok(say(Frame::Chunk(last)))).await.unwrap();
+                    }
                     sender.send(Ok(wishes.clone())).await.unwrap();
                     continue;
                 }
-                let args = call.call.as_ref().map(|call| call.args_json.clone()).unwrap_or_default();
                 let refuses = args == REFUSED_ONCE || args == REFUSED_THEN_HELD;
                 let not_run = refuses && !std::mem::replace(&mut refused, refuses);
                 if args == UNANSWERED {
@@ -465,6 +470,14 @@ pub(crate) const REFUSED_THEN_HELD: &[u8] = br#"{"text":"refused, then held"}"#;
 
 /// Arguments that the Runtime refuses before it runs anything, the first time.
 pub(crate) const REFUSED_ONCE: &[u8] = br#"{"text":"refused once"}"#;
+
+/// Returns how a stream ends whose arguments say so: with the text of `last`, or with `error`. Any other never ends.
+fn last_chunk(args: &[u8]) -> Option<StreamChunk> {
+    let args: BTreeMap<String, String> = serde_json::from_slice(args).ok()?;
+    let payload = args.get("last").cloned().unwrap_or_default().into_bytes();
+    let error = args.get("error").map(|message| ToolError { message: message.clone(), ..Default::default() });
+    (!args.is_empty()).then(|| StreamChunk { payload, error, is_final: true, ..StreamChunk::default() })
+}
 
 fn answer(call: ToolCall) -> ToolResult {
     let result = FunctionResult {
