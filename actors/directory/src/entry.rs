@@ -86,7 +86,7 @@ impl Entry {
         keys.iter().filter_map(|key| self.attributes.remove(key)).flatten().collect()
     }
 
-    #[cfg(any(test, fuzzing))]
+    #[cfg(test)]
     pub(crate) fn of(dn: &str, attributes: &[(&str, &[&[u8]])]) -> Self {
         let attributes = attributes.iter().map(|(name, values)| {
             (name.to_ascii_lowercase(), values.iter().map(|value| value.to_vec()).collect())

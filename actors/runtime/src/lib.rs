@@ -47,6 +47,7 @@ mod state;
 mod table;
 mod terms;
 #[cfg(any(test, fuzzing))]
+#[cfg_attr(not(test), expect(dead_code, reason = "the fuzzer makes some of these frames itself"))]
 mod testing;
 
 pub use attempt::Attempt;
