@@ -38,9 +38,6 @@ pub trait Issuer: Send + Sync + 'static {
 
     /// Makes a certificate and returns it with the authorities between it and the root, PEM. [`obtain`] asks, and checks the answer.
     async fn issue(&self, order: &Order) -> Result<String, Failure>;
-
-    /// Keeps the right to ask from lapsing between two certificates.
-    async fn keep_alive(&self) {}
 }
 
 /// A certificate that was made as it was asked for.

@@ -14,9 +14,6 @@ use crate::{
     obtain,
 };
 
-/// How often the right to ask the issuer is kept alive.
-const KEEP_ALIVE: Duration = Duration::from_secs(60);
-
 /// What one's own certificate is to be.
 #[derive(Clone, Debug)]
 pub struct Wanted {
@@ -38,7 +35,6 @@ pub struct OwnCertificate {
     renewal: Renewal,
     /// The last wish for another one that was fulfilled.
     heard: Timestamp,
-    kept_alive: Timestamp,
 }
 
 /// What came of an attempt.
@@ -75,7 +71,7 @@ impl OwnCertificate {
         };
         let renewal = Renewal::new(from, certificate.not_after, jitter(&entropy));
         let file = file.to_owned();
-        Ok(Self { issuer, wanted, file, entropy, certificate, renewal, heard: Timestamp(0), kept_alive: now })
+        Ok(Self { issuer, wanted, file, entropy, certificate, renewal, heard: Timestamp(0) })
     }
 
     /// Renews it if it is time, or if somebody asked for that at `asked` and it is from before.
@@ -85,10 +81,6 @@ impl OwnCertificate {
             self.renewal.hasten(now);
         }
         if !self.renewal.is_due(now) {
-            if now.since(self.kept_alive) >= KEEP_ALIVE {
-                self.kept_alive = now;
-                self.issuer.keep_alive().await;
-            }
             return None;
         }
         match write(&*self.issuer, &self.wanted, &self.file, now).await {

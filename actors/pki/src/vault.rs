@@ -15,18 +15,15 @@ use crate::{Issuer, Name, Order, Purpose, VaultPki, certificate::chain};
 pub struct VaultIssuer {
     engine: VaultEngine,
     settings: VaultPki,
-    /// Whether it was given a token: no login brings that back once it has lapsed.
-    has_token: bool,
 }
 
 impl VaultIssuer {
-    /// Makes one; logs in when it is first asked.
+    /// Makes one, inside a Tokio runtime, without waiting for a login.
     ///
     /// # Errors
     /// [`aesp_storage::Error::KeyProvider`] if a file of the configuration can't be used.
     pub fn new(access: VaultConfig, settings: VaultPki) -> Result<Self, aesp_storage::Error> {
-        let has_token = access.token.is_some();
-        Ok(Self { engine: VaultEngine::new(access)?, settings, has_token })
+        Ok(Self { engine: VaultEngine::new(access)?, settings })
     }
 }
 
@@ -45,17 +42,6 @@ fn pem(label: &str, der: &[u8]) -> String {
 impl Issuer for VaultIssuer {
     fn name(&self) -> &'static str {
         "vault"
-    }
-
-    async fn keep_alive(&self) {
-        if !self.has_token {
-            return;
-        }
-        let nothing = json!({});
-        // No warning: a token without an end, or one that somebody replaces, need not be renewable.
-        if let Err(error) = self.engine.write("auth/token/renew-self", &nothing).await {
-            tracing::debug!(%error, "the issuer's token was not renewed");
-        }
     }
 
     async fn issue(&self, order: &Order) -> Result<String, Failure> {

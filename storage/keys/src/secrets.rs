@@ -3,9 +3,9 @@ use std::{sync::Arc, time::Duration};
 use async_trait::async_trait;
 use tokio::{
     sync::watch,
-    task::JoinHandle,
     time::{MissedTickBehavior, interval},
 };
+use tokio_util::task::AbortOnDropHandle;
 
 use crate::{SecretRef, SecretText, Unresolved};
 
@@ -86,22 +86,14 @@ impl Secrets {
                 }
             }
         });
-        Ok(Secret { newest: receiver, _following: Following(following) })
+        Ok(Secret { newest: receiver, _following: AbortOnDropHandle::new(following) })
     }
 }
 
 /// A secret that is followed: always the newest that could be read. Ends its reading when it is dropped.
 pub struct Secret {
     newest: watch::Receiver<SecretText>,
-    _following: Following,
-}
-
-struct Following(JoinHandle<()>);
-
-impl Drop for Following {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
+    _following: AbortOnDropHandle<()>,
 }
 
 impl Secret {

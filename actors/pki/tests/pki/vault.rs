@@ -105,17 +105,14 @@ async fn the_nodes_certificate_is_renewed_in_its_file_and_outlives_an_issuer_tha
 #[tokio::test]
 async fn a_given_token_is_kept_alive_between_two_certificates() {
     let Some((bao, _)) = openbao().await else { return };
-    let token = bao.token("token", &["-period=1h"]).await.unwrap();
+    let token = bao.token("token", &["-period=8s"]).await.unwrap();
     let folder = tempfile::tempdir().unwrap();
     let (file, now) = (folder.path().join("node.pem"), SystemClock.now());
     let names = ["spiffe://aesp.local/node/n1", "localhost"].map(Name::identity).to_vec();
     let wanted = Wanted { purpose: Purpose::Node, names, life: Some(Duration::from_secs(600)) };
     let issuer = with_token(&bao, &token);
     let mut own = OwnCertificate::open(issuer, wanted, &file, Entropy::from_seed(7), now).await.unwrap();
-    let token = std::fs::read_to_string(token).unwrap();
-    for (seconds, renewed) in [(1, false), (61, true)] {
-        assert_eq!(own.step(now.plus(Duration::from_secs(seconds)), Timestamp(0)).await, None);
-        let found = bao.run(&["token", "lookup", token.as_str()]).await.unwrap();
-        assert_eq!(found["data"]["last_renewal_time"].is_number(), renewed);
-    }
+    tokio::time::sleep(Duration::from_secs(9)).await;
+    let later = SystemClock.now();
+    assert_eq!(own.step(later, later).await, Some(Happening::Renewed));
 }

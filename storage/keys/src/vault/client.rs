@@ -1,9 +1,13 @@
-use std::{sync::Mutex, sync::PoisonError, time::Duration};
+use std::{
+    sync::{Arc, Mutex, OnceLock, PoisonError, Weak},
+    time::Duration,
+};
 
 use aesp_storage::Error;
 use reqwest::{Method, header::HeaderValue};
 use serde_json::Value;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
+use tokio_util::task::AbortOnDropHandle;
 
 use super::{VaultConfig, config::Login, failure::Failure, token::Token};
 use crate::http;
@@ -12,18 +16,40 @@ use crate::http;
 const WITHIN: Duration = Duration::from_secs(3);
 /// A token that was refused is not replaced again so soon: then it is the right that is missing.
 const FRESH: Duration = Duration::from_secs(1);
+/// How soon a given token is tried again that was refused, or whose server is away.
+const AGAIN: Duration = Duration::from_secs(10);
 
 /// A logged-in client. Logs in when it has to, renews its token in time.
 pub(super) struct Client {
     pub(super) config: VaultConfig,
     http: Mutex<reqwest::Client>,
     token: tokio::sync::Mutex<Option<Token>>,
+    renewing: OnceLock<AbortOnDropHandle<()>>,
 }
 
 impl Client {
-    pub(super) fn new(config: VaultConfig) -> Result<Self, Error> {
+    /// Makes one, inside a Tokio runtime. A given token is renewed from now on, asked or not: no login brings it back once it has lapsed.
+    pub(super) fn new(config: VaultConfig) -> Result<Arc<Self>, Error> {
         let http = Mutex::new(Self::connect(&config)?);
-        Ok(Self { config, http, token: tokio::sync::Mutex::default() })
+        let client =
+            Arc::new(Self { config, http, token: tokio::sync::Mutex::default(), renewing: OnceLock::new() });
+        if client.config.login == Login::Token {
+            let renewing = Self::keep_renewed(Arc::downgrade(&client));
+            client.renewing.get_or_init(|| AbortOnDropHandle::new(tokio::spawn(renewing)));
+        }
+        Ok(client)
+    }
+
+    async fn keep_renewed(client: Weak<Self>) {
+        while let Some(client) = client.upgrade() {
+            // No warning: whoever asks next is told what is wrong with the token.
+            if let Ok(Err(failure)) = timeout(WITHIN, client.token(None)).await {
+                tracing::debug!(?failure, "the token of the key manager can't be used");
+            }
+            let pause = client.token.lock().await.as_ref().map_or(AGAIN, Token::next_look);
+            drop(client);
+            sleep(pause).await;
+        }
     }
 
     fn connect(config: &VaultConfig) -> Result<reqwest::Client, Error> {
@@ -88,13 +114,15 @@ impl Client {
         Ok(held.insert(token).header.clone())
     }
 
-    /// Returns the token, renewed if it is time; nothing if its time is over.
+    /// Returns the token, renewed if it is time; nothing if its time is over or it was revoked.
     async fn kept(&self, mut token: Token) -> Option<Token> {
         if !token.is_due() {
             return Some(token);
         }
-        if let Err(failure) = self.renew(&mut token).await {
-            tracing::warn!(?failure, "the token of the key manager was not renewed");
+        match self.renew(&mut token).await {
+            Ok(()) => {}
+            Err(Failure::Denied(_)) => return None,
+            Err(failure) => tracing::warn!(?failure, "the token of the key manager was not renewed"),
         }
         token.still_lives().then_some(token)
     }

@@ -1,3 +1,5 @@
+use std::sync::Arc;
+
 use aesp_storage::Error;
 use reqwest::Method;
 use serde_json::Value;
@@ -6,7 +8,7 @@ use super::{VaultConfig, client::Client, failure::Failure};
 
 /// Any engine of Vault or OpenBao, asked as the node: it logs in when it has to and renews its token in time.
 pub struct VaultEngine {
-    client: Client,
+    client: Arc<Client>,
 }
 
 /// Why an engine did not do what it was asked.
@@ -20,7 +22,7 @@ pub struct Unanswered {
 }
 
 impl VaultEngine {
-    /// Makes it; logs in when it is first asked. What the configuration says of a transit key is not used.
+    /// Makes it, inside a Tokio runtime, without waiting for a login. What the configuration says of a transit key is not used.
     ///
     /// # Errors
     /// [`Error::KeyProvider`] if a file of the configuration can't be used.

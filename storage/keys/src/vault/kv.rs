@@ -1,3 +1,5 @@
+use std::sync::Arc;
+
 use aesp_storage::Error;
 use async_trait::async_trait;
 use reqwest::Method;
@@ -7,11 +9,11 @@ use crate::{SecretPlace, SecretRef, SecretText, Unresolved};
 
 /// The key-value store (version 2) of Vault or OpenBao as a place of secrets: `vault:MOUNT/PATH#FIELD`.
 pub struct VaultSecrets {
-    client: Client,
+    client: Arc<Client>,
 }
 
 impl VaultSecrets {
-    /// Makes it; logs in when it is first asked.
+    /// Makes it, inside a Tokio runtime, without waiting for a login.
     ///
     /// # Errors
     /// [`Error::KeyProvider`] if a file of the configuration can't be used.

@@ -6,6 +6,10 @@ use tokio::time::Instant;
 
 use super::{client::Client, failure::Failure};
 
+/// The bounds of the pause between two looks at a token.
+const SOONEST: Duration = Duration::from_millis(200);
+const LATEST: Duration = Duration::from_secs(60);
+
 /// What a login brought.
 pub(super) struct Token {
     pub(super) header: HeaderValue,
@@ -45,9 +49,15 @@ impl Token {
         self.made.elapsed()
     }
 
-    /// Tells whether two thirds of its lease are over.
+    /// Tells whether half of its lease is over.
     pub(super) fn is_due(&self) -> bool {
-        self.lease.is_some_and(|(since, lease)| since.elapsed() > lease * 2 / 3)
+        self.lease.is_some_and(|(since, lease)| since.elapsed() > lease / 2)
+    }
+
+    /// Returns how soon to look whether it is due: after a third of what is left, so that a renewal that fails has several more tries.
+    pub(super) fn next_look(&self) -> Duration {
+        let left = self.lease.map_or(Duration::MAX, |(since, lease)| lease.saturating_sub(since.elapsed()));
+        (left / 3).clamp(SOONEST, LATEST)
     }
 
     pub(super) fn still_lives(&self) -> bool {

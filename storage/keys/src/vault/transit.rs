@@ -1,3 +1,5 @@
+use std::sync::Arc;
+
 use aesp_storage::{Error, KeyProvider, KeyVersion};
 use async_trait::async_trait;
 use data_encoding::BASE64;
@@ -11,7 +13,7 @@ use super::{VaultConfig, client::Client, failure::Failure, log_key::LogKey};
 ///
 /// Source: OpenBao and Vault API documentation, "Transit secrets engine"; `associated_data` binds what is wrapped to its place.
 pub struct Vault {
-    client: Client,
+    client: Arc<Client>,
     log_key: Option<LogKey>,
 }
 

@@ -132,15 +132,30 @@ async fn what_is_wrong_with_the_start_is_told_at_once() {
 }
 
 #[tokio::test]
+async fn a_given_token_is_renewed_while_nobody_asks_and_as_long_as_somebody_holds_it() {
+    const PERIOD: Duration = Duration::from_secs(8);
+    let Some(bao) = bao().await else { return };
+    bao.run(&["kv", "put", "-mount=secret", "aesp/ldap", "password=kept"]).await.unwrap();
+    let period = format!("-period={}s", PERIOD.as_secs());
+    let short = async |name| config(&bao, bao.token(name, &[&period]).await.unwrap());
+    let idle = Vault::open(short("idle").await).await.unwrap();
+    let never_asked = VaultSecrets::new(short("never-asked").await).unwrap();
+    let given_up = short("given-up").await;
+    drop(Vault::open(given_up.clone()).await.unwrap());
+
+    sleep(PERIOD + Duration::from_secs(1)).await;
+    idle.current().await.unwrap();
+    let secret = never_asked.read(&"vault:secret/aesp/ldap#password".parse().unwrap()).await;
+    assert_eq!(secret.unwrap().expose(), "kept");
+    assert!(matches!(Vault::open(given_up).await, Err(Error::KeyProviderDenied(_))));
+}
+
+#[tokio::test]
 async fn a_login_goes_on_beyond_its_lease() {
     let Some(bao) = bao().await else { return };
-    // A token that is renewed: it lives for 2 s at a time.
-    let token = bao.token("short", &["-period=2s"]).await.unwrap();
-    let renewed = Vault::open(config(&bao, token)).await.unwrap();
-
     bao.policy().await.unwrap();
     bao.run(&["auth", "enable", "approle"]).await.unwrap();
-    let role = ["write", "auth/approle/role/node", "token_policies=aesp", "token_ttl=1s", "token_max_ttl=2s"];
+    let role = ["write", "auth/approle/role/node", "token_policies=aesp", "token_ttl=3s", "token_max_ttl=4s"];
     bao.run(&role).await.unwrap();
     let id = bao.run(&["read", "auth/approle/role/node/role-id"]).await.unwrap();
     let secret = bao.run(&["write", "-f", "auth/approle/role/node/secret-id"]).await.unwrap();
@@ -157,7 +172,6 @@ async fn a_login_goes_on_beyond_its_lease() {
 
     let end = Instant::now() + Duration::from_secs(6);
     while Instant::now() < end {
-        renewed.current().await.unwrap();
         let wrapped = logged_in.wrap(b"a key", AAD).await.unwrap();
         logged_in.unwrap(&wrapped, AAD).await.unwrap();
         sleep(Duration::from_millis(300)).await;
