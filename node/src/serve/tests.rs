@@ -11,6 +11,7 @@ use std::{
 use aesp_proto::Entropy;
 use async_trait::async_trait;
 use hyper_util::rt::TokioIo;
+use prost_reflect::prost_types::FileDescriptorProto;
 use rustls::{ClientConfig, RootCertStore, crypto::aws_lc_rs, pki_types::ServerName, version::TLS13};
 use tokio::{
     io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt},
@@ -19,6 +20,10 @@ use tokio::{
 use tokio_rustls::{TlsConnector, client::TlsStream};
 use tonic::{service::Routes, transport::Endpoint};
 use tonic_health::pb::{HealthCheckRequest, health_client::HealthClient};
+use tonic_reflection::pb::v1::{
+    ServerReflectionRequest, server_reflection_client::ServerReflectionClient,
+    server_reflection_request::MessageRequest, server_reflection_response::MessageResponse,
+};
 
 use super::*;
 use crate::{
@@ -142,14 +147,24 @@ async fn probe(running: &Running, path: &str) -> String {
     get(TcpStream::connect(running.addresses.metrics).await.unwrap(), path).await
 }
 
-async fn health(running: &Running) -> HealthClient<tonic::transport::Channel> {
+async fn channel(running: &Running) -> tonic::transport::Channel {
     let (ca, address) = (running.folder.path().join("ca.pem"), running.addresses.grpc);
     let connector = tower::service_fn(move |_| {
         let ca = ca.clone();
         async move { tls(&ca, address, b"h2").await.map(TokioIo::new) }
     });
-    let channel = Endpoint::from_static("http://localhost").connect_with_connector(connector).await.unwrap();
-    HealthClient::new(channel)
+    Endpoint::from_static("http://localhost").connect_with_connector(connector).await.unwrap()
+}
+
+async fn health(running: &Running) -> HealthClient<tonic::transport::Channel> {
+    HealthClient::new(channel(running).await)
+}
+
+async fn reflected(running: &Running, question: MessageRequest) -> MessageResponse {
+    let question = ServerReflectionRequest { host: String::new(), message_request: Some(question) };
+    let mut client = ServerReflectionClient::new(channel(running).await);
+    let answers = client.server_reflection_info(tokio_stream::once(question)).await.unwrap();
+    answers.into_inner().message().await.unwrap().unwrap().message_response.unwrap()
 }
 
 async fn status(client: &mut HealthClient<tonic::transport::Channel>) -> i32 {
@@ -159,6 +174,22 @@ async fn status(client: &mut HealthClient<tonic::transport::Channel>) -> i32 {
 async fn status_of(client: &mut HealthClient<tonic::transport::Channel>, service: &str) -> i32 {
     let service = service.to_owned();
     client.check(HealthCheckRequest { service }).await.unwrap().into_inner().status
+}
+
+#[tokio::test]
+async fn reflection_lists_the_services_and_describes_them() {
+    let running = start().await;
+    let answer = reflected(&running, MessageRequest::ListServices(String::new())).await;
+    let MessageResponse::ListServicesResponse(listed) = answer else { panic!("{answer:?}") };
+    for service in ["aesp.v1.AgentService", "aesp.v1.RuntimeService", "grpc.health.v1.Health"] {
+        assert!(listed.service.iter().any(|listed| listed.name == service), "{service}");
+        let answer = reflected(&running, MessageRequest::FileContainingSymbol(service.into())).await;
+        let MessageResponse::FileDescriptorResponse(files) = answer else { panic!("{answer:?}") };
+        let file: FileDescriptorProto = prost::Message::decode(&*files.file_descriptor_proto[0]).unwrap();
+        let described =
+            file.service.iter().find(|one| format!("{}.{}", file.package(), one.name()) == service);
+        assert!(!described.unwrap().method.is_empty(), "{service}");
+    }
 }
 
 #[tokio::test]
