@@ -363,7 +363,9 @@ async fn an_overdue_call_is_reported_at_its_deadline() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ten_thousand_calls_over_a_thousand_connections_all_come_back() {
-    let node = Node::start().await;
+    // These Runtimes know only calls, and on a slow machine the first waits longer than a heartbeat for the last to connect.
+    let node =
+        Node::with(Options { heartbeat: Duration::from_secs(600), ..Options::default() }, usize::MAX).await;
     let (release, released) = watch::channel(false);
     let mut serving = JoinSet::new();
     for n in 0..1_000 {
