@@ -9,8 +9,10 @@ export PATH := $(AESP_TOOLS)/bin:$(HOME)/.cargo/bin:$(PATH)
 # Where demo, bench and chaos leave their figures.
 export OUT ?= target/out
 
+# What is shipped or measured has all of aws-lc's sources of entropy; .cargo/config.toml takes one from other builds.
+RELEASE_BUILD = AWS_LC_SYS_NO_JITTER_ENTROPY=0 cargo build --release --locked
 # The one release build of everything that measures.
-BENCH_BUILD = cargo build --release --workspace --bins --examples --locked
+BENCH_BUILD = $(RELEASE_BUILD) --workspace --bins --examples
 EXAMPLES = $(CARGO_TARGET_DIR)/release/examples
 
 # How long `make fuzz` runs each target.
@@ -42,7 +44,7 @@ debug:
 	cargo build --workspace --bins --tests --locked
 
 build: setup ## Builds the binary, and the program that reads SAML for it.
-	cargo build --release -p aesp-node -p aesp-saml-worker
+	$(RELEASE_BUILD) -p aesp-node -p aesp-saml-worker
 
 demo: setup ## Shows one governed tool call and its refusals on real tools. ONCE=1 stops at the end.
 	@scripts/install-peers demo
