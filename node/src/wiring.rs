@@ -174,6 +174,7 @@ pub(crate) async fn assemble(
     let access = Access::new(views.clone(), authenticator.clone(), log, entropy.clone(), at);
     let lease = cluster.lease();
     let acting = lease.clone();
+    let secrets = sinks::secrets(&config.keys)?;
     let calls = Calls::new(CallParts {
         access: access.clone(),
         tenants: tenants.clone(),
@@ -183,11 +184,7 @@ pub(crate) async fn assemble(
         store: store.clone(),
         calls_in_flight: config.limits.calls_in_flight as usize,
         may_act: Arc::new(move || acting.is_held()),
-        decision_points: decision_points::prepare(
-            &config.decision_points,
-            &sinks::secrets(&config.keys)?,
-            &registry,
-        )?,
+        decision_points: decision_points::prepare(&config.decision_points, &secrets, &registry)?,
     });
     late.connect(calls.clone());
 
@@ -200,7 +197,7 @@ pub(crate) async fn assemble(
             recorder: recorder.clone(),
             clock: Arc::clone(&clock),
             entropy: entropy.clone(),
-            secrets: sinks::secrets(&config.keys)?,
+            secrets: secrets.clone(),
             metrics: aesp_sinks::Metrics::register(&registry)?,
             node: cluster.own(),
             name: config.node.name.clone(),
@@ -219,7 +216,7 @@ pub(crate) async fn assemble(
             recorder: recorder.clone(),
             clock: Arc::clone(&clock),
             entropy: entropy.clone(),
-            secrets: sinks::secrets(&config.keys)?,
+            secrets: secrets.clone(),
             metrics: aesp_witness::Metrics::register(&registry)?,
         },
     );
@@ -241,7 +238,7 @@ pub(crate) async fn assemble(
             ownership: ownership.clone(),
             clock: Arc::clone(&clock),
             entropy: entropy.clone(),
-            secrets: sinks::secrets(&config.keys)?,
+            secrets: secrets.clone(),
             metrics: aesp_alerts::Metrics::register(&registry)?,
             name: config.node.name.clone(),
             options: aesp_alerts::Options::default(),
@@ -251,7 +248,7 @@ pub(crate) async fn assemble(
 
     let federation = Federation::new(aesp_federation::Wiring {
         store: store.clone(),
-        secrets: sinks::secrets(&config.keys)?,
+        secrets: secrets.clone(),
         clock: Arc::clone(&clock),
         entropy: entropy.clone(),
         metrics: aesp_federation::Metrics::register(&registry)?,
@@ -265,7 +262,7 @@ pub(crate) async fn assemble(
         recorder: recorder.clone(),
         clock: Arc::clone(&clock),
         entropy: entropy.clone(),
-        secrets: sinks::secrets(&config.keys)?,
+        secrets,
         metrics: aesp_directory::Metrics::register(&registry)?,
     });
 
