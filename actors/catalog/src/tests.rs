@@ -49,7 +49,7 @@ fn draft() -> v1::ContractDraft {
             ("/dry", "Boolean"),
             ("/filter/paths", "Set<String>"),
         ]
-        .map(|(path, kind)| v1::PolicyVisible { path: path.into(), cedar_type: kind.into() })
+        .map(|(path, kind)| v1::PolicyVisible { path: path.into(), cedar_type: kind.into(), redacted: false })
         .into(),
         ..v1::ContractDraft::default()
     }

@@ -300,6 +300,7 @@ impl Role {
                 .map(|g| v1::Grant { actions: g.actions.clone(), resources: g.resources.clone() })
                 .collect(),
             built_in: self.built_in,
+            inert_resources: Vec::new(),
         }
     }
 }

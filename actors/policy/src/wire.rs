@@ -20,6 +20,7 @@ impl Policy {
             active_version: self.active.as_ref().map(ToString::to_string).unwrap_or_default(),
             guard_rail: self.guard_rail,
             canary: self.canary.as_ref().map(Canary::to_wire),
+            warnings: Vec::new(),
         }
     }
 }
@@ -45,6 +46,7 @@ impl PolicyVersion {
             steps: steps.collect(),
             policy_version: policy.changes,
             failed_tests: Vec::new(),
+            warnings: Vec::new(),
         }
     }
 }

@@ -92,7 +92,10 @@ enum Risk {
 #[serde(deny_unknown_fields)]
 struct Visible {
     path: String,
+    #[serde(default)]
     cedar_type: String,
+    #[serde(default)]
+    redacted: bool,
 }
 
 impl ContractFile {
@@ -117,7 +120,8 @@ impl ContractFile {
             Risk::Medium => v1::Risk::Medium,
             Risk::High => v1::Risk::High,
         };
-        let visible = |v: Visible| v1::PolicyVisible { path: v.path, cedar_type: v.cedar_type };
+        let visible =
+            |v: Visible| v1::PolicyVisible { path: v.path, cedar_type: v.cedar_type, redacted: v.redacted };
         v1::ContractDraft {
             name: self.name,
             version: self.version,

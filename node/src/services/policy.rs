@@ -345,7 +345,12 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             let errors = aesp_policy::validate_policy(&text);
             let failed_tests =
                 if errors.is_empty() { aesp_policy::run_tests(&text, &tests)? } else { Vec::new() };
-            Ok(ValidatePolicyResponse { valid: errors.is_empty(), errors, failed_tests })
+            Ok(ValidatePolicyResponse {
+                valid: errors.is_empty(),
+                errors,
+                failed_tests,
+                warnings: Vec::new(),
+            })
         });
         Ok(Response::new(validated.await?))
     }

@@ -86,7 +86,8 @@ async fn a_question_is_decided_with_its_arguments_and_circumstances() {
     let world = World::new().await.unwrap();
     let amount = serde_json::json!({ "type": "object", "properties": { "amount": { "type": "integer" } } });
     let mut contract = Contract::new("pay").takes(&amount);
-    contract.0.policy_visible = vec![v1::PolicyVisible { path: "/amount".into(), cedar_type: "Long".into() }];
+    contract.0.policy_visible =
+        vec![v1::PolicyVisible { path: "/amount".into(), cedar_type: "Long".into(), redacted: false }];
     world.acme.offer(contract).await.unwrap();
     let owner = owner(&world).await;
     let text = r#"

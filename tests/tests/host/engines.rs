@@ -106,7 +106,8 @@ async fn a_decision_point_has_the_last_word_and_one_that_is_away_denies() {
 async fn a_file_with_a_rule_in_cel_is_applied_and_follows_the_environment() {
     let world = World::new().await.unwrap();
     let mut contract = Contract::new("pay").takes(&object(&json!({ "amount": { "type": "integer" } })));
-    contract.0.policy_visible = vec![PolicyVisible { path: "/amount".into(), cedar_type: "Long".into() }];
+    contract.0.policy_visible =
+        vec![PolicyVisible { path: "/amount".into(), cedar_type: "Long".into(), redacted: false }];
     world.acme.offer(contract).await.unwrap();
     let _worker =
         Worker::start(world.runtime().unwrap().tool("pay", async |_, args| Ok(args))).await.unwrap();

@@ -244,7 +244,8 @@ async fn a_decision_is_explained_and_a_version_in_shadow_leaves_its_mark() {
 async fn recorded_calls_are_decided_again_before_a_policy_decides() {
     let world = World::new().await.unwrap();
     let mut contract = Contract::new("pay").takes(&object(&json!({ "amount": { "type": "integer" } })));
-    contract.0.policy_visible = vec![PolicyVisible { path: "/amount".into(), cedar_type: "Long".into() }];
+    contract.0.policy_visible =
+        vec![PolicyVisible { path: "/amount".into(), cedar_type: "Long".into(), redacted: false }];
     world.acme.offer(contract).await.unwrap();
     let runtime = world.runtime().unwrap().tool("pay", async |_, args| Ok(args));
     let _worker = Worker::start(runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
