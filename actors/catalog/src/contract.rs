@@ -11,6 +11,8 @@ use crate::{Kind, Traits};
 
 /// The tag that pins a contract to a tool of an MCP server. Whoever reviews the draft may take it out.
 pub(crate) const SOURCE_TAG: &str = "mcp-tool:";
+/// The same for the tool's shape, which leaves out what does not change its meaning. It counts only beside [`SOURCE_TAG`].
+pub(crate) const SHAPE_TAG: &str = "mcp-shape:";
 /// The tag of a contract whose results are not passed on if they have instructions or secrets.
 pub const WITHHOLD_TAG: &str = "results:withhold";
 /// The tag of one of whose results that is only put on record.
@@ -293,6 +295,7 @@ impl Contract {
             version: self.version().to_string(),
             digest: self.digest.0.to_vec(),
             source: self.source().unwrap_or_default().to_owned(),
+            source_shape: self.shape().unwrap_or_default().to_owned(),
         }
     }
 
@@ -300,6 +303,12 @@ impl Contract {
     #[must_use]
     pub fn source(&self) -> Option<&str> {
         self.tags().iter().find_map(|tag| tag.strip_prefix(SOURCE_TAG))
+    }
+
+    /// Returns the fingerprint of that tool's shape, if the contract has one.
+    #[must_use]
+    pub fn shape(&self) -> Option<&str> {
+        self.tags().iter().find_map(|tag| tag.strip_prefix(SHAPE_TAG))
     }
 }
 

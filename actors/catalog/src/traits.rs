@@ -4,7 +4,10 @@ use aesp_proto::v1;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{Effects, Error, draft::check_name, uris::Uris};
+use crate::{Effects, Error, document, draft::check_name, uris::Uris};
+
+/// Icons may be whole pictures.
+const MAX_MCP_JSON_BYTES: usize = 256 * 1024;
 
 /// What agents see a contract as.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -55,6 +58,9 @@ pub struct Traits {
     /// Which of the caller's own credentials goes with each call; with `audience:NAME`, a token that tells NAME who calls.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub credential: String,
+    /// Of an imported contract: the other members of the MCP server's list entry, as a JSON object.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub mcp_json: String,
 }
 
 impl Asking {
@@ -117,6 +123,7 @@ impl Traits {
             completed_by: wire.completed_by.clone(),
             may_ask: wire.may_ask.iter().map(asking).collect::<Result<_, _>>()?,
             credential: wire.credential.clone(),
+            mcp_json: wire.mcp_json.clone(),
         };
         traits.check(parameters, effects)?;
         Ok((traits != Self::default()).then_some(traits))
@@ -140,6 +147,10 @@ impl Traits {
         if texts.into_iter().any(|text| text.len() > 200 || text.chars().any(char::is_control)) {
             return Err(invalid("mime_type, title and credential are texts of at most 200 bytes"));
         }
+        let entry = || document::parse(self.mcp_json.as_bytes(), MAX_MCP_JSON_BYTES);
+        if !self.mcp_json.is_empty() && !entry().is_ok_and(|entry| entry.is_object()) {
+            return Err(invalid("mcp_json is a JSON object of at most 256 KiB"));
+        }
         if !self.completed_by.is_empty() {
             check_name(&self.completed_by)?;
         }
@@ -162,6 +173,7 @@ impl Traits {
             completed_by: self.completed_by.clone(),
             may_ask: self.may_ask.iter().map(|asking| asking.as_str().to_owned()).collect(),
             credential: self.credential.clone(),
+            mcp_json: self.mcp_json.clone(),
         }
     }
 }

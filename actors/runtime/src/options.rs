@@ -21,7 +21,7 @@ pub struct Options {
     pub tenant_queue_calls: u32,
     /// Bytes of arguments that may wait at one connection.
     pub queue_bytes: usize,
-    /// The largest result or chunk.
+    /// The largest frame that the node reads, which Runtimes are told, and so the largest result or chunk.
     pub max_answer_bytes: usize,
     /// When a refused call may be tried again.
     pub retry_after: Duration,
@@ -38,7 +38,7 @@ impl Default for Options {
             queue_calls: 16_384,
             tenant_queue_calls: 8_192,
             queue_bytes: 64 << 20,
-            max_answer_bytes: 1 << 20,
+            max_answer_bytes: 4 << 20,
             retry_after: Duration::from_millis(200),
         }
     }

@@ -238,6 +238,7 @@ impl<R> State<R> {
             available_features: FEATURES.map(str::to_owned).to_vec(),
             lease_ms: millis(self.limits.lease),
             heartbeat_ms: millis(self.limits.heartbeat.min(self.limits.lease / BEATS_IN_LEASE)),
+            max_message_bytes: u32::try_from(self.limits.answer_bytes).unwrap_or(u32::MAX),
         };
         self.calls.credits = terms.credits;
         self.terms = Some(terms);

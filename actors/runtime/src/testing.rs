@@ -87,6 +87,7 @@ impl Directory for FakeDirectory {
             version,
             digest: vec![0; 32],
             source: inner.source.clone(),
+            source_shape: String::new(),
         })
     }
 

@@ -49,6 +49,7 @@ struct Traits {
     completed_by: String,
     may_ask: Vec<String>,
     credential: String,
+    mcp_json: String,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -62,13 +63,13 @@ enum Kind {
 
 impl From<Traits> for v1::ContractTraits {
     fn from(traits: Traits) -> Self {
-        let Traits { kind, uri, mime_type, title, completed_by, may_ask, credential } = traits;
+        let Traits { kind, uri, mime_type, title, completed_by, may_ask, credential, mcp_json } = traits;
         let kind = match kind {
             Kind::Tool => v1::ContractKind::Tool,
             Kind::Resource => v1::ContractKind::Resource,
             Kind::Prompt => v1::ContractKind::Prompt,
         };
-        Self { kind: kind.into(), uri, mime_type, title, completed_by, may_ask, credential }
+        Self { kind: kind.into(), uri, mime_type, title, completed_by, may_ask, credential, mcp_json }
     }
 }
 

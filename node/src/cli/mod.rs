@@ -23,6 +23,7 @@ mod enrol;
 mod failure;
 mod file;
 mod identity;
+mod import;
 mod init;
 mod join;
 mod keep;
@@ -94,7 +95,7 @@ enum Command {
     Tool(tool::Tool),
     /// Make drafts of contracts from what others declare; the same as `tool import`.
     #[command(subcommand)]
-    Import(tool::Import),
+    Import(import::Import),
     /// What accounts may do.
     #[command(subcommand)]
     Role(role::Role),

@@ -46,9 +46,10 @@ pub(super) async fn join(
     Cluster::join(brings, options).await.context("the cluster does not take this node")
 }
 
-/// Lets Runtimes expect word within the same lease that the node has.
+/// Lets Runtimes expect word within the same lease that the node has, and answer within its message limit.
 pub(super) fn runtime_options(config: &Config) -> aesp_runtime::Options {
-    let mut options = aesp_runtime::Options::default();
+    let max_answer_bytes = config.limits.message_bytes as usize;
+    let mut options = aesp_runtime::Options { max_answer_bytes, ..aesp_runtime::Options::default() };
     if let Some(section) = &config.cluster {
         options.lease = section.lease();
     }

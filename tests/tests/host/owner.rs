@@ -654,8 +654,7 @@ impl Owned {
                     tenant_id,
                     tools_json: tools.to_string().into(),
                     version,
-                    offered_to: Vec::new(),
-                    name_prefix: String::new(),
+                    ..Default::default()
                 }
                 .encode_to_vec()
             }

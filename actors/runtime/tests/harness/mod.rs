@@ -75,7 +75,7 @@ impl Directory for Snapshots {
             return Err("retired".to_owned());
         }
         let version = version.unwrap_or("1.0.0").to_owned();
-        Ok(ContractReference { name: name.to_owned(), version, digest: Vec::new(), source: String::new() })
+        Ok(ContractReference { name: name.to_owned(), version, ..ContractReference::default() })
     }
 
     fn rights(&self, _: TenantId) -> Option<Rights> {

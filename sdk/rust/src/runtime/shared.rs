@@ -177,6 +177,7 @@ impl Shared {
             sources: tool_names.iter().filter_map(source).collect(),
             tool_names,
             runtime_id: self.announcement.runtime_id.clone(),
+            ..FulfillTools::default()
         };
         RuntimeFrame { frame: Some(Frame::Fulfill(fulfill)) }
     }

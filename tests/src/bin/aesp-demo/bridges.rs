@@ -47,8 +47,8 @@ pub(crate) async fn adopt(
         tenant_id: tenant.id().to_owned(),
         tools_json: tools.to_string().into_bytes(),
         version: "0.1.0".into(),
-        offered_to: Vec::new(),
         name_prefix: server.prefix.into(),
+        ..ImportMcpRequest::default()
     };
     let imported = host.administrator()?.catalog().import_mcp(request).await;
     let imported = imported.map_err(|status| Error::from_status(&status))?.into_inner();
