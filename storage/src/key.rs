@@ -108,6 +108,10 @@ kinds! {
     CONTRACT = 0x0020;
     /// The active version of a contract.
     ACTIVE_CONTRACT = 0x0021;
+    /// How many versions of contracts a tenant has.
+    CONTRACT_COUNT = 0x0022;
+    /// A version of a resource's contract by its URI.
+    CONTRACT_URI = 0x0023;
     /// A user or account.
     PRINCIPAL = 0x0030;
     /// A principal by its name.

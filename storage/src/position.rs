@@ -73,7 +73,7 @@ impl Transaction {
     /// That of [`get_raw`](Self::get_raw).
     pub async fn bump_revision(&self, tenant: TenantId) -> Result<Revision, Error> {
         self.log_rights(tenant).await?;
-        self.track(tenant, &revision_key(tenant)).await?;
+        self.track(tenant, &crate::tracking::revision_note(tenant)).await?;
         self.count_up(&revision_key(tenant)).await.map(Revision)
     }
 

@@ -14,6 +14,9 @@ use crate::{Error, Kind, Range, Row, RowKey, Scan, Transaction, encode, row_key}
 
 /// How many writes are remembered. Part of every store; never changes.
 const RING: u64 = 16_384;
+/// Follows the key of a revision in the ring, and grows whenever another type of row becomes tracked. A release that tracks fewer types
+/// notes its revisions differently, so that during a rolling upgrade its changes have everything read.
+const GENERATION: u8 = 1;
 /// Rows that are read before others get their turn on the thread.
 const PAGE: usize = 1_000;
 
@@ -51,6 +54,25 @@ impl Changes {
     pub fn is_everything(&self) -> bool {
         self.keys.is_none()
     }
+
+    /// Returns the keys of the changed rows of one type, in order; none if all rows have to be read.
+    ///
+    /// # Errors
+    /// [`Error::Damaged`] if one is no key of the type.
+    pub fn keys<R: Row>(&self) -> Result<Option<Vec<R::Key>>, Error> {
+        const { assert!(R::TRACKED, "nothing is noted of this type's writes") };
+        let Some(keys) = &self.keys else { return Ok(None) };
+        let mut own = Vec::new();
+        for key in keys {
+            if let Some(key) = key.strip_prefix(&R::KIND.to_bytes()) {
+                let key = R::Key::decode(key);
+                own.push(
+                    key.map_err(|error| Error::damaged_row(format!("the key of a changed row: {error}")))?,
+                );
+            }
+        }
+        Ok(Some(own))
+    }
 }
 
 fn count_key(tenant: TenantId) -> Vec<u8> {
@@ -59,6 +81,11 @@ fn count_key(tenant: TenantId) -> Vec<u8> {
 
 fn place_key(tenant: TenantId, place: u64) -> Vec<u8> {
     row_key(tenant, Kind::ROW_CHANGE, &place.to_be_bytes())
+}
+
+/// Returns the key under which a new revision is noted.
+pub(crate) fn revision_note(tenant: TenantId) -> Vec<u8> {
+    row_key(tenant, Kind::REVISION, &[GENERATION])
 }
 
 impl Transaction {
@@ -100,8 +127,9 @@ impl Transaction {
             try_join(places(start, RING.min(start + count)), places(0, (start + count).saturating_sub(RING)))
                 .await?;
         let keys: Vec<Bytes> = to_end.into_iter().chain(from_start).map(|(_, key)| key).collect();
-        let revisions = keys.iter().filter(|key| key[..] == Kind::REVISION.to_bytes()).count();
-        // INVARIANT R1: a revision that is not in the ring (by a restore, or by a release that tracks nothing) may have changed anything.
+        let note = revision_note(tenant);
+        let revisions = keys.iter().filter(|key| key[..] == note[tenant.as_bytes().len()..]).count();
+        // INVARIANT R1: a revision that is not in the ring (by a restore, or by a release that tracks less) may have changed anything.
         let complete = keys.len() as u64 == count && last.revision.0 + revisions as u64 == now.revision.0;
         Ok(complete.then(|| keys.into_iter().collect()))
     }
@@ -111,17 +139,7 @@ impl Transaction {
     /// # Errors
     /// As [`get`](Self::get).
     pub async fn changed<R: Row>(&self, changes: &Changes) -> Result<Vec<(R::Key, Option<R>)>, Error> {
-        const { assert!(R::TRACKED, "nothing is noted of this type's writes") };
-        let Some(keys) = &changes.keys else { return self.every(changes.tenant).await };
-        let mut own = Vec::new();
-        for key in keys {
-            if let Some(key) = key.strip_prefix(&R::KIND.to_bytes()) {
-                let key = R::Key::decode(key);
-                own.push(
-                    key.map_err(|error| Error::damaged_row(format!("the key of a changed row: {error}")))?,
-                );
-            }
-        }
+        let Some(own) = changes.keys::<R>()? else { return self.every(changes.tenant).await };
         let reads: Vec<_> = own.iter().map(|key| self.get::<R>(changes.tenant, key)).collect();
         let rows = try_join_all(reads).await?;
         Ok(own.into_iter().zip(rows).collect())
@@ -203,6 +221,21 @@ mod tests {
 
         let (overtaken, rows) = since(&store, Some(empty.mark())).await;
         assert_eq!((overtaken.is_everything(), rows.len()), (true, 4));
+    }
+
+    #[tokio::test]
+    async fn a_revision_of_a_release_that_tracks_less_has_everything_read() {
+        let store = Store::for_tests();
+        let (first, _) = since(&store, None).await;
+        let bumped = store.run(|tx| {
+            Box::pin(async move {
+                let key = crate::revision_key(TENANT);
+                tx.track(TENANT, &key).await?;
+                tx.count_up(&key).await
+            })
+        });
+        bumped.await.unwrap();
+        assert!(since(&store, Some(first.mark())).await.0.is_everything());
     }
 
     #[tokio::test]

@@ -70,7 +70,11 @@ impl Tenant {
     pub async fn offer(&self, contract: Contract) -> anyhow::Result<()> {
         let (name, version) = (contract.0.name.clone(), contract.0.version.clone());
         let mut catalog = self.administrator.catalog();
-        let request = CreateContractRequest { tenant_id: self.id.clone(), draft: Some(contract.0) };
+        let request = CreateContractRequest {
+            tenant_id: self.id.clone(),
+            draft: Some(contract.0),
+            replace_draft: false,
+        };
         let digest = catalog.create_contract(request).await.map_err(refusal)?.into_inner().digest;
         let request = ActivateContractRequest {
             tenant_id: self.id.clone(),

@@ -239,6 +239,7 @@ impl<R> State<R> {
             lease_ms: millis(self.limits.lease),
             heartbeat_ms: millis(self.limits.heartbeat.min(self.limits.lease / BEATS_IN_LEASE)),
             max_message_bytes: u32::try_from(self.limits.answer_bytes).unwrap_or(u32::MAX),
+            omitted_contracts: 0,
         };
         self.calls.credits = terms.credits;
         self.terms = Some(terms);

@@ -139,7 +139,7 @@ impl Tool {
                 return ctx.show_list("ListContractsResponse", answer, "contracts", COLUMNS);
             }
             Self::Docs { name, version } => {
-                let request = v1::GetContractRequest { tenant_id, name, version };
+                let request = v1::GetContractRequest { tenant_id, name, version, allow_draft: false };
                 let contract = catalog.get_contract(request).await?.into_inner();
                 return ctx.console.value(&markdown(&contract).into());
             }
@@ -152,11 +152,15 @@ impl Tool {
             Self::Import(import) => return import.run(ctx).await,
             Self::Try { name, args, version } => return call::try_once(ctx, name, &args, version).await,
             Self::Show { name, version } => {
-                catalog.get_contract(v1::GetContractRequest { tenant_id, name, version }).await?
+                catalog
+                    .get_contract(v1::GetContractRequest { tenant_id, name, version, allow_draft: false })
+                    .await?
             }
             Self::Create { file } => {
                 let draft = Some(ContractFile::parse(&file::text(&file)?)?.into_draft());
-                catalog.create_contract(v1::CreateContractRequest { tenant_id, draft }).await?
+                catalog
+                    .create_contract(v1::CreateContractRequest { tenant_id, draft, replace_draft: false })
+                    .await?
             }
             Self::Activate { name, version, digest, share: share_percent } => {
                 let digest = digest.unwrap_or_default();

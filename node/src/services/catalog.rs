@@ -61,7 +61,7 @@ impl Catalog {
     ) -> Result<ImportResponse, Error> {
         let owner = granted.tenant();
         let offered = self.offered(&granted, offered_to).await?;
-        let mut answer = ImportResponse { drafts: Vec::new(), refused: imported.refused };
+        let mut answer = ImportResponse { drafts: Vec::new(), refused: imported.refused, abridged: false };
         for draft in imported.drafts {
             let resource = format!("contract:{}@{}", draft.name, draft.version);
             let contract = match Contract::from_draft(&draft, offered.clone()) {
@@ -162,6 +162,15 @@ impl catalog_service_server::CatalogService for Catalog {
             },
         );
         Ok(Response::new(stored.await?.to_wire(owner)))
+    }
+
+    async fn activate_contracts(
+        &self,
+        request: Request<aesp_proto::v1::ActivateContractsRequest>,
+    ) -> Result<Response<aesp_proto::v1::ActivateContractsResponse>, Status> {
+        let entry = enter(request)?;
+        self.0.grant(&entry, &entry.message.tenant_id).await?;
+        Err(Status::unimplemented("activate one contract at a time"))
     }
 
     async fn get_tool_usage(

@@ -74,7 +74,7 @@ async fn a_tool_goes_into_service_when_those_agreed_whom_the_workflow_names() {
     assert_eq!(aesp(&["workflow", "apply", "-f", &file]).await.unwrap()["version"], 2);
 
     let draft = Some(Contract::new("pay").0);
-    let request = v1::CreateContractRequest { tenant_id: tenant_id.clone(), draft };
+    let request = v1::CreateContractRequest { tenant_id: tenant_id.clone(), draft, replace_draft: false };
     world.administrator.catalog().create_contract(request).await.unwrap();
     let approval = asked(activate(&world, "pay").await);
     assert_eq!(asked(activate(&world, "pay").await), approval, "it is asked for once");
@@ -177,7 +177,7 @@ async fn what_costs_money_is_approved_by_finance_or_in_its_place() {
     administrator.governance().create_approval_workflow(request).await.unwrap();
     for (name, cost) in [("cheap", 99), ("dear", 100)] {
         let draft = Some(v1::ContractDraft { cost_micros: Some(cost), ..Contract::new(name).0 });
-        let request = v1::CreateContractRequest { tenant_id: tenant_id(), draft };
+        let request = v1::CreateContractRequest { tenant_id: tenant_id(), draft, replace_draft: false };
         administrator.catalog().create_contract(request).await.unwrap();
     }
     activate(&world, "cheap").await.unwrap();
@@ -276,7 +276,11 @@ async fn a_tool_is_tested_where_it_does_no_harm_before_anybody_is_asked() {
     };
     let tenant_id = world.acme.id().to_owned();
     for contract in reads() {
-        let request = v1::CreateContractRequest { tenant_id: tenant_id.clone(), draft: Some(contract.0) };
+        let request = v1::CreateContractRequest {
+            tenant_id: tenant_id.clone(),
+            draft: Some(contract.0),
+            replace_draft: false,
+        };
         world.administrator.catalog().create_contract(request).await.unwrap();
     }
     for contract in reads() {

@@ -41,7 +41,8 @@ async fn a_change_that_fails_leaves_one_failure() {
     assert!(owner.policies().delete_policy(request).await.is_err());
     assert_eq!(events(&world, "policy.delete", Outcome::Failure).await, 1);
     let draft = v1::ContractDraft { parameters_json: "no JSON".into(), ..Contract::new("broken").0 };
-    let request = v1::CreateContractRequest { tenant_id: tenant_id.clone(), draft: Some(draft) };
+    let request =
+        v1::CreateContractRequest { tenant_id: tenant_id.clone(), draft: Some(draft), replace_draft: false };
     assert!(owner.catalog().create_contract(request).await.is_err());
     assert_eq!(events(&world, "contract.create", Outcome::Failure).await, 1);
     let request = v1::RevokeRoleRequest {
@@ -63,7 +64,11 @@ async fn what_is_refused_after_the_grant_is_on_record() {
     for named in [globex.id(), "globex", "nobody"] {
         let before = events(&world, "contract.create", Outcome::Denied).await;
         let draft = v1::ContractDraft { offered_to: vec![named.into()], ..Contract::new("gift").0 };
-        let request = v1::CreateContractRequest { tenant_id: world.acme.id().into(), draft: Some(draft) };
+        let request = v1::CreateContractRequest {
+            tenant_id: world.acme.id().into(),
+            draft: Some(draft),
+            replace_draft: false,
+        };
         refused(heard(owner.catalog().create_contract(request).await), &[ErrorCode::TenantAccessDenied]);
         assert_eq!(events(&world, "contract.create", Outcome::Denied).await, before + 1, "{named}");
     }

@@ -195,9 +195,10 @@ impl Owned {
             let request = v1::PutIdentityProviderRequest { tenant_id, provider };
             ok(world.administrator.identity_providers().put_identity_provider(request).await);
         }
-        for name in ["draftee", "awaited"] {
+        for name in ["draftee", "awaited", "batched"] {
             let draft = Some(Contract::new(name).0);
-            let request = v1::CreateContractRequest { tenant_id: tenant_id.clone(), draft };
+            let request =
+                v1::CreateContractRequest { tenant_id: tenant_id.clone(), draft, replace_draft: false };
             ok(owner.catalog().create_contract(request).await);
         }
         let policy = async |name: &str| {
@@ -601,9 +602,12 @@ impl Owned {
                 v1::DeleteSeparationRequest { tenant_id, name: "removed".into() }.encode_to_vec()
             }
             "ListSeparations" => v1::ListSeparationsRequest { tenant_id }.encode_to_vec(),
-            "CreateContract" => {
-                v1::CreateContractRequest { tenant_id, draft: Some(Contract::new("made").0) }.encode_to_vec()
+            "CreateContract" => v1::CreateContractRequest {
+                tenant_id,
+                draft: Some(Contract::new("made").0),
+                replace_draft: false,
             }
+            .encode_to_vec(),
             "ActivateContract" => v1::ActivateContractRequest {
                 tenant_id,
                 name: "draftee".into(),
@@ -611,6 +615,10 @@ impl Owned {
                 ..Default::default()
             }
             .encode_to_vec(),
+            "ActivateContracts" => {
+                let one = v1::ContractToActivate { name: "batched".into(), version, ..Default::default() };
+                v1::ActivateContractsRequest { tenant_id, contracts: vec![one] }.encode_to_vec()
+            }
             "GetToolUsage" => v1::GetToolUsageRequest { tenant_id, ..Default::default() }.encode_to_vec(),
             "CheckContract" => {
                 let sandbox_token = self.sandbox.clone();
@@ -632,7 +640,9 @@ impl Owned {
                 reason: "a test".into(),
             }
             .encode_to_vec(),
-            "GetContract" => v1::GetContractRequest { tenant_id, name, version }.encode_to_vec(),
+            "GetContract" => {
+                v1::GetContractRequest { tenant_id, name, version, allow_draft: false }.encode_to_vec()
+            }
             "ListContracts" => {
                 v1::ListContractsRequest { tenant_id, page, ..Default::default() }.encode_to_vec()
             }
