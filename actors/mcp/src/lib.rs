@@ -28,6 +28,7 @@ mod revision;
 mod schema;
 mod threshold;
 mod tool;
+pub mod upstream;
 
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
@@ -38,16 +39,17 @@ pub use answer::{
 };
 pub use headers::Headers;
 pub use level::Level;
-pub use listing::{Feature, Listed, listed};
+pub use listing::{Feature, Listed, listed, split};
 pub use lists::Listing;
 pub use message::{Id, Message};
 pub use outcome::{Outcome, failed, refused, succeeded};
-pub use pin::{fingerprint, fingerprint_of};
+pub use pin::{fingerprint, fingerprint_of, meaning, shape_of};
 pub use progress::Progress;
 pub use question::{Abilities, Question};
 pub use read::{Reading, completed, proposed, read};
 pub use refusal::Refusal;
 pub use request::{Call, Completing, Filter, List, Meta, Method, Reference, Request, Sought, Written};
 pub use revision::Revision;
+pub use schema::embedded;
 pub use threshold::{Stranger, Threshold};
 pub use tool::Tool;

@@ -1,9 +1,15 @@
+use std::collections::HashSet;
+
 use data_encoding::HEXLOWER;
-use serde_json::Value;
+use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 /// The longest name of a contract.
 const NAME: usize = 64;
+/// The length of the underscore and six digits that end a mapped name.
+const SUFFIX: usize = 7;
+/// In a part of a split list: the contract names of tools that are in other parts, as far as a prompt could want them.
+const TAKEN: &str = "takenNames";
 
 /// What is listed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -24,7 +30,7 @@ pub enum Feature {
 pub struct Listed<'a> {
     /// What it is.
     pub feature: Feature,
-    /// The name of its contract: the server's own for a tool, behind the prefix.
+    /// The name of its contract.
     pub name: String,
     /// What the server knows it by: a name, a URI or a template.
     pub original: &'a str,
@@ -35,41 +41,99 @@ pub struct Listed<'a> {
 /// Returns what a server has, by the names of the contracts for it: both who makes these and who fulfils them ask here.
 ///
 /// `list` is the result of `tools/list`, beside whose `tools` there may be `resources`, `resourceTemplates`, `prompts` and the server's
-/// `capabilities`. Contracts share their names where servers don't: a prompt that is called as a tool is gets `_prompt` behind its name, and a
-/// resource six digits of the digest of its URI.
+/// `capabilities`. A tool keeps its name behind the prefix if a contract can have that name. Otherwise it gets a similar name that ends in six
+/// digits of its digest, whatever other tools there are. A prompt that is called as a tool is gets `_prompt` behind its name, and a resource six
+/// digits of the digest of its URI.
 #[must_use]
 pub fn listed<'a>(list: &'a Value, prefix: &str) -> Vec<Listed<'a>> {
     let all = |field: &str| list[field].as_array().map(Vec::as_slice).unwrap_or_default();
     let text = |value: &'a Value, field: &str| value[field].as_str().unwrap_or_default();
-    let mut found: Vec<_> = all("tools")
-        .iter()
-        .map(|tool| {
-            let original = text(tool, "name");
-            Listed { feature: Feature::Tool, name: format!("{prefix}{original}"), original, described: tool }
-        })
-        .collect();
-    let tools = found.len();
+    let mut found = Vec::new();
+    for tool in all("tools") {
+        let original = text(tool, "name");
+        let mut name = format!("{prefix}{original}");
+        if name != plain(prefix, original, NAME) {
+            name = digested(prefix, original, original);
+        }
+        found.push(Listed { feature: Feature::Tool, name, original, described: tool });
+    }
+    let elsewhere = all(TAKEN).iter().filter_map(|name| name.as_str().map(str::to_owned));
+    let tools: HashSet<String> = found.iter().map(|tool| tool.name.clone()).chain(elsewhere).collect();
+    let mut prompts = HashSet::new();
     for prompt in all("prompts") {
         let original = text(prompt, "name");
         let mut name = plain(prefix, original, NAME);
-        if found[..tools].iter().any(|tool| tool.name == name) {
-            name = plain(prefix, original, NAME - 7) + "_prompt";
+        if tools.contains(&name) {
+            name = plain(prefix, original, NAME - SUFFIX) + "_prompt";
+        }
+        if tools.contains(&name) || !prompts.insert(name.clone()) {
+            name = digested(prefix, original, &format!("prompt {original}"));
         }
         found.push(Listed { feature: Feature::Prompt, name, original, described: prompt });
     }
     let resources = all("resources").iter().map(|one| (one, text(one, "uri")));
     let templates = all("resourceTemplates").iter().map(|one| (one, text(one, "uriTemplate")));
     for (described, original) in resources.chain(templates) {
-        let digest = HEXLOWER.encode(&Sha256::digest(original)[..3]);
-        let name = format!("{}_{digest}", plain(prefix, text(described, "name"), NAME - 7));
+        let name = digested(prefix, text(described, "name"), original);
         found.push(Listed { feature: Feature::Resource, name, original, described });
     }
     let completes = &list["capabilities"]["completions"];
     if completes.is_object() {
-        let name = format!("{prefix}completion");
+        let mut name = plain(prefix, "completion", NAME);
+        if tools.contains(&name) || prompts.contains(&name) {
+            name = digested(prefix, "completion", "completion/complete");
+        }
         found.push(Listed { feature: Feature::Completion, name, original: "", described: completes });
     }
     found
+}
+
+/// Splits a list into parts of at most `entries` entries and about `bytes` bytes, with the entries that are `wanted`. [`listed`] gives each entry
+/// the name that it has in the whole list. Prompts stay together, since their names depend on each other.
+#[must_use]
+pub fn split(
+    list: &Value,
+    prefix: &str,
+    wanted: impl Fn(&Listed<'_>) -> bool,
+    (entries, bytes): (usize, usize),
+) -> Vec<Value> {
+    let all = listed(list, prefix);
+    let (prompts, others): (Vec<_>, Vec<_>) = all.iter().partition(|one| one.feature == Feature::Prompt);
+    let mut contested: HashSet<String> = HashSet::from([plain(prefix, "completion", NAME)]);
+    for prompt in &prompts {
+        contested.insert(plain(prefix, prompt.original, NAME));
+        contested.insert(plain(prefix, prompt.original, NAME - SUFFIX) + "_prompt");
+    }
+    let taken = others.iter().filter(|one| one.feature == Feature::Tool && contested.contains(&one.name));
+    let mut empty = json!({ "tools": [], "prompts": [], "resources": [], "resourceTemplates": [] });
+    empty[TAKEN] = taken.map(|tool| tool.name.as_str()).collect();
+    for shared in ["capabilities", "clientCapabilities", "protocolVersion"] {
+        empty[shared] = list[shared].clone();
+    }
+    let (mut parts, mut part, mut used) = (Vec::new(), empty.clone(), (0, 0));
+    for one in prompts.into_iter().chain(others).filter(|one| wanted(one)) {
+        let field = match one.feature {
+            Feature::Tool => "tools",
+            Feature::Prompt => "prompts",
+            Feature::Resource if one.described["uri"] == one.original => "resources",
+            Feature::Resource => "resourceTemplates",
+            Feature::Completion => continue,
+        };
+        let size = one.described.to_string().len();
+        if one.feature != Feature::Prompt && used.0 > 0 && (used.0 >= entries || used.1 + size > bytes) {
+            parts.push(std::mem::replace(&mut part, empty.clone()));
+            used = (0, 0);
+        }
+        used = (used.0 + 1, used.1 + size);
+        part[field].as_array_mut().expect("is made as an array").push(one.described.clone());
+    }
+    parts.push(part);
+    parts
+}
+
+/// Makes a name that a contract can have, and that differs with `identity`.
+fn digested(prefix: &str, name: &str, identity: &str) -> String {
+    format!("{}_{}", plain(prefix, name, NAME - SUFFIX), HEXLOWER.encode(&Sha256::digest(identity)[..3]))
 }
 
 /// Makes of a server's name one that a contract can have.
@@ -85,8 +149,6 @@ fn plain(prefix: &str, name: &str, longest: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     fn names(list: &Value, prefix: &str) -> Vec<String> {
@@ -108,6 +170,36 @@ mod tests {
         assert!(found[5].starts_with("_7_"), "{found:?}");
         assert_eq!(found[6], "completion");
         assert_eq!(names(&list, "git_")[0], "git_review");
+    }
+
+    #[test]
+    fn a_tool_has_the_same_name_whatever_other_tools_there_are() {
+        let long = "n".repeat(127);
+        let own =
+            ["files_read", "files.read", "files/read", "2fa", "检索", &(long.clone() + "a"), &(long + "b")];
+        let together = names(&json!({ "tools": own.map(|name| json!({ "name": name })) }), "");
+        assert_eq!(together[..2], ["files_read", "files_read_601e4e"]);
+        assert_eq!(together.iter().collect::<HashSet<_>>().len(), own.len(), "{together:?}");
+        for (name, mapped) in own.iter().zip(&together) {
+            assert_eq!(names(&json!({ "tools": [{ "name": name }] }), ""), std::slice::from_ref(mapped));
+            assert_eq!(*mapped, plain("", mapped, NAME));
+        }
+    }
+
+    #[test]
+    fn the_parts_of_a_list_have_the_names_of_the_whole() {
+        let list = json!({
+            "tools": [{"name": "a"}, {"name": "review"}, {"name": "completion"}, {"name": "b.c"}],
+            "prompts": [{"name": "review"}, {"name": "x y"}, {"name": "x_y"}],
+            "resources": [{"uri": "file:///a", "name": "a"}],
+            "resourceTemplates": [{"uriTemplate": "file:///{a}", "name": "a"}],
+            "capabilities": {"completions": {}},
+        });
+        let whole: HashSet<_> = names(&list, "").into_iter().collect();
+        assert_eq!(whole.len(), 10);
+        let parts = split(&list, "", |_| true, (2, 1_000));
+        assert_eq!(parts.len(), 4);
+        assert_eq!(parts.iter().flat_map(|part| names(part, "")).collect::<HashSet<_>>(), whole);
     }
 
     #[test]

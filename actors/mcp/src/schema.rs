@@ -7,10 +7,23 @@ use crate::Revision;
 /// What a result of an MCP server is at the Host, and nothing else.
 const CONTENT: &str = "content";
 const STRUCTURED: &str = "structuredContent";
+/// The `$id` that keeps the references of a server's output schema valid inside a contract's result schema.
+const EMBEDDED: &str = "https://aesp.invalid/structured-content";
+
+/// Returns a server's output schema as a contract's result schema holds it.
+#[must_use]
+pub fn embedded(mut schema: Value) -> Value {
+    let mut refers = false;
+    each_schema(&mut schema, &mut |keywords| refers |= keywords.get("$ref").is_some_and(Value::is_string));
+    if refers && schema.is_object() && schema["$id"].as_str().is_none_or(|id| id.starts_with('#')) {
+        schema["$id"] = EMBEDDED.into();
+    }
+    schema
+}
 
 /// Takes out what would make clients repeat arguments in headers, which nobody here routes by.
 pub(crate) fn input(mut schema: Value) -> Value {
-    each_object(&mut schema, &mut |keywords| {
+    each_schema(&mut schema, &mut |keywords| {
         // A parameter of this name is a schema, no text.
         if keywords.get("x-mcp-header").is_some_and(Value::is_string) {
             keywords.remove("x-mcp-header");
@@ -81,9 +94,17 @@ fn structured(mut schema: Value) -> Option<Value> {
         return None;
     }
     let mut inner = schema.get_mut("properties")?.get_mut(STRUCTURED)?.take();
+    if let Some(keywords) = inner.as_object_mut()
+        && let Some(id) = keywords.get("$id")
+    {
+        if id == EMBEDDED {
+            keywords.retain(|keyword, _| keyword != "$id");
+        }
+        return Some(inner);
+    }
     let mut whole = true;
     let base = format!("#/properties/{STRUCTURED}");
-    each_object(&mut inner, &mut |keywords| {
+    each_schema(&mut inner, &mut |keywords| {
         if let Some(Value::String(reference)) = keywords.get_mut("$ref") {
             match reference.strip_prefix(&base) {
                 Some(rest) => *reference = format!("#{rest}"),
@@ -94,18 +115,24 @@ fn structured(mut schema: Value) -> Option<Value> {
     (whole && inner.is_object()).then_some(inner)
 }
 
-/// Visits each schema within a schema. What is data in it is left alone.
-fn each_object(schema: &mut Value, visit: &mut dyn FnMut(&mut Map<String, Value>)) {
+/// Visits each schema within a schema. Data in it, and names of properties, are not taken for keywords.
+pub(crate) fn each_schema(schema: &mut Value, visit: &mut dyn FnMut(&mut Map<String, Value>)) {
     match schema {
         Value::Object(keywords) => {
             visit(keywords);
             for (keyword, value) in keywords {
-                if !["const", "enum", "default", "examples"].contains(&keyword.as_str()) {
-                    each_object(value, visit);
+                match (keyword.as_str(), value) {
+                    ("const" | "enum" | "default" | "examples" | "dependentRequired", _) => {}
+                    (
+                        "properties" | "patternProperties" | "$defs" | "definitions" | "dependentSchemas"
+                        | "dependencies",
+                        Value::Object(named),
+                    ) => named.values_mut().for_each(|schema| each_schema(schema, visit)),
+                    (_, value) => each_schema(value, visit),
                 }
             }
         }
-        Value::Array(items) => items.iter_mut().for_each(|item| each_object(item, visit)),
+        Value::Array(items) => items.iter_mut().for_each(|item| each_schema(item, visit)),
         _ => {}
     }
 }
