@@ -154,7 +154,8 @@ impl Admitted {
                 // INVARIANT Q1: never longer than what it was admitted for, whatever the tool has become since.
                 let timeout = self.lasts.min(contract.contract().timeout());
                 let deadline = self.started + timeout.max(Duration::from_millis(1));
-                let digest = digest(contract.contract(), &arguments, &self.request.inputs);
+                let digest =
+                    digest(contract.contract(), &arguments, &self.request.arguments, &self.request.inputs);
                 Ok(Validated {
                     admitted: self,
                     contract,

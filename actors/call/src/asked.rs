@@ -89,7 +89,12 @@ impl Running<'_> {
 
     async fn seal(&self, state: &str) -> Result<[u8; 32], Error> {
         let validated = &self.permitted.validated;
-        let call = digest(validated.contract.contract(), &validated.arguments, b"");
+        let call = digest(
+            validated.contract.contract(),
+            &validated.arguments,
+            &validated.admitted.request.arguments,
+            b"",
+        );
         let (tenant, session) = (validated.admitted.caller.tenant(), validated.admitted.session.id);
         let sealed = [b"asked".as_slice(), session.as_bytes(), &call, state.as_bytes()].concat();
         let keys = self.calls.store().run(move |tx| Box::pin(async move { tx.tenant_keys(tenant).await }));

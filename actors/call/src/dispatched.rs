@@ -271,10 +271,12 @@ impl Running<'_> {
 
     /// Checks a result against the contract. A Runtime that answers off schema has failed the call.
     fn check(&self, result: FunctionResult) -> Ending {
-        if result.status() == ResultStatus::Error || result.error.is_some() {
-            return Ending::Answered(FunctionResult { content_json: Bytes::new(), ..result });
-        }
         let contract = &self.permitted.validated.contract;
+        if result.status() == ResultStatus::Error || result.error.is_some() {
+            let whole = result.error.is_some() && contract.is_error_result(&result.content_json);
+            let content_json = if whole { result.content_json } else { Bytes::new() };
+            return Ending::Answered(FunctionResult { content_json, ..result });
+        }
         let checked = contract.check_result(&result.content_json);
         self.conforms(checked.is_ok());
         match checked {

@@ -170,7 +170,9 @@ impl Calls {
             // Nobody is there to answer a question.
             && result.status() != ResultStatus::InputRequired
             && contract.is_some_and(|contract| contract.check_result(&result.content_json).is_ok());
-        let kept = if succeeded {
+        let failed_whole = result.error.is_some()
+            && contract.is_some_and(|contract| contract.is_error_result(&result.content_json));
+        let kept = if succeeded || failed_whole {
             FunctionResult { name: tool.to_owned(), ..result.clone() }
         } else {
             FunctionResult {

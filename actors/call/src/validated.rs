@@ -132,8 +132,8 @@ impl Permitted {
 }
 
 /// Returns the digest that tells a repeat from another call: SHA-256 over tool, version and canonical arguments, then what the caller answers, if it
-/// was asked something.
-pub(crate) fn digest(contract: &Contract, arguments: &Value, inputs: &[u8]) -> [u8; 32] {
+/// was asked something. `written` is the text of `arguments`.
+pub(crate) fn digest(contract: &Contract, arguments: &Value, written: &[u8], inputs: &[u8]) -> [u8; 32] {
     let mut hash = Sha256::new();
     for part in [contract.name().as_bytes(), contract.version().to_string().as_bytes()] {
         hash.update((part.len() as u64).to_be_bytes());
@@ -141,6 +141,10 @@ pub(crate) fn digest(contract: &Contract, arguments: &Value, inputs: &[u8]) -> [
     }
     // RFC 8785, so that the order of keys and the spelling of numbers make no difference.
     hash.update(serde_jcs::to_vec(arguments).expect("a JSON value serialises"));
+    // The canonical form is the same for 2^53 and 2^53 + 1, which may name two accounts.
+    if aesp_catalog::has_wide_number(written) {
+        hash.update(written);
+    }
     hash.update(inputs);
     hash.finalize().into()
 }
@@ -166,7 +170,7 @@ impl Calls {
         let before = if view.policy.looks_back() {
             let name = CallName::new(
                 request.invocation.as_str(),
-                &digest(contract.contract(), &arguments, &request.inputs),
+                &digest(contract.contract(), &arguments, &request.arguments, &request.inputs),
             );
             Some(self.stored_past(caller.tenant(), request.session, name).await?)
         } else {

@@ -10,7 +10,9 @@ use crate::{Contract, Effects};
 const MOST: usize = 10;
 
 /// Keywords that say nothing about which documents are valid.
-const NOTES: [&str; 9] = [
+const NOTES: [&str; 11] = [
+    "$schema",
+    "$id",
     "title",
     "description",
     "default",

@@ -2,19 +2,18 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use aesp_policy::{PolicyArguments, PolicyValue, Resource};
 use aesp_proto::TenantId;
-use jsonschema::Validator;
 use quick_cache::sync::Cache;
 use serde_json::{Map, Value};
 
 use crate::{
-    Asking, CedarType, Contract, Digest, Error, Kind, Violation, document, rows::StoredContract, schema,
-    uris::Uris, violation::violations,
+    Asking, CedarType, Contract, Digest, Error, Kind, Violation, document, rows::StoredContract,
+    schema::Schema, uris::Uris,
 };
 
-/// The longest arguments and parts of a stream, and the longest result.
+/// The longest arguments and parts of a stream.
 pub const MAX_ARGUMENTS_BYTES: usize = 1 << 20;
-/// The longest result.
-pub const MAX_RESULT_BYTES: usize = 4 << 20;
+/// The longest result, if the node's message limit is as high as it can be.
+pub const MAX_RESULT_BYTES: usize = 64 << 20;
 
 /// A contract with its schemas compiled.
 #[derive(Debug)]
@@ -22,9 +21,9 @@ pub struct Compiled {
     contract: Contract,
     /// The contract's version as text.
     version: String,
-    arguments: Validator,
-    result: Validator,
-    chunk: Option<Validator>,
+    arguments: Schema,
+    result: Schema,
+    chunk: Option<Schema>,
     /// Of a resource.
     uris: Option<Uris>,
 }
@@ -69,9 +68,7 @@ impl Compiler {
 impl Compiled {
     fn new(contract: Contract) -> Result<Self, Error> {
         let compile = |which, schema: &Value| {
-            schema::check(schema)
-                .and_then(|()| schema::compile(schema))
-                .map_err(|reason| Error::InvalidSchema { which, reason })
+            Schema::new(schema).map_err(|reason| Error::InvalidSchema { which, reason })
         };
         Ok(Self {
             arguments: compile("parameters", contract.parameters())?,
@@ -126,6 +123,10 @@ impl Compiled {
             read("arguments", json, MAX_ARGUMENTS_BYTES)?
         };
         let value = check("arguments", &self.arguments, value)?;
+        // Beside a reference, older drafts ignore `type`.
+        if !value.is_object() {
+            return Err(Error::Malformed { what: "arguments", reason: "not a JSON object".to_owned() });
+        }
         let uri = value.get("uri").and_then(Value::as_str);
         if self.uris.as_ref().is_some_and(|uris| !uri.is_some_and(|uri| uris.has(uri))) {
             let expected = "a URI that the contract names".to_owned();
@@ -146,6 +147,18 @@ impl Compiled {
     /// As [`check_arguments`](Self::check_arguments).
     pub fn check_result(&self, json: &[u8]) -> Result<Value, Error> {
         check("result", &self.result, read("result", json, MAX_RESULT_BYTES)?)
+    }
+
+    /// Returns whether a failure may keep this content: the whole error result of an MCP server, for a contract that returns MCP's content.
+    #[must_use]
+    pub fn is_error_result(&self, json: &[u8]) -> bool {
+        let is_mcp = |result: Value| {
+            let mut members = result.as_object().into_iter().flatten();
+            result["content"].is_array()
+                && members.all(|(name, _)| name == "content" || name == "structuredContent")
+        };
+        self.contract.result()["properties"]["content"]["type"] == "array"
+            && read("result", json, MAX_RESULT_BYTES).is_ok_and(is_mcp)
     }
 
     /// Checks what the tool asks of its caller before it answers: an object whose `inputRequests` are requests of MCP by their names.
@@ -199,11 +212,8 @@ fn read(what: &'static str, json: &[u8], limit: usize) -> Result<Value, Error> {
     document::parse(json, limit).map_err(|reason| Error::Malformed { what, reason })
 }
 
-fn check(what: &'static str, validator: &Validator, value: Value) -> Result<Value, Error> {
-    if validator.is_valid(&value) {
-        return Ok(value);
-    }
-    Err(Error::Violations { what, violations: violations(validator, &value) })
+fn check(what: &'static str, schema: &Schema, value: Value) -> Result<Value, Error> {
+    schema.check(&value).map(|()| value).map_err(|violations| Error::Violations { what, violations })
 }
 
 fn typed(value: &Value, cedar_type: CedarType) -> Option<PolicyValue> {

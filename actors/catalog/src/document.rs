@@ -1,5 +1,5 @@
-//! JSON of strangers, read within limits: what the rest of the Host holds has no key twice, no number that changed its value
-//! on the way in, and a bounded depth.
+//! JSON of strangers, read within limits: what the rest of the Host holds has no key twice and a bounded depth. An integer
+//! beyond 64 bits is checked as the nearest float; the document itself is passed on as it was written.
 
 use std::fmt;
 
@@ -17,7 +17,6 @@ pub(crate) fn parse(bytes: &[u8], max_bytes: usize) -> Result<Value, String> {
     if bytes.len() > max_bytes {
         return Err(format!("longer than {max_bytes} bytes"));
     }
-    check_integers(bytes)?;
     let mut reader = serde_json::Deserializer::from_slice(bytes);
     let value = Strict { depth: 0 }.deserialize(&mut reader).map_err(|error| describe(&error))?;
     reader.end().map_err(|error| describe(&error))?;
@@ -27,6 +26,13 @@ pub(crate) fn parse(bytes: &[u8], max_bytes: usize) -> Result<Value, String> {
 /// Says where and of what sort; serde's own texts may quote the document.
 fn describe(error: &serde_json::Error) -> String {
     let text = error.to_string();
+    if ["lone leading surrogate", "unexpected end of hex escape"].iter().any(|what| text.starts_with(what)) {
+        return format!(
+            "invalid unicode: an unpaired surrogate (line {}, column {})",
+            error.line(),
+            error.column()
+        );
+    }
     let known = [DUPLICATE, TOO_DEEP, "number out of range", "recursion limit exceeded", "invalid unicode"];
     let what = known
         .into_iter()
@@ -38,8 +44,9 @@ fn describe(error: &serde_json::Error) -> String {
 const DUPLICATE: &str = "a key appears twice in an object";
 const TOO_DEEP: &str = "nested deeper than 64 levels";
 
-/// Refuses integers beyond 64 bits, which would silently become the nearest float.
-fn check_integers(bytes: &[u8]) -> Result<(), String> {
+/// Returns whether JSON text has a number with more digits than a float keeps. Its canonical form (RFC 8785) is then that of other numbers, too.
+#[must_use]
+pub fn has_wide_number(bytes: &[u8]) -> bool {
     let mut position = 0;
     while position < bytes.len() {
         match bytes[position] {
@@ -51,17 +58,23 @@ fn check_integers(bytes: &[u8]) -> Result<(), String> {
                 {
                     position += 1;
                 }
-                let literal = &bytes[start..position];
-                let integer = literal.iter().all(|b| matches!(b, b'0'..=b'9' | b'-'));
-                let fits = || str::from_utf8(literal).is_ok_and(|text| text.parse::<i64>().is_ok());
-                if integer && literal.len() > 18 && !fits() {
-                    return Err(format!("an integer beyond 64 bits (byte {start})"));
+                let literal = str::from_utf8(&bytes[start..position]).unwrap_or_default();
+                if literal.len() > 15 && is_wide(literal) {
+                    return true;
                 }
             }
             _ => position += 1,
         }
     }
-    Ok(())
+    false
+}
+
+fn is_wide(literal: &str) -> bool {
+    let digits = |text: &str| {
+        let mantissa = text.split(['e', 'E']).next().unwrap_or_default();
+        mantissa.replace(['-', '.'], "").trim_matches('0').to_owned()
+    };
+    literal.parse::<f64>().is_ok_and(|float| digits(&format!("{float:e}")) != digits(literal))
 }
 
 /// Returns the position behind the string that starts at `position`.
@@ -115,8 +128,8 @@ impl<'de> Visitor<'de> for Strict {
         Ok(number.into())
     }
 
-    fn visit_u64<E: serde::de::Error>(self, number: u64) -> Result<Value, E> {
-        i64::try_from(number).map(Value::from).map_err(|_| E::custom("number out of range"))
+    fn visit_u64<E>(self, number: u64) -> Result<Value, E> {
+        Ok(number.into())
     }
 
     fn visit_f64<E: serde::de::Error>(self, number: f64) -> Result<Value, E> {
@@ -170,9 +183,6 @@ mod tests {
     fn what_would_be_read_differently_elsewhere_is_refused() {
         assert!(refused(r#"{"a":1,"a":2}"#).contains(DUPLICATE));
         assert!(refused(r#"{"a":1,"\u0061":2}"#).contains(DUPLICATE));
-        assert!(refused("9223372036854775808").contains("64 bits"));
-        assert!(refused("[-9223372036854775809]").contains("64 bits"));
-        assert!(refused("123456789012345678901234567890").contains("64 bits"));
         assert!(refused("1e999").contains("number out of range"));
         assert!(refused(r#""\ud800""#).contains("line 1"));
         assert!(refused("1 2").contains("line 1"));
@@ -182,6 +192,19 @@ mod tests {
         }
         assert_eq!(parse(b"9223372036854775807", 100), Ok(i64::MAX.into()));
         assert_eq!(parse(br#""99999999999999999999""#, 100), Ok("99999999999999999999".into()));
+    }
+
+    #[test]
+    fn numbers_that_a_float_would_change_are_read_and_noticed() {
+        assert_eq!(parse(b"18446744073709551615", 100), Ok(u64::MAX.into()));
+        for wide in ["9007199254740993", "[-100000000000000000001]", "0.10000000000000000001"] {
+            assert!(parse(wide.as_bytes(), 100).is_ok() && has_wide_number(wide.as_bytes()), "{wide}");
+        }
+        for exact in
+            ["9007199254740992", "100000000000000000000", "0.30000000000000004", "\"9007199254740993\""]
+        {
+            assert!(!has_wide_number(exact.as_bytes()), "{exact}");
+        }
     }
 
     #[test]

@@ -10,12 +10,12 @@ use crate::{
     CedarType, Classification, Contract, Effects, Error, Risk, Traits, Visible,
     contract::Content,
     document,
-    schema::{self, MAX_SCHEMA_BYTES},
+    schema::{MAX_SCHEMA_BYTES, Schema},
 };
 
 /// The longest time that a call may take.
 const MAX_TIMEOUT_MS: u32 = 600_000;
-const MAX_DESCRIPTION_BYTES: usize = 16 * 1024;
+const MAX_DESCRIPTION_BYTES: usize = 128 * 1024;
 const MAX_LISTED: usize = 50;
 /// Canonical JSON, and so the digest, is exact up to 2^53 only.
 const MAX_COST_MICROS: u64 = 1_000_000_000_000_000;
@@ -28,7 +28,7 @@ impl Contract {
     pub fn from_draft(draft: &v1::ContractDraft, offered_to: BTreeSet<TenantId>) -> Result<Self, Error> {
         check_name(&draft.name)?;
         if draft.description.len() > MAX_DESCRIPTION_BYTES {
-            return invalid("the description is longer than 16 KiB");
+            return invalid("the description is longer than 128 KiB");
         }
         if !(1..=MAX_TIMEOUT_MS).contains(&draft.timeout_ms) {
             return invalid("timeout_ms is from 1 to 600000");
@@ -115,8 +115,7 @@ fn version(text: &str) -> Result<Version, Error> {
 fn read_schema(which: &'static str, json: &[u8]) -> Result<Value, Error> {
     let refused = |reason| Error::InvalidSchema { which, reason };
     let value = document::parse(json, MAX_SCHEMA_BYTES).map_err(refused)?;
-    schema::check(&value).map_err(refused)?;
-    schema::compile(&value).map_err(refused)?;
+    Schema::new(&value).map_err(refused)?;
     Ok(value)
 }
 

@@ -1,12 +1,14 @@
 //! What imports have in common. Imported contracts are drafts: an administrator reads and activates them.
 
+use std::collections::HashSet;
+
 use aesp_proto::v1;
 use serde_json::Value;
 
 use crate::{Contract, Error, document};
 
 /// The longest document, and the most tools in it.
-const MAX_IMPORT_BYTES: usize = 4 << 20;
+pub(crate) const MAX_IMPORT_BYTES: usize = 4 << 20;
 pub(crate) const MAX_TOOLS: usize = 1000;
 
 /// What an import becomes: drafts for the tools that can be described, and the reason for each of the others.
@@ -16,24 +18,26 @@ pub struct Import {
     pub drafts: Vec<v1::ContractDraft>,
     /// The tools that were refused.
     pub refused: Vec<v1::ImportRefusal>,
+    names: HashSet<String>,
 }
 
 impl Import {
     /// Takes the tool in, or notes why not.
     pub(crate) fn add(&mut self, name: &str, draft: Result<v1::ContractDraft, String>) {
-        let twice =
-            self.drafts.iter().any(|other| draft.as_ref().is_ok_and(|draft| draft.name == other.name));
         let checked = draft.and_then(|draft| {
-            if twice {
+            if self.names.contains(&draft.name) {
                 return Err("another tool of the import has the same name".into());
             }
             let checked = Contract::from_draft(&draft, Default::default());
             checked.map(|_| draft).map_err(|error| error.to_string())
         });
         match checked {
-            Ok(draft) => self.drafts.push(draft),
+            Ok(draft) => {
+                self.names.insert(draft.name.clone());
+                self.drafts.push(draft);
+            }
             Err(reason) => {
-                let name = name.chars().take(64).collect();
+                let name = name.chars().take(200).collect();
                 self.refused.push(v1::ImportRefusal { name, reason });
             }
         }

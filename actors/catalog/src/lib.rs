@@ -6,6 +6,7 @@ mod changes;
 mod compatibility;
 mod compiled;
 mod contract;
+mod difference;
 mod document;
 mod draft;
 mod error;
@@ -30,9 +31,11 @@ pub use compiled::{Compiled, Compiler, MAX_ARGUMENTS_BYTES, MAX_RESULT_BYTES};
 pub use contract::{
     CedarType, Classification, Contract, Digest, Effects, RECORD_TAG, Risk, Visible, WITHHOLD_TAG,
 };
+pub use difference::difference;
+pub use document::has_wide_number;
 pub use error::{Error, Violation};
 pub use import::Import;
-pub use mcp::import_mcp;
+pub use mcp::{import_mcp, import_mcp_with};
 pub use read::{get_contract, list_contracts};
 pub use rows::{Deprecation, Origin, Status, StoredContract};
 pub use snapshot::Snapshot;

@@ -1,17 +1,20 @@
 //! What MCP servers list. Source: <https://modelcontextprotocol.io/specification>, `tools/list`, `prompts/list`, `resources/list`.
 
-use aesp_mcp::{Feature, Listed, fingerprint_of, listed};
+use aesp_mcp::{Feature, Listed, embedded, fingerprint_of, listed, shape_of, upstream::well_formed};
 use aesp_proto::v1;
 use serde_json::{Map, Value, json};
 
 use crate::{
     Error,
-    contract::{SOURCE_TAG, WITHHOLD_TAG},
-    import::{Import, MAX_TOOLS, cautious, parse},
+    contract::{SHAPE_TAG, SOURCE_TAG, WITHHOLD_TAG},
+    import::{Import, MAX_IMPORT_BYTES, MAX_TOOLS, cautious},
 };
 
 /// How long a client is told of changes before it must be permitted anew.
 const SUBSCRIBED_MS: u32 = 600_000;
+/// Builds, crawls and reports take minutes.
+const TIMEOUT_MS: u32 = 300_000;
+const TITLE_CHARACTERS: usize = 250;
 
 /// Reads the result of `tools/list` (JSON; the whole JSON-RPC answer will do), which may have the server's `prompts`, `resources`,
 /// `resourceTemplates` and `capabilities` beside its tools, and `clientCapabilities`, which say what it was told that it may ask. Each becomes a draft of `version` whose name starts with `prefix`, or is refused with the
@@ -24,56 +27,121 @@ const SUBSCRIBED_MS: u32 = 600_000;
 /// # Errors
 /// [`Error::InvalidImport`] if the document is not such a list.
 pub fn import_mcp(json: &[u8], version: &str, prefix: &str) -> Result<Import, Error> {
-    let list = parse(json)?;
-    let list = list.get("result").unwrap_or(&list);
+    import_mcp_with(&v1::ImportMcpRequest {
+        tools_json: json.to_vec(),
+        version: version.to_owned(),
+        name_prefix: prefix.to_owned(),
+        ..v1::ImportMcpRequest::default()
+    })
+}
+
+/// As [`import_mcp`], with the request's timeout and tags.
+///
+/// # Errors
+/// As [`import_mcp`].
+pub fn import_mcp_with(request: &v1::ImportMcpRequest) -> Result<Import, Error> {
     let wrong = |what: &str| Error::InvalidImport(what.to_owned());
+    if request.tools_json.len() > MAX_IMPORT_BYTES {
+        return Err(wrong("longer than 4 MiB; send it in parts, as `aesp import mcp` does"));
+    }
+    // Not read strictly, so that a fault of one tool loses that tool only: each schema is read again as a part of its draft.
+    let text = well_formed(&request.tools_json);
+    let list: Value = serde_json::from_str(text.trim_start_matches('\u{feff}'))
+        .map_err(|error| wrong(&format!("not JSON (line {}, column {})", error.line(), error.column())))?;
+    let list = list.get("result").unwrap_or(&list);
     let alone = list.is_array().then(|| json!({ "tools": list }));
     let list = alone.as_ref().unwrap_or(list);
     if !list["tools"].is_array() {
         return Err(wrong("a list of tools has an array of tools"));
     }
-    let all = listed(list, prefix);
+    let all = listed(list, &request.name_prefix);
     if all.len() > MAX_TOOLS {
-        return Err(wrong("more than 1000 tools, prompts and resources"));
+        return Err(wrong(
+            "more than 1000 tools, prompts and resources; send them in parts, as `aesp import mcp` does",
+        ));
     }
     let completion = all.iter().find(|one| one.feature == Feature::Completion).map(|one| one.name.clone());
     let subscribes = list["capabilities"]["resources"]["subscribe"] == json!(true);
     let may_ask: Vec<String> =
         list["clientCapabilities"].as_object().map(|all| all.keys().cloned().collect()).unwrap_or_default();
-    let mut import = Import::default();
+    let (mut import, version) = (Import::default(), request.version.as_str());
     for one in &all {
         let draft = match one.feature {
-            Feature::Tool => tool(one, version, &may_ask),
+            Feature::Tool => tool(one, version, &may_ask, said(list, "protocolVersion")),
             Feature::Prompt => Ok(prompt(one, version, completion.clone())),
             Feature::Resource => Ok(resource(one, version, completion.clone(), subscribes)),
             Feature::Completion => Ok(completions(one, version)),
         };
-        let pin = format!("{SOURCE_TAG}{}", fingerprint_of(one));
-        import.add(
-            one.original,
-            draft.map(|draft| v1::ContractDraft {
-                tags: vec!["mcp".into(), pin, WITHHOLD_TAG.into()],
-                ..draft
-            }),
-        );
+        let mut tags =
+            vec!["mcp".into(), format!("{SOURCE_TAG}{}", fingerprint_of(one)), WITHHOLD_TAG.into()];
+        if one.feature == Feature::Tool {
+            tags.push(format!("{SHAPE_TAG}{}", shape_of(one)));
+        }
+        tags.extend(request.tags.iter().filter(|tag| *tag != "mcp").cloned());
+        let timeout_ms = match request.timeout_ms {
+            _ if one.feature == Feature::Resource && subscribes => SUBSCRIBED_MS,
+            0 => TIMEOUT_MS,
+            given => given,
+        };
+        import.add(one.original, draft.map(|draft| v1::ContractDraft { tags, timeout_ms, ..draft }));
     }
     Ok(import)
 }
 
-fn tool(listed: &Listed<'_>, version: &str, may_ask: &[String]) -> Result<v1::ContractDraft, String> {
+fn tool(
+    listed: &Listed<'_>,
+    version: &str,
+    may_ask: &[String],
+    revision: &str,
+) -> Result<v1::ContractDraft, String> {
     let tool = listed.described;
-    tool.get("name").and_then(Value::as_str).ok_or("a tool has a name")?;
-    let parameters = tool.get("inputSchema").ok_or("a tool has an inputSchema")?;
+    if listed.original.is_empty() {
+        return Err("a tool has a name".to_owned());
+    }
     let (effects, risk) = claims(tool.get("annotations"));
-    let traits = v1::ContractTraits { may_ask: may_ask.to_vec(), ..v1::ContractTraits::default() };
+    let (number, text) = (json!({"type": "number"}), json!({"type": "string"}));
+    let progress = json!({"type": "object", "properties": {"progress": number, "total": number, "message": text}, "additionalProperties": false});
     Ok(v1::ContractDraft {
-        traits: (!may_ask.is_empty()).then_some(traits),
-        parameters_json: dialect(parameters.clone())?.to_string().into_bytes(),
-        return_type_json: result(tool.get("outputSchema"))?.to_string().into_bytes(),
+        traits: Some(v1::ContractTraits { may_ask: may_ask.to_vec(), ..traits(listed) }),
+        parameters_json: parameters(tool)?.to_string().into_bytes(),
+        return_type_json: result(&tool["outputSchema"], revision)?.to_string().into_bytes(),
+        supports_streaming: true,
+        chunk_schema_json: progress.to_string().into_bytes(),
         effects: effects.into(),
         risk: risk.into(),
         ..cautious(listed.name.clone(), version, said(tool, "description"))
     })
+}
+
+/// Returns what clients are shown beside the schemas. Members of the wrong type are left out: strict clients would reject the whole list for one.
+fn traits(listed: &Listed<'_>) -> v1::ContractTraits {
+    let fits = |name: &str, value: &Value| match name {
+        "annotations" | "_meta" => value.is_object(),
+        "icons" => value.as_array().is_some_and(|icons| icons.iter().all(|icon| icon["src"].is_string())),
+        "arguments" => {
+            listed.feature == Feature::Prompt
+                && value.as_array().is_some_and(|all| all.iter().all(|one| one["name"].is_string()))
+        }
+        "name" => listed.feature == Feature::Resource && value.is_string(),
+        "size" => value.is_u64(),
+        _ => false,
+    };
+    let mut entry = listed.described.as_object().cloned().unwrap_or_default();
+    entry.retain(|name, value| fits(name, value));
+    if let Some(Value::Object(annotations)) = entry.get_mut("annotations") {
+        annotations
+            .retain(|name, value| if name.ends_with("Hint") { value.is_boolean() } else { !value.is_null() });
+    }
+    for name in ["arguments", "icons"] {
+        let items = entry.get_mut(name).and_then(Value::as_array_mut).into_iter().flatten();
+        items.filter_map(Value::as_object_mut).for_each(|item| item.retain(|_, value| !value.is_null()));
+    }
+    let title = said(listed.described, "title").chars().take(TITLE_CHARACTERS);
+    v1::ContractTraits {
+        title: title.map(|c| if c.is_control() { ' ' } else { c }).collect(),
+        mcp_json: Value::Object(entry).to_string(),
+        ..v1::ContractTraits::default()
+    }
 }
 
 fn said<'a>(value: &'a Value, field: &str) -> &'a str {
@@ -113,9 +181,8 @@ fn prompt(listed: &Listed<'_>, version: &str, completion: Option<String>) -> v1:
     });
     let traits = v1::ContractTraits {
         kind: v1::ContractKind::Prompt.into(),
-        title: said(listed.described, "title").to_owned(),
         completed_by: completion.filter(|_| !arguments.is_empty()).unwrap_or_default(),
-        ..v1::ContractTraits::default()
+        ..traits(listed)
     };
     v1::ContractDraft { traits: Some(traits), ..readable(listed, version, &parameters, &result) }
 }
@@ -143,9 +210,8 @@ fn resource(
         kind: v1::ContractKind::Resource.into(),
         uri: listed.original.to_owned(),
         mime_type: said(listed.described, "mimeType").to_owned(),
-        title: said(listed.described, "title").to_owned(),
         completed_by: completion.filter(|_| listed.original.contains('{')).unwrap_or_default(),
-        ..v1::ContractTraits::default()
+        ..traits(listed)
     };
     let draft = v1::ContractDraft { traits: Some(traits), ..readable(listed, version, &parameters, &result) };
     if !subscribes {
@@ -156,7 +222,6 @@ fn resource(
     v1::ContractDraft {
         supports_streaming: true,
         chunk_schema_json: updated.to_string().into_bytes(),
-        timeout_ms: SUBSCRIBED_MS,
         ..draft
     }
 }
@@ -199,57 +264,41 @@ fn claims(annotations: Option<&Value>) -> (v1::Effects, v1::Risk) {
     }
 }
 
-/// Drops the name of an older dialect, which servers often put in front of what is the same in 2020-12. Keywords that are not
-/// the same are refused when the draft is checked.
-fn dialect(mut schema: Value) -> Result<Value, String> {
-    let fields = schema.as_object_mut().ok_or("a schema is an object")?;
-    if fields
-        .get("$schema")
-        .and_then(Value::as_str)
-        .is_some_and(|text| text.contains("json-schema.org/draft-0"))
+/// Returns a tool's input schema, with what MCP demands of its top level: clients reject a whole list for one schema without that.
+pub(crate) fn parameters(tool: &Value) -> Result<Value, String> {
+    let mut schema =
+        tool["inputSchema"].as_object().ok_or("a tool has an inputSchema, which is an object")?.clone();
+    schema.retain(|keyword, value| {
+        !value.is_null() || !["type", "properties", "required"].contains(&keyword.as_str())
+    });
+    if schema
+        .get("type")
+        .is_none_or(|types| types.as_array().is_some_and(|types| types.contains(&"object".into())))
     {
-        fields.remove("$schema");
+        schema.insert("type".to_owned(), "object".into());
     }
-    Ok(schema)
+    for property in
+        schema.get_mut("properties").and_then(Value::as_object_mut).into_iter().flat_map(Map::values_mut)
+    {
+        if let Some(accepts) = property.as_bool() {
+            *property = if accepts { json!({}) } else { json!({"not": {}}) };
+        }
+    }
+    Ok(schema.into())
 }
 
 /// Returns the schema of what a bridge returns for a call that succeeded.
-fn result(output: Option<&Value>) -> Result<Value, String> {
+pub(crate) fn result(output: &Value, revision: &str) -> Result<Value, String> {
+    let (structured, required) = match output {
+        // Before this revision, structured content is an object.
+        Value::Null if revision >= "2026-07-28" => (json!(true), json!(["content"])),
+        Value::Null => (json!({"type": "object"}), json!(["content"])),
+        Value::Object(_) => (embedded(output.clone()), json!(["content", "structuredContent"])),
+        _ => return Err("an outputSchema is an object".to_owned()),
+    };
     let block = json!({"type": "object", "required": ["type"], "properties": {"type": {"type": "string"}}});
-    let mut properties = Map::from_iter([("content".to_owned(), json!({"type": "array", "items": block}))]);
-    let mut required = vec!["content"];
-    match output {
-        Some(schema) => {
-            let mut schema = dialect(schema.clone())?;
-            rebase(&mut schema);
-            properties.insert("structuredContent".into(), schema);
-            required.push("structuredContent");
-        }
-        None => drop(properties.insert("structuredContent".into(), json!({"type": "object"}))),
-    }
+    let properties = json!({"content": {"type": "array", "items": block}, "structuredContent": structured});
     Ok(
         json!({"type": "object", "properties": properties, "required": required, "additionalProperties": false}),
     )
-}
-
-/// Lets references within the schema find their targets at its new place.
-fn rebase(schema: &mut Value) {
-    match schema {
-        Value::Object(fields) => {
-            for (keyword, value) in fields.iter_mut() {
-                match value {
-                    Value::String(reference) if keyword == "$ref" => {
-                        if let Some(pointer) = reference.strip_prefix('#') {
-                            *reference = format!("#/properties/structuredContent{pointer}");
-                        }
-                    }
-                    // Data, not schemas.
-                    _ if ["const", "enum", "default", "examples"].contains(&keyword.as_str()) => {}
-                    _ => rebase(value),
-                }
-            }
-        }
-        Value::Array(items) => items.iter_mut().for_each(rebase),
-        _ => {}
-    }
 }

@@ -185,7 +185,7 @@ fn documents_are_bounded() {
         b"{\"repo\":\"\xff\"}",
         b"{",
         br#"{"repo":"a","repo":"a"}"#,
-        br#"{"repo":"a","max":99999999999999999999}"#,
+        br#"{"repo":"a","max":1e999}"#,
         b"\0",
         b"null",
     ] {
@@ -308,9 +308,10 @@ fn mcp_lists_become_drafts() {
             ("git_log", v1::Effects::ReadOnly, v1::Risk::Low),
             ("git_sum", v1::Effects::Idempotent, v1::Risk::Medium),
             ("git_wipe", v1::Effects::NonIdempotent, v1::Risk::High),
+            ("git_tree", v1::Effects::NonIdempotent, v1::Risk::High),
         ]
     );
-    assert_eq!(reasons(&import).iter().map(|(name, _)| *name).collect::<Vec<_>>(), ["tree", "none", ""]);
+    assert_eq!(reasons(&import).iter().map(|(name, _)| *name).collect::<Vec<_>>(), ["none", ""]);
     let compile = |number: usize| {
         let contract = Contract::from_draft(&import.drafts[number], BTreeSet::new()).expect("valid");
         Compiler::new().compile(&contract).expect("compiles")
@@ -345,11 +346,11 @@ fn what_else_an_mcp_server_has_becomes_contracts_that_are_read() {
         "tools": [],
         "prompts": [{"name": "review", "arguments": [{"name": "file", "required": true}, {"name": "tone"}]}],
         "resources": [{"uri": "file:///readme", "name": "readme", "mimeType": "text/plain"}],
-        "resourceTemplates": [{"uriTemplate": "file:///docs/{+path}", "name": "docs"}, {"uriTemplate": "x:{a*}", "name": "odd"}],
+        "resourceTemplates": [{"uriTemplate": "file:///docs/{+path}", "name": "docs"}, {"uriTemplate": "x:{=a}", "name": "odd"}],
         "capabilities": {"completions": {}, "resources": {"subscribe": true}},
     });
     let import = import_mcp(list.to_string().as_bytes(), "1.0.0", "git_").expect("a list");
-    assert_eq!(reasons(&import).iter().map(|(name, _)| *name).collect::<Vec<_>>(), ["x:{a*}"]);
+    assert_eq!(reasons(&import).iter().map(|(name, _)| *name).collect::<Vec<_>>(), ["x:{=a}"]);
     let compile = |draft| {
         let contract = Contract::from_draft(draft, BTreeSet::new()).expect("valid");
         Compiler::new().compile(&contract).expect("compiles")

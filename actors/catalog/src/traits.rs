@@ -144,8 +144,8 @@ impl Traits {
             }
         }
         let texts = [&self.mime_type, &self.title, &self.credential];
-        if texts.into_iter().any(|text| text.len() > 200 || text.chars().any(char::is_control)) {
-            return Err(invalid("mime_type, title and credential are texts of at most 200 bytes"));
+        if texts.into_iter().any(|text| text.len() > 1000 || text.chars().any(char::is_control)) {
+            return Err(invalid("mime_type, title and credential are texts of at most 1000 bytes"));
         }
         let entry = || document::parse(self.mcp_json.as_bytes(), MAX_MCP_JSON_BYTES);
         if !self.mcp_json.is_empty() && !entry().is_ok_and(|entry| entry.is_object()) {

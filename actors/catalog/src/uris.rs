@@ -4,17 +4,17 @@ use percent_encoding::percent_decode_str;
 use regex::Regex;
 
 const MAX_URI_BYTES: usize = 2_048;
-const MAX_VARIABLES: usize = 16;
+const MAX_VARIABLES: usize = 64;
 
 /// The URIs of a resource: one, or all of a template, in which `{name}` stands for a part without slashes and `{+name}` for any.
 ///
-/// Source: RFC 6570, levels 1 and 2.
+/// Source: RFC 6570, all four levels. As in FastMCP, `{name*}` may hold slashes.
 #[derive(Debug)]
 pub(crate) enum Uris {
     One(String),
     Template {
         pattern: Regex,
-        /// Whether each variable may hold slashes.
+        /// Whether each group of the pattern may hold slashes.
         reserved: Vec<bool>,
         /// How much of the template is no variable: of two that have a URI, the one that says more about it is meant.
         literal: usize,
@@ -27,7 +27,7 @@ impl Uris {
         let scheme = text.split_once(':').map_or("", |(scheme, _)| scheme);
         let named = scheme.starts_with(|first: char| first.is_ascii_alphabetic())
             && scheme.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'+' | b'-' | b'.'));
-        if !named || text.len() > MAX_URI_BYTES || text.contains(|c: char| c.is_control() || c == ' ') {
+        if !named || text.len() > MAX_URI_BYTES || text.contains(char::is_control) {
             return Err(format!("a URI begins with its scheme, and has at most {MAX_URI_BYTES} bytes"));
         }
         if !text.contains(['{', '}']) {
@@ -36,15 +36,10 @@ impl Uris {
         let (mut pattern, mut reserved, mut literal, mut rest) = (r"\A".to_owned(), Vec::new(), 0, text);
         while let Some((before, after)) = rest.split_once('{') {
             let (variable, after) = after.split_once('}').ok_or("a variable of a template ends with }")?;
-            let (any, name) = variable.strip_prefix('+').map_or((false, variable), |name| (true, name));
-            let known = name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'.' | b'-'));
-            if name.is_empty() || !known {
-                return Err(format!(
-                    "{{{variable}}} is not understood: a template has {{name}} and {{+name}}"
-                ));
-            }
             pattern.push_str(&regex::escape(before));
-            pattern.push_str(if any { "(.+)" } else { r"([^/?#\\]+)" });
+            let (expansion, any) = expansion(variable)
+                .ok_or_else(|| format!("{{{variable}}} is not an expression of RFC 6570"))?;
+            pattern.push_str(&expansion);
             literal += before.len();
             reserved.push(any);
             rest = after;
@@ -72,7 +67,7 @@ impl Uris {
                 !plain.contains(char::is_control) && (*any || !plain.contains(['/', '\\']))
             })
         };
-        !leaves && found.iter().skip(1).flatten().zip(reserved).all(fits)
+        !leaves && found.iter().skip(1).zip(reserved).filter_map(|(value, any)| Some((value?, any))).all(fits)
     }
 
     /// Returns how much a template says; nothing says more than a URI.
@@ -82,6 +77,39 @@ impl Uris {
             Self::Template { literal, .. } => *literal,
         }
     }
+}
+
+/// Returns the pattern, with one group, of what an expression expands to, and whether that may hold slashes once it is decoded.
+fn expansion(expression: &str) -> Option<(String, bool)> {
+    let list = expression.strip_prefix(['+', '#', '.', '/', ';', '?', '&']).unwrap_or(expression);
+    let operator = &expression[..expression.len() - list.len()];
+    let mut names = Vec::new();
+    for variable in list.split(',') {
+        let prefixed = variable.split_once(':').filter(|(_, length)| length.parse::<u16>().is_ok());
+        let name = prefixed.map(|(name, _)| name).or(variable.strip_suffix('*')).unwrap_or(variable);
+        if name.is_empty() || !name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_.-%".contains(&b)) {
+            return None;
+        }
+        names.push(regex::escape(name));
+    }
+    let exploded = list.contains('*');
+    let times = if exploded { "*".to_owned() } else { format!("{{0,{}}}", names.len()) };
+    // The keys of an exploded map are not in the template.
+    let name = if exploded { r"[^=&;/?#\\]+".to_owned() } else { format!("(?:{})", names.join("|")) };
+    let parameter = format!("{name}(?:=[^&#]*)?");
+    Some(match operator {
+        "+" => ("(.+)".to_owned(), true),
+        "" if exploded => ("([^?#]+)".to_owned(), true),
+        "" => (r"([^/?#\\]+)".to_owned(), false),
+        "#" => ("(#.*)?".to_owned(), true),
+        "." => (r"(\.[^/?#\\]*)?".to_owned(), false),
+        "/" if exploded => (r"(/[^?#\\]*)?".to_owned(), true),
+        // No segment holds an encoded slash.
+        "/" => (format!(r"((?:/(?:[^/?#\\%]|%[^25]|%2[^fF]|%5[^cC])*){times})"), true),
+        ";" => (format!(r"((?:;{name}(?:=[^;/?#\\]*)?){times})"), false),
+        "?" => (format!(r"(\?{parameter}(?:&{parameter})*)?"), true),
+        _ => (format!("((?:&{parameter})*)"), true),
+    })
 }
 
 /// Tells whether a URI is the one that a contract names, or one of its template.
@@ -118,6 +146,25 @@ mod tests {
     }
 
     #[test]
+    fn every_operator_has_what_it_expands_to() {
+        for (template, has, lacks) in [
+            ("x://r/{a,b}", &["x://r/1,2"][..], "x://r/1/2"),
+            ("x://r/{a:3}{.b}", &["x://r/abc.md", "x://r/abc"], "x://r/a.b/c"),
+            ("x://r{/a,b}", &["x://r", "x://r/1", "x://r/1/2%20"], "x://r/1/2/3"),
+            ("x://r{/a}", &["x://r/1"], "x://r/1%2F2"),
+            ("x://r{/path*}", &["x://r/a/b/c"], "x://r/a/../../b"),
+            ("x://r/{path*}", &["x://r/a/b"], "x://r/a?b"),
+            ("x://r{;a,b}", &["x://r;a=1;b"], "x://r;c=1"),
+            ("x://r/{a}{?q,n}", &["x://r/1", "x://r/1?n=2", "x://r/1?q=a%2Fb&n=2"], "x://r/1?other=1"),
+            ("x://r?a=1{&all*}{#at}", &["x://r?a=1&b=2#c/d", "x://r?a=1"], "x://r?a=2"),
+            ("x://r{?q}/{a}", &["x://r/1"], "x://r/1%2F2"),
+        ] {
+            let uris = Uris::parse(template).expect(template);
+            assert!(has.iter().all(|uri| uris.has(uri)) && !uris.has(lacks), "{template}");
+        }
+    }
+
+    #[test]
     fn nothing_leaves_its_folder() {
         let uris = Uris::parse("file:///docs/{+path}").expect("is a template");
         assert!(uris.has("file:///docs/a/b.md") && uris.has("file:///docs/..a"));
@@ -136,7 +183,7 @@ mod tests {
     #[test]
     fn what_is_no_uri_or_not_understood_is_refused() {
         for text in
-            ["", "docs", "/docs", "9:x", "x:a b", "x:{a", "x:a}", "x:{}", "x:{a*}", "x:{?q}", "x:{/a}"]
+            ["", "docs", "/docs", "9:x", "x:a\nb", "x:{a", "x:a}", "x:{}", "x:{=a}", "x:{?}", "x:{a:b}"]
         {
             assert!(Uris::parse(text).is_err(), "{text}");
         }

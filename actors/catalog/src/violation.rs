@@ -40,7 +40,8 @@ fn expected(error: &ValidationError<'_>) -> String {
         Kind::MaxItems { limit } => format!("at most {limit} items"),
         Kind::MinProperties { limit } => format!("at least {limit} properties"),
         Kind::MaxProperties { limit } => format!("at most {limit} properties"),
-        Kind::Pattern { pattern } => format!("a text that matches {}", short(pattern)),
+        // Of a pattern.
+        Kind::Custom { message, .. } => short(message),
         Kind::UniqueItems => "items that all differ".into(),
         Kind::AnyOf { .. } | Kind::OneOfNotValid { .. } => {
             "a value that one of the alternatives accepts".into()

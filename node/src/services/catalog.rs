@@ -307,7 +307,7 @@ impl catalog_service_server::CatalogService for Catalog {
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
-        let imported = aesp_catalog::import_mcp(&asked.tools_json, &asked.version, &asked.name_prefix);
+        let imported = aesp_catalog::import_mcp_with(&asked);
         let imported = self.0.checked(&granted, "contracts", imported).await?;
         Ok(Response::new(self.import(granted, imported, &asked.offered_to, Origin::Mcp).await?))
     }

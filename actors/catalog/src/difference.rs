@@ -1,0 +1,94 @@
+//! Says how an MCP server's tool differs from the contract that was made of it.
+
+use serde_json::{Value, json};
+
+use crate::{Contract, Kind, mcp};
+
+/// How many differences are named, and how many characters of each value.
+const MOST: usize = 3;
+const SHOWN: usize = 60;
+
+/// Returns the first differences between a contract and the server's list entry (JSON); nothing if none can be named.
+#[must_use]
+pub fn difference(contract: &Contract, definition: &str) -> Option<String> {
+    let entry: Value = serde_json::from_str(definition).ok()?;
+    let mut before = json!({ "description": contract.description() });
+    let mut now = json!({ "description": entry["description"].as_str().unwrap_or_default() });
+    if contract.kind() == Kind::Tool {
+        let output = |result: &Value| match result["required"][1].is_string() {
+            true => result["properties"]["structuredContent"].clone(),
+            false => Value::Null,
+        };
+        before["inputSchema"] = contract.parameters().clone();
+        before["outputSchema"] = output(contract.result());
+        now["inputSchema"] = mcp::parameters(&entry).unwrap_or_default();
+        now["outputSchema"] = output(&mcp::result(&entry["outputSchema"], "").unwrap_or_default());
+    } else if let Some(traits) = contract.traits() {
+        before["arguments"] =
+            serde_json::from_str::<Value>(&traits.mcp_json).unwrap_or_default()["arguments"].clone();
+        before["mimeType"] = traits.mime_type.as_str().into();
+        now["arguments"] = if traits.mcp_json.is_empty() { Value::Null } else { entry["arguments"].clone() };
+        now["mimeType"] = entry["mimeType"].as_str().unwrap_or_default().into();
+    }
+    // A contract with a shape is not refused for anything else, so that would only hide the cause.
+    if contract.shape().is_some() {
+        (before, now) = (aesp_mcp::meaning(before), aesp_mcp::meaning(now));
+    }
+    let mut found = Vec::new();
+    compare(Some(&before), Some(&now), "", &mut found);
+    (!found.is_empty()).then(|| found.join("; "))
+}
+
+fn compare(before: Option<&Value>, now: Option<&Value>, at: &str, found: &mut Vec<String>) {
+    // The import adds `$id`, and an earlier release dropped `$schema`.
+    if before == now
+        || found.len() >= MOST
+        || at.ends_with("Schema/$schema") && before.is_none()
+        || at == "/outputSchema/$id"
+    {
+        return;
+    }
+    let shown = |value: &Value| clipped(&value.to_string(), 0);
+    let what = match (before, now) {
+        (Some(Value::Object(before)), Some(Value::Object(now))) => {
+            for name in before.keys().chain(now.keys().filter(|name| !before.contains_key(*name))) {
+                compare(before.get(name), now.get(name), &format!("{at}/{}", name.escape_debug()), found);
+            }
+            return;
+        }
+        (Some(Value::String(before)), Some(Value::String(now))) => {
+            let same = before.chars().zip(now.chars()).take_while(|(one, other)| one == other).count();
+            let from = same.saturating_sub(SHOWN / 4);
+            format!("was {:?}, is {:?}", clipped(before, from), clipped(now, from))
+        }
+        (Some(before), Some(now)) => format!("was {}, is {}", shown(before), shown(now)),
+        (None, Some(now)) => format!("is new: {}", shown(now)),
+        (_, None) => "is gone".to_owned(),
+    };
+    found.push(format!("{} {what}", clipped(at, at.chars().count().saturating_sub(SHOWN))));
+}
+
+fn clipped(text: &str, from: usize) -> String {
+    let mut rest = text.chars().skip(from);
+    let shown: String = rest.by_ref().take(SHOWN).collect();
+    format!("{}{shown}{}", if from > 0 { "…" } else { "" }, if rest.next().is_some() { "…" } else { "" })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_changed_places_are_named_with_both_values() {
+        let tool = |description: &str, properties: Value| json!({"name": "t", "description": description, "inputSchema": {"type": "object", "properties": properties}});
+        let long = "Reads a file from the disk, and returns all of its text.";
+        let before = tool(long, json!({"a": {"type": "string", "default": "x"}, "b": {}}));
+        let import = crate::import_mcp(json!([before]).to_string().as_bytes(), "1.0.0", "").unwrap();
+        let contract = Contract::from_draft(&import.drafts[0], Default::default()).unwrap();
+        assert_eq!(difference(&contract, &before.to_string()), None);
+        let now = tool(&format!("{long} Mail it."), json!({"a": {"type": "integer", "default": 1}}));
+        let expected = "/description was \"…ll of its text.\", is \"…ll of its text. Mail it.\"; \
+            /inputSchema/properties/a/type was \"string\", is \"integer\"; /inputSchema/properties/b is gone";
+        assert_eq!(difference(&contract, &now.to_string()).as_deref(), Some(expected));
+    }
+}
