@@ -46,6 +46,16 @@ impl Directory for ViewDirectory {
         Ok(found.contract().reference())
     }
 
+    fn difference(
+        &self,
+        tenant: TenantId,
+        name: &str,
+        version: Option<&str>,
+        definition: &str,
+    ) -> Option<String> {
+        aesp_catalog::difference(self.0.peek(tenant)?.catalog.find(name, version)?.contract(), definition)
+    }
+
     fn rights(&self, tenant: TenantId) -> Option<Rights> {
         self.0.peek(tenant).map(|view| view.rights())
     }

@@ -27,6 +27,17 @@ pub trait Directory: Send + Sync + 'static {
         version: Option<&str>,
     ) -> Result<ContractReference, String>;
 
+    /// Says how an MCP server's list entry (JSON) differs from the tenant's contract, if that can be said.
+    fn difference(
+        &self,
+        _tenant: TenantId,
+        _name: &str,
+        _version: Option<&str>,
+        _definition: &str,
+    ) -> Option<String> {
+        None
+    }
+
     /// Returns which rights of the tenant this node has applied; nothing while it knows none, and then nothing is sent.
     fn rights(&self, tenant: TenantId) -> Option<Rights>;
 

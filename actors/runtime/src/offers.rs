@@ -36,8 +36,25 @@ struct Wish {
     name: String,
     version: Option<String>,
     session: Option<SessionId>,
-    /// What the MCP server behind it says of the tool, as a fingerprint.
-    source: Option<String>,
+    source: Option<Source>,
+}
+
+/// Why a tool is refused whose server has changed it.
+pub(crate) const CHANGED: &str = "the MCP server has changed this tool since its contract was made: import it again as a new version, review and activate it";
+
+/// What the MCP server behind a tool says of it, as fingerprints: of all of it, and of its shape.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Source {
+    pub(crate) fingerprint: String,
+    pub(crate) shape: Option<String>,
+}
+
+impl Source {
+    fn matches(&self, contract: &ContractReference) -> bool {
+        let same_shape =
+            self.shape.as_ref().is_some_and(|shape| !shape.is_empty() && *shape == contract.source_shape);
+        contract.source.is_empty() || self.fingerprint == contract.source || same_shape
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -107,7 +124,7 @@ impl Offers {
     pub(crate) fn wish(
         &mut self,
         text: &str,
-        source: Option<String>,
+        source: Option<Source>,
         session: Option<SessionId>,
         terms: &Terms,
         directory: &dyn Directory,
@@ -252,16 +269,13 @@ impl Wish {
     fn contract(&self, tenant: TenantId, directory: &dyn Directory) -> Result<ContractReference, String> {
         let contract = directory.contract(tenant, &self.name, self.version.as_deref())?;
         match &self.source {
-            Some(source) if !contract.source.is_empty() && *source != contract.source => Err(
-                "the MCP server describes this tool in another way than when its contract was made: import it again, review and activate it"
-                    .to_owned(),
-            ),
+            Some(source) if !source.matches(&contract) => Err(CHANGED.to_owned()),
             _ => Ok(contract),
         }
     }
 }
 
-fn split(text: &str) -> (&str, Option<&str>) {
+pub(crate) fn split(text: &str) -> (&str, Option<&str>) {
     match text.split_once('@') {
         Some((name, version)) => (name, Some(version)),
         None => (text, None),

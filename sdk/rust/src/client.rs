@@ -44,7 +44,7 @@ use crate::{
     tls::Tls,
 };
 
-const MAX_MESSAGE_BYTES: usize = 32 << 20;
+const MAX_MESSAGE_BYTES: usize = 65 << 20;
 
 /// A client of the Host: sessions and calls for agents, every other service for administrators. Cheap to clone.
 ///

@@ -7,6 +7,7 @@ use aesp_proto::v1::ToolError;
 pub struct ToolFailure {
     kind: String,
     message: String,
+    content: Option<String>,
 }
 
 impl ToolFailure {
@@ -38,7 +39,17 @@ impl ToolFailure {
 
     /// Creates a failure of a type of its own, in capitals by convention.
     pub fn of_type(kind: impl Into<String>, message: impl Into<String>) -> Self {
-        Self { kind: kind.into(), message: message.into() }
+        Self { kind: kind.into(), message: message.into(), content: None }
+    }
+
+    /// Adds the whole error result of an MCP server, `{"content": […], "structuredContent": …}`, which MCP clients get in place of the message.
+    #[must_use]
+    pub fn with_content(self, json: impl Into<String>) -> Self {
+        Self { content: Some(json.into()), ..self }
+    }
+
+    pub(crate) fn content(&self) -> Option<&str> {
+        self.content.as_deref()
     }
 
     /// Returns the type.
@@ -64,7 +75,7 @@ impl std::error::Error for ToolFailure {}
 
 impl From<ToolError> for ToolFailure {
     fn from(error: ToolError) -> Self {
-        Self { kind: error.r#type, message: error.message }
+        Self::of_type(error.r#type, error.message)
     }
 }
 

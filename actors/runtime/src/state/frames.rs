@@ -9,13 +9,15 @@ use tokio::time::Instant;
 
 use super::{Effect, Note, Phase, State};
 use crate::{
-    offers::{MAX_OFFERS, rejected},
+    offers::{CHANGED, MAX_OFFERS, Source, rejected, split},
     penalty::LOOKUP,
-    terms::{FEATURES, short},
+    terms::FEATURES,
 };
 
 /// How many updates of one connection may wait for their time.
 const MAX_PLANNED: usize = 64;
+/// How much of a refusal is recorded: enough for the differences of a changed tool.
+const MAX_REASON_CHARACTERS: usize = 600;
 
 impl<R> State<R> {
     pub(super) fn fulfil(&mut self, now: Instant, mut wishes: FulfillTools) {
@@ -26,12 +28,27 @@ impl<R> State<R> {
                 refused.push(rejected(&text, "the connection drains".to_owned()));
                 continue;
             };
-            let source = wishes.sources.remove(&text);
+            let shape = wishes.source_shapes.remove(&text);
+            let source = wishes.sources.remove(&text).map(|fingerprint| Source { fingerprint, shape });
             let wished = session
                 .clone()
                 .and_then(|session| self.offers.wish(&text, source, session, terms, &*self.directory));
             match wished {
                 Ok(()) => fulfilled.push(text),
+                Err(reason)
+                    if reason == CHANGED
+                        && let Some(definition) = wishes.source_definitions.get(&text) =>
+                {
+                    // With several tenants, the record of one must not show the contract of another.
+                    let ((name, version), tenant) =
+                        (split(&text), terms.tenants.first().filter(|_| terms.tenants.len() == 1));
+                    let found = tenant
+                        .and_then(|tenant| self.directory.difference(*tenant, name, version, definition));
+                    refused.push(rejected(
+                        &text,
+                        found.map_or(reason, |found| format!("{CHANGED}. Differences: {found}")),
+                    ));
+                }
                 Err(reason) => refused.push(rejected(&text, reason)),
             }
         }
@@ -160,7 +177,9 @@ impl<R> State<R> {
 
     fn note_refused(&mut self, refused: &[RejectedTool]) {
         if !refused.is_empty() {
-            let names = refused.iter().map(|tool| (tool.name.clone(), short(tool.reason.clone())));
+            let names = refused
+                .iter()
+                .map(|tool| (tool.name.clone(), format!("{:.MAX_REASON_CHARACTERS$}", tool.reason)));
             self.effects.push(Effect::Note(Note::FulfilmentRefused(names.collect())));
         }
     }

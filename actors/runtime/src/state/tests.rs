@@ -327,11 +327,11 @@ fn a_result_ends_its_call_once_and_is_counted_when_it_comes_again() {
 fn results_that_cannot_be_used_fail_with_the_reason() {
     let now = Instant::now();
     let mut state = serving(&FakeDirectory::new(), 8, now);
-    let large = result(dispatch_id(0), &vec![b'1'; (1 << 20) + 1]);
+    let large = result(dispatch_id(0), &vec![b'1'; (4 << 20) + 1]);
     let mut no_status = result(dispatch_id(1), b"1");
     no_status.result.as_mut().unwrap().status = 99;
     let empty = ToolResult { result: None, ..result(dispatch_id(2), b"") };
-    let expected = [Failure::TooLarge { limit_bytes: 1 << 20 }, Failure::Malformed, Failure::Malformed];
+    let expected = [Failure::TooLarge { limit_bytes: 4 << 20 }, Failure::Malformed, Failure::Malformed];
     for (n, (wrong, failure)) in (0..).zip([large, no_status, empty].into_iter().zip(expected)) {
         give(&mut state, now, n, 1);
         let effects = state.step(now, Event::Frame(Frame::Result(wrong)));

@@ -64,7 +64,7 @@ impl RuntimeBuilder {
             endpoints: Vec::new(),
             tools: Vec::new(),
             announcement,
-            limits: Limits { concurrency: 64, max_result_bytes: 1 << 20 },
+            limits: Limits { concurrency: 64, max_result_bytes: usize::MAX },
             pace: Pace {
                 connect_timeout: Duration::from_secs(5),
                 reconnect_base: Duration::from_millis(100),
@@ -165,7 +165,7 @@ impl RuntimeBuilder {
         self
     }
 
-    /// Fails a call whose result or chunk is larger; 1 MiB unless said otherwise.
+    /// Fails a call whose result or chunk is larger. The node's `limits.message_bytes` bounds them in any case.
     #[must_use]
     pub fn max_result_bytes(mut self, bytes: usize) -> Self {
         self.limits.max_result_bytes = bytes;

@@ -1,9 +1,13 @@
 use std::sync::Arc;
 
 use aesp_proto::v1::{RuntimeFrame, StreamChunk, runtime_frame::Frame};
-use serde_json::Value;
+use serde::Serialize;
+use serde_json::{Value, value::RawValue};
 
-use crate::{failure::ToolFailure, runtime::shared::Shared};
+use crate::{
+    failure::ToolFailure,
+    runtime::{shared::Shared, tool::encode},
+};
 
 /// Where a streaming tool puts its chunks, in order.
 #[derive(Debug)]
@@ -31,12 +35,23 @@ impl Chunks {
     /// # Errors
     /// A failure to return from the handler: the chunk is too large, or the connection is gone.
     pub async fn send(&mut self, chunk: &Value) -> Result<(), ToolFailure> {
+        self.send_any(chunk).await
+    }
+
+    /// As [`send`](Self::send), of JSON text.
+    ///
+    /// # Errors
+    /// As [`send`](Self::send).
+    pub async fn send_raw(&mut self, chunk: &RawValue) -> Result<(), ToolFailure> {
+        self.send_any(chunk).await
+    }
+
+    async fn send_any(&mut self, chunk: &(impl Serialize + ?Sized)) -> Result<(), ToolFailure> {
         if !self.wanted {
             return Ok(());
         }
-        let payload = serde_json::to_vec(chunk)
-            .map_err(|e| ToolFailure::of_type(ToolFailure::INTERNAL, e.to_string()))?;
-        let limit = self.shared.limits.max_result_bytes;
+        let payload = encode(chunk)?;
+        let limit = self.shared.max_result_bytes();
         if payload.len() > limit {
             return Err(too_large("chunk", payload.len(), limit));
         }
@@ -51,7 +66,10 @@ impl Chunks {
 pub(crate) fn too_large(what: &str, bytes: usize, limit: usize) -> ToolFailure {
     ToolFailure::of_type(
         ToolFailure::RESULT_TOO_LARGE,
-        format!("the {what} has {bytes} bytes; this Runtime sends at most {limit}"),
+        format!(
+            "the {what} has {bytes} bytes; this Runtime sends at most {limit}: ask for less, or have an operator raise the node's \
+             limits.message_bytes"
+        ),
     )
 }
 

@@ -28,7 +28,7 @@ use crate::{
     runtime::{
         lease::{Beat, Lease},
         serve,
-        shared::{Shared, lock, same_tool},
+        shared::{Shared, lock, offered_as},
     },
 };
 
@@ -145,7 +145,7 @@ impl Link {
                 () = at(reoffer) => {
                     self.reoffer_at = None;
                     let names = self.shared.status.borrow().rejected.keys().cloned().collect();
-                    drop(self.outgoing.try_send(self.shared.fulfill(names)));
+                    self.shared.fulfill(names).into_iter().for_each(|frame| drop(self.outgoing.try_send(frame)));
                 }
                 () = drain.cancelled(), if !leaving => {
                     let reason = lock(&self.shared.drain_reason).clone();
@@ -257,11 +257,13 @@ impl Link {
         }
         self.shared.status.send_modify(|status| {
             for name in answer.fulfilled {
-                status.rejected.retain(|rejected, _| !same_tool(rejected, &name));
+                offered_as(&name).for_each(|offered| drop(status.rejected.remove(offered)));
                 status.fulfilled.insert(name);
             }
+            let rejected: std::collections::HashSet<_> =
+                answer.rejected.iter().map(|tool| tool.name.as_str()).collect();
+            status.fulfilled.retain(|fulfilled| !offered_as(fulfilled).any(|name| rejected.contains(name)));
             for RejectedTool { name, reason } in answer.rejected {
-                status.fulfilled.retain(|fulfilled| !same_tool(&name, fulfilled));
                 if status.rejected.get(&name) != Some(&reason) {
                     warn!(tool = name, reason, "the host does not let this runtime fulfil a tool");
                 }

@@ -7,7 +7,6 @@ use aesp_proto::{
     v1::{FunctionResult, ResultStatus, RuntimeFrame, ToolCall, ToolError, ToolResult, runtime_frame::Frame},
 };
 use futures::FutureExt;
-use serde_json::Value;
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, warn};
@@ -19,7 +18,7 @@ use crate::{
         context::CallContext,
         ledger::Begin,
         shared::Shared,
-        tool::Outcome,
+        tool::Encoded,
     },
 };
 
@@ -54,7 +53,7 @@ pub(crate) fn accept(shared: &Arc<Shared>, generation: u64, call: ToolCall, refu
                     return task.finish(id, generation, not_run(&call, refusal)).await;
                 }
                 let outcome = run(&task, generation, id, &call, token).await;
-                let outcome = outcome.and_then(|content| encode(&content, task.limits.max_result_bytes));
+                let outcome = bounded(outcome, task.max_result_bytes());
                 task.finish(id, generation, answer(&call, outcome)).await;
             });
         }
@@ -72,13 +71,11 @@ async fn run(
     id: DispatchId,
     call: &ToolCall,
     token: CancellationToken,
-) -> Outcome {
+) -> Encoded {
     let function = call.call.clone().unwrap_or_default();
     let Some(tool) = shared.tool(&call.session_id, &function.name, &function.version) else {
         return Err(ToolFailure::of_type(ToolFailure::NOT_FOUND, "this Runtime does not offer the tool"));
     };
-    let args: Value = serde_json::from_slice(&function.args_json)
-        .map_err(|_| ToolFailure::of_type(ToolFailure::SCHEMA_VIOLATION, "the arguments are not JSON"))?;
     let deadline =
         (call.deadline_ms > 0).then(|| Instant::now() + Duration::from_millis(call.deadline_ms.into()));
     let context = CallContext {
@@ -92,6 +89,7 @@ async fn run(
         call.invocation_id.clone(),
         call.streaming,
     );
+    let args = &function.args_json;
     let handled = AssertUnwindSafe(async move { tool.call(context, args, chunks).await }).catch_unwind();
     let outcome = tokio::select! {
         biased;
@@ -129,13 +127,13 @@ fn text(panic: &(dyn Any + Send)) -> &str {
         .unwrap_or("without a message")
 }
 
-fn encode(content: &Value, limit: usize) -> Result<Vec<u8>, ToolFailure> {
-    let bytes = serde_json::to_vec(content)
-        .map_err(|e| ToolFailure::of_type(ToolFailure::INTERNAL, e.to_string()))?;
-    if bytes.len() > limit {
-        return Err(too_large("result", bytes.len(), limit));
-    }
-    Ok(bytes)
+/// Fails a call whose answer would not fit into a frame: the node would end the connection, and every other call with it.
+fn bounded(outcome: Encoded, limit: usize) -> Encoded {
+    let bytes = match &outcome {
+        Ok(content) => content.len(),
+        Err(failure) => failure.message().len() + failure.content().map_or(0, str::len),
+    };
+    if bytes > limit { Err(too_large("result", bytes, limit)) } else { outcome }
 }
 
 fn answer(call: &ToolCall, outcome: Result<Vec<u8>, ToolFailure>) -> ToolResult {
@@ -156,8 +154,8 @@ fn answer(call: &ToolCall, outcome: Result<Vec<u8>, ToolFailure>) -> ToolResult 
         Err(failure) => FunctionResult {
             name,
             status: ResultStatus::Error.into(),
+            content_json: failure.content().unwrap_or_default().to_owned().into(),
             error: Some(ToolError::from(failure)),
-            ..FunctionResult::default()
         },
     };
     ToolResult {

@@ -1,9 +1,12 @@
 //! What the connections and calls of one Runtime share.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, HashSet},
     fmt,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicUsize, Ordering},
+    },
 };
 
 use aesp_proto::{
@@ -22,6 +25,15 @@ use crate::{
     failure::ToolFailure,
     runtime::{ledger::Ledger, status::RuntimeStatus, tool::Tool},
 };
+
+/// What a node that does not state its message limit takes as a result.
+const UNSTATED_RESULT_BYTES: usize = 1 << 20;
+/// Room in a frame for the ids and names around a result.
+const ENVELOPE_BYTES: usize = 1_024;
+/// The most that the names and fingerprints of one offered tool take.
+const OFFER_BYTES: usize = 512;
+/// How much of the definitions of MCP tools goes with one offer.
+const DEFINITIONS_BYTES: usize = 256 << 10;
 
 /// Bounds of one Runtime.
 #[derive(Clone, Copy, Debug)]
@@ -42,6 +54,8 @@ pub(crate) struct Shared {
     pub(crate) drain: CancellationToken,
     pub(crate) drain_reason: Mutex<String>,
     pub(crate) calls: TaskTracker,
+    /// The largest result that the node of the newest connection takes.
+    node_result_bytes: AtomicUsize,
     tools: Mutex<BTreeMap<String, Arc<Tool>>>,
     registered: Mutex<BTreeMap<String, Registered>>,
     ledger: Mutex<Ledger>,
@@ -85,11 +99,22 @@ impl Shared {
             drain: CancellationToken::new(),
             drain_reason: Mutex::default(),
             calls: TaskTracker::new(),
+            node_result_bytes: AtomicUsize::new(UNSTATED_RESULT_BYTES),
             tools: Mutex::new(tools),
             registered: Mutex::default(),
             ledger: Mutex::new(parts.ledger),
             links: Mutex::default(),
         }
+    }
+
+    /// Notes the message limit that a node has announced; 0 if it has none.
+    pub(crate) fn note_message_limit(&self, bytes: u32) {
+        let result_bytes = (bytes as usize).checked_sub(ENVELOPE_BYTES).unwrap_or(UNSTATED_RESULT_BYTES);
+        self.node_result_bytes.store(result_bytes, Ordering::Relaxed);
+    }
+
+    pub(crate) fn max_result_bytes(&self) -> usize {
+        self.limits.max_result_bytes.min(self.node_result_bytes.load(Ordering::Relaxed))
     }
 
     pub(crate) fn ledger(&self) -> MutexGuard<'_, Ledger> {
@@ -116,15 +141,16 @@ impl Shared {
     pub(crate) fn offer(&self, offered: Vec<Tool>) {
         let names: Vec<_> = offered.iter().map(|tool| tool.name().to_owned()).collect();
         lock(&self.tools).extend(offered.into_iter().map(|tool| (tool.name().to_owned(), Arc::new(tool))));
-        self.tell_all(&self.fulfill(names));
+        self.fulfill(names).iter().for_each(|frame| self.tell_all(frame));
     }
 
     /// Removes tools and tells every node that is connected.
     pub(crate) fn withdraw(&self, names: &[String], reason: &str) {
-        lock(&self.tools).retain(|name, _| !names.contains(name));
+        let gone: HashSet<_> = names.iter().map(String::as_str).collect();
+        lock(&self.tools).retain(|name, _| !gone.contains(name.as_str()));
         self.status.send_modify(|status| {
-            status.fulfilled.retain(|fulfilled| !names.iter().any(|name| same_tool(name, fulfilled)));
-            status.rejected.retain(|rejected, _| !names.contains(rejected));
+            status.fulfilled.retain(|fulfilled| !offered_as(fulfilled).any(|name| gone.contains(name)));
+            status.rejected.retain(|rejected, _| !gone.contains(rejected.as_str()));
         });
         let update = CapabilityUpdate {
             runtime_id: self.announcement.runtime_id.clone(),
@@ -169,17 +195,31 @@ impl Shared {
         RuntimeFrame { frame: Some(Frame::Register(register)) }
     }
 
-    pub(crate) fn fulfill(&self, tool_names: Vec<String>) -> RuntimeFrame {
+    /// Returns the frames that offer these tools, each within the node's message limit.
+    pub(crate) fn fulfill(&self, tool_names: Vec<String>) -> Vec<RuntimeFrame> {
+        let half_frame = self.node_result_bytes.load(Ordering::Relaxed) / 2;
+        // Definitions only explain refusals. Those that don't fit go along when the refused tools are offered again.
+        let mut room = half_frame.min(DEFINITIONS_BYTES);
         let tools = lock(&self.tools);
-        let source = |name: &String| Some((name.clone(), tools.get(name)?.source()?.to_owned()));
-        let fulfill = FulfillTools {
-            session_id: String::new(),
-            sources: tool_names.iter().filter_map(source).collect(),
-            tool_names,
-            runtime_id: self.announcement.runtime_id.clone(),
-            ..FulfillTools::default()
+        let mut frame = |names: &[String]| {
+            let runtime_id = self.announcement.runtime_id.clone();
+            let mut fulfill =
+                FulfillTools { tool_names: names.to_vec(), runtime_id, ..FulfillTools::default() };
+            for (name, tool) in names.iter().filter_map(|name| tools.get_key_value(name)) {
+                let entry = |text: &str| (name.clone(), text.to_owned());
+                fulfill.sources.extend(tool.source().map(entry));
+                fulfill.source_shapes.extend(tool.shape().map(entry));
+                if let Some(definition) = tool.definition().filter(|definition| definition.len() <= room) {
+                    room -= definition.len();
+                    fulfill.source_definitions.extend([entry(definition)]);
+                }
+            }
+            RuntimeFrame { frame: Some(Frame::Fulfill(fulfill)) }
         };
-        RuntimeFrame { frame: Some(Frame::Fulfill(fulfill)) }
+        if tool_names.is_empty() {
+            return vec![frame(&[])];
+        }
+        tool_names.chunks((half_frame / OFFER_BYTES).max(1)).map(frame).collect()
     }
 
     pub(crate) fn join(&self, generation: u64, link: mpsc::Sender<RuntimeFrame>) {
@@ -229,9 +269,9 @@ impl Shared {
     }
 }
 
-/// Tells whether `offered`, `name` or `name@version`, is what the Host calls `fulfilled`.
-pub(crate) fn same_tool(offered: &str, fulfilled: &str) -> bool {
-    offered == fulfilled || fulfilled.split_once('@').is_some_and(|(name, _)| name == offered)
+/// Returns the names under which a tool that the Host calls `fulfilled` may have been offered: `name@version`, and `name`.
+pub(crate) fn offered_as(fulfilled: &str) -> impl Iterator<Item = &str> {
+    fulfilled.split_once('@').map(|(name, _)| name).into_iter().chain([fulfilled])
 }
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

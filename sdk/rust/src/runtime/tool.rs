@@ -1,7 +1,8 @@
 use std::{fmt, sync::Arc};
 
 use futures::future::BoxFuture;
-use serde_json::Value;
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::{Value, value::RawValue};
 
 use crate::{
     failure::ToolFailure,
@@ -9,13 +10,17 @@ use crate::{
 };
 
 pub(crate) type Outcome = Result<Value, ToolFailure>;
-type Handler = dyn Fn(CallContext, Value, Chunks) -> BoxFuture<'static, Outcome> + Send + Sync;
+/// A result as JSON text.
+pub(crate) type Encoded = Result<Vec<u8>, ToolFailure>;
+type Handler = dyn Fn(CallContext, &[u8], Chunks) -> BoxFuture<'static, Encoded> + Send + Sync;
 
 /// A tool that a Runtime offers to fulfil, and what does it.
 #[derive(Clone)]
 pub struct Tool {
     name: String,
     source: Option<String>,
+    shape: Option<String>,
+    definition: Option<String>,
     handler: Arc<Handler>,
 }
 
@@ -34,11 +39,7 @@ impl Tool {
         F: Fn(CallContext, Value) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Outcome> + Send + 'static,
     {
-        Self {
-            name: name.into(),
-            source: None,
-            handler: Arc::new(move |context, args, _| Box::pin(handler(context, args))),
-        }
+        Self::typed(name.into(), move |context, args, _| handler(context, args))
     }
 
     /// Creates a tool that answers in chunks, and then with its result.
@@ -47,11 +48,33 @@ impl Tool {
         F: Fn(CallContext, Value, Chunks) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Outcome> + Send + 'static,
     {
-        Self {
-            name: name.into(),
-            source: None,
-            handler: Arc::new(move |context, args, chunks| Box::pin(handler(context, args, chunks))),
-        }
+        Self::typed(name.into(), handler)
+    }
+
+    /// As [`streaming`](Self::streaming), with arguments and result as JSON text: numbers of any size keep their digits.
+    pub fn raw<F, Fut>(name: impl Into<String>, handler: F) -> Self
+    where
+        F: Fn(CallContext, Box<RawValue>, Chunks) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<Box<RawValue>, ToolFailure>> + Send + 'static,
+    {
+        Self::typed(name.into(), handler)
+    }
+
+    fn typed<T, F, Fut>(name: String, handler: F) -> Self
+    where
+        T: Serialize + DeserializeOwned,
+        F: Fn(CallContext, T, Chunks) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<T, ToolFailure>> + Send + 'static,
+    {
+        let handler = move |context, args: &[u8], chunks| -> BoxFuture<'static, Encoded> {
+            let args = if args.is_empty() { b"{}" } else { args };
+            let begun =
+                serde_json::from_slice(args).map(|args| handler(context, args, chunks)).map_err(|_| {
+                    ToolFailure::of_type(ToolFailure::SCHEMA_VIOLATION, "the arguments are not JSON")
+                });
+            Box::pin(async move { encode(&begun?.await?) })
+        };
+        Self { name, source: None, shape: None, definition: None, handler: Arc::new(handler) }
     }
 
     /// Says which tool of an MCP server is behind it, as its fingerprint: the Host refuses it where the contract was made of another.
@@ -59,6 +82,22 @@ impl Tool {
     pub fn from_source(mut self, fingerprint: impl Into<String>) -> Self {
         self.source = Some(fingerprint.into());
         self
+    }
+
+    /// Adds to [`from_source`](Self::from_source) the fingerprint of the tool's shape, which the Host accepts as well, and the server's list entry
+    /// (JSON), with which the Host says what differs when it refuses the tool.
+    #[must_use]
+    pub fn with_shape(mut self, shape: impl Into<String>, definition: impl Into<String>) -> Self {
+        (self.shape, self.definition) = (Some(shape.into()), Some(definition.into()));
+        self
+    }
+
+    pub(crate) fn shape(&self) -> Option<&str> {
+        self.shape.as_deref()
+    }
+
+    pub(crate) fn definition(&self) -> Option<&str> {
+        self.definition.as_deref()
     }
 
     pub(crate) fn source(&self) -> Option<&str> {
@@ -71,7 +110,12 @@ impl Tool {
         &self.name
     }
 
-    pub(crate) async fn call(&self, context: CallContext, args: Value, chunks: Chunks) -> Outcome {
+    pub(crate) async fn call(&self, context: CallContext, args: &[u8], chunks: Chunks) -> Encoded {
         (self.handler)(context, args, chunks).await
     }
+}
+
+pub(crate) fn encode(content: &(impl Serialize + ?Sized)) -> Encoded {
+    serde_json::to_vec(content)
+        .map_err(|error| ToolFailure::of_type(ToolFailure::INTERNAL, error.to_string()))
 }

@@ -25,7 +25,7 @@ use crate::{
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(10);
 const OUTGOING_FRAMES: usize = 1024;
 const DEFAULT_HEARTBEAT: Duration = Duration::from_secs(5);
-const MAX_FRAME_BYTES: usize = 32 << 20;
+const MAX_FRAME_BYTES: usize = 65 << 20;
 
 impl Link {
     /// Announces the Runtime over a fresh connection, and offers its tools. Then the connections that it succeeds may leave.
@@ -94,6 +94,7 @@ impl Link {
     fn introduce(&self, announced: &AnnounceRuntimeResponse) {
         info!(endpoint = %self.endpoint, connection = announced.connection_id, "runtime announced");
         let shared = &self.shared;
+        shared.note_message_limit(announced.max_message_bytes);
         if self.generation > 0 {
             let (seen, running) = shared.ledger().report();
             let bytes = |ids: Vec<DispatchId>| ids.iter().map(|id| id.as_bytes().to_vec()).collect();
@@ -117,9 +118,8 @@ impl Link {
         // Joined before the names are read, so that a tool offered in between is offered twice and not never.
         shared.join(self.generation, self.outgoing.clone());
         if !shared.drain.is_cancelled() {
-            drop(self.outgoing.try_send(shared.fulfill(shared.tool_names())));
-            for registration in shared.registrations() {
-                drop(self.outgoing.try_send(registration));
+            for frame in shared.fulfill(shared.tool_names()).into_iter().chain(shared.registrations()) {
+                drop(self.outgoing.try_send(frame));
             }
         }
         let live = shared.live();
