@@ -1,9 +1,9 @@
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use aesp_proto::Entropy;
 use aesp_sdk::{Runtime, RuntimeBuilder, RuntimeHandle};
 use futures::future::join_all;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
@@ -74,6 +74,8 @@ impl std::fmt::Debug for Bridge {
 pub(crate) struct Line {
     /// The present end of the line; none while the server is being started again.
     pub(crate) shared: watch::Receiver<Option<End>>,
+    /// Notified by calls that wait for the server.
+    pub(crate) wanted: Arc<Notify>,
     /// The servers of those who bring a credential.
     pub(crate) personal: Option<Personal>,
 }
@@ -84,7 +86,7 @@ struct Begun {
     server: Option<Server>,
     offered: BTreeMap<String, Offered>,
     line: watch::Sender<Option<End>>,
-    personal: Option<Personal>,
+    way: Line,
 }
 
 impl Bridge {
@@ -110,10 +112,13 @@ impl Bridge {
                     }
                     offered = names.claim(number, options.selection.apply(&list));
                     info!(program, tools = offered.len(), "mcp server is bridged");
+                    if let Some(failed) = list.get("failed") {
+                        warn!(program, %failed, "some lists of the mcp server failed");
+                    }
                     Some(server)
                 }
                 Err(error) => {
-                    warn!(program, %error, "mcp server does not start, it is tried again");
+                    warn!(program, error = error.explained(), "mcp server does not start, it is tried again");
                     failed = Some(error);
                     None
                 }
@@ -121,18 +126,18 @@ impl Bridge {
             let line = watch::Sender::new(server.as_ref().map(Server::end));
             let shown_in = options.shown_in.clone();
             let personal = shown_in.map(|shown_in| Personal::new(&options, shown_in));
-            let way = Line { shared: line.subscribe(), personal: personal.clone() };
+            let way = Line { shared: line.subscribe(), wanted: Arc::default(), personal };
             runtime = runtime.tools(offered.iter().map(|(name, behind)| tool(name, behind, way.clone())));
-            begun.push(Begun { options, server, offered, line, personal });
+            begun.push(Begun { options, server, offered, line, way });
         }
         if begun.iter().all(|begun| begun.server.is_none()) {
             return Err(failed.unwrap_or(Error::NoCommand));
         }
         let runtime = runtime.metadata("bridge", "mcp").build()?;
         let supervised = |(number, begun): (usize, Begun)| {
-            let Begun { options, server, offered, line, personal } = begun;
+            let Begun { options, server, offered, line, way } = begun;
             let (handle, names) = (runtime.handle(), names.clone());
-            (Supervisor { number, options, handle, line, personal, names, offered }, server)
+            (Supervisor { number, options, handle, line, way, names, offered }, server)
         };
         let servers = begun.into_iter().enumerate().map(supervised).collect();
         Ok(Self { runtime, servers })

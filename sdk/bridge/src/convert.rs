@@ -1,29 +1,70 @@
 //! Between what MCP servers answer and what AESP tools return.
 
+use std::collections::BTreeMap;
+
 use aesp_sdk::ToolFailure;
-use rmcp::{
-    model::{CallToolResult, ContentBlock, ErrorCode},
-    service::ServiceError,
+use serde::Deserialize;
+use serde_json::{
+    Value, json,
+    value::{RawValue, to_raw_value},
 };
-use serde_json::{Map, Value, json};
+
+use crate::{
+    fault::{Fault, INVALID_PARAMS, METHOD_NOT_FOUND},
+    pass::Outcome,
+};
 
 const MESSAGE_BYTES: usize = 4096;
 
-/// Maps a result: `{"content": […], "structuredContent": …}`, the second only where there is one.
+type Members<'a> = BTreeMap<String, &'a RawValue>;
+
+#[derive(Deserialize)]
+struct Block {
+    text: Option<String>,
+}
+
+/// Maps the result of a method: the members that the imported contract has, each as the server wrote it.
 ///
 /// # Errors
-/// The server's own failure when it says `isError`, with the text of its content.
-pub(crate) fn result(answer: CallToolResult) -> Result<Value, ToolFailure> {
-    if answer.is_error == Some(true) {
-        return Err(ToolFailure::new(text(&answer.content)));
+/// The server's own failure when it says `isError`, or its question.
+pub(crate) fn result(method: &str, answer: &RawValue) -> Outcome {
+    let mut result = members(answer)?;
+    let text = |name: &str| result.get(name).map_or("null", |value| value.get());
+    if text("resultType") == "\"input_required\"" {
+        let requests = serde_json::from_str(text("inputRequests")).unwrap_or_default();
+        return Err(question(
+            &requests,
+            serde_json::from_str::<String>(text("requestState")).ok().as_deref(),
+        ));
     }
-    let content = serde_json::to_value(&answer.content)
-        .map_err(|e| ToolFailure::of_type(ToolFailure::INTERNAL, e.to_string()))?;
-    let mut result = Map::from_iter([("content".to_owned(), content)]);
-    if let Some(structured) = answer.structured_content.filter(|value| !value.is_null()) {
-        result.insert("structuredContent".to_owned(), structured);
+    let failed = text("isError") == "true";
+    let kept: &[&str] = match method {
+        "tools/call" => &["content", "structuredContent"],
+        "prompts/get" => &["messages", "description"],
+        "resources/read" => &["contents"],
+        _ => {
+            result = members(result.get("completion").copied().unwrap_or(RawValue::NULL))?;
+            &["values", "total", "hasMore"]
+        }
+    };
+    result.retain(|name, value| kept.contains(&name.as_str()) && value.get() != "null");
+    // Some servers leave an empty list out.
+    let list =
+        *result.entry(kept[0].to_owned()).or_insert_with(|| serde_json::from_str("[]").expect("is JSON"));
+    let result = to_raw_value(&result).expect("JSON serialises");
+    if !failed {
+        return Ok(result);
     }
-    Ok(Value::Object(result))
+    let blocks: Vec<Block> = serde_json::from_str(list.get()).unwrap_or_default();
+    let texts: Vec<_> = blocks.into_iter().filter_map(|block| block.text).collect();
+    let message =
+        if texts.is_empty() { "the tool failed without a message".to_owned() } else { texts.join("\n") };
+    Err(ToolFailure::new(bounded(message)).with_content(result.get()))
+}
+
+fn members(object: &RawValue) -> Result<Members<'_>, ToolFailure> {
+    let read = serde_json::from_str(object.get());
+    read.map_err(|_| failure(Fault::Broken("its result is not an object".to_owned())))
 }
 
 /// Maps what a server asks of its caller before it answers.
@@ -35,33 +76,24 @@ pub(crate) fn question(requests: &Value, state: Option<&str>) -> ToolFailure {
     ToolFailure::of_type(ToolFailure::INPUT_REQUIRED, asked.to_string())
 }
 
-/// Maps a call that got no result.
-pub(crate) fn failure(error: &ServiceError) -> ToolFailure {
-    match error {
-        ServiceError::McpError(refusal) => {
-            let kind = match refusal.code {
-                ErrorCode::INVALID_PARAMS => ToolFailure::SCHEMA_VIOLATION,
-                ErrorCode::METHOD_NOT_FOUND => ToolFailure::NOT_FOUND,
-                _ => ToolFailure::FAILED,
-            };
-            ToolFailure::of_type(kind, bounded(refusal.message.to_string()))
+/// Maps a call that got no result. The body of an HTTP error is for the log, not for agents.
+pub(crate) fn failure(fault: Fault) -> ToolFailure {
+    let (kind, message) = match fault {
+        Fault::Refused { code: INVALID_PARAMS, message } => (ToolFailure::SCHEMA_VIOLATION, message),
+        Fault::Refused { code: METHOD_NOT_FOUND, message } => (ToolFailure::NOT_FOUND, message),
+        Fault::Refused { message, .. } => (ToolFailure::FAILED, message),
+        Fault::NotRun(cause) => {
+            tracing::warn!(cause, "mcp server did not take a call");
+            (ToolFailure::UNAVAILABLE, "the MCP server is unavailable; the tool did not run".to_owned())
         }
-        ServiceError::Cancelled { .. } => {
-            ToolFailure::of_type(ToolFailure::CANCELLED, "the call was cancelled")
+        Fault::Status { status, .. } => {
+            tracing::warn!(%fault, "mcp server failed a call");
+            (ToolFailure::TRANSPORT_ERROR, format!("the MCP server answered with HTTP {status}"))
         }
-        ServiceError::TransportClosed | ServiceError::TransportSend(_) => {
-            ToolFailure::of_type(ToolFailure::TRANSPORT_ERROR, "the MCP server ended during the call")
-        }
-        _ => ToolFailure::of_type(ToolFailure::TRANSPORT_ERROR, "the MCP server did not answer as it should"),
-    }
-}
-
-fn text(content: &[ContentBlock]) -> String {
-    let texts: Vec<_> = content.iter().filter_map(|c| c.as_text()).map(|t| t.text.as_str()).collect();
-    if texts.is_empty() {
-        return "the tool failed without a message".to_owned();
-    }
-    bounded(texts.join("\n"))
+        Fault::Broken(cause) => (ToolFailure::TRANSPORT_ERROR, format!("the MCP server failed: {cause}")),
+        Fault::TooLong => (ToolFailure::RESULT_TOO_LARGE, format!("{fault}: ask for less")),
+    };
+    ToolFailure::of_type(kind, bounded(message))
 }
 
 fn bounded(mut text: String) -> String {
@@ -76,32 +108,28 @@ fn bounded(mut text: String) -> String {
 mod tests {
     use super::*;
 
-    fn answer(json: Value) -> CallToolResult {
-        serde_json::from_value(json).expect("is a result")
+    fn called(json: &str) -> Result<String, ToolFailure> {
+        result("tools/call", serde_json::from_str(json).expect("is JSON"))
+            .map(|result| result.get().to_owned())
     }
 
     #[test]
-    fn content_and_structure_pass_and_nothing_else() {
-        let both = answer(json!({
-            "content": [{"type": "text", "text": "9"}, {"type": "image", "data": "AA==", "mimeType": "image/png"}],
-            "structuredContent": {"n": 9},
-            "_meta": {"secret": 1},
-        }));
-        let expected = json!({
-            "content": [{"type": "text", "text": "9"}, {"type": "image", "data": "AA==", "mimeType": "image/png"}],
-            "structuredContent": {"n": 9},
-        });
-        assert_eq!(result(both), Ok(expected));
-        assert_eq!(result(answer(json!({"content": []}))), Ok(json!({"content": []})));
+    fn content_and_structure_pass_as_written_and_nothing_else() {
+        let both = r#""content":[{"type":"new","annotations":{"priority":0.70}}],"structuredContent":{"n":100000000000000000001}"#;
+        assert_eq!(called(&format!(r#"{{{both},"_meta":{{"secret":1}}}}"#)), Ok(format!("{{{both}}}")));
+        assert_eq!(
+            called(r#"{"structuredContent":null,"isError":false}"#),
+            Ok(r#"{"content":[]}"#.to_owned())
+        );
+        assert_eq!(called("null").expect_err("is no result").kind(), ToolFailure::TRANSPORT_ERROR);
     }
 
     #[test]
-    fn an_error_becomes_a_failure_with_its_text() {
-        let failed = answer(json!({"content": [{"type": "text", "text": "no such zone"}], "isError": true}));
-        assert_eq!(result(failed), Err(ToolFailure::new("no such zone")));
-        let long =
-            answer(json!({"content": [{"type": "text", "text": "ä".repeat(10_000)}], "isError": true}));
-        assert!(result(long).expect_err("failed").message().len() <= MESSAGE_BYTES + 3);
-        assert_eq!(failure(&ServiceError::TransportClosed).kind(), ToolFailure::TRANSPORT_ERROR);
+    fn an_error_becomes_a_failure_with_its_text_and_its_content() {
+        let content = r#""content":[{"type":"text","text":"no such zone"}]"#;
+        let expected = ToolFailure::new("no such zone").with_content(format!("{{{content}}}"));
+        assert_eq!(called(&format!(r#"{{{content},"isError":true}}"#)), Err(expected));
+        let long = json!({"content": [{"type": "text", "text": "ä".repeat(10_000)}], "isError": true});
+        assert!(called(&long.to_string()).expect_err("failed").message().len() <= MESSAGE_BYTES + 3);
     }
 }

@@ -1,7 +1,12 @@
 use std::time::Duration;
 
 use aesp_proto::ErrorCode;
-use rmcp::service::{ClientInitializeError, ServiceError};
+use rmcp::{
+    ErrorData,
+    service::{ClientInitializeError, ServiceError},
+};
+
+use crate::fault::Fault;
 
 /// Why an MCP server can't be bridged.
 #[derive(Debug, thiserror::Error)]
@@ -74,6 +79,35 @@ pub enum Error {
 }
 
 impl Error {
+    pub(crate) fn handshake(program: String, cause: String) -> Self {
+        Self::Handshake { program, source: Box::new(ClientInitializeError::ConnectionClosed(cause)) }
+    }
+
+    /// `ended` says how a child ended; empty for other servers.
+    pub(crate) fn list(program: String, fault: &Fault, ended: &str) -> Self {
+        let cause = if ended.is_empty() { fault.to_string() } else { format!("{fault}; {ended}") };
+        let mut refusal = ErrorData::internal_error(cause, None);
+        if let Fault::Refused { code, .. } = fault {
+            refusal.code.0 = i32::try_from(*code).unwrap_or(refusal.code.0);
+        }
+        Self::List { program, source: ServiceError::McpError(refusal) }
+    }
+
+    /// Returns the message with its cause: the HTTP status, or the end of what the server wrote to standard error.
+    pub(crate) fn explained(&self) -> String {
+        match self {
+            Self::Spawn { source, .. } => format!("{self}: {source}"),
+            Self::Handshake { source, .. } => match &**source {
+                ClientInitializeError::ConnectionClosed(cause) => format!("{self}: {cause}"),
+                cause => format!("{self}: {cause}"),
+            },
+            Self::List { source: ServiceError::McpError(refusal), .. } => {
+                format!("{self}: {}", refusal.message)
+            }
+            _ => self.to_string(),
+        }
+    }
+
     /// Returns the stable code.
     #[must_use]
     pub fn code(&self) -> ErrorCode {
@@ -113,8 +147,15 @@ impl From<Error> for aesp_proto::Error {
             Error::Address { .. } => {
                 "give the server's address as https://HOST/PATH, and the authority of its certificate"
             }
+            Error::Handshake { program, .. }
+            | Error::Silent { program, .. }
+            | Error::List { program, .. }
+                if program.contains("://") =>
+            {
+                "check the address; give credentials with --header, and a private authority with --server-ca"
+            }
             Error::Handshake { .. } | Error::Silent { .. } | Error::List { .. } => {
-                "see what the server wrote to standard error; run it by hand to check that it is a stdio MCP server"
+                "see what the server wrote to standard error; it has only the variables that --env or --inherit give it"
             }
             Error::UnknownTool { .. } => {
                 "correct the include list; `aesp tool import mcp` shows what there is"
@@ -126,7 +167,7 @@ impl From<Error> for aesp_proto::Error {
         };
         match error {
             Error::Runtime(error) => error,
-            error => Self::new(error.code(), error.to_string()).remedy(remedy).because(error),
+            error => Self::new(error.code(), error.explained()).remedy(remedy).because(error),
         }
     }
 }

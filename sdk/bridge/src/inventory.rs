@@ -1,6 +1,5 @@
-use std::{collections::HashSet, time::Duration};
+use std::time::Duration;
 
-use aesp_mcp::{fingerprint_of, listed};
 use tokio::time::{Instant, timeout_at};
 
 use crate::server::Server;
@@ -8,10 +7,9 @@ use crate::server::Server;
 /// What a server gets at least, however long ago it was first asked.
 const LAST_CHANCE: Duration = Duration::from_secs(1);
 
-/// What a caller's own server had when it was last asked.
+/// When a caller's own server was last asked what it has.
 #[derive(Default)]
 pub(crate) struct Inventory {
-    fingerprints: HashSet<String>,
     taken: Option<Instant>,
     /// Since when a list is owed. Calls may give up sooner than a server counts as hung.
     owed: Option<Instant>,
@@ -19,15 +17,14 @@ pub(crate) struct Inventory {
 
 impl Inventory {
     /// Tells whether the server has this, by a list no older than `period`; nothing if it gives none.
-    pub(crate) async fn has(&mut self, server: &Server, fingerprint: &str, period: Duration) -> Option<bool> {
+    pub(crate) async fn has(&mut self, server: &Server, shape: &str, period: Duration) -> Option<bool> {
         if server.has_changed() || self.taken.is_none_or(|taken| taken.elapsed() >= period) {
             self.taken = None;
             let now = Instant::now();
             let due = (*self.owed.get_or_insert(now) + period).max(now + LAST_CHANCE);
-            let list = timeout_at(due, server.everything()).await.ok()?.ok()?;
-            let fingerprints = listed(&list, "").iter().map(fingerprint_of).collect();
-            *self = Self { fingerprints, taken: Some(now), owed: None };
+            timeout_at(due, server.everything()).await.ok()?.ok()?;
+            *self = Self { taken: Some(now), owed: None };
         }
-        Some(self.fingerprints.contains(fingerprint))
+        Some(server.end().lists(shape))
     }
 }

@@ -2,16 +2,19 @@
 //! SDK, and the Host governs every call of them. A tool that its server describes in another way than when its contract was made is not served.
 
 mod bridge;
+mod client;
 mod command;
 mod confine;
+mod connection;
 mod convert;
 mod desk;
 mod error;
 mod exchange;
+mod fault;
+mod inbox;
 mod inventory;
 mod late;
 mod list;
-mod listener;
 mod names;
 mod pass;
 mod personal;
@@ -19,6 +22,7 @@ mod selection;
 mod server;
 mod stderr;
 mod supervisor;
+mod transport;
 mod upstream;
 mod workload;
 

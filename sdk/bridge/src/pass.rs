@@ -1,210 +1,178 @@
 //! What the Host calls, passed on to the server behind it. When a call's future is dropped, the server hears that it was cancelled.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use aesp_mcp::Feature;
 use aesp_sdk::{CallContext, Chunks, Tool, ToolFailure};
-use futures::FutureExt as _;
-use rmcp::{
-    model::{
-        ArgumentInfo, CallToolRequestParams, CallToolResponse, CompleteRequestParams, CompletionContext,
-        GetPromptRequestParams, GetPromptResponse, InputRequiredResult, ReadResourceRequestParams,
-        ReadResourceResponse, Reference, ServerNotification, SubscribeRequestParams, SubscriptionFilter,
-    },
-    service::ServiceError,
+use serde_json::{Value, json, value::RawValue};
+use tokio::{
+    sync::{broadcast::error::RecvError, mpsc},
+    time::timeout,
 };
-use serde_json::{Map, Value, json};
-use tokio::{sync::broadcast::error::RecvError, time::timeout};
 
-use crate::{bridge::Line, convert, selection::Offered, server::End};
+use crate::{bridge::Line, client::Request, convert, selection::Offered, server::End};
 
-/// How long a call waits for a server that is being started again.
-const RESTART_WAIT: Duration = Duration::from_secs(5);
+/// A call waits this often for a server that is being started again, and each time this long.
+const RESTART_WAIT: (u32, Duration) = (10, Duration::from_millis(500));
+/// How many progress notifications wait for a slow caller; more are dropped.
+const PROGRESS: usize = 256;
 
-pub(crate) type Outcome = Result<Value, ToolFailure>;
+pub(crate) type Outcome = Result<Box<RawValue>, ToolFailure>;
 
-/// The way to a server, for the one thing that was offered under this fingerprint.
+/// The way to a server, for the one thing that was offered.
 struct Pinned {
     line: Line,
-    fingerprint: String,
+    behind: Offered,
 }
 
 /// Makes the tool that passes calls on to the server.
 pub(crate) fn tool(name: &str, behind: &Offered, line: Line) -> Tool {
-    let line = Arc::new(Pinned { line, fingerprint: behind.fingerprint.clone() });
-    let (original, completes) = (behind.original.clone(), behind.completes.clone());
-    let tool = match behind.feature {
-        Feature::Tool => {
-            Tool::new(name, move |context, args| call(context, original.clone(), args, line.clone()))
+    let pinned = Arc::new(Pinned { line, behind: behind.clone() });
+    Tool::raw(name, move |context, args, chunks| Arc::clone(&pinned).pass(context, args, chunks))
+        .from_source(&behind.fingerprint)
+        .with_shape(&behind.shape, &behind.definition)
+}
+
+impl Pinned {
+    async fn pass(self: Arc<Self>, context: CallContext, args: Box<RawValue>, mut chunks: Chunks) -> Outcome {
+        let request = self.request(args)?;
+        tracing::debug!(tool = self.behind.original, dispatch = %context.dispatch_id, "call is passed to the mcp server");
+        let mut repeated = false;
+        loop {
+            let server = self.server(&context).await?;
+            let outcome = if self.behind.feature == Feature::Resource && context.streaming {
+                follow(&server, &request.params["uri"], &mut chunks).await
+            } else {
+                attend(&server, &context, request.clone(), &mut chunks).await
+            };
+            // A server that has restarted refuses the old session. Nothing ran, so the call goes to the new one.
+            let not_run = outcome.as_ref().is_err_and(|failure| failure.kind() == ToolFailure::UNAVAILABLE);
+            if !not_run || std::mem::replace(&mut repeated, true) {
+                return outcome;
+            }
         }
-        Feature::Prompt => {
-            Tool::new(name, move |context, args| prompt(context, original.clone(), args, line.clone()))
+    }
+
+    fn request(&self, args: Box<RawValue>) -> Result<Request, ToolFailure> {
+        if !args.get().starts_with('{') {
+            let message = "the arguments of a tool are a JSON object";
+            return Err(ToolFailure::of_type(ToolFailure::SCHEMA_VIOLATION, message));
         }
-        Feature::Resource => Tool::streaming(name, move |context: CallContext, args, chunks| {
-            let line = line.clone();
-            async move {
-                let uri = text(&args, "uri");
-                let server = server(&context, &line).await?;
-                if context.streaming {
-                    follow(server, uri, chunks).await
-                } else {
-                    read(&context, server, uri).await
+        let Offered { feature, original, completes, repeated, .. } = &self.behind;
+        let parsed = || serde_json::from_str::<Value>(args.get()).unwrap_or_default();
+        Ok(match feature {
+            Feature::Tool => {
+                let values = if repeated.is_empty() { Value::Null } else { parsed() };
+                let header = |(pointer, name): &(String, String)| match values.pointer(pointer)? {
+                    Value::String(text) => Some((name.clone(), text.clone())),
+                    value => {
+                        (value.is_number() || value.is_boolean()).then(|| (name.clone(), value.to_string()))
+                    }
+                };
+                let repeated = repeated.iter().filter_map(header).collect();
+                Request {
+                    arguments: Some(args),
+                    repeated,
+                    ..Request::new("tools/call", json!({ "name": original }))
                 }
             }
-        }),
-        Feature::Completion => {
-            Tool::new(name, move |context, args| complete(context, completes.clone(), args, line.clone()))
-        }
-    };
-    tool.from_source(&behind.fingerprint)
-}
-
-/// Returns our end of the line to the server: the caller's own, if there is one for it.
-async fn server(context: &CallContext, pinned: &Pinned) -> Result<End, ToolFailure> {
-    let Pinned { line, fingerprint } = pinned;
-    if let (Some(personal), Some(credential)) = (&line.personal, &context.credential) {
-        return personal.end(context, credential, fingerprint).await;
+            Feature::Prompt => {
+                Request { arguments: Some(args), ..Request::new("prompts/get", json!({ "name": original })) }
+            }
+            Feature::Resource => Request::new("resources/read", json!({ "uri": parsed()["uri"] })),
+            Feature::Completion => {
+                let args = parsed();
+                let of = match args["contract"].as_str().and_then(|name| completes.get(name)) {
+                    Some((Feature::Prompt, name)) => json!({ "type": "ref/prompt", "name": name }),
+                    Some((_, uri)) => json!({ "type": "ref/resource", "uri": uri }),
+                    None => {
+                        let message = "the MCP server has no such prompt or resource";
+                        return Err(ToolFailure::of_type(ToolFailure::NOT_FOUND, message));
+                    }
+                };
+                let mut params =
+                    json!({ "ref": of, "argument": { "name": args["argument"], "value": args["value"] } });
+                if args["context"].is_object() {
+                    params["context"] = args["context"].clone();
+                }
+                Request::new("completion/complete", params)
+            }
+        })
     }
-    let unavailable = || {
-        ToolFailure::of_type(
-            ToolFailure::UNAVAILABLE,
-            "the MCP server is being started again; the tool did not run",
-        )
-    };
-    let mut shared = line.shared.clone();
-    let up = timeout(RESTART_WAIT, shared.wait_for(Option::is_some)).await;
-    up.ok().and_then(Result::ok).and_then(|end| end.clone()).ok_or_else(unavailable)
-}
 
-fn text(args: &Value, name: &str) -> String {
-    args[name].as_str().unwrap_or_default().to_owned()
-}
-
-fn object(args: Value) -> Result<Map<String, Value>, ToolFailure> {
-    let Value::Object(args) = args else {
-        let message = "the arguments of a tool are a JSON object";
-        return Err(ToolFailure::of_type(ToolFailure::SCHEMA_VIOLATION, message));
-    };
-    Ok(args)
-}
-
-async fn call(context: CallContext, original: String, args: Value, line: Arc<Pinned>) -> Outcome {
-    let args = object(args)?;
-    let server = server(&context, &line).await?;
-    tracing::debug!(tool = original, dispatch = %context.dispatch_id, "call is passed to the mcp server");
-    let mut request = CallToolRequestParams::new(original).with_arguments(args);
-    (request.input_responses, request.request_state) = server.returned(&context);
-    let peer = server.peer.clone();
-    let begun = async move {
-        match peer.call_tool_once(request).await.map_err(|error| convert::failure(&error))? {
-            CallToolResponse::Complete(result) => convert::result(result),
-            CallToolResponse::InputRequired(asked) => Err(question(&asked)),
-            _ => Err(convert::failure(&ServiceError::UnexpectedResponse)),
+    /// Returns our end of the line to the server: the caller's own, if there is one for it.
+    async fn server(&self, context: &CallContext) -> Result<End, ToolFailure> {
+        if let (Some(personal), Some(credential)) = (&self.line.personal, &context.credential) {
+            return Box::pin(personal.end(context, credential, &self.behind.shape)).await;
         }
-    };
-    server.attend(&context, begun.boxed()).await
-}
-
-async fn prompt(context: CallContext, original: String, args: Value, line: Arc<Pinned>) -> Outcome {
-    let args = object(args)?;
-    let server = server(&context, &line).await?;
-    let mut request = GetPromptRequestParams::new(original).with_arguments(args);
-    (request.input_responses, request.request_state) = server.returned(&context);
-    let peer = server.peer.clone();
-    let begun = async move {
-        let said = match peer.get_prompt_once(request).await.map_err(|error| convert::failure(&error))? {
-            GetPromptResponse::Complete(said) => said,
-            GetPromptResponse::InputRequired(asked) => return Err(question(&asked)),
-            _ => return Err(convert::failure(&ServiceError::UnexpectedResponse)),
-        };
-        let mut result = json!({ "messages": said.messages });
-        if let Some(description) = said.description {
-            result["description"] = description.into();
-        }
-        Ok(result)
-    };
-    server.attend(&context, begun.boxed()).await
-}
-
-async fn read(context: &CallContext, server: End, uri: String) -> Outcome {
-    let mut request = ReadResourceRequestParams::new(uri);
-    (request.input_responses, request.request_state) = server.returned(context);
-    let peer = server.peer.clone();
-    let begun = async move {
-        match peer.read_resource_once(request).await.map_err(|error| convert::failure(&error))? {
-            ReadResourceResponse::Complete(read) => Ok(json!({ "contents": read.contents })),
-            ReadResourceResponse::InputRequired(asked) => Err(question(&asked)),
-            _ => Err(convert::failure(&ServiceError::UnexpectedResponse)),
-        }
-    };
-    server.attend(context, begun.boxed()).await
-}
-
-fn question(asked: &InputRequiredResult) -> ToolFailure {
-    convert::question(&json!(asked.input_requests), asked.request_state.as_deref())
-}
-
-async fn complete(
-    context: CallContext,
-    completes: BTreeMap<String, (Feature, String)>,
-    args: Value,
-    line: Arc<Pinned>,
-) -> Outcome {
-    let of = match completes.get(&text(&args, "contract")) {
-        Some((Feature::Prompt, name)) => Reference::for_prompt(name),
-        Some((_, uri)) => Reference::for_resource(uri),
-        None => {
-            return Err(ToolFailure::of_type(
-                ToolFailure::NOT_FOUND,
-                "the MCP server has no such prompt or resource",
-            ));
-        }
-    };
-    let argument = ArgumentInfo::new(text(&args, "argument"), text(&args, "value"));
-    let mut request = CompleteRequestParams::new(of, argument);
-    request.context = serde_json::from_value::<CompletionContext>(args["context"].clone()).ok();
-    let proposed = server(&context, &line).await?.peer.complete(request).await;
-    let proposed = proposed.map_err(|error| convert::failure(&error))?.completion;
-    let mut result = json!({ "values": proposed.values });
-    if let Some(total) = proposed.total {
-        result["total"] = total.into();
-    }
-    if let Some(more) = proposed.has_more {
-        result["hasMore"] = more.into();
-    }
-    Ok(result)
-}
-
-/// Tells of changes of a resource until the server ends or nobody wants to hear of them.
-async fn follow(server: End, uri: String, mut chunks: Chunks) -> Outcome {
-    if server.is_newest() {
-        let mut filter = SubscriptionFilter::new();
-        filter.resource_subscriptions = Some(vec![uri.clone()]);
-        let mut told = server.peer.listen(filter).await.map_err(|error| convert::failure(&error))?;
-        while let Some(notice) = told.next().await.map_err(|error| convert::failure(&error))? {
-            if matches!(notice, ServerNotification::ResourceUpdatedNotification(_)) {
-                chunks.send(&json!({ "updated": uri })).await?;
+        let mut shared = self.line.shared.clone();
+        let open = |end: &Option<End>| end.as_ref().is_some_and(|end| !end.is_closed());
+        for _ in 0..RESTART_WAIT.0 {
+            if !open(&shared.borrow()) {
+                self.line.wanted.notify_one();
+            }
+            let up = timeout(RESTART_WAIT.1, shared.wait_for(open)).await;
+            match up.ok().and_then(Result::ok).and_then(|end| end.clone()) {
+                // INVARIANT: a server that has changed the tool while this call waited does not get it.
+                Some(end) if end.lists(&self.behind.shape) || end.continues(context) => return Ok(end),
+                Some(_) => {
+                    let message = "the MCP server lacks this tool now, or has changed it";
+                    return Err(ToolFailure::of_type(ToolFailure::NOT_FOUND, message));
+                }
+                None => {}
             }
         }
-        return Err(gone());
-    }
-    let mut updated = server.updated.subscribe();
-    // It is not taken back: others may listen to the same resource, and what nobody wants to hear costs a message.
-    #[expect(deprecated, reason = "servers of the revisions before 2026-07-28 know nothing else")]
-    let subscribed = server.peer.subscribe(SubscribeRequestParams::new(uri.clone())).await;
-    subscribed.map_err(|error| convert::failure(&error))?;
-    // It closes with the server.
-    drop(server);
-    loop {
-        match updated.recv().await {
-            Ok(changed) if changed != uri => {}
-            // Of changes that were missed, this may have been one.
-            Ok(_) | Err(RecvError::Lagged(_)) => chunks.send(&json!({ "updated": uri })).await?,
-            Err(RecvError::Closed) => return Err(gone()),
-        }
+        Err(ToolFailure::of_type(
+            ToolFailure::UNAVAILABLE,
+            "the MCP server is unavailable; the tool did not run",
+        ))
     }
 }
 
-fn gone() -> ToolFailure {
-    ToolFailure::of_type(ToolFailure::TRANSPORT_ERROR, "the MCP server ended")
+/// Waits for the server's result, and passes its progress on to a caller that reads it.
+async fn attend(server: &End, context: &CallContext, mut request: Request, chunks: &mut Chunks) -> Outcome {
+    if !context.streaming {
+        return Box::pin(server.attend(context, request)).await;
+    }
+    let (progress, mut parts) = mpsc::channel(PROGRESS);
+    request.progress = Some(progress);
+    let mut attended = Box::pin(server.attend(context, request));
+    // Progress that can't be sent is no reason to fail a call that runs.
+    let outcome = loop {
+        tokio::select! {
+            outcome = &mut attended => break outcome,
+            Some(part) = parts.recv() => drop(chunks.send_raw(&part).await),
+        }
+    };
+    while let Ok(part) = parts.try_recv() {
+        drop(chunks.send_raw(&part).await);
+    }
+    outcome
+}
+
+/// Reports changes of a resource until the server ends or nobody wants to hear of them.
+async fn follow(server: &End, uri: &Value, chunks: &mut Chunks) -> Outcome {
+    let client = &server.client;
+    let mut updated = client.inbox.updated.subscribe();
+    let mut subscribed = Box::pin(async {
+        if client.is_stateless() {
+            let wanted = json!({ "notifications": { "resourceSubscriptions": [uri] } });
+            return client.request(Request::new("subscriptions/listen", wanted)).await.map(drop);
+        }
+        // It is not taken back: others may listen to the same resource, and what nobody wants to hear costs a message.
+        client.request(Request::new("resources/subscribe", json!({ "uri": uri }))).await?;
+        client.inbox.closed.cancelled().await;
+        Ok(())
+    });
+    loop {
+        let changed = tokio::select! {
+            ended = &mut subscribed => break ended.map_err(convert::failure)?,
+            changed = updated.recv() => changed,
+        };
+        // Of changes that were missed, this may have been one.
+        if changed.as_ref().map_or_else(|error| *error != RecvError::Closed, |changed| uri == changed) {
+            chunks.send(&json!({ "updated": uri })).await?;
+        }
+    }
+    Err(ToolFailure::of_type(ToolFailure::TRANSPORT_ERROR, "the MCP server ended"))
 }

@@ -57,7 +57,7 @@ impl Held {
 
     /// Returns until when the server is kept; nothing if that is over.
     fn kept_until(&self, now: Instant) -> Option<Instant> {
-        if self.server.get().is_some_and(|server| server.end().peer.is_transport_closed()) {
+        if self.server.get().is_some_and(|server| server.end().is_closed()) {
             return None;
         }
         let used = if self.is_idle() { self.used } else { now };
@@ -72,17 +72,17 @@ impl Personal {
         Self(Arc::new(Known { upstream, shown_in, exchange, look_every, servers: Mutex::default() }))
     }
 
-    /// Returns our end of the line to the caller's own server, if that has what was offered under this fingerprint.
+    /// Returns our end of the line to the caller's own server, if that has what was offered with this shape.
     pub(crate) async fn end(
         &self,
         context: &CallContext,
         credential: &SecretString,
-        fingerprint: &str,
+        shape: &str,
     ) -> Result<End, ToolFailure> {
         let key: Key = Sha256::digest(credential.expose_secret()).into();
         let (server, program) = (self.held(key)?, self.0.upstream.name());
         let started = server.get_or_try_init(|| self.0.start(key, credential)).await.map_err(|error| {
-            warn!(program, %error, "mcp server does not start for a caller");
+            warn!(program, error = error.explained(), "mcp server does not start for a caller");
             let message = "the MCP server does not start with your credential; the tool did not run";
             ToolFailure::of_type(ToolFailure::UNAVAILABLE, message)
         })?;
@@ -90,10 +90,10 @@ impl Personal {
         if end.continues(context) {
             return Ok(end);
         }
-        match Box::pin(started.has(fingerprint, self.0.look_every)).await {
+        match Box::pin(started.has(shape, self.0.look_every)).await {
             Some(true) => Ok(end),
             Some(false) => {
-                warn!(program, fingerprint, "a caller's mcp server lacks a tool, or has changed it");
+                warn!(program, shape, "a caller's mcp server lacks a tool, or has changed it");
                 let message = "with your credential the MCP server lacks this tool, or has changed it";
                 Err(ToolFailure::of_type(ToolFailure::NOT_FOUND, message))
             }

@@ -1,8 +1,7 @@
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
-use aesp_mcp::{Feature, Listed, fingerprint_of, listed};
+use aesp_mcp::{Feature, Listed, fingerprint_of, listed, shape_of};
 use serde_json::Value;
-use tracing::warn;
 
 /// What of a server is offered, and by which names.
 #[derive(Clone, Debug, Default)]
@@ -21,6 +20,12 @@ pub(crate) struct Offered {
     pub(crate) original: String,
     /// Tells it from another under the same name.
     pub(crate) fingerprint: String,
+    /// The same without what does not change its meaning.
+    pub(crate) shape: String,
+    /// The server's list entry, as JSON.
+    pub(crate) definition: String,
+    /// The arguments that a tool wants repeated in headers: their JSON pointers, and the headers' names.
+    pub(crate) repeated: Vec<(String, String)>,
     /// Of what proposes values: what for, by the names of the contracts.
     pub(crate) completes: BTreeMap<String, (Feature, String)>,
 }
@@ -36,10 +41,6 @@ impl Selection {
         let mut offered = BTreeMap::new();
         let mut completes = BTreeMap::new();
         for one in listed(list, &self.prefix).into_iter().filter(wanted) {
-            if !is_contract_name(&one.name) {
-                warn!(name = one.name, "a tool whose name no contract can have is not offered");
-                continue;
-            }
             let (feature, original, fingerprint) =
                 (one.feature, one.original.to_owned(), fingerprint_of(&one));
             let completes = match feature {
@@ -51,24 +52,33 @@ impl Selection {
                     BTreeMap::new()
                 }
             };
-            offered.insert(one.name, Offered { feature, original, fingerprint, completes });
+            let (shape, definition) = (shape_of(&one), one.described.to_string());
+            let repeated = repeated(&one.described["inputSchema"], "");
+            // Of two with one name the first is offered, as it is imported.
+            let offer = Offered { feature, original, fingerprint, shape, definition, repeated, completes };
+            offered.entry(one.name).or_insert(offer);
         }
         offered
     }
 
     /// Returns a name of the include list that the server does not have.
     pub(crate) fn missing(&self, list: &Value) -> Option<&str> {
-        let all = listed(list, "");
-        self.include.iter().map(String::as_str).find(|name| all.iter().all(|one| one.original != *name))
+        let all: HashSet<_> = listed(list, "").iter().map(|one| one.original).collect();
+        // It may be in a list that failed.
+        let whole = list["failed"].is_null();
+        self.include.iter().map(String::as_str).find(|name| whole && !all.contains(name))
     }
 }
 
-/// Tells whether a name is of the form `[a-zA-Z_][a-zA-Z0-9_-]{0,63}` (ADM).
-fn is_contract_name(name: &str) -> bool {
-    let mut bytes = name.bytes();
-    name.len() <= 64
-        && bytes.next().is_some_and(|b| b.is_ascii_alphabetic() || b == b'_')
-        && bytes.all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-'))
+/// Finds the properties with `x-mcp-header` in a schema whose JSON pointer into the arguments is `at`.
+fn repeated(schema: &Value, at: &str) -> Vec<(String, String)> {
+    let mut found = Vec::new();
+    for (name, property) in schema["properties"].as_object().into_iter().flatten() {
+        let pointer = format!("{at}/{}", name.replace('~', "~0").replace('/', "~1"));
+        found.extend(repeated(property, &pointer));
+        found.extend(property["x-mcp-header"].as_str().map(|header| (pointer, header.to_owned())));
+    }
+    found
 }
 
 #[cfg(test)]
@@ -78,17 +88,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_prefixed_included_and_checked() {
+    fn names_are_prefixed_included_and_mapped() {
         let list = json!({"tools": [{"name": "log"}, {"name": "show"}, {"name": "a.b"}, {"name": "9"}]});
         let offered = |prefix: &str, include: &[&str]| {
             let include = include.iter().map(|name| (*name).to_owned()).collect();
             let selection = Selection { prefix: prefix.to_owned(), include };
             selection.apply(&list).into_keys().collect::<Vec<_>>()
         };
-        assert_eq!(offered("", &[]), ["log", "show"]);
-        assert_eq!(offered("git_", &[]), ["git_9", "git_log", "git_show"]);
-        assert_eq!(offered("git_", &["show"]), ["git_show"]);
-        assert!(offered(&"x".repeat(64), &[]).is_empty());
+        assert_eq!(offered("", &[]), ["_9_19581e", "a_b_2e7336", "log", "show"]);
+        assert_eq!(offered("git_", &["9", "show"]), ["git_9", "git_show"]);
+        assert_eq!(offered(&"x".repeat(64), &[]).len(), 4);
     }
 
     #[test]

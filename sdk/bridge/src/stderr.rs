@@ -1,16 +1,26 @@
 //! What a child writes to standard error, into our log.
 
+use std::collections::VecDeque;
+
 use tokio::io::{AsyncBufReadExt, AsyncRead, BufReader};
 use tracing::info;
 
-const LINE_BYTES: usize = 4096;
+use crate::fault::printable;
 
-/// Logs each line, cut at 4 KiB, until the stream ends.
-pub(crate) async fn log(stream: impl AsyncRead + Unpin, program: String) {
-    let mut lines = Lines::new(BufReader::new(stream));
+const LINE_BYTES: usize = 4096;
+const LAST_LINES: usize = 30;
+
+/// Logs each line, cut at 4 KiB, until the stream ends. Returns the last lines, indented, to explain a crash.
+pub(crate) async fn log(stream: impl AsyncRead + Unpin, program: String) -> String {
+    let (mut lines, mut last) = (Lines::new(BufReader::new(stream)), VecDeque::new());
     while let Some((line, cut)) = lines.next().await {
         info!(program, line, cut, "mcp server wrote to standard error");
+        if last.len() == LAST_LINES {
+            last.pop_front();
+        }
+        last.push_back(format!("  {}", printable(&line)));
     }
+    Vec::from(last).join("\n")
 }
 
 struct Lines<R> {

@@ -1,7 +1,6 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use aesp_sdk::RuntimeHandle;
-use rmcp::service::ServiceError;
 use serde_json::Value;
 use tokio::{
     sync::watch,
@@ -11,11 +10,11 @@ use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use crate::{
-    BridgeOptions,
+    BridgeOptions, Upstream,
     bridge::Line,
+    fault::Fault,
     names::Names,
     pass::tool,
-    personal::Personal,
     selection::Offered,
     server::{End, Event, Server},
 };
@@ -33,7 +32,8 @@ pub(crate) struct Supervisor {
     pub(crate) options: BridgeOptions,
     pub(crate) handle: RuntimeHandle,
     pub(crate) line: watch::Sender<Option<End>>,
-    pub(crate) personal: Option<Personal>,
+    /// How its tools reach the server.
+    pub(crate) way: Line,
     pub(crate) names: Names,
     pub(crate) offered: BTreeMap<String, Offered>,
 }
@@ -44,7 +44,7 @@ impl Supervisor {
         // Starts in a row that failed or did not last.
         let mut failures = 0;
         loop {
-            let mut server = match begun.take() {
+            let server = match begun.take() {
                 Some(server) => server,
                 None => tokio::select! {
                     started = Box::pin(self.restart(&mut failures)) => started,
@@ -52,7 +52,7 @@ impl Supervisor {
                 },
             };
             let started = Instant::now();
-            stop.run_until_cancelled(Box::pin(self.attend(&mut server))).await;
+            stop.run_until_cancelled(Box::pin(self.attend(&server))).await;
             self.line.send_replace(None);
             if started.elapsed() >= self.options.restart_longest {
                 failures = 0;
@@ -68,7 +68,7 @@ impl Supervisor {
     }
 
     /// Attends to a server until it has ended, or is of no use any more.
-    async fn attend(&mut self, server: &mut Server) {
+    async fn attend(&mut self, server: &Server) {
         loop {
             let announced = match timeout(self.options.look_every, server.next()).await {
                 Ok(Event::Ended) => return,
@@ -79,9 +79,13 @@ impl Supervisor {
                 Some(Ok(list)) => self.synchronise(&list),
                 Some(Err(error)) => {
                     warn!(program = self.options.upstream.name(), %error, "mcp server does not list its tools");
-                    self.withdraw_all(UNLISTED);
                     // One that refuses is there, and is asked again.
-                    if !matches!(error, ServiceError::McpError(_)) {
+                    let refuses = matches!(error, Fault::Refused { .. });
+                    if refuses || !self.is_remote() {
+                        self.withdraw_all(UNLISTED);
+                    }
+                    if !refuses {
+                        self.line.send_replace(None);
                         return server.done().await;
                     }
                 }
@@ -94,7 +98,7 @@ impl Supervisor {
     }
 
     /// Asks a server what it has; nothing if it hangs. One that does one thing at a time answers after the calls before, however long they take.
-    async fn look(&mut self, server: &Server, announced: bool) -> Option<Result<Value, ServiceError>> {
+    async fn look(&mut self, server: &Server, announced: bool) -> Option<Result<Value, Fault>> {
         let period = self.options.look_every;
         let silence = async {
             if announced {
@@ -116,9 +120,21 @@ impl Supervisor {
         }
     }
 
+    /// A server elsewhere comes back without us. Its tools stay offered, so that the next call can have it tried at once.
+    fn is_remote(&self) -> bool {
+        matches!(self.options.upstream, Upstream::Http(_))
+    }
+
     async fn restart(&mut self, failures: &mut u32) -> Server {
         loop {
-            sleep(self.pause(*failures)).await;
+            let wanted = async {
+                sleep(self.options.restart_base).await;
+                self.way.wanted.notified().await;
+            };
+            tokio::select! {
+                () = sleep(self.pause(*failures)) => {}
+                () = wanted, if self.is_remote() => {}
+            }
             *failures = failures.saturating_add(1);
             let started = Server::introduced(&self.options.upstream).await;
             match started {
@@ -128,8 +144,14 @@ impl Supervisor {
                     return server;
                 }
                 Err(error) => {
-                    warn!(%error, failures = *failures, "mcp server could not be started again");
-                    self.withdraw_all("the MCP server does not start");
+                    warn!(
+                        error = error.explained(),
+                        failures = *failures,
+                        "mcp server could not be started again"
+                    );
+                    if !self.is_remote() {
+                        self.withdraw_all("the MCP server does not start");
+                    }
                 }
             }
         }
@@ -148,7 +170,8 @@ impl Supervisor {
     /// Host refuses it until its contract is made anew.
     fn synchronise(&mut self, list: &Value) {
         let now = self.names.claim(self.number, self.options.selection.apply(list));
-        let is_same = |name: &String, before: &Offered| now.get(name) == Some(before);
+        let is_same =
+            |name: &String, before: &Offered| now.get(name).is_some_and(|now| now.shape == before.shape);
         let gone: Vec<_> = self
             .offered
             .iter()
@@ -156,8 +179,7 @@ impl Supervisor {
             .map(|(name, _)| name.clone())
             .collect();
         let new = now.iter().filter(|(name, behind)| self.offered.get(*name) != Some(behind));
-        let way = Line { shared: self.line.subscribe(), personal: self.personal.clone() };
-        let new: Vec<_> = new.map(|(name, behind)| tool(name, behind, way.clone())).collect();
+        let new: Vec<_> = new.map(|(name, behind)| tool(name, behind, self.way.clone())).collect();
         if !gone.is_empty() {
             warn!(program = self.options.upstream.name(), tools = ?gone, "the mcp server has these tools no longer, or has changed them");
             self.handle.withdraw(&gone, "the MCP server no longer has them, or has changed them");

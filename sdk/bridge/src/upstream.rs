@@ -13,7 +13,7 @@ const CONNECT_LIMIT: Duration = Duration::from_secs(10);
 pub enum Upstream {
     /// A program that is started, and speaks on its standard input and output.
     Command(McpCommand),
-    /// One that runs elsewhere, and speaks streamable HTTP.
+    /// One that runs elsewhere, and speaks streamable HTTP or the older HTTP+SSE.
     Http(McpEndpoint),
 }
 
@@ -37,10 +37,9 @@ impl McpEndpoint {
     pub fn new(url: &str) -> Result<Self, Error> {
         let refused = |reason: &str| Error::Address { url: url.to_owned(), reason: reason.to_owned() };
         let parsed = Url::parse(url).map_err(|error| refused(&error.to_string()))?;
-        let here = matches!(parsed.host_str(), Some("localhost" | "127.0.0.1" | "[::1]"));
         match parsed.scheme() {
             "https" => {}
-            "http" if here => {}
+            "http" if is_local(&parsed) => {}
             _ => return Err(refused("it must begin with https://")),
         }
         Ok(Self { url: parsed, ca: None, headers: Late::default(), may_ask: Abilities::default() })
@@ -50,13 +49,27 @@ impl McpEndpoint {
         self.url.as_str()
     }
 
-    /// Makes the client: TLS 1.3, and nowhere else than where it was sent.
+    pub(crate) fn parsed(&self) -> &Url {
+        &self.url
+    }
+
+    /// Makes the client: TLS 1.3, and no other origin than the one that it was given.
     pub(crate) fn client(&self) -> Result<Client, Error> {
         let refused = |reason: String| Error::Address { url: self.url.to_string(), reason };
+        let origin = self.url.origin();
+        // Servers on Starlette redirect between `/mcp` and `/mcp/`.
+        let redirects = Policy::custom(move |attempt| {
+            let keeps_method = matches!(attempt.status().as_u16(), 307 | 308);
+            let follows = keeps_method && attempt.url().origin() == origin && attempt.previous().len() < 4;
+            if follows { attempt.follow() } else { attempt.stop() }
+        });
         let mut builder = Client::builder()
             .connect_timeout(CONNECT_LIMIT)
-            .redirect(Policy::none())
+            .redirect(redirects)
             .tls_version_min(tls::Version::TLS_1_3);
+        if is_local(&self.url) {
+            builder = builder.no_proxy();
+        }
         if let Some(ca) = &self.ca {
             let pem = std::fs::read(ca).map_err(|error| refused(format!("{}: {error}", ca.display())))?;
             let authorities = reqwest::Certificate::from_pem_bundle(&pem);
@@ -64,6 +77,10 @@ impl McpEndpoint {
         }
         builder.build().map_err(|error| refused(error.to_string()))
     }
+}
+
+fn is_local(url: &Url) -> bool {
+    matches!(url.host_str(), Some("localhost" | "127.0.0.1" | "[::1]"))
 }
 
 impl Upstream {

@@ -1,0 +1,248 @@
+//! The JSON-RPC client of one MCP server. Arguments and results pass through as text, so nothing in them is changed or lost.
+
+use std::{
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use aesp_mcp::Abilities;
+use futures::StreamExt as _;
+use http::StatusCode;
+use serde::Serialize;
+use serde_json::{Value, json, value::RawValue};
+use tokio::{runtime::Handle, sync::mpsc, time::timeout};
+
+use crate::{
+    desk::Desk,
+    fault::{Fault, INVALID_REQUEST, METHOD_NOT_FOUND},
+    inbox::{Answer, Asked, Inbox},
+    transport::{Outgoing, Transport},
+};
+
+/// The revision without a handshake, and the newest one with it.
+const STATELESS: &str = "2026-07-28";
+const HANDSHAKE: &str = "2025-11-25";
+/// Some servers of older revisions never answer `server/discover`.
+const DISCOVER_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a notification or an answer to the server may take.
+const NOTIFY_TIMEOUT: Duration = Duration::from_secs(10);
+/// How many requests of the server are answered at once.
+const ANSWERS: usize = 64;
+
+pub(crate) struct Client {
+    pub(crate) inbox: Arc<Inbox>,
+    pub(crate) may_ask: Abilities,
+    transport: Transport,
+    next_id: AtomicU64,
+    /// Empty until one is agreed.
+    revision: Mutex<String>,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Request {
+    pub(crate) method: &'static str,
+    /// An object.
+    pub(crate) params: Value,
+    pub(crate) arguments: Option<Box<RawValue>>,
+    /// The arguments that the tool's schema wants repeated in headers (`x-mcp-header`).
+    pub(crate) repeated: Vec<(String, String)>,
+    pub(crate) progress: Option<mpsc::Sender<Box<RawValue>>>,
+}
+
+impl Request {
+    pub(crate) fn new(method: &'static str, params: Value) -> Self {
+        Self { method, params, ..Self::default() }
+    }
+}
+
+#[derive(Serialize)]
+struct Written<'a> {
+    jsonrpc: &'static str,
+    id: u64,
+    method: &'a str,
+    params: Params<'a>,
+}
+
+#[derive(Serialize)]
+struct Params<'a> {
+    #[serde(flatten)]
+    others: &'a Value,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    arguments: Option<&'a RawValue>,
+}
+
+/// Cancels a request whose future is dropped before its answer.
+struct Waiting<'a> {
+    client: &'a Arc<Client>,
+    id: u64,
+    cancels: bool,
+}
+
+impl Drop for Waiting<'_> {
+    fn drop(&mut self) {
+        if self.client.inbox.forget(self.id)
+            && self.cancels
+            && let Ok(runtime) = Handle::try_current()
+        {
+            let client = Arc::clone(self.client);
+            let cancelled =
+                json!({ "method": "notifications/cancelled", "params": { "requestId": self.id } });
+            runtime.spawn(async move { client.notify(cancelled).await });
+        }
+    }
+}
+
+impl Client {
+    pub(crate) fn new(transport: Transport, inbox: Arc<Inbox>, may_ask: Abilities) -> Arc<Self> {
+        Arc::new(Self { inbox, may_ask, transport, next_id: AtomicU64::new(1), revision: Mutex::default() })
+    }
+
+    pub(crate) fn revision(&self) -> String {
+        self.revision.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn is_stateless(&self) -> bool {
+        self.revision() == STATELESS
+    }
+
+    fn speak(&self, revision: &str) {
+        revision.clone_into(&mut self.revision.lock().unwrap_or_else(PoisonError::into_inner));
+    }
+
+    /// Agrees on the revision without a handshake, and returns the server's capabilities; nothing if the server does not speak it.
+    pub(crate) async fn discover(self: &Arc<Self>) -> Option<Value> {
+        self.speak(STATELESS);
+        let asked =
+            timeout(DISCOVER_TIMEOUT, self.exchange(Request::new("server/discover", json!({})))).await;
+        let found = asked.ok().and_then(Result::ok).and_then(|found| parsed(&found).ok());
+        let spoken = |found: &Value| {
+            found["supportedVersions"].as_array().is_some_and(|all| all.contains(&STATELESS.into()))
+        };
+        let capabilities = found.filter(spoken).map(|found| found["capabilities"].clone());
+        if capabilities.is_none() {
+            self.speak("");
+        }
+        capabilities
+    }
+
+    /// Shakes hands in the revision that the server answers with, and returns its capabilities.
+    pub(crate) async fn initialize(self: &Arc<Self>) -> Result<Value, Fault> {
+        let params = json!({
+            "protocolVersion": HANDSHAKE,
+            "capabilities": self.may_ask.to_capabilities(),
+            "clientInfo": info(),
+        });
+        let answer = parsed(&self.exchange(Request::new("initialize", params)).await?)?;
+        let revision = answer["protocolVersion"].as_str();
+        self.speak(revision.ok_or_else(|| Fault::Broken("it names no protocol version".to_owned()))?);
+        self.notify(json!({ "method": "notifications/initialized" })).await?;
+        Ok(answer["capabilities"].clone())
+    }
+
+    /// Sends a request, and waits for its result. If the server has lost the session, refuses the credentials or can't be reached, the connection
+    /// is closed and the fault is [`Fault::NotRun`].
+    pub(crate) async fn request(self: &Arc<Self>, request: Request) -> Answer {
+        let fault = match self.exchange(request).await {
+            Err(fault @ Fault::Status { status, .. }) if self.has_lost(status).await => {
+                Fault::NotRun(fault.to_string())
+            }
+            Err(Fault::Status { refusal: Some(refusal), .. }) => refusal.into(),
+            Err(fault) => fault,
+            Ok(result) => return Ok(result),
+        };
+        if matches!(fault, Fault::NotRun(_)) {
+            self.inbox.closed.cancel();
+        }
+        Err(fault)
+    }
+
+    /// MCP asks for 404 when a session is unknown. Many servers answer 400, as they do to a bad request: a ping tells the two apart.
+    async fn has_lost(self: &Arc<Self>, status: StatusCode) -> bool {
+        match status {
+            StatusCode::UNAUTHORIZED => true,
+            StatusCode::NOT_FOUND | StatusCode::BAD_REQUEST if self.transport.has_session() => {
+                matches!(self.exchange(Request::new("ping", json!({}))).await, Err(Fault::Status { .. }))
+            }
+            _ => false,
+        }
+    }
+
+    async fn exchange(self: &Arc<Self>, request: Request) -> Answer {
+        let Request { method, mut params, arguments, repeated, progress } = request;
+        let (id, revision) = (self.next_id.fetch_add(1, Ordering::Relaxed), self.revision());
+        let mut headers = Vec::new();
+        if progress.is_some() {
+            params["_meta"]["progressToken"] = id.into();
+        }
+        let stateless = revision == STATELESS;
+        if stateless {
+            params["_meta"]["io.modelcontextprotocol/protocolVersion"] = STATELESS.into();
+            params["_meta"]["io.modelcontextprotocol/clientInfo"] = info();
+            params["_meta"]["io.modelcontextprotocol/clientCapabilities"] = self.may_ask.to_capabilities();
+            headers.push(("mcp-method".to_owned(), method.to_owned()));
+            let name = params["name"].as_str().or(params["uri"].as_str());
+            headers.extend(name.map(|name| ("mcp-name".to_owned(), name.to_owned())));
+            headers.extend(repeated.into_iter().map(|(name, value)| (format!("mcp-param-{name}"), value)));
+        }
+        let params = Params { others: &params, arguments: arguments.as_deref() };
+        let body =
+            serde_json::to_vec(&Written { jsonrpc: "2.0", id, method, params }).expect("JSON serialises");
+        let answered = self.inbox.expect(id, progress);
+        // Without a session, closing the HTTP request cancels it.
+        let cancels = !revision.is_empty() && (!stateless || matches!(self.transport, Transport::Stdio(_)));
+        let mut waiting = Waiting { client: self, id, cancels };
+        if self.inbox.closed.is_cancelled() {
+            waiting.cancels = false;
+            return Err(Fault::NotRun("the connection is closed".to_owned()));
+        }
+        let sent = self.transport.send(&self.inbox, Outgoing { id: Some(id), body, revision, headers }).await;
+        waiting.cancels &= sent.is_ok();
+        sent?;
+        answered.await.unwrap_or_else(|_| Err(Fault::Broken("it ended before it answered".to_owned())))
+    }
+
+    /// Sends a message that gets no answer.
+    async fn notify(&self, mut message: Value) -> Result<(), Fault> {
+        message["jsonrpc"] = "2.0".into();
+        let body = message.to_string().into_bytes();
+        let outgoing = Outgoing { id: None, body, revision: self.revision(), headers: Vec::new() };
+        // Some servers hold the HTTP request open although they have nothing to say.
+        timeout(NOTIFY_TIMEOUT, self.transport.send(&self.inbox, outgoing)).await.unwrap_or(Ok(()))
+    }
+
+    /// Answers the server's requests: pings, and through `desk` the questions that it may ask its callers.
+    pub(crate) async fn serve(self: Arc<Self>, mut requests: mpsc::Receiver<Asked>, desk: Desk) {
+        let (client, desk) = (&self, &desk);
+        let answer = |(id, request): Asked| async move {
+            let outcome = match &request["method"] {
+                method if method == "ping" => Ok(json!({})),
+                method if client.may_ask.has_method(method) => desk.ask(request).await.ok_or(INVALID_REQUEST),
+                _ => Err(METHOD_NOT_FOUND),
+            };
+            let answer = match outcome {
+                Ok(result) => json!({ "id": id, "result": result }),
+                Err(code) => {
+                    json!({ "id": id, "error": { "code": code, "message": "nobody can be asked this now" } })
+                }
+            };
+            // A server that is gone waits for nothing.
+            drop(client.notify(answer).await);
+        };
+        futures::stream::poll_fn(|context| requests.poll_recv(context))
+            .for_each_concurrent(ANSWERS, answer)
+            .await;
+    }
+}
+
+fn info() -> Value {
+    json!({ "name": "aesp-bridge", "version": env!("CARGO_PKG_VERSION") })
+}
+
+/// Reads a result whose numbers need not keep their digits.
+pub(crate) fn parsed(result: &RawValue) -> Result<Value, Fault> {
+    serde_json::from_str(result.get())
+        .map_err(|error| Fault::Broken(format!("the answer can't be read: {error}")))
+}

@@ -1,0 +1,151 @@
+//! Starts a server or connects to it, and finds the transport and revision that it speaks.
+
+use std::{sync::Arc, time::Duration};
+
+use aesp_mcp::Abilities;
+use http::StatusCode;
+use serde_json::Value;
+use tokio::{task::JoinHandle, time::timeout};
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+use crate::{
+    Error, McpCommand, McpEndpoint, Upstream,
+    client::Client,
+    desk::Desk,
+    fault::Fault,
+    inbox::Inbox,
+    transport::{Transport, http::Http, stdio},
+};
+
+/// How long a server may take to introduce itself, and again to list its tools. `npx` and `uvx` may download it first.
+pub(crate) const START_LIMIT: Duration = Duration::from_secs(60);
+
+/// An open connection. Dropping it closes it.
+pub(crate) struct Connection {
+    pub(crate) client: Arc<Client>,
+    pub(crate) capabilities: Value,
+    pub(crate) desk: Desk,
+    stop: DropGuard,
+    /// Ends when the transport has; of a child, with how it ended.
+    task: JoinHandle<String>,
+}
+
+impl Connection {
+    pub(crate) async fn open(upstream: &Upstream) -> Result<Self, Error> {
+        match upstream {
+            Upstream::Command(command) => Box::pin(Self::spawn(command)).await,
+            Upstream::Http(endpoint) => timeout(START_LIMIT, Box::pin(Self::dial(endpoint)))
+                .await
+                .map_err(|_| Error::Silent { program: upstream.name().to_owned(), limit: START_LIMIT })?,
+        }
+    }
+
+    async fn spawn(command: &McpCommand) -> Result<Self, Error> {
+        let (program, group) = (command.program.clone(), command.to_group(&command.secrets.read().await?));
+        let started =
+            Self::over(command.may_ask, async |inbox, stop| stdio::start(command, group, inbox, stop));
+        let mut connection =
+            started.await.map_err(|source| Error::Spawn { program: program.clone(), source })?;
+        let client = Arc::clone(&connection.client);
+        let greeting = async {
+            match client.initialize().await {
+                Err(fault @ Fault::Refused { .. }) => client.discover().await.ok_or(fault),
+                greeted => greeted,
+            }
+        };
+        match timeout(START_LIMIT, greeting).await {
+            Ok(Ok(capabilities)) => connection.capabilities = capabilities,
+            Ok(Err(fault)) => {
+                return Err(Error::handshake(program, format!("{fault}; {}", connection.close().await)));
+            }
+            Err(_) => {
+                let cause = format!("no answer within {START_LIMIT:?}; {}", connection.close().await);
+                return Err(Error::handshake(program, cause));
+            }
+        }
+        Ok(connection)
+    }
+
+    async fn dial(endpoint: &McpEndpoint) -> Result<Self, Error> {
+        let failed = |fault: Fault| Error::handshake(endpoint.url().to_owned(), fault.to_string());
+        let http = Http::new(endpoint).await?;
+        let fault = match Self::streamable(&http, endpoint.may_ask).await {
+            Err(fault @ Fault::Status { status, .. })
+                if status.is_client_error() && status != StatusCode::UNAUTHORIZED =>
+            {
+                fault
+            }
+            connected => return connected.map_err(failed),
+        };
+        let sse = Self::over(endpoint.may_ask, async |inbox, stop| {
+            let (posts, reading) = http.open_sse(Arc::clone(&inbox)).await?;
+            let task = tokio::spawn(async move {
+                stop.run_until_cancelled(reading).await;
+                inbox.end();
+                String::new()
+            });
+            Ok((Transport::Sse(posts), task))
+        });
+        let mut connection = sse.await.map_err(|of_sse: Fault| match of_sse {
+            Fault::Status { status, .. } if status != StatusCode::UNAUTHORIZED => failed(fault),
+            Fault::Status { .. } => failed(of_sse),
+            _ => failed(Fault::Broken(format!("{fault}; and as HTTP+SSE: {of_sse}"))),
+        })?;
+        connection.capabilities = connection.client.initialize().await.map_err(failed)?;
+        Ok(connection)
+    }
+
+    async fn streamable(http: &Http, may_ask: Abilities) -> Result<Self, Fault> {
+        let (agree, agreed) = tokio::sync::oneshot::channel::<String>();
+        let connection = Self::over(may_ask, async |inbox, stop| {
+            let own = http.clone();
+            let task = tokio::spawn(async move {
+                // Nothing is agreed without a handshake, and there is then neither a session nor a stream.
+                let revision = agreed.await.unwrap_or_default();
+                if !revision.is_empty() {
+                    stop.run_until_cancelled(own.listen(&inbox, &revision)).await;
+                }
+                stop.cancelled().await;
+                if !inbox.closed.is_cancelled() {
+                    own.leave(&revision).await;
+                }
+                inbox.closed.cancel();
+                String::new()
+            });
+            Ok::<_, Fault>((Transport::Streamable(http.clone()), task))
+        });
+        let mut connection = connection.await?;
+        connection.capabilities = match connection.client.discover().await {
+            Some(capabilities) => capabilities,
+            None => {
+                let capabilities = connection.client.initialize().await?;
+                drop(agree.send(connection.client.revision()));
+                capabilities
+            }
+        };
+        Ok(connection)
+    }
+
+    /// Starts a client on the transport that `open` makes; there is no handshake yet.
+    async fn over<E, F>(
+        may_ask: Abilities,
+        open: impl FnOnce(Arc<Inbox>, CancellationToken) -> F,
+    ) -> Result<Self, E>
+    where
+        F: Future<Output = Result<(Transport, JoinHandle<String>), E>>,
+    {
+        let ((inbox, requests), stop, desk) = (Inbox::new(), CancellationToken::new(), Desk::default());
+        let (transport, task) = open(Arc::clone(&inbox), stop.clone()).await?;
+        let client = Client::new(transport, inbox, may_ask);
+        tokio::spawn(
+            stop.clone().run_until_cancelled_owned(Arc::clone(&client).serve(requests, desk.clone())),
+        );
+        Ok(Self { client, capabilities: Value::Null, desk, stop: stop.drop_guard(), task })
+    }
+
+    /// Closes it, and waits until a child is gone. Returns how the child ended.
+    pub(crate) async fn close(self) -> String {
+        drop(self.stop);
+        self.task.await.unwrap_or_default()
+    }
+}

@@ -1,0 +1,42 @@
+use aesp_mcp::upstream::Failed;
+use http::StatusCode;
+
+/// JSON-RPC's codes.
+pub(crate) const INVALID_REQUEST: i64 = -32_600;
+pub(crate) const METHOD_NOT_FOUND: i64 = -32_601;
+pub(crate) const INVALID_PARAMS: i64 = -32_602;
+
+/// Why a request to a server got no result.
+#[derive(Clone, Debug, thiserror::Error)]
+pub(crate) enum Fault {
+    /// The server answered with a JSON-RPC error.
+    #[error("error {code}: {}", printable(message))]
+    Refused { code: i64, message: String },
+    /// The server answered with an HTTP error, which may hold a JSON-RPC error.
+    #[error("HTTP {status} {}", printable(body))]
+    Status { status: StatusCode, body: String, refusal: Option<Failed> },
+    /// The request did not run, and the connection is closed. It may be sent again on a new one.
+    #[error("{0}")]
+    NotRun(String),
+    /// The request may have run.
+    #[error("{0}")]
+    Broken(String),
+    /// The answer is longer than any node takes.
+    #[error("the answer is longer than 64 MiB")]
+    TooLong,
+}
+
+impl From<Failed> for Fault {
+    fn from(failed: Failed) -> Self {
+        match failed {
+            Failed::Error { code, message } => Self::Refused { code, message },
+            Failed::TooLong => Self::TooLong,
+            Failed::NotJson => Self::Broken("the answer is not valid JSON".to_owned()),
+        }
+    }
+}
+
+/// Returns the beginning of a server's text, without what would steer a terminal.
+pub(crate) fn printable(text: &str) -> String {
+    text.trim().chars().take(400).map(|c| if c.is_control() { ' ' } else { c }).collect()
+}

@@ -1,0 +1,100 @@
+//! A server as a child process: one message a line.
+
+use std::{io, process::Stdio, sync::Arc, time::Duration};
+
+use aesp_mcp::upstream::Frame;
+use process_wrap::tokio::{ChildWrapper, CommandWrap};
+use tokio::{
+    io::{AsyncBufReadExt, AsyncWriteExt, BufReader},
+    process::{ChildStdin, ChildStdout},
+    sync::mpsc,
+    task::JoinHandle,
+    time::timeout,
+};
+use tokio_util::sync::CancellationToken;
+use tracing::debug;
+
+use super::Transport;
+use crate::{
+    McpCommand,
+    inbox::{Inbox, MESSAGE_BYTES},
+    stderr,
+};
+
+/// How long a child has after its input is closed, and again after SIGTERM.
+const GRACE: Duration = Duration::from_secs(3);
+/// How many messages wait for a child that does not read.
+const LINES: usize = 64;
+
+/// Starts the child. The task ends when the child is gone, by itself or after `stop`, and returns how it ended and its last lines on standard error.
+pub(crate) fn start(
+    command: &McpCommand,
+    mut group: CommandWrap,
+    inbox: Arc<Inbox>,
+    stop: CancellationToken,
+) -> io::Result<(Transport, JoinHandle<String>)> {
+    group.command_mut().stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = command.confinement.spawn(|| group.spawn())?;
+    let program = command.program.clone();
+    debug!(program, pid = child.id(), "mcp server started");
+    if let Some(pid) = child.id() {
+        command.limits.apply(pid)?;
+    }
+    let (Some(input), Some(output), Some(errors)) =
+        (child.stdin().take(), child.stdout().take(), child.stderr().take())
+    else {
+        return Err(io::Error::other("it has no standard streams"));
+    };
+    let errors = tokio::spawn(stderr::log(errors, program));
+    let (lines, written) = mpsc::channel(LINES);
+    let task = tokio::spawn(async move {
+        let mut output = BufReader::with_capacity(64 << 10, output);
+        tokio::select! {
+            () = read(&mut output, &inbox) => {}
+            () = write(input, written) => {}
+            () = stop.cancelled() => {}
+        }
+        inbox.end();
+        let ended = shut_down(&mut *child).await;
+        // What the child has started may keep the stream open.
+        let errors =
+            timeout(Duration::from_secs(1), errors).await.ok().and_then(Result::ok).unwrap_or_default();
+        if errors.is_empty() { ended } else { format!("{ended}; its standard error:\n{errors}") }
+    });
+    Ok((Transport::Stdio(lines), task))
+}
+
+async fn read(output: &mut BufReader<ChildStdout>, inbox: &Inbox) {
+    let mut line = Frame::new(MESSAGE_BYTES);
+    while let Ok(buffer @ [_, ..]) = output.fill_buf().await {
+        let end = buffer.iter().position(|byte| *byte == b'\n');
+        let read = end.map_or(buffer.len(), |end| end + 1);
+        line.push(&buffer[..read]);
+        output.consume(read);
+        if end.is_some() {
+            inbox.deliver(&line.take());
+        }
+    }
+    inbox.deliver(&line);
+}
+
+async fn write(mut input: ChildStdin, mut lines: mpsc::Receiver<Vec<u8>>) {
+    while let Some(line) = lines.recv().await {
+        if input.write_all(&line).await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Waits for a child whose input is closed, then sends SIGTERM and SIGKILL to its process group, as MCP asks of clients.
+async fn shut_down(child: &mut dyn ChildWrapper) -> String {
+    if let Ok(Ok(status)) = timeout(GRACE, child.wait()).await {
+        return status.to_string();
+    }
+    // A signal fails only if the process is gone.
+    drop(child.signal(libc::SIGTERM));
+    if timeout(GRACE, child.wait()).await.is_err() {
+        drop(Box::into_pin(child.kill()).await);
+    }
+    "it was stopped".to_owned()
+}
