@@ -203,7 +203,13 @@ pub(crate) fn traceparent(headers: &HeaderMap) -> Option<&str> {
 
 /// Returns the token that a request brings, if it does.
 pub(crate) fn bearer(headers: &HeaderMap) -> Option<&str> {
-    headers.get(header::AUTHORIZATION)?.to_str().ok()?.strip_prefix("Bearer ").map(str::trim)
+    credentials(headers, "Bearer")
+}
+
+/// Returns what follows the scheme in `Authorization`. The letter case of a scheme does not matter (RFC 9110 §11.1).
+pub(crate) fn credentials<'a>(headers: &'a HeaderMap, scheme: &str) -> Option<&'a str> {
+    let (shown, rest) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
+    shown.eq_ignore_ascii_case(scheme).then(|| rest.trim())
 }
 
 /// Gives an error of the framework, which met bytes that are no request, the form of the Host's own errors.

@@ -12,7 +12,11 @@ use aesp_proto::{Clock, Error, ErrorCode};
 use http::{HeaderName, HeaderValue, Request, header};
 use quick_cache::sync::Cache;
 
-use crate::{Config, tls::PeerInfo};
+use crate::{
+    Config,
+    guard::{bearer, credentials},
+    tls::PeerInfo,
+};
 
 const PROOF: HeaderName = HeaderName::from_static("dpop");
 /// Proofs that are remembered, so that none is good twice. Those of a minute are enough.
@@ -31,7 +35,7 @@ struct Inner {
 
 impl Possessions {
     pub(crate) fn new(config: &Config, clock: Arc<dyn Clock>) -> Self {
-        let issuer = aesp_outbound::url(&config.tokens.issuer);
+        let issuer = aesp_outbound::url(&config.issuer());
         let mut names = config.mcp.hosts.clone();
         names.extend(issuer.and_then(|issuer| issuer.host_str().map(str::to_owned)));
         Self(Arc::new(Inner { names: Threshold::new(&names, &[]), seen: Cache::new(REMEMBERED), clock }))
@@ -50,10 +54,7 @@ impl Possessions {
         let (Some(proof), None) = (proofs.next().and_then(|proof| proof.to_str().ok()), proofs.next()) else {
             return Err(refused(Refusal::Malformed));
         };
-        let authorization = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-        let token = authorization.and_then(|text| {
-            text.strip_prefix("DPoP ").or_else(|| text.strip_prefix("Bearer ")).map(str::trim)
-        });
+        let token = credentials(headers, "DPoP").or_else(|| bearer(headers));
         let path = request.uri().path();
         let is_here = |address: &str| {
             aesp_outbound::url(address).is_some_and(|address| {

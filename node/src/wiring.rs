@@ -252,7 +252,7 @@ pub(crate) async fn assemble(
         clock: Arc::clone(&clock),
         entropy: entropy.clone(),
         metrics: aesp_federation::Metrics::register(&registry)?,
-        address: config.tokens.issuer.trim_end_matches('/').to_owned(),
+        address: config.issuer().trim_end_matches('/').to_owned(),
         saml: aesp_saml::Worker::new(config.node.saml_worker()),
     });
 

@@ -29,6 +29,8 @@ const MAX_TOKEN_BYTES: usize = 8 * 1024;
 pub struct TokenOptions {
     /// Who issues (`iss`), the same on all nodes of the cluster.
     pub issuer: String,
+    /// An issuer that the Host was before, whose access tokens are still accepted.
+    pub former_issuer: Option<String>,
     /// Whom the tokens are for (`aud`).
     pub audience: String,
     /// How long a token lives, in whole seconds, at most an hour.
@@ -41,6 +43,7 @@ impl Default for TokenOptions {
     fn default() -> Self {
         Self {
             issuer: "aesp".into(),
+            former_issuer: None,
             audience: "aesp".into(),
             lifetime: Duration::from_secs(300),
             remembered: 50_000,
@@ -281,11 +284,13 @@ impl Tokens {
             return Ok(verified.claims);
         }
         let wire = keys.verify::<WireClaims>(Purpose::Access, token, &self.options, now)?;
-        let claims = if wire.is_from(&self.options.issuer) {
-            wire.into_claims()
-        } else {
-            return Err(Refusal::Issuer);
-        };
+        let TokenOptions { issuer, former_issuer, .. } = &self.options;
+        let claims =
+            if wire.is_from(issuer) || former_issuer.as_ref().is_some_and(|former| wire.is_from(former)) {
+                wire.into_claims()
+            } else {
+                return Err(Refusal::Issuer);
+            };
         claims.check_time(now)?;
         let claims = Arc::new(claims);
         self.verified.insert(hash, Verified { claims: Arc::clone(&claims), keys: Arc::clone(&keys) });

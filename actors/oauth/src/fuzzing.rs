@@ -3,15 +3,17 @@
 use aesp_proto::Timestamp;
 use url::Url;
 
-use crate::{Parameters, Registration, RegistrationRequest};
+use crate::{Parameters, Registration, RegistrationRequest, document_address};
 
-/// Reads the bytes as parameters, and as a registration whose addresses must then be safe.
+/// Reads the bytes as parameters, as a metadata document and its address, and as a registration whose addresses must then be safe.
 ///
 /// # Panics
 /// If a code could be sent over a network in the clear, or to a script.
 pub fn oauth(bytes: &[u8]) {
     let Ok(text) = str::from_utf8(bytes) else { return };
     drop(Parameters::read(text));
+    drop(Registration::from_document("https://app.example/client.json", bytes));
+    assert!(document_address(text).ok().is_none_or(|address| address.scheme() == "https"), "{text}");
     let request = RegistrationRequest { redirect_uris: vec![text.to_owned()], client_name: text.to_owned() };
     let Ok(client) = Registration::new(request, Timestamp(0)) else { return };
     assert!(client.takes(text), "an address that was registered is taken: {text}");

@@ -1,10 +1,10 @@
 use serde_json::{Value, json};
 
-/// Returns what the server says of itself.
+/// Returns what the server says of itself; `documents` tells whether it fetches client ID metadata documents.
 ///
 /// Source: RFC 8414 §2, RFC 9207 §3.
 #[must_use]
-pub fn metadata(issuer: &str) -> Value {
+pub fn metadata(issuer: &str, documents: bool) -> Value {
     let at = |path: &str| format!("{}{path}", issuer.trim_end_matches('/'));
     json!({
         "issuer": issuer,
@@ -25,6 +25,7 @@ pub fn metadata(issuer: &str) -> Value {
         "token_endpoint_auth_methods_supported": ["none", "client_secret_basic", "client_secret_post"],
         "revocation_endpoint_auth_methods_supported": ["none"],
         "authorization_response_iss_parameter_supported": true,
+        "client_id_metadata_document_supported": documents,
         "dpop_signing_alg_values_supported": ["ES256", "ES384", "EdDSA", "RS256", "PS256", "PS384"],
     })
 }

@@ -1,5 +1,5 @@
 use aesp_proto::Timestamp;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Value, json};
 use url::{Host, Url};
 
@@ -19,7 +19,12 @@ pub struct RegistrationRequest {
     /// Where it takes its codes.
     pub redirect_uris: Vec<String>,
     /// What people know it as.
+    #[serde(deserialize_with = "or_empty")]
     pub client_name: String,
+}
+
+fn or_empty<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    Option::deserialize(deserializer).map(Option::unwrap_or_default)
 }
 
 /// A client that is known. It has no secret: PKCE ties a code to whoever asked for it.
@@ -123,8 +128,8 @@ fn parse(uri: &str) -> Option<Url> {
         "http" => here,
         // What a browser runs, shows or fetches by itself.
         "javascript" | "vbscript" | "data" | "blob" | "about" | "file" | "ftp" | "ws" | "wss" => false,
-        // Of an app's own.
-        scheme => uri.get(scheme.len()..).is_some_and(|rest| rest.starts_with("://")),
+        // Of an app's own: `com.example.app:/path` (RFC 8252 §7.1), or with an authority.
+        _ => !url.cannot_be_a_base(),
     };
     (may && url.username().is_empty() && url.password().is_none()).then_some(url)
 }
@@ -165,6 +170,19 @@ mod tests {
     }
 
     #[test]
+    fn native_apps_are_redirected_as_rfc_8252_says() {
+        let client =
+            registered(&["com.example.app:/cb", "HTTP://[::1]/cb", "http://LocalHost:1/cb"]).unwrap();
+        for uri in ["com.example.app:/cb", "COM.example.app:/cb", "http://[::1]:5/cb", "http://localhost/cb"]
+        {
+            assert!(client.takes(uri), "{uri}");
+        }
+        assert!(!client.takes("com.example.app://cb") && !client.takes("com.example.other:/cb"));
+        let unnamed = r#"{"redirect_uris":["com.example.app:/cb"],"client_name":null,"scope":null}"#;
+        assert_eq!(serde_json::from_str::<RegistrationRequest>(unnamed).unwrap().client_name, "");
+    }
+
+    #[test]
     fn addresses_that_would_leak_a_code_are_refused() {
         for uri in [
             "http://app.example/cb",
@@ -174,6 +192,8 @@ mod tests {
             "javascript://x/%0aalert(1)",
             "data:text/html,x",
             "file:///etc/passwd",
+            "javascript:/x",
+            "localhost:3000/cb",
             "not an address",
             "",
         ] {

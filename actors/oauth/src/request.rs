@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use url::{Url, form_urlencoded};
 
-use crate::{Error, ErrorKind, Registration, Seal};
+use crate::{Error, ErrorKind, Registration};
 
 const MAX_VALUE_BYTES: usize = 8 * 1024;
 
@@ -66,18 +66,17 @@ pub struct AuthorizationRequest {
 }
 
 impl AuthorizationRequest {
-    /// Reads a request. `is_here` tells whether a resource is one of this Host.
+    /// Reads a request of the client that its `client_id` names. `is_here` tells whether a resource is one of this Host.
     ///
     /// # Errors
     /// Why not, and, once it is certain that the client is known and takes its answers there, where to say so.
     pub fn read(
         parameters: &Parameters,
-        seal: &Seal,
+        client: Registration,
         is_here: impl Fn(&Url) -> bool,
     ) -> Result<Self, (Error, Option<Self>)> {
         let unsent = |error| (error, None);
         let client_id = parameters.need("client_id").map_err(unsent)?;
-        let client = Registration::find(client_id, seal).map_err(unsent)?;
         let redirect_uri = parameters.need("redirect_uri").map_err(unsent)?;
         if !client.takes(redirect_uri) {
             let why = "the client did not register this redirect_uri";
@@ -145,7 +144,8 @@ mod tests {
         let seal = seal().await;
         let registration =
             RegistrationRequest { redirect_uris: vec![BACK.into()], client_name: "agent".into() };
-        let client = Registration::new(registration, Timestamp(0)).unwrap().id(&seal);
+        let registration = Registration::new(registration, Timestamp(0)).unwrap();
+        let client = registration.id(&seal);
         let challenge = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM";
         let good = [
             ("client_id", &*client),
@@ -160,13 +160,15 @@ mod tests {
             let pairs = good.iter().map(|(key, old)| (*key, if *key == name { value } else { *old }));
             let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
             let parameters = Parameters::read(&query).unwrap();
-            AuthorizationRequest::read(&parameters, &seal, |url| url.host_str() == Some("host.example"))
+            AuthorizationRequest::read(&parameters, registration.clone(), |url| {
+                url.host_str() == Some("host.example")
+            })
         };
         let request = read("", "").unwrap();
         let back = request.answer("https://host.example", "c0de");
         assert_eq!(back, "http://127.0.0.1:7/cb?own=1&code=c0de&iss=https%3A%2F%2Fhost.example&state=a%26b");
         for (name, value, kind, sent) in [
-            ("client_id", "x", ErrorKind::InvalidClient, false),
+            ("client_id", "", ErrorKind::InvalidRequest, false),
             ("redirect_uri", "https://evil.example/", ErrorKind::InvalidRequest, false),
             ("response_type", "token", ErrorKind::UnsupportedResponseType, true),
             ("code_challenge", "", ErrorKind::InvalidRequest, true),

@@ -80,7 +80,6 @@ impl Dev {
         let made = Box::pin(init::make(&wanted, &SystemClock, &Entropy::from_system())).await?;
         let mut config = config::load(&config::Sources { file: Some(made.config), ..Default::default() })?;
         logs::start(&config.log);
-        let host = Box::pin(wiring::build(&config, &ctx.build)).await?;
         let listen = &mut config.listen;
         for (asked, address) in [
             (self.listen.grpc, &mut listen.grpc),
@@ -92,6 +91,8 @@ impl Dev {
                 address.set_port(0);
             }
         }
+        let _port = config.settle_issuer()?;
+        let host = Box::pin(wiring::build(&config, &ctx.build)).await?;
         let node = Node::bind(config, host).await?;
         let addresses = node.addresses()?;
         let mut running = Box::pin(node.run(stop.clone()));

@@ -16,7 +16,7 @@ pub(crate) struct Init {
     /// The node's name.
     #[arg(long)]
     name: Option<String>,
-    /// A further name or address of the node, for its certificate; may be repeated.
+    /// A further name or address of the node, for its certificate and for MCP clients; may be repeated.
     #[arg(long = "host", value_name = "NAME")]
     hosts: Vec<String>,
     #[command(flatten)]

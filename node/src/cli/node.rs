@@ -57,11 +57,12 @@ pub(super) fn assignment(text: &str) -> Result<(String, String), String> {
 
 impl Serve {
     async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let config = config::load(ctx, self.flags())?;
+        let mut config = config::load(ctx, self.flags())?;
         logs::start(&config.log);
         ctx.build.announce();
+        let _port = config.settle_issuer()?;
         let host = wiring::build(&config, &ctx.build).await?;
-        Ok(serve(config, host).await?)
+        Ok(Box::pin(serve(config, host)).await?)
     }
 
     fn flags(self) -> Vec<(String, String, String)> {

@@ -1,3 +1,6 @@
+use std::path::PathBuf;
+
+use aesp_oauth::Url;
 use serde::{Deserialize, Serialize};
 
 use super::{Error, validate::Check};
@@ -10,16 +13,34 @@ pub struct Mcp {
     pub hosts: Vec<String>,
     /// The origins of web pages that may use it, beside pages of its own names.
     pub origins: Vec<String>,
+    /// The hosts, as `HOST` or `HOST:PORT`, from which OAuth client ID metadata documents are fetched.
+    pub client_metadata_hosts: Vec<String>,
+    /// The authorities of those hosts' certificates, PEM; absent for the system's.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_metadata_ca: Option<PathBuf>,
+}
+
+impl Mcp {
+    /// Returns the HTTPS origin that an entry of `client_metadata_hosts` names, if it is well-formed.
+    pub(crate) fn origin(host: &str) -> Option<Url> {
+        let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':' | '[' | ']');
+        Url::parse(&format!("https://{host}")).ok().filter(|_| host.chars().all(plain))
+    }
 }
 
 impl Default for Mcp {
     fn default() -> Self {
-        Self { hosts: ["localhost", "127.0.0.1", "[::1]"].map(str::to_owned).into(), origins: Vec::new() }
+        Self {
+            hosts: ["localhost", "127.0.0.1", "[::1]"].map(str::to_owned).into(),
+            origins: Vec::new(),
+            client_metadata_hosts: Vec::new(),
+            client_metadata_ca: None,
+        }
     }
 }
 
 impl Check<'_> {
-    pub(super) fn mcp(&self, mcp: &Mcp) -> Result<(), Error> {
+    pub(super) fn mcp(&self, mcp: &mut Mcp) -> Result<(), Error> {
         let name = |host: &str| {
             let bare = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(host);
             let known =
@@ -43,6 +64,20 @@ impl Check<'_> {
                 origin,
                 "origins such as \"https://app.example\", without a path",
             );
+        }
+        if let Some(host) = mcp.client_metadata_hosts.iter().find(|host| Mcp::origin(host).is_none()) {
+            let expected = "HOST or HOST:PORT, without scheme, path or wildcard, for example \"app.example\"";
+            return self.invalid("mcp.client_metadata_hosts", host, expected);
+        }
+        if let Some(ca) = mcp.client_metadata_ca.take() {
+            if mcp.client_metadata_hosts.is_empty() {
+                return self.invalid(
+                    "mcp.client_metadata_ca",
+                    ca.display(),
+                    "absent while mcp.client_metadata_hosts is empty",
+                );
+            }
+            mcp.client_metadata_ca = Some(self.beside("mcp.client_metadata_ca", ca));
         }
         Ok(())
     }

@@ -11,6 +11,7 @@ mod decision_points;
 mod default;
 mod error;
 mod fdb;
+mod issuer;
 mod keys;
 mod load;
 mod mcp;

@@ -205,7 +205,7 @@ impl Default for Tls {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Tokens {
-    /// The `iss` claim.
+    /// The `iss` claim, and where clients log in; empty to follow the address. [`Config::issuer`] is the one in force.
     pub issuer: String,
     /// The `aud` claim.
     pub audience: String,
@@ -218,7 +218,7 @@ pub struct Tokens {
 impl Default for Tokens {
     fn default() -> Self {
         Self {
-            issuer: "https://localhost:8443".into(),
+            issuer: String::new(),
             audience: "aesp".into(),
             access_ttl_seconds: 600,
             refresh_ttl_seconds: 86_400,

@@ -74,6 +74,17 @@ fn a_wrong_value_says_what_would_be_right() {
 }
 
 #[test]
+fn hosts_of_client_metadata_are_named_one_by_one() {
+    load_text("mcp.client_metadata_hosts = [\"app.example\", \"[::1]:444\"]", &[]).unwrap();
+    for host in ["*.example", "https://app.example", "app.example/a", "app.example:x", ""] {
+        let error = load_text(&format!("mcp.client_metadata_hosts = [\"{host}\"]"), &[]).unwrap_err();
+        assert!(error.contains("it must be HOST or HOST:PORT"), "{error}");
+    }
+    let error = load_text("mcp.client_metadata_ca = \"ca.pem\"", &[]).unwrap_err();
+    assert!(error.contains("while mcp.client_metadata_hosts is empty"), "{error}");
+}
+
+#[test]
 fn what_is_not_toml_is_refused_with_its_line() {
     let error = load_text("[node]\nname = \n", &[]).unwrap_err();
     assert!(error.starts_with("aesp.toml:2: not valid TOML: "), "{error}");

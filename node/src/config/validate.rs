@@ -23,7 +23,9 @@ pub(super) fn validate(mut config: Config, loaded: &Loaded) -> Result<Config, Er
     check.range("store.map_size_gib", config.store.map_size_gib, 1..=16_384)?;
     check.range("tokens.access_ttl_seconds", config.tokens.access_ttl_seconds, 60..=3_600)?;
     check.range("tokens.refresh_ttl_seconds", config.tokens.refresh_ttl_seconds, 60..=90 * 86_400)?;
-    check.filled("tokens.issuer", &config.tokens.issuer)?;
+    if !config.tokens.issuer.is_empty() {
+        check.filled("tokens.issuer", &config.tokens.issuer)?;
+    }
     check.filled("tokens.audience", &config.tokens.audience)?;
     check.range("limits.connections", limits.connections, 1..=1_000_000)?;
     check.range("limits.handshake_timeout_ms", limits.handshake_timeout_ms, 100..=60_000)?;
@@ -71,7 +73,7 @@ pub(super) fn validate(mut config: Config, loaded: &Loaded) -> Result<Config, Er
     check.decision_points(&mut config.decision_points)?;
     check.approvals(&config)?;
     check.security_tests(&config.security_tests)?;
-    check.mcp(&config.mcp)?;
+    check.mcp(&mut config.mcp)?;
     Ok(config)
 }
 

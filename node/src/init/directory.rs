@@ -101,14 +101,19 @@ async fn fill(
     files::private(&folder.join(SECRET_FILE), cluster::fresh_secret()?)?;
 
     let file = folder.join("aesp.toml");
-    let mut text = toml::to_string(&made)?;
-    if !wanted.set.is_empty() {
-        let mut table: toml::Table = toml::from_str(&text)?;
-        for (key, value) in &wanted.set {
-            assign(&mut table, key, value)?;
-        }
-        text = toml::to_string(&table)?;
+    let mut table = toml::Table::try_from(&made)?;
+    for (key, value) in &wanted.set {
+        assign(&mut table, key, value)?;
     }
+    // Nodes that join take the issuer over, so a cluster's is written down. What is wrong with the table is reported when it is loaded.
+    if let Ok(set) = table.clone().try_into::<Config>()
+        && set.cluster.is_some()
+        && set.tokens.issuer.is_empty()
+        && set.listen.https.port() != 0
+    {
+        assign(&mut table, "tokens.issuer", &set.https_address())?;
+    }
+    let text = toml::to_string(&table)?;
     files::private(
         &file,
         format!("# Made by aesp init. `aesp config default` explains every key.\n\n{text}"),
@@ -146,6 +151,13 @@ fn configuration(wanted: &Wanted) -> Config {
     };
     if let Some(name) = &wanted.node_name {
         config.node.name.clone_from(name);
+    }
+    for name in &wanted.names {
+        let host = if name.contains(':') { format!("[{name}]") } else { name.clone() };
+        // A certificate may have a wildcard; clients connect by one name.
+        if config::Mcp::origin(&host).is_some() && !config.mcp.hosts.contains(&host) {
+            config.mcp.hosts.push(host);
+        }
     }
     config.listen.grpc = wanted.grpc.unwrap_or(config.listen.grpc);
     config.listen.https = wanted.https.unwrap_or(config.listen.https);

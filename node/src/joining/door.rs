@@ -161,7 +161,7 @@ impl Shares {
                 store_path,
                 map_size_gib: config.store.map_size_gib,
                 master_key_file: text(&config.keys.master_key_file)?,
-                token_issuer: config.tokens.issuer.clone(),
+                token_issuer: config.issuer(),
                 token_audience: config.tokens.audience.clone(),
                 access_ttl_seconds: config.tokens.access_ttl_seconds,
                 refresh_ttl_seconds: config.tokens.refresh_ttl_seconds,

@@ -24,6 +24,7 @@ use axum::{
     http::{HeaderName, header},
     middleware::{self, Next},
     response::Response,
+    routing::MethodRouter,
 };
 use prometheus::Registry;
 
@@ -60,22 +61,28 @@ impl Front {
 /// Returns the routes of every door.
 ///
 /// # Errors
-/// When the registry has metrics of the same names.
-pub(crate) fn router(
-    front: Front,
-    config: &Config,
-    registry: &Registry,
-) -> Result<Router, prometheus::Error> {
+/// When the registry has metrics of the same names, or the authorities for client metadata documents can't be read.
+pub(crate) fn router(front: Front, config: &Config, registry: &Registry) -> anyhow::Result<Router> {
     let guard = front.guard.clone();
     let tiles = tiles::router(front.clone(), config.audit.public_platform_log);
     let rest = rest::router(front.clone(), config.limits.message_bytes as usize);
-    let oauth = oauth::router(front.clone(), config);
+    let oauth = oauth::router(front.clone(), config, registry)?;
     let doors = tiles.merge(rest).merge(oauth).merge(scim::router(front.clone()));
     let doors = doors.merge(authzen::router(front.clone()));
     let doors = doors.merge(approvals::router(front.clone()));
     Ok(doors
         .merge(mcp::router(front, config, registry)?)
         .layer(middleware::from_fn_with_state(Arc::new(guard), come_in)))
+}
+
+/// Routes each path with and without a trailing slash. A redirect would not do: clients drop the body or the credentials, or don't follow.
+fn with_slashes<S, const N: usize>(routes: [(&str, MethodRouter<S>); N]) -> Router<S>
+where
+    S: Clone + Send + Sync + 'static,
+{
+    routes.into_iter().fold(Router::new(), |router, (path, methods)| {
+        router.route(path, methods.clone()).route(&format!("{path}/"), methods)
+    })
 }
 
 /// Has a browser's certificate prove nothing: browsers show it whatever page has them send a request. Notes which key a client shows.

@@ -40,7 +40,8 @@ pub(super) async fn load_tokens(
         })
         .await?;
     let options = TokenOptions {
-        issuer: config.tokens.issuer.clone(),
+        issuer: config.issuer(),
+        former_issuer: config.former_issuer(),
         audience: config.tokens.audience.clone(),
         lifetime: Duration::from_secs(config.tokens.access_ttl_seconds.into()),
         ..TokenOptions::default()

@@ -13,7 +13,7 @@ use crate::support::refused;
 
 const REFUSALS: [ErrorCode; 2] = [ErrorCode::AuthenticationFailed, ErrorCode::InvalidCredentials];
 
-/// What the node of `aesp init` says in its tokens.
+/// What a node said in its tokens before its issuer followed its address. It still takes them.
 fn options() -> TokenOptions {
     TokenOptions {
         issuer: "https://localhost:8443".into(),

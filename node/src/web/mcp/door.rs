@@ -119,7 +119,7 @@ impl Door {
         Ok(Self {
             front,
             threshold: Threshold::new(&config.mcp.hosts, &config.mcp.origins),
-            issuer: config.tokens.issuer.clone(),
+            issuer: config.issuer(),
             sessions: Sessions::new(),
             listeners: Places::new(metrics.listening.clone(), LISTENERS_A_TENANT, LISTENERS),
             metrics,

@@ -1,7 +1,10 @@
 use std::sync::Arc;
 
 use aesp_federation::{code_challenge, code_verifier};
-use aesp_oauth::{AuthorizationRequest, Code, Error as Refusal, ErrorKind, Parameters, Pending, Seal, Url};
+use aesp_oauth::{
+    AuthorizationRequest, Code, Error as Refusal, ErrorKind, Parameters, Pending, Registration, Seal, Url,
+    names_document,
+};
 use aesp_proto::{
     Error, Id, kind,
     v1::{AuthenticateServiceAccountRequest, BeginLoginRequest, FinishLoginRequest, TokenResponse},
@@ -132,14 +135,19 @@ impl Door {
     async fn request(&self, query: &str) -> Result<(AuthorizationRequest, Seal), Box<Response>> {
         let seal = self.seal().await.map_err(|error| super::problem(&error))?;
         let parameters = Parameters::read(query).map_err(|refusal| page::problem(&refusal.description))?;
-        let is_issuer = |authority: &str| {
-            self.issuer.strip_prefix("https://").is_some_and(|own| own.trim_end_matches('/') == authority)
+        let client = match parameters.need("client_id") {
+            Ok(id) if names_document(id) => Box::pin(self.documents.find(id)).await,
+            Ok(id) => Registration::find(id, &seal),
+            Err(refusal) => Err(refusal),
         };
+        let client = client.map_err(|refusal| page::problem(&refusal.description))?;
+        let is_issuer =
+            |authority: &str| Url::parse(&self.issuer).is_ok_and(|own| own.authority() == authority);
         let is_here = |resource: &Url| {
             let authority = resource.authority();
             is_issuer(authority) || self.names.admit(Some(authority), None).is_ok()
         };
-        match AuthorizationRequest::read(&parameters, &seal, is_here) {
+        match AuthorizationRequest::read(&parameters, client, is_here) {
             Ok(request) => Ok((request, seal)),
             // Anybody may register an address elsewhere: nobody is sent there who was not asked.
             Err((refusal, Some(request))) if is_of_this_machine(&request.redirect_uri) => {

@@ -5,6 +5,7 @@
 //! Who somebody is, the authentication service says; what is given away meanwhile, `aesp-oauth` seals.
 
 mod authorize;
+mod documents;
 mod page;
 mod saml;
 mod token;
@@ -28,9 +29,11 @@ use axum::{
     response::{IntoResponse, Response},
     routing::{get, post},
 };
+use prometheus::Registry;
 use serde_json::json;
 
-use super::{Front, inside::AsClient, problem::problem};
+use self::documents::Documents;
+use super::{Front, inside::AsClient, problem::problem, with_slashes};
 use crate::{Config, tls::PeerInfo};
 
 /// No request of the protocol is larger.
@@ -42,26 +45,29 @@ struct Door {
     issuer: String,
     /// The names of what clients log in for.
     names: Threshold,
+    documents: Documents,
 }
 
 /// Returns the routes of the door.
-pub(super) fn router(front: Front, config: &Config) -> Router {
+pub(super) fn router(front: Front, config: &Config, registry: &Registry) -> anyhow::Result<Router> {
     let issuer = front.context.tokens.issuer().to_owned();
     let names = Threshold::new(&config.mcp.hosts, &[]);
-    let door = Arc::new(Door { front, issuer, names });
-    Router::new()
-        .route("/.well-known/oauth-authorization-server", get(metadata))
+    let door = Arc::new(Door { front, issuer, names, documents: Documents::new(&config.mcp, registry)? });
+    let routes = with_slashes([
+        ("/.well-known/oauth-authorization-server", get(metadata)),
+        ("/oauth/register", post(register)),
+        ("/oauth/authorize", get(authorize::ask).post(authorize::log_in)),
+        ("/oauth/token", post(token::give)),
+        ("/oauth/revoke", post(token::revoke)),
+    ]);
+    Ok(routes
         .route("/.well-known/oauth-authorization-server/tenants/{tenant}", get(tenant_metadata))
         .route("/tenants/{tenant}/.well-known/openid-configuration", get(tenant_metadata))
-        .route("/oauth/register", post(register))
-        .route("/oauth/authorize", get(authorize::ask).post(authorize::log_in))
         .route("/oauth/callback", get(authorize::come_back))
-        .route("/oauth/token", post(token::give))
-        .route("/oauth/revoke", post(token::revoke))
         .route("/identity/{tenant}/{provider}/logout", post(logged_out))
         .layer(DefaultBodyLimit::max(BODY_BYTES))
         .with_state(Arc::clone(&door))
-        .merge(saml::router(door))
+        .merge(saml::router(door)))
 }
 
 impl Door {
@@ -81,7 +87,10 @@ impl Door {
 }
 
 async fn metadata(State(door): State<Arc<Door>>) -> Response {
-    ([(header::CACHE_CONTROL, "public, max-age=300")], Json(aesp_oauth::metadata(&door.issuer)))
+    (
+        [(header::CACHE_CONTROL, "public, max-age=300")],
+        Json(aesp_oauth::metadata(&door.issuer, door.documents.are_supported())),
+    )
         .into_response()
 }
 

@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use tonic::Status;
 
 use super::{Door, UNCACHED, refused, told};
-use crate::tls::PeerInfo;
+use crate::{guard::credentials, tls::PeerInfo};
 
 const EXCHANGE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
 const ACCESS_TOKEN: &str = "urn:ietf:params:oauth:token-type:access_token";
@@ -175,7 +175,7 @@ impl Door {
 ///
 /// Source: RFC 6749 §2.3.1.
 fn secret(headers: &HeaderMap) -> Option<String> {
-    let pair = headers.get(header::AUTHORIZATION)?.to_str().ok()?.strip_prefix("Basic ")?;
+    let pair = credentials(headers, "Basic")?;
     let pair = String::from_utf8(BASE64.decode(pair.as_bytes()).ok()?).ok()?;
     // API keys have no character that a form would write otherwise.
     pair.split_once(':').map(|(_, secret)| secret.to_owned())
