@@ -1,7 +1,7 @@
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use crate::{Filter, Id, List, Refusal, Revision, extension};
+use crate::{Filter, Id, List, Refusal, Revision, extension, json::Object};
 
 /// For how long a client need not ask again what the Host is.
 const FRESH_MS: u64 = 3_600_000;
@@ -41,11 +41,9 @@ pub fn asking(id: &Id, question: &Value) -> Vec<u8> {
 /// Returns the body of a refusal. Of a message whose id could not be read, it has none.
 #[must_use]
 pub fn refusal(id: Option<&Id>, refusal: &Refusal) -> Vec<u8> {
-    let mut body = json!({ "jsonrpc": "2.0", "error": refusal.body() });
-    if let Some(id) = id {
-        body["id"] = json!(id);
-    }
-    body.to_string().into_bytes()
+    let mut body = Object::default().with("jsonrpc", "2.0");
+    body.set_some("id", id);
+    serde_json::to_vec(&body.with("error", refusal.body())).expect("names are texts")
 }
 
 /// A result that says nothing.
@@ -54,18 +52,26 @@ pub fn empty() -> Map<String, Value> {
     Map::new()
 }
 
-fn server() -> Value {
-    json!({ "name": "aesp-host", "title": "AESP Host", "version": env!("CARGO_PKG_VERSION") })
+fn server(revision: Revision) -> Value {
+    let mut server = json!({ "name": "aesp-host", "version": env!("CARGO_PKG_VERSION") });
+    if revision >= Revision::Structured {
+        server["title"] = "AESP Host".into();
+    }
+    server
 }
 
-fn capabilities() -> Value {
-    json!({
+fn capabilities(revision: Revision) -> Value {
+    let mut capabilities = json!({
         "tools": { "listChanged": true },
         "resources": { "subscribe": true, "listChanged": true },
         "prompts": { "listChanged": true },
         "logging": {},
-        "completions": {},
-    })
+    });
+    // The first revision has the method, but no capability for it.
+    if revision >= Revision::Batching {
+        capabilities["completions"] = json!({});
+    }
+    capabilities
 }
 
 /// What the Host is, for clients that begin a session.
@@ -79,21 +85,15 @@ pub struct Initialized {
 }
 
 impl Initialized {
-    /// Answers a handshake: with the revision that was asked for if a session can be in it, otherwise with the one that can.
+    /// Answers a handshake in the revision that was negotiated.
     #[must_use]
-    pub fn new() -> Self {
+    pub fn new(revision: Revision) -> Self {
         Self {
-            protocol_version: Revision::Handshake.as_str(),
-            capabilities: capabilities(),
-            server_info: server(),
+            protocol_version: revision.as_str(),
+            capabilities: capabilities(revision),
+            server_info: server(revision),
             instructions: INSTRUCTIONS,
         }
-    }
-}
-
-impl Default for Initialized {
-    fn default() -> Self {
-        Self::new()
     }
 }
 
@@ -116,11 +116,11 @@ impl Discovered {
     pub fn new() -> Self {
         Self {
             supported_versions: Revision::names(),
-            capabilities: capabilities(),
+            capabilities: capabilities(Revision::Stateless),
             instructions: INSTRUCTIONS,
             ttl_ms: FRESH_MS,
             cache_scope: "public",
-            meta: json!({ extension::SERVER: server() }),
+            meta: json!({ extension::SERVER: server(Revision::Stateless) }),
         }
     }
 }
@@ -132,21 +132,21 @@ impl Default for Discovered {
 }
 
 /// What a client hears without an answer being due.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub struct Notice {
     jsonrpc: &'static str,
     method: &'static str,
-    params: Value,
+    params: Object,
 }
 
 impl Notice {
-    pub(crate) fn new(method: &'static str, params: Value) -> Self {
+    pub(crate) fn new(method: &'static str, params: Object) -> Self {
         Self { jsonrpc: "2.0", method, params }
     }
 
     #[cfg(test)]
-    pub(crate) fn params(&self) -> &Value {
-        &self.params
+    pub(crate) fn params(&self) -> Value {
+        serde_json::to_value(&self.params).unwrap()
     }
 
     /// Returns it as JSON, on one line.
@@ -157,15 +157,16 @@ impl Notice {
 }
 
 /// Names the subscription that a message belongs to; in sessions there is only one.
-fn about(subscription: Option<&Id>) -> Value {
-    subscription.map_or_else(|| json!({}), |id| json!({ "_meta": { extension::SUBSCRIPTION: id } }))
+fn about(subscription: Option<&Id>) -> Object {
+    let mut params = Object::default();
+    params.set_some("_meta", subscription.map(|id| Object::default().with(extension::SUBSCRIPTION, id)));
+    params
 }
 
 /// Says which of the wanted changes will be told. It is the first message of a subscription.
 #[must_use]
 pub fn acknowledged(subscription: &Id, filter: &Filter) -> Notice {
-    let mut params = about(Some(subscription));
-    params["notifications"] = json!(filter);
+    let params = about(Some(subscription)).with("notifications", filter);
     Notice::new("notifications/subscriptions/acknowledged", params)
 }
 
@@ -183,29 +184,30 @@ pub fn list_changed(of: List, subscription: Option<&Id>) -> Notice {
 /// Says that a resource holds something else now.
 #[must_use]
 pub fn resource_updated(uri: &str, subscription: Option<&Id>) -> Notice {
-    let mut params = about(subscription);
-    params["uri"] = uri.into();
-    Notice::new("notifications/resources/updated", params)
+    Notice::new("notifications/resources/updated", about(subscription).with("uri", uri))
 }
 
 /// Asks a client something in its session.
 #[must_use]
 pub fn request(id: &str, asked: &Value) -> String {
-    json!({ "jsonrpc": "2.0", "id": id, "method": asked["method"], "params": asked["params"] }).to_string()
+    let mut request = json!({ "jsonrpc": "2.0", "id": id, "method": asked["method"] });
+    // Clients refuse `"params": null`.
+    if asked["params"].is_object() {
+        request["params"] = asked["params"].clone();
+    }
+    request.to_string()
 }
 
 /// The end of a subscription that the Host ends.
 #[derive(Debug, Serialize)]
-pub struct Listening {
-    #[serde(rename = "_meta")]
-    meta: Value,
-}
+#[serde(transparent)]
+pub struct Listening(Object);
 
 impl Listening {
     /// Ends the subscription of this request.
     #[must_use]
     pub fn over(subscription: &Id) -> Self {
-        Self { meta: json!({ extension::SUBSCRIPTION: subscription }) }
+        Self(about(Some(subscription)))
     }
 }
 
@@ -215,7 +217,7 @@ mod tests {
 
     #[test]
     fn answers_are_complete_in_the_newest_revision_only() {
-        let id = Id::Number(7);
+        let id = Id::from(7);
         let found = String::from_utf8(answer(Revision::Handshake, &id, &empty())).unwrap();
         assert_eq!(found, r#"{"jsonrpc":"2.0","id":7,"result":{}}"#);
         let found = String::from_utf8(answer(Revision::Stateless, &id, &empty())).unwrap();
@@ -224,7 +226,7 @@ mod tests {
 
     #[test]
     fn a_subscription_is_named_in_all_that_it_tells() {
-        let id = Id::Text("s".into());
+        let id = Id::from("s");
         let filter = Filter { tools_list_changed: true, ..Filter::default() };
         let found: Value = serde_json::from_str(&acknowledged(&id, &filter).to_json()).unwrap();
         assert_eq!(found["params"]["notifications"], json!({"toolsListChanged": true}));
@@ -233,7 +235,7 @@ mod tests {
             list_changed(List::Tools, Some(&id)),
             resource_updated("a:b", Some(&id)),
         ] {
-            assert_eq!(notice.params["_meta"][extension::SUBSCRIPTION], "s");
+            assert_eq!(notice.params()["_meta"][extension::SUBSCRIPTION], "s");
         }
     }
 }

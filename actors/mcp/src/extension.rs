@@ -5,6 +5,8 @@ pub(crate) const CAPABILITIES: &str = "io.modelcontextprotocol/clientCapabilitie
 pub(crate) const SERVER: &str = "io.modelcontextprotocol/serverInfo";
 pub(crate) const SUBSCRIPTION: &str = "io.modelcontextprotocol/subscriptionId";
 
+/// What the Host's own names begin with.
+pub(crate) const PREFIX: &str = "aesp/";
 /// Of a tool: the version of its contract, and what the contract says of it.
 pub(crate) const TOOL_VERSION: &str = "aesp/version";
 pub(crate) const RISK: &str = "aesp/risk";

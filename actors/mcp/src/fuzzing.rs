@@ -2,19 +2,36 @@
 
 use aesp_proto::v1::{FunctionResult, InvokeResponse};
 
-use crate::{Headers, Message, Method, Request, Revision, answer, read, refusal, succeeded};
+use crate::{
+    Accept, Headers, Message, Method, Progress, Request, Revision, Routing, answer, is_json, read, refusal,
+    succeeded,
+};
 
-/// Reads a message in both revisions, and answers it.
+/// Reads a message or a batch in every revision, and answers it.
 ///
 /// # Panics
 /// If an answer is not JSON, or a call's arguments are not what was sent.
 pub fn message(body: &[u8]) {
+    let header = String::from_utf8_lossy(body);
+    std::hint::black_box((Accept::read([&*header]), is_json(&header)));
+    if let Some(notice) = Progress::new(Revision::Handshake, Some(1.into()), None).part(body) {
+        json(notice.to_json().as_bytes());
+    }
+    match Message::batch(body) {
+        Ok(Some(all)) => all.iter().for_each(|text| one(text.as_bytes())),
+        Ok(None) => one(body),
+        Err(refused) => json(&refusal(None, &refused)),
+    }
+}
+
+fn one(body: &[u8]) {
     let (id, method, params) = match Message::parse(body) {
         Ok(Message::Request { id, method, params }) => (id, method, params),
         Ok(Message::Notification { method, params }) => return drop(Request::cancelled(&method, params)),
         Ok(Message::Response { .. }) => return,
         Err((id, refused)) => return json(&refusal(id.as_ref(), &refused)),
     };
+    drop(Routing::of(&method, params));
     for version in Revision::names() {
         let headers =
             Headers { version: Some(version), method: Some(&method), name: Some("echo"), session: None };

@@ -1,31 +1,23 @@
-use aesp_proto::{
-    Error,
-    v1::{FunctionResult, InvokeResponse},
-};
+use aesp_proto::{Error, v1::InvokeResponse};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json, value::RawValue};
 
-use crate::{Revision, extension, refusal::described};
+use crate::{
+    Revision, content, extension,
+    json::{raw, well_formed},
+    refusal::described,
+};
 
 /// What a call came to, as clients read it.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Outcome<'a> {
-    content: Content<'a>,
+pub struct Outcome {
+    content: Box<RawValue>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    structured_content: Option<&'a RawValue>,
+    structured_content: Option<Box<RawValue>>,
     is_error: bool,
     #[serde(rename = "_meta")]
     meta: Map<String, Value>,
-}
-
-#[derive(Debug, Serialize)]
-#[serde(untagged)]
-enum Content<'a> {
-    /// As the tool gave it.
-    Given(&'a RawValue),
-    /// One text.
-    Text([Value; 1]),
 }
 
 /// A result as MCP servers give it, through a bridge.
@@ -45,16 +37,10 @@ struct Block {
 
 const BLOCKS: [&str; 5] = ["text", "image", "audio", "resource", "resource_link"];
 
-impl Content<'_> {
-    fn text(text: &str) -> Self {
-        Self::Text([json!({ "type": "text", "text": text })])
-    }
-}
-
 impl<'a> Given<'a> {
     /// Takes content apart that is content; anything else is a tool's own value.
     fn parse(json: &'a str) -> Option<Self> {
-        let given: Self = serde_json::from_str(json).ok()?;
+        let given: Self = serde_json::from_str(json).ok().filter(|_| json.trim_start().starts_with('{'))?;
         let blocks: Vec<Block> = serde_json::from_str(given.content.get()).ok()?;
         let known = blocks.iter().all(|block| BLOCKS.contains(&block.r#type.as_str()));
         (known || given.structured_content.is_some()).then_some(given)
@@ -63,7 +49,7 @@ impl<'a> Given<'a> {
 
 /// Tells of a call that was made, whether its tool succeeded or not.
 #[must_use]
-pub fn succeeded(revision: Revision, answer: &InvokeResponse) -> Outcome<'_> {
+pub fn succeeded(revision: Revision, answer: &InvokeResponse) -> Outcome {
     let mut meta = Map::from_iter([
         (extension::EVENT.to_owned(), answer.event_id.clone().into()),
         (extension::INVOCATION.to_owned(), answer.invocation_id.clone().into()),
@@ -71,36 +57,27 @@ pub fn succeeded(revision: Revision, answer: &InvokeResponse) -> Outcome<'_> {
     if answer.replayed {
         meta.insert(extension::REPLAYED.to_owned(), true.into());
     }
-    let Some(result) = &answer.result else { return Outcome::new(Content::text(""), None, meta) };
-    if let Some(error) = &result.error {
+    let error = answer.result.as_ref().and_then(|result| result.error.as_ref());
+    if let Some(error) = error {
         meta.insert(extension::ERROR.to_owned(), json!({ "code": "TOOL_FAILED", "type": error.r#type }));
-        return Outcome { is_error: true, ..Outcome::new(Content::text(&error.message), None, meta) };
     }
-    let (content, structured) = content(revision, result);
-    Outcome::new(content, structured, meta)
+    let json = well_formed(answer.result.as_ref().map(|result| &*result.content_json).unwrap_or_default());
+    let outcome = match (Given::parse(&json), error) {
+        (Some(given), _) => Outcome::given(revision, &given),
+        (None, Some(error)) => Outcome::text(&error.message),
+        (None, None) => Outcome::own(revision, &json),
+    };
+    Outcome { is_error: error.is_some(), meta, ..outcome }
 }
 
-fn content(revision: Revision, result: &FunctionResult) -> (Content<'_>, Option<&RawValue>) {
-    let json = str::from_utf8(&result.content_json).unwrap_or_default();
-    if let Some(given) = Given::parse(json) {
-        return (Content::Given(given.content), given.structured_content);
-    }
-    // A tool that has nothing to say.
-    let Ok(value) = serde_json::from_str::<&RawValue>(json) else {
-        return (Content::Text([json!({"type": "text", "text": ""})]), None);
-    };
-    let content = match serde_json::from_str::<String>(json) {
-        Ok(text) => Content::text(&text),
-        Err(_) => Content::text(json),
-    };
-    // Before 2026-07-28 structured content was an object.
-    let structured = revision == Revision::Stateless || value.get().starts_with('{');
-    (content, structured.then_some(value))
+/// Tells whether a revision can carry the value as structured content: 2025-06-18 introduced it for objects, 2026-07-28 for any value.
+fn carries(revision: Revision, value: &RawValue) -> bool {
+    revision == Revision::Stateless || revision >= Revision::Structured && value.get().starts_with('{')
 }
 
 /// Tells the model that its call was not made, and what to do about it. Also programs can read it.
 #[must_use]
-pub fn refused(error: &Error) -> Outcome<'static> {
+pub fn refused(error: &Error) -> Outcome {
     let mut text = error.message().to_owned();
     if let Some(next) = error.remediation() {
         text = format!("{text}. Next: {next}");
@@ -109,7 +86,7 @@ pub fn refused(error: &Error) -> Outcome<'static> {
         text = format!("{text}. Try again in {:.1} s", after.as_secs_f64());
     }
     let meta = Map::from_iter([(extension::ERROR.to_owned(), described(error))]);
-    Outcome { is_error: true, ..Outcome::new(Content::text(&text), None, meta) }
+    Outcome { is_error: true, meta, ..Outcome::text(&text) }
 }
 
 /// Tells whether a refusal is of the request itself, and not for the model, which can't do anything about it.
@@ -119,9 +96,35 @@ pub fn failed(error: &Error) -> bool {
     matches!(error.code(), E::ToolNotFound | E::InvalidRequest | E::InternalError | E::ConfigurationError)
 }
 
-impl<'a> Outcome<'a> {
-    fn new(content: Content<'a>, structured: Option<&'a RawValue>, meta: Map<String, Value>) -> Self {
-        Self { content, structured_content: structured, is_error: false, meta }
+impl Outcome {
+    fn new(content: Box<RawValue>, structured: Option<&RawValue>) -> Self {
+        let structured_content = structured.map(RawValue::to_owned);
+        Self { content, structured_content, is_error: false, meta: Map::new() }
+    }
+
+    fn text(text: &str) -> Self {
+        Self::new(raw(&[content::text(text)]), None)
+    }
+
+    /// Passes on what an MCP server gave.
+    fn given(revision: Revision, given: &Given<'_>) -> Self {
+        let blocks = content::blocks(revision, given.content);
+        match given.structured_content {
+            Some(structured) if carries(revision, structured) => Self::new(blocks, Some(structured)),
+            Some(structured) if !content::repeats(given.content, structured) => {
+                Self::new(content::with_structured(blocks, structured), None)
+            }
+            _ => Self::new(blocks, None),
+        }
+    }
+
+    /// Shows a tool's own value as text, and as structured content.
+    fn own(revision: Revision, json: &str) -> Self {
+        // A tool that has nothing to say.
+        let Ok(value) = serde_json::from_str::<&RawValue>(json) else { return Self::text("") };
+        let text = serde_json::from_str::<String>(json).ok();
+        let structured_content = carries(revision, value).then(|| value.to_owned());
+        Self { structured_content, ..Self::text(text.as_deref().unwrap_or(json)) }
     }
 }
 
@@ -129,7 +132,10 @@ impl<'a> Outcome<'a> {
 mod tests {
     use std::time::Duration;
 
-    use aesp_proto::{ErrorCode, v1::ToolError};
+    use aesp_proto::{
+        ErrorCode,
+        v1::{FunctionResult, ToolError},
+    };
     use proptest::prelude::*;
 
     use super::*;
@@ -164,6 +170,48 @@ mod tests {
         assert_eq!(shown(Revision::Stateless, r#""hello""#)["structuredContent"], "hello");
         let own = r#"{"content":[{"type":"invoice"}]}"#;
         assert_eq!(shown(Revision::Stateless, own)["structuredContent"]["content"][0]["type"], "invoice");
+    }
+
+    #[test]
+    fn numbers_come_out_digit_for_digit_in_every_revision() {
+        let given = r#"{"content":[{"type":"text","text":"a","annotations":{"priority":0.70}}],"structuredContent":{"n":100000000000000000001}}"#;
+        for revision in Revision::ALL {
+            let written = raw(&succeeded(revision, &answer(given)));
+            assert!(written.get().contains(":0.70}") && written.get().contains(":100000000000000000001}"));
+        }
+    }
+
+    #[test]
+    fn structured_content_becomes_text_before_2025_06_18_once() {
+        let only = shown(Revision::Batching, r#"{"content":[],"structuredContent":{"n":9}}"#);
+        let text = json!([{"type": "text", "text": "{\"n\":9}"}]);
+        assert_eq!((&only["content"], only.get("structuredContent")), (&text, None));
+        let both = json!({"content": text, "structuredContent": {"n": 9}});
+        assert_eq!(shown(Revision::Initial, &both.to_string())["content"], text);
+        assert_eq!(shown(Revision::Initial, r#"{"n":9}"#).get("structuredContent"), None);
+    }
+
+    #[test]
+    fn ill_formed_unicode_does_not_lose_a_result() {
+        let given = shown(Revision::Handshake, r#"{"content":[{"type":"text","text":"a\ud83d"}]}"#);
+        assert_eq!(given["content"][0]["text"], "a\u{fffd}");
+        let result =
+            FunctionResult { content_json: b"\"a\xff\"".to_vec().into(), ..FunctionResult::default() };
+        let answer = InvokeResponse { result: Some(result), ..InvokeResponse::default() };
+        let own = serde_json::to_value(succeeded(Revision::Handshake, &answer)).unwrap();
+        assert_eq!(own["content"][0]["text"], "a\u{fffd}");
+    }
+
+    #[test]
+    fn an_error_result_comes_out_whole() {
+        let given =
+            json!({"content": [{"type": "image", "data": "AA=="}], "structuredContent": {"status": 409}});
+        let mut answer = answer(&given.to_string());
+        answer.result.as_mut().unwrap().error =
+            Some(ToolError { message: "cut".into(), ..ToolError::default() });
+        let found = serde_json::to_value(succeeded(Revision::Handshake, &answer)).unwrap();
+        assert_eq!((&found["isError"], &found["content"]), (&json!(true), &given["content"]));
+        assert_eq!(found["structuredContent"], given["structuredContent"]);
     }
 
     #[test]

@@ -1,60 +1,51 @@
-use serde::Deserialize;
-use serde_json::{Value, json};
-
-use crate::{Id, Level, Notice};
+use crate::{
+    Id, Level, Notice, Revision,
+    json::{Object, is_number, well_formed},
+};
 
 /// What the parts of a tool's stream say of its progress, on the way to the client.
 ///
-/// A part `{"progress": 50, "total": 100, "message": "…"}` is passed on as it is, one with `level` and `data` is a log message, and any other counts
-/// as one more step, with its text.
+/// A part `{"progress": 50, "total": 100, "message": "…"}` is passed on with its numbers as written, one with `level` and `data` is a log
+/// message, and any other counts as one more step, with its text.
 #[derive(Debug)]
 pub struct Progress {
+    revision: Revision,
     token: Option<Id>,
     level: Option<Level>,
     last: f64,
 }
 
-/// What a part may say.
-#[derive(Default, Deserialize)]
-struct Part {
-    progress: Option<f64>,
-    total: Option<f64>,
-    message: Option<String>,
-    level: Option<Level>,
-    logger: Option<String>,
-    data: Option<Value>,
-}
-
 impl Progress {
     /// Tells of progress under `token`, and of what is logged from `level` on; what is not wanted is left out.
     #[must_use]
-    pub fn new(token: Option<Id>, level: Option<Level>) -> Self {
-        Self { token, level, last: f64::NEG_INFINITY }
+    pub fn new(revision: Revision, token: Option<Id>, level: Option<Level>) -> Self {
+        Self { revision, token, level, last: f64::NEG_INFINITY }
     }
 
     /// Returns what the client hears of a part.
     pub fn part(&mut self, json: &[u8]) -> Option<Notice> {
-        let part: Part = serde_json::from_slice(json).unwrap_or_default();
-        if let (Some(level), Some(data)) = (part.level, part.data) {
-            let mut params = json!({ "level": level, "data": data });
-            if let Some(logger) = part.logger {
-                params["logger"] = logger.into();
-            }
+        let json = well_formed(json);
+        let part = Object::parse(&json).unwrap_or_default();
+        if let (Some(level), Some(data)) = (part.read::<Level>("level"), part.get("data")) {
+            let mut params = Object::default().with("level", level).with("data", data);
+            params.set_some("logger", part.read::<String>("logger"));
             return (self.level? <= level).then(|| Notice::new("notifications/message", params));
         }
-        let token = self.token.as_ref()?;
-        let next = if self.last.is_finite() { self.last + 1.0 } else { 1.0 };
-        // It must grow, whatever the tool says.
-        let progress = part.progress.filter(|told| *told > self.last).unwrap_or(next);
-        self.last = progress;
-        let mut params = json!({ "progressToken": token, "progress": progress });
-        if let Some(total) = part.total {
-            params["total"] = total.into();
+        let mut params = Object::default().with("progressToken", self.token.as_ref()?);
+        if let Some(progress) = part.read::<f64>("progress") {
+            // The protocol demands that it grows. A part that doesn't is dropped, rather than given a number that the tool never said.
+            if progress <= self.last {
+                return None;
+            }
+            self.last = progress;
+            params.set("progress", part.get("progress"));
+        } else {
+            self.last = if self.last.is_finite() { self.last + 1.0 } else { 1.0 };
+            params.set("progress", self.last);
         }
-        let text = || serde_json::from_slice::<String>(json).ok();
-        if let Some(message) = part.message.or_else(text) {
-            params["message"] = message.into();
-        }
+        params.set_some("total", part.get("total").filter(|total| is_number(total)));
+        let message = part.read::<String>("message").or_else(|| serde_json::from_str(&json).ok());
+        params.set_some("message", message.filter(|_| self.revision >= Revision::Batching));
         Some(Notice::new("notifications/progress", params))
     }
 }
@@ -62,18 +53,19 @@ impl Progress {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use serde_json::{Value, json};
 
     use super::*;
 
     fn told(progress: &mut Progress, part: &Value) -> Value {
-        progress.part(part.to_string().as_bytes()).map_or(Value::Null, |notice| notice.params().clone())
+        progress.part(part.to_string().as_bytes()).map_or(Value::Null, |notice| notice.params())
     }
 
     #[test]
     fn a_tool_tells_how_far_it_is_and_what_it_does() {
-        let mut progress = Progress::new(Some(Id::Text("t".into())), Some(Level::Info));
+        let mut progress = Progress::new(Revision::Handshake, Some(Id::from("t")), Some(Level::Info));
         let first = told(&mut progress, &json!({"progress": 0, "total": 100}));
-        assert_eq!(first, json!({"progressToken": "t", "progress": 0.0, "total": 100.0}));
+        assert_eq!(first, json!({"progressToken": "t", "progress": 0, "total": 100}));
         assert_eq!(told(&mut progress, &json!("halfway"))["message"], "halfway");
         let logged = told(&mut progress, &json!({"level": "warning", "data": "slow"}));
         assert_eq!(logged, json!({"level": "warning", "data": "slow"}));
@@ -81,8 +73,17 @@ mod tests {
     }
 
     #[test]
+    fn numbers_pass_as_written_and_no_step_is_invented() {
+        let mut progress = Progress::new(Revision::Initial, Some(Id::from(1)), None);
+        let part = br#"{"progress":0.50,"total":100000000000000000001,"message":"half"}"#;
+        let written = progress.part(part).unwrap().to_json();
+        assert!(written.ends_with(r#"{"progressToken":1,"progress":0.50,"total":100000000000000000001}}"#));
+        assert!(progress.part(part).is_none(), "it has not grown");
+    }
+
+    #[test]
     fn nothing_is_told_that_nobody_asked_for() {
-        let mut progress = Progress::new(None, None);
+        let mut progress = Progress::new(Revision::Handshake, None, None);
         assert_eq!(told(&mut progress, &json!({"progress": 1})), Value::Null);
         assert_eq!(told(&mut progress, &json!({"level": "emergency", "data": 1})), Value::Null);
     }
@@ -90,11 +91,11 @@ mod tests {
     proptest! {
         #[test]
         fn progress_only_grows(steps in proptest::collection::vec(proptest::option::of(-1e6..1e6), 1..20)) {
-            let mut progress = Progress::new(Some(Id::Number(1)), None);
+            let mut progress = Progress::new(Revision::Handshake, Some(Id::from(1)), None);
             let mut last = f64::NEG_INFINITY;
             for step in steps {
                 let part = step.map_or(json!({}), |step| json!({"progress": step}));
-                let now = told(&mut progress, &part)["progress"].as_f64().unwrap();
+                let Some(now) = told(&mut progress, &part)["progress"].as_f64() else { continue };
                 prop_assert!(now > last);
                 last = now;
             }

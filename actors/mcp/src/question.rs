@@ -2,7 +2,7 @@ use aesp_proto::v1::FunctionResult;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::{Refusal, extension};
+use crate::{Refusal, Revision, extension, json::well_formed};
 
 /// What a client can be asked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -80,7 +80,7 @@ impl Question {
     ///
     /// Source: MCP 2026-07-28, "Multi Round-Trip Requests" and "Missing Required Capabilities".
     pub fn read(result: &FunctionResult, abilities: Abilities) -> Result<Self, Refusal> {
-        let mut question: Self = serde_json::from_slice(&result.content_json).unwrap_or_default();
+        let mut question: Self = serde_json::from_str(&well_formed(&result.content_json)).unwrap_or_default();
         let needed = |request: &Value| ASKED.iter().find(|(_, method)| request["method"] == *method);
         let mut missing = Map::new();
         question.requests.retain(|_, request| match needed(request) {
@@ -92,6 +92,12 @@ impl Question {
             None => false,
         });
         if question.requests.is_empty() { Err(Refusal::incapable(missing)) } else { Ok(question) }
+    }
+
+    /// Tells whether a revision has a form for all that is asked. Nothing can stand in for what it lacks, since the answer must fit the question.
+    #[must_use]
+    pub fn fits(&self, revision: Revision) -> bool {
+        self.requests.values().all(|request| revision >= introduced(&request["params"]))
     }
 
     /// Returns it as the result of a request, which the client then makes again.
@@ -115,9 +121,45 @@ impl Question {
     }
 }
 
+/// Returns the first revision that can express these parameters of elicitation or sampling.
+fn introduced(params: &Value) -> Revision {
+    let contents = || params["messages"].as_array().into_iter().flatten().map(|message| &message["content"]);
+    let plain = |content: &Value| ["text", "image", "audio"].iter().any(|kind| content["type"] == *kind);
+    let mut fields = params["requestedSchema"]["properties"].as_object().into_iter().flat_map(Map::values);
+    if params["mode"] == "url"
+        || params["tools"].is_array()
+        || !contents().all(plain)
+        || fields.any(|field| field["type"] == "array")
+    {
+        Revision::Handshake
+    } else if contents().any(|content| content["type"] == "audio") {
+        Revision::Batching
+    } else {
+        Revision::Initial
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_question_needs_the_revision_that_introduced_its_form() {
+        let sampled = |content: Value| json!({"messages": [{"role": "user", "content": content}]});
+        for (params, first) in [
+            (sampled(json!({"type": "text"})), Revision::Initial),
+            (sampled(json!({"type": "audio"})), Revision::Batching),
+            (sampled(json!([{"type": "text"}])), Revision::Handshake),
+            (json!({"mode": "url"}), Revision::Handshake),
+            (json!({"requestedSchema": {"properties": {"days": {"type": "array"}}}}), Revision::Handshake),
+        ] {
+            let requests = Map::from_iter([("a".to_owned(), json!({ "params": params }))]);
+            let question = Question { requests, state: None };
+            for revision in Revision::ALL {
+                assert_eq!(question.fits(revision), revision >= first, "{params} in {revision:?}");
+            }
+        }
+    }
 
     #[test]
     fn a_client_is_asked_what_it_can_answer() {

@@ -2,33 +2,28 @@ use aesp_proto::v1::{InvokeResponse, ToolSummary};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json, value::RawValue};
 
-use crate::{Refusal, Revision, Sought, Written, extension, lists::Freshness};
+use crate::{
+    Refusal, Revision, Sought, Written, content, extension,
+    json::{raw, well_formed},
+    lists::Freshness,
+};
 
 /// How many values are proposed at once. Source: MCP, "Completion".
 const PROPOSED: usize = 100;
 
 /// What a resource holds, or a prompt says.
 #[derive(Debug, Serialize)]
-pub struct Reading<'a> {
+pub struct Reading {
     #[serde(skip_serializing_if = "Option::is_none")]
-    contents: Option<Said<'a>>,
+    contents: Option<Box<RawValue>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    messages: Option<Said<'a>>,
+    messages: Option<Box<RawValue>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     description: Option<String>,
     #[serde(flatten)]
     freshness: Option<Freshness>,
     #[serde(rename = "_meta")]
     meta: Map<String, Value>,
-}
-
-#[derive(Debug, Serialize)]
-#[serde(untagged)]
-enum Said<'a> {
-    /// As an MCP server gave it.
-    Given(&'a RawValue),
-    /// Made of another value.
-    Made(Value),
 }
 
 #[derive(Default, Deserialize)]
@@ -44,30 +39,31 @@ struct Given<'a> {
 ///
 /// # Errors
 /// The refusal, where it failed.
-pub fn read<'a>(
+pub fn read(
     revision: Revision,
     sought: Sought,
     name: &str,
-    answer: &'a InvokeResponse,
-) -> Result<Reading<'a>, Refusal> {
-    let json = answer.result.as_ref().map(|result| &*result.content_json).unwrap_or_default();
+    answer: &InvokeResponse,
+) -> Result<Reading, Refusal> {
+    let json = well_formed(answer.result.as_ref().map(|result| &*result.content_json).unwrap_or_default());
     if let Some(error) = answer.result.as_ref().and_then(|result| result.error.as_ref()) {
         return Err(Refusal::tool_failed(error).about(sought, name));
     }
-    let given: Given<'_> = serde_json::from_slice(json).unwrap_or_default();
-    let own = || match serde_json::from_slice(json) {
-        Ok(Value::String(text)) => (text, "text/plain"),
-        _ => (String::from_utf8_lossy(json).into_owned(), "application/json"),
+    let given: Given<'_> =
+        serde_json::from_str(&json).ok().filter(|_| json.trim_start().starts_with('{')).unwrap_or_default();
+    let own = || match serde_json::from_str::<String>(&json) {
+        Ok(text) => (text, "text/plain"),
+        Err(_) => (json.to_string(), "application/json"),
     };
     let (mut contents, mut messages, mut freshness) = (None, None, None);
     if sought == Sought::Prompt {
-        messages = Some(given.messages.map(Said::Given).unwrap_or_else(|| {
-            Said::Made(json!([{ "role": "user", "content": { "type": "text", "text": own().0 } }]))
+        messages = Some(given.messages.map(|all| content::messages(revision, all)).unwrap_or_else(|| {
+            raw(&json!([{ "role": "user", "content": { "type": "text", "text": own().0 } }]))
         }));
     } else {
-        contents = Some(given.contents.map(Said::Given).unwrap_or_else(|| {
+        contents = Some(given.contents.map(|all| content::contents(revision, all)).unwrap_or_else(|| {
             let (text, media) = own();
-            Said::Made(json!([{ "uri": name, "mimeType": media, "text": text }]))
+            raw(&json!([{ "uri": name, "mimeType": media, "text": text }]))
         }));
         // It may hold something else at any time.
         freshness = Some(Freshness::of(revision, 0));
@@ -80,7 +76,7 @@ pub fn read<'a>(
 #[must_use]
 pub fn completed(answer: &InvokeResponse) -> Value {
     let content = answer.result.as_ref().map(|result| &*result.content_json).unwrap_or_default();
-    let proposed: Value = serde_json::from_slice(content).unwrap_or_default();
+    let proposed: Value = serde_json::from_str(&well_formed(content)).unwrap_or_default();
     json!({ "completion": if proposed["values"].is_array() { proposed } else { json!({ "values": [] }) } })
 }
 

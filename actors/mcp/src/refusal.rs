@@ -28,8 +28,8 @@ impl Refusal {
 
     /// Refuses what is not JSON.
     #[must_use]
-    pub fn unparsable() -> Self {
-        Self::new(PARSE_ERROR, "the body is not JSON", 400)
+    pub fn unparsable(cause: &serde_json::Error) -> Self {
+        Self::new(PARSE_ERROR, format!("the message is not JSON in UTF-8: {cause}"), 400)
     }
 
     /// Refuses what is JSON, but no message of the protocol.
@@ -122,6 +122,21 @@ impl Refusal {
             _ => INVALID_PARAMS,
         };
         Self { data: Some(described(error)), ..Self::new(code, error.message(), 200) }
+    }
+
+    /// Reports that a relay got no answer from the Host. Clients show only the message, so it includes the next step.
+    #[must_use]
+    pub fn undelivered(error: &Error) -> Self {
+        let next = error.remediation().map(|next| format!(". Next: {next}")).unwrap_or_default();
+        let message = format!("{}{next}", error.message());
+        Self { data: Some(described(error)), ..Self::new(INTERNAL_ERROR, message, 502) }
+    }
+
+    /// Says that nothing of the request was done, so that it is safe to send again in a new session.
+    #[must_use]
+    pub fn not_started(mut self) -> Self {
+        self.data.get_or_insert_with(|| json!({}))["started"] = false.into();
+        self
     }
 
     /// Returns the code of JSON-RPC.

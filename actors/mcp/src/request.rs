@@ -1,12 +1,12 @@
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value, value::RawValue};
 
-use crate::{Abilities, Headers, Id, Level, Refusal, Revision, extension};
+use crate::{Abilities, Headers, Id, Level, Refusal, Revision, extension, json::or_default};
 
 /// A request of a client: what it asks, and how it wants it.
 #[derive(Debug)]
 pub struct Request {
-    /// By which revision it is answered.
+    /// The revision that it claims, or that `initialize` negotiates. In a session, the session's own counts.
     pub revision: Revision,
     /// What it says about itself.
     pub meta: Meta,
@@ -17,10 +17,8 @@ pub struct Request {
 /// What the Host can be asked.
 #[derive(Debug)]
 pub enum Method {
-    /// To begin a session, in this revision if it is spoken.
+    /// To begin a session.
     Initialize {
-        /// The revision that the client would like.
-        version: String,
         /// What the client can be asked.
         abilities: Abilities,
     },
@@ -85,8 +83,9 @@ pub struct Call {
     #[serde(skip)]
     pub sought: Sought,
     /// The name, or the URI.
-    #[serde(alias = "uri")]
+    #[serde(default, deserialize_with = "or_default")]
     pub name: String,
+    uri: Option<String>,
     arguments: Option<Box<RawValue>>,
     input_responses: Option<Box<RawValue>>,
     request_state: Option<Box<RawValue>>,
@@ -164,16 +163,16 @@ pub struct Written {
 #[serde(rename_all = "camelCase", default)]
 pub struct Filter {
     /// That the list of tools is another now.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "std::ops::Not::not", deserialize_with = "or_default")]
     pub tools_list_changed: bool,
     /// That the list of prompts is.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "std::ops::Not::not", deserialize_with = "or_default")]
     pub prompts_list_changed: bool,
     /// That the list of resources is, or that of templates.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "std::ops::Not::not", deserialize_with = "or_default")]
     pub resources_list_changed: bool,
     /// That what these resources hold is.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "or_default")]
     pub resource_subscriptions: Vec<String>,
 }
 
@@ -197,7 +196,7 @@ pub struct Meta {
 
 #[derive(Deserialize)]
 struct About {
-    #[serde(rename = "_meta", default)]
+    #[serde(rename = "_meta", default, deserialize_with = "or_default")]
     meta: Meta,
 }
 
@@ -205,8 +204,7 @@ struct About {
 #[serde(rename_all = "camelCase")]
 struct InitializeParams {
     protocol_version: String,
-    #[serde(default)]
-    capabilities: Map<String, Value>,
+    capabilities: Option<Map<String, Value>>,
 }
 
 #[derive(Deserialize)]
@@ -250,7 +248,7 @@ impl Request {
     /// The refusal that the specification names.
     pub fn read(headers: &Headers<'_>, method: &str, params: &str) -> Result<Self, Refusal> {
         let meta = read::<About>(params)?.meta;
-        let revision = revision(headers, method, &meta)?;
+        let revision = revision(headers, method, params, &meta)?;
         if revision == Revision::Stateless {
             if meta.version.is_none() {
                 return Err(Refusal::no_metadata(extension::VERSION));
@@ -274,33 +272,41 @@ impl Request {
 /// Finds the revision that a request is in.
 ///
 /// Source: MCP 2026-07-28, "Versioning and Compatibility" and Streamable HTTP, "Protocol Version Header".
-fn revision(headers: &Headers<'_>, method: &str, meta: &Meta) -> Result<Revision, Refusal> {
+fn revision(headers: &Headers<'_>, method: &str, params: &str, meta: &Meta) -> Result<Revision, Refusal> {
     let newest = Some(Revision::Stateless.as_str());
-    let version = match (headers.version, meta.version.as_deref()) {
+    match (headers.version, meta.version.as_deref()) {
         // The handshake negotiates: its header, if there is one, says nothing that the parameters don't.
-        (shown, None) if method == "initialize" && shown != newest => return Ok(Revision::Handshake),
-        (Some(shown), Some(said)) if shown != said => {
-            return Err(Refusal::other_headers("MCP-Protocol-Version is not the version in _meta"));
+        (shown, None) if method == "initialize" && shown != newest => {
+            Ok(Revision::negotiate(&read::<InitializeParams>(params)?.protocol_version))
         }
-        (Some(version), _) => version,
-        // Known from the handshake.
-        (None, None) if headers.session.is_some() => return Ok(Revision::Handshake),
-        (None, _) => return Err(Refusal::other_headers("the header MCP-Protocol-Version is missing")),
-    };
-    Revision::parse(version).ok_or_else(|| Refusal::unknown_revision(version))
+        (Some(shown), Some(said)) if shown != said => {
+            Err(Refusal::other_headers("MCP-Protocol-Version is not the version in _meta"))
+        }
+        (None, Some(said)) => Revision::parse(said)
+            .filter(|revision| revision.has_sessions())
+            .ok_or_else(|| Refusal::other_headers("the header MCP-Protocol-Version is missing")),
+        _ => headers.revision(),
+    }
 }
 
 fn asked(revision: Revision, headers: &Headers<'_>, method: &str, params: &str) -> Result<Method, Refusal> {
-    use Revision::{Handshake, Stateless};
-    let found = match (method, revision) {
-        ("tools/call" | "resources/read" | "prompts/get", _) => {
+    let sessions = revision.has_sessions();
+    let found = match method {
+        "tools/call" | "resources/read" | "prompts/get" => {
             let sought = match method {
                 "resources/read" => Sought::Resource,
                 "prompts/get" => Sought::Prompt,
                 _ => Sought::Tool,
             };
-            let call = Call { sought, ..read(params)? };
-            if revision == Stateless {
+            let mut call = Call { sought, ..read(params)? };
+            if let Some(uri) = call.uri.take().filter(|_| sought == Sought::Resource) {
+                call.name = uri;
+            }
+            if call.name.is_empty() {
+                let missing = if sought == Sought::Resource { "uri" } else { "name" };
+                return Err(Refusal::invalid_params(format!("params: {missing} is missing")));
+            }
+            if !sessions {
                 headers.agree(method, Some(&call.name))?;
             }
             // Names have no colons, and URIs do: neither is taken for the other.
@@ -309,28 +315,28 @@ fn asked(revision: Revision, headers: &Headers<'_>, method: &str, params: &str) 
             }
             return Ok(Method::Call(call));
         }
-        ("initialize", Handshake) => {
-            let InitializeParams { protocol_version, capabilities } = read(params)?;
-            Method::Initialize { version: protocol_version, abilities: Abilities::of(Some(&capabilities)) }
+        "initialize" if sessions => {
+            let capabilities = read::<InitializeParams>(params)?.capabilities;
+            Method::Initialize { abilities: Abilities::of(capabilities.as_ref()) }
         }
-        ("ping", Handshake) => Method::Ping,
-        ("logging/setLevel", Handshake) => Method::SetLevel(read::<LevelParams>(params)?.level),
-        ("server/discover", Stateless) => Method::Discover,
-        ("subscriptions/listen", Stateless) => Method::Listen(read::<ListenParams>(params)?.notifications),
-        ("tools/list", _) => list(List::Tools, params)?,
-        ("resources/list", _) => list(List::Resources, params)?,
-        ("resources/templates/list", _) => list(List::Templates, params)?,
-        ("prompts/list", _) => list(List::Prompts, params)?,
-        ("resources/subscribe", Handshake) => {
+        "ping" if sessions => Method::Ping,
+        "logging/setLevel" if sessions => Method::SetLevel(read::<LevelParams>(params)?.level),
+        "server/discover" if !sessions => Method::Discover,
+        "subscriptions/listen" if !sessions => Method::Listen(read::<ListenParams>(params)?.notifications),
+        "tools/list" => list(List::Tools, params)?,
+        "resources/list" => list(List::Resources, params)?,
+        "resources/templates/list" => list(List::Templates, params)?,
+        "prompts/list" => list(List::Prompts, params)?,
+        "resources/subscribe" if sessions => {
             Method::Subscribe { uri: read::<UriParams>(params)?.uri, wanted: true }
         }
-        ("resources/unsubscribe", Handshake) => {
+        "resources/unsubscribe" if sessions => {
             Method::Subscribe { uri: read::<UriParams>(params)?.uri, wanted: false }
         }
-        ("completion/complete", _) => Method::Complete(read(params)?),
+        "completion/complete" => Method::Complete(read(params)?),
         _ => return Err(Refusal::unknown_method(revision)),
     };
-    if revision == Stateless {
+    if !sessions {
         headers.agree(method, None)?;
     }
     Ok(found)
@@ -388,7 +394,7 @@ mod tests {
         assert_eq!(refused(&unknown, "tools/list", &params), (-32_022, 400));
         let none = Headers { version: None, ..stateless("tools/list", None) };
         assert_eq!(refused(&none, "tools/list", &json!({ "_meta": meta() })), (-32_020, 400));
-        assert_eq!(refused(&none, "tools/list", &json!({})), (-32_020, 400));
+        assert_eq!(Request::read(&none, "tools/list", "{}").unwrap().revision, Revision::Batching);
     }
 
     #[test]
@@ -409,10 +415,35 @@ mod tests {
     fn a_handshake_begins_whatever_version_it_wants() {
         for shown in [None, Some("2025-11-25"), Some("2030-01-01")] {
             let headers = Headers { version: shown, ..Headers::default() };
-            let params = json!({ "protocolVersion": "2030-01-01", "capabilities": {}, "clientInfo": {} });
-            let asked = Request::read(&headers, "initialize", &params.to_string()).unwrap();
-            assert!(matches!(asked.method, Method::Initialize { version, .. } if version == "2030-01-01"));
+            for (wanted, expected) in [
+                ("2024-11-05", "2024-11-05"),
+                ("2025-03-26", "2025-03-26"),
+                ("2025-06-18", "2025-06-18"),
+                ("2025-11-25", "2025-11-25"),
+                ("2026-07-28", "2025-11-25"),
+                ("2030-01-01", "2025-11-25"),
+            ] {
+                let params = json!({ "protocolVersion": wanted, "capabilities": {}, "clientInfo": {} });
+                let asked = Request::read(&headers, "initialize", &params.to_string()).unwrap();
+                assert_eq!(asked.revision.as_str(), expected);
+            }
         }
+    }
+
+    #[test]
+    fn what_is_optional_may_be_null() {
+        for (method, params) in [
+            ("initialize", json!({"protocolVersion": "2025-03-26", "capabilities": null, "_meta": null})),
+            ("tools/list", json!({"cursor": null, "_meta": {"progressToken": null}})),
+            ("tools/call", json!({"name": "a", "uri": null, "arguments": null, "inputResponses": null})),
+            ("resources/read", json!({"uri": "a:b", "name": null})),
+        ] {
+            Request::read(&Headers::default(), method, &params.to_string()).expect(method);
+        }
+        let filter =
+            json!({"toolsListChanged": true, "promptsListChanged": null, "resourceSubscriptions": null});
+        let expected = Filter { tools_list_changed: true, ..Filter::default() };
+        assert_eq!(serde_json::from_value::<Filter>(filter).unwrap(), expected);
     }
 
     #[test]
@@ -423,7 +454,7 @@ mod tests {
         let params = format!(r#"{{"name":"echo","arguments":{{"n": 1.50}},"_meta":{meta}}}"#);
         let asked = Request::read(&stateless("tools/call", Some("echo")), "tools/call", &params).unwrap();
         assert_eq!(asked.meta.idempotency_key.as_deref(), Some("order-7"));
-        assert_eq!(asked.meta.progress_token, Some(Id::Number(5)));
+        assert_eq!(asked.meta.progress_token, Some(Id::from(5)));
         let Method::Call(call) = asked.method else { panic!("is a call") };
         assert_eq!((call.name.as_str(), call.arguments()), ("echo", r#"{"n": 1.50}"#));
         let other = stateless("tools/call", Some("other"));
@@ -457,7 +488,7 @@ mod tests {
     #[test]
     fn a_cancellation_names_its_request() {
         let params = r#"{"requestId":"a","reason":"tired"}"#;
-        assert_eq!(Request::cancelled("notifications/cancelled", params), Some(Id::Text("a".into())));
+        assert_eq!(Request::cancelled("notifications/cancelled", params), Some(Id::from("a")));
         assert_eq!(Request::cancelled("notifications/initialized", params), None);
         assert_eq!(Request::cancelled("notifications/cancelled", "{}"), None);
     }

@@ -1,95 +1,164 @@
-use aesp_proto::v1::ToolSummary;
-use serde::Serialize;
-use serde_json::{Map, Value, json};
+//! A tool as clients see it, made of its contract.
 
-use crate::{Revision, extension, schema};
+use aesp_proto::v1::{ContractTraits, ToolSummary};
+use serde_json::{Value, json};
 
-/// A tool as clients see it, made of its contract.
-#[derive(Debug, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Tool {
-    name: String,
-    description: String,
-    input_schema: Value,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    output_schema: Option<Value>,
-    annotations: Value,
-    #[serde(rename = "_meta")]
-    meta: Map<String, Value>,
+use crate::{Revision, entry, extension, json::Object, schema};
+
+const READ_ONLY: &str = "readOnlyHint";
+const DESTRUCTIVE: &str = "destructiveHint";
+const IDEMPOTENT: &str = "idempotentHint";
+
+/// Returns the entry of `tools/list`.
+pub(crate) fn tool(revision: Revision, tool: &ToolSummary, traits: &ContractTraits) -> Object {
+    let parsed = |json: &[u8]| serde_json::from_slice(json).unwrap_or(Value::Null);
+    let imported = entry::imported(traits);
+    let mut shown = entry::begin(revision, &tool.name, tool, traits);
+    let mut input = readable(revision, schema::input(parsed(&tool.parameters_json)));
+    // Every revision demands it, and arguments are an object anyway.
+    if let Some(keywords) = input.as_object_mut() {
+        keywords.insert("type".into(), "object".into());
+    }
+    shown.set("inputSchema", input);
+    if revision >= Revision::Structured {
+        let output = schema::output(revision, parsed(&tool.return_type_json));
+        shown.set_some("outputSchema", output.map(|output| readable(revision, output)));
+    }
+    let mut annotations = match &imported {
+        Some(imported) => corrected(entry::annotations(imported), tool),
+        None => Some(hints(tool)),
+    };
+    // The only place that this revision has for a title.
+    if revision == Revision::Batching && !traits.title.is_empty() {
+        annotations.get_or_insert_default().set("title", &traits.title);
+    }
+    shown.set_some("annotations", annotations.filter(|_| revision >= Revision::Batching));
+    let mut own = Object::default()
+        .with(extension::TOOL_VERSION, &tool.version)
+        .with(extension::RISK, &tool.risk)
+        .with(extension::CLASSIFICATION, &tool.classification);
+    own.set_some(extension::DEVELOPMENT, tool.development.then_some(true));
+    entry::end(revision, shown, imported.as_ref(), &own)
 }
 
-impl Tool {
-    pub(crate) fn new(revision: Revision, tool: &ToolSummary) -> Self {
-        let parsed = |json: &[u8]| serde_json::from_slice(json).unwrap_or(Value::Null);
-        let mut meta = Map::from_iter([
-            (extension::TOOL_VERSION.to_owned(), tool.version.clone().into()),
-            (extension::RISK.to_owned(), tool.risk.clone().into()),
-            (extension::CLASSIFICATION.to_owned(), tool.classification.clone().into()),
-        ]);
-        if tool.development {
-            meta.insert(extension::DEVELOPMENT.to_owned(), true.into());
-        }
-        Self {
-            name: tool.name.clone(),
-            description: tool.description.clone(),
-            input_schema: schema::input(parsed(&tool.parameters_json)),
-            output_schema: schema::output(revision, parsed(&tool.return_type_json)),
-            annotations: annotations(&tool.effects, &tool.risk),
-            meta,
+/// Writes boolean schemas of properties as objects, as revisions before 2026-07-28 demand.
+fn readable(revision: Revision, mut schema: Value) -> Value {
+    let properties = schema.get_mut("properties").and_then(Value::as_object_mut);
+    for property in
+        properties.filter(|_| revision.has_sessions()).into_iter().flat_map(|all| all.values_mut())
+    {
+        if let Some(anything) = property.as_bool() {
+            *property = if anything { json!({}) } else { json!({ "not": {} }) };
         }
     }
+    schema
 }
 
 /// Says what the contract says, in the protocol's hints.
-fn annotations(effects: &str, risk: &str) -> Value {
-    let read_only = effects == "READ_ONLY";
-    json!({
-        "readOnlyHint": read_only,
-        "destructiveHint": !read_only && risk == "HIGH",
-        "idempotentHint": read_only || effects == "IDEMPOTENT",
-    })
+fn hints(tool: &ToolSummary) -> Object {
+    let read_only = tool.effects == "READ_ONLY";
+    Object::default()
+        .with(READ_ONLY, read_only)
+        .with(DESTRUCTIVE, !read_only && tool.risk == "HIGH")
+        .with(IDEMPOTENT, read_only || tool.effects == "IDEMPOTENT")
+}
+
+/// Returns the server's annotations, with only those hints replaced that the contract contradicts because a reviewer changed it.
+fn corrected(mut given: Option<Object>, tool: &ToolSummary) -> Option<Object> {
+    let contract = hints(tool);
+    // With their defaults. The last two mean nothing for a tool that only reads.
+    let all = [(READ_ONLY, false), (DESTRUCTIVE, true), (IDEMPOTENT, false)];
+    let meaningful = if contract.read(READ_ONLY) == Some(true) { &all[..1] } else { &all[..] };
+    for &(hint, default) in meaningful {
+        let claimed = given.as_ref().and_then(|given| given.read(hint)).unwrap_or(default);
+        if contract.read(hint) != Some(claimed) {
+            given.get_or_insert_default().set(hint, !claimed);
+        }
+    }
+    given
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{List, Listing, lists::FRESH_MS};
 
-    #[test]
-    fn a_tool_shows_its_contract() {
-        let tool = ToolSummary {
+    fn summary(effects: &str, risk: &str) -> ToolSummary {
+        ToolSummary {
             name: "git_log".into(),
             version: "1.2.0".into(),
-            description: "Shows commits".into(),
             parameters_json: br#"{"type":"object"}"#.to_vec(),
             return_type_json: b"true".to_vec(),
-            effects: "READ_ONLY".into(),
-            risk: "LOW".into(),
+            effects: effects.into(),
+            risk: risk.into(),
             classification: "INTERNAL".into(),
             ..ToolSummary::default()
-        };
-        let tools = std::slice::from_ref(&tool);
-        let page = Listing::new(Revision::Stateless, List::Tools, tools, String::new());
-        let expected = json!({
-            "tools": [{
-                "name": "git_log",
-                "description": "Shows commits",
-                "inputSchema": {"type": "object"},
-                "annotations": {"readOnlyHint": true, "destructiveHint": false, "idempotentHint": true},
-                "_meta": {"aesp/version": "1.2.0", "aesp/risk": "LOW", "aesp/classification": "INTERNAL"},
-            }],
-            "ttlMs": FRESH_MS,
-            "cacheScope": "private",
-        });
-        assert_eq!(serde_json::to_value(page).unwrap(), expected);
-        let page = Listing::new(Revision::Handshake, List::Tools, tools, "git_log".into());
-        let page = serde_json::to_value(page).unwrap();
-        assert_eq!((&page["nextCursor"], &page["ttlMs"]), (&json!("git_log"), &Value::Null));
+        }
+    }
+
+    fn shown(revision: Revision, one: &ToolSummary, title: &str, imported: &str) -> Value {
+        let traits = ContractTraits { title: title.into(), mcp_json: imported.into(), ..Default::default() };
+        serde_json::to_value(tool(revision, one, &traits)).unwrap()
     }
 
     #[test]
-    fn hints_follow_the_contract() {
-        let hints = annotations("NON_IDEMPOTENT", "HIGH");
-        assert_eq!(hints, json!({"readOnlyHint": false, "destructiveHint": true, "idempotentHint": false}));
+    fn a_tool_shows_its_contract() {
+        let one = ToolSummary { description: "Shows commits".into(), ..summary("READ_ONLY", "LOW") };
+        let expected = json!({
+            "name": "git_log",
+            "description": "Shows commits",
+            "inputSchema": {"type": "object"},
+            "annotations": {"readOnlyHint": true, "destructiveHint": false, "idempotentHint": true},
+            "_meta": {"aesp/version": "1.2.0", "aesp/risk": "LOW", "aesp/classification": "INTERNAL"},
+        });
+        assert_eq!(shown(Revision::Stateless, &one, "", ""), expected);
+        let hints = &shown(Revision::Stateless, &summary("NON_IDEMPOTENT", "HIGH"), "", "")["annotations"];
+        assert_eq!(*hints, json!({"readOnlyHint": false, "destructiveHint": true, "idempotentHint": false}));
+    }
+
+    #[test]
+    fn an_imported_tool_has_what_its_server_gave_and_its_revision_knows() {
+        let imported = json!({
+            "annotations": {"readOnlyHint": true, "openWorldHint": false, "title": null},
+            "icons": [{"src": "https://example.org/a.png"}],
+            "_meta": {"ui": 1, "aesp/development": true},
+        });
+        let shown = |revision| shown(revision, &summary("READ_ONLY", "LOW"), "Log", &imported.to_string());
+        let mut expected = json!({"name": "git_log", "inputSchema": {"type": "object"}});
+        assert_eq!(shown(Revision::Initial), expected);
+        expected["annotations"] = json!({"readOnlyHint": true, "openWorldHint": false, "title": "Log"});
+        assert_eq!(shown(Revision::Batching), expected);
+        expected["annotations"] = json!({"readOnlyHint": true, "openWorldHint": false});
+        expected["title"] = "Log".into();
+        expected["_meta"] =
+            json!({"ui": 1, "aesp/version": "1.2.0", "aesp/risk": "LOW", "aesp/classification": "INTERNAL"});
+        assert_eq!(shown(Revision::Structured), expected);
+        expected["icons"] = imported["icons"].clone();
+        assert_eq!(shown(Revision::Handshake), expected);
+    }
+
+    #[test]
+    fn only_hints_that_the_contract_contradicts_are_replaced() {
+        let harmless = json!({"destructiveHint": false, "idempotentHint": true});
+        for (given, effects, risk, expected) in [
+            (Value::Null, "NON_IDEMPOTENT", "HIGH", Value::Null),
+            (Value::Null, "READ_ONLY", "LOW", json!({"readOnlyHint": true})),
+            (Value::Null, "IDEMPOTENT", "MEDIUM", harmless.clone()),
+            (harmless.clone(), "IDEMPOTENT", "LOW", harmless.clone()),
+            (harmless, "NON_IDEMPOTENT", "HIGH", json!({"destructiveHint": true, "idempotentHint": false})),
+            (json!({"readOnlyHint": true}), "NON_IDEMPOTENT", "HIGH", json!({"readOnlyHint": false})),
+        ] {
+            let imported = json!({ "annotations": given }).to_string();
+            let shown = shown(Revision::Handshake, &summary(effects, risk), "", &imported);
+            assert_eq!(shown["annotations"], expected, "{given} {effects} {risk}");
+        }
+    }
+
+    #[test]
+    fn schemas_have_the_form_that_clients_demand() {
+        let parameters_json = br#"{"properties":{"any":true,"none":false}}"#.to_vec();
+        let one = ToolSummary { parameters_json, ..summary("READ_ONLY", "LOW") };
+        let expected = json!({"type": "object", "properties": {"any": {}, "none": {"not": {}}}});
+        assert_eq!(shown(Revision::Handshake, &one, "", "")["inputSchema"], expected);
+        assert_eq!(shown(Revision::Stateless, &one, "", "")["inputSchema"]["properties"]["any"], true);
     }
 }

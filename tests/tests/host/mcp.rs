@@ -1,4 +1,4 @@
-//! The MCP door, as clients of both revisions see it.
+//! The MCP door, as clients with and without a session see it.
 
 use std::collections::BTreeSet;
 
@@ -112,7 +112,7 @@ async fn foreign_names_pages_and_messages_come_no_further_than_the_door() {
         assert_eq!(shared, status == 200, "{name}: {value}");
     }
     let mut older = body.clone();
-    older["params"]["protocolVersion"] = json!("2025-06-18");
+    older["params"]["protocolVersion"] = json!("2024-01-01");
     let offered: Value = client.post().json(&older).send().await.unwrap().json().await.unwrap();
     assert_eq!(offered["result"]["protocolVersion"], "2025-11-25", "{offered}");
     let form =
@@ -196,15 +196,20 @@ async fn a_call_goes_to_a_new_standing_session_only_if_it_had_not_begun() {
 }
 
 #[tokio::test]
-async fn a_long_list_comes_in_pages() {
+async fn a_page_of_a_list_ends_at_eight_mebibytes_and_not_at_a_count() {
     let (world, _worker, client) = door().await;
-    for number in 0..100 {
+    for number in 0..110 {
         world.acme.offer(Contract::new(&format!("tool_{number}"))).await.unwrap();
     }
-    let (mut pages, mut all, mut params) = (0, BTreeSet::new(), json!({}));
+    // 33 of these fit behind the others.
+    for number in 0..35 {
+        let schema = json!({ "type": "object", "description": "x".repeat(250_000) });
+        world.acme.offer(Contract::new(&format!("wide_{number}")).takes(&schema)).await.unwrap();
+    }
+    let (mut pages, mut all, mut params) = (Vec::new(), BTreeSet::new(), json!({}));
     loop {
         let listed = client.ask("tools/list", params).await.unwrap();
-        pages += 1;
+        pages.push(names(&listed).len());
         for name in names(&listed) {
             assert!(all.insert(name.to_owned()), "{name} is there twice");
         }
@@ -213,7 +218,7 @@ async fn a_long_list_comes_in_pages() {
             cursor => params = json!({ "cursor": cursor }),
         }
     }
-    assert_eq!((pages, all.len()), (2, 101));
+    assert_eq!((pages, all.len()), (vec![144, 2], 146));
 }
 
 #[tokio::test]
@@ -323,9 +328,9 @@ async fn a_streaming_tool_says_how_far_it_is() {
     let meta = json!({ "progressToken": "p", "io.modelcontextprotocol/logLevel": "info" });
     let params = json!({ "name": "steps", "arguments": {}, "_meta": meta });
     let mut events = Events::of(client.send(7, "tools/call", params).await.unwrap());
-    for progress in [0.0, 50.0, 100.0] {
+    for progress in [0, 50, 100] {
         let told = events.next().await.unwrap().unwrap();
-        assert_eq!(told["params"], json!({ "progressToken": "p", "progress": progress, "total": 100.0 }));
+        assert_eq!(told["params"], json!({ "progressToken": "p", "progress": progress, "total": 100 }));
     }
     assert_eq!(events.next().await.unwrap().unwrap()["method"], "notifications/message");
     let answer = events.next().await.unwrap().unwrap();

@@ -1,23 +1,21 @@
-use std::{convert::Infallible, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use aesp_call::UNADMITTED;
-use aesp_mcp::{Abilities, Call, Id, Level, Meta, Progress, Revision, Sought};
+use aesp_mcp::{Call, Id, Level, Meta, Progress, Revision, Sought};
 use aesp_proto::{
     Error, ErrorCode, RequestId,
     v1::{FunctionCall, InvokeRequest, InvokeResponse, InvokeStreamResponse},
 };
 use aws_lc_rs::digest::{SHA256, digest};
-use axum::{
-    http::{HeaderName, HeaderValue},
-    response::{
-        IntoResponse, Response,
-        sse::{Event, KeepAlive, Sse},
-    },
-};
+use axum::response::Response;
 use dashmap::DashMap;
 use data_encoding::HEXLOWER;
-use futures::Stream;
+use futures::{
+    StreamExt,
+    stream::{self, BoxStream},
+};
 use quick_cache::sync::Cache;
+use tokio::time::timeout;
 use tonic::{Status, Streaming};
 
 use super::{
@@ -30,7 +28,11 @@ use crate::{forward::REPEATED_HEADER, web::login::Visitor};
 
 /// Sessions whose clients said which log messages they want.
 const LEVELS: usize = 10_000;
-const SILENCE: Duration = Duration::from_secs(15);
+/// How long the first part of an answer is waited for before the stream to the client begins.
+const FIRST_PART: Duration = Duration::from_secs(10);
+
+/// An answer as it comes.
+pub(super) type Parts = BoxStream<'static, Result<InvokeStreamResponse, Status>>;
 
 /// The calls that clients of sessions may cancel, and what they want to hear of them. Cheap to clone.
 #[derive(Clone)]
@@ -90,35 +92,25 @@ impl Running {
 /// What came of a call that was made.
 enum Begun {
     /// Its answer.
-    Whole(InvokeResponse),
+    Whole(Box<InvokeResponse>),
     /// Its answer will come, and something before it.
-    Parts(Streaming<InvokeStreamResponse>),
+    Parts(Parts),
 }
 
 impl Door {
     /// Has a tool, resource or prompt called, and says how it goes if the client wants to know.
     pub(super) async fn call(self: &Arc<Self>, visit: Visit, call: Call, meta: Meta) -> Response {
-        let abilities = match (&visit.named, visit.revision) {
-            (_, Revision::Stateless) => meta.capabilities(),
-            (Some(named), Revision::Handshake) => {
-                match self.sessions.abilities(&visit.visitor, named).await {
-                    Ok(abilities) => abilities,
-                    Err(error) => return visit.failed(&error),
-                }
-            }
-            (None, Revision::Handshake) => Abilities::default(),
-        };
         let running = &self.front.conversations.running;
         let level = match (&visit.named, visit.revision) {
             (_, Revision::Stateless) => meta.log_level,
-            (Some(named), Revision::Handshake) => {
+            (Some(named), _) => {
                 self.recall(named).await;
                 running.level(named)
             }
-            (None, Revision::Handshake) => None,
+            (None, _) => None,
         };
         let request = self.request(&call, &meta);
-        let target = Target { sought: call.sought, name: call.name, abilities };
+        let target = Target { sought: call.sought, name: call.name };
         let told = meta.progress_token.is_some() || level.is_some();
         let parts = target.sought == Sought::Tool && told && visit.streams;
         let cancellable = running.keep(&visit, &request.invocation_id);
@@ -127,18 +119,18 @@ impl Door {
             let mut agent = agent(&visit.visitor);
             async move {
                 if parts {
-                    return Ok(Begun::Parts(agent.invoke_stream(request).await?.into_inner()));
+                    return Box::pin(begin(agent.invoke_stream(request).await?)).await;
                 }
-                Ok(Begun::Whole(agent.invoke(request).await?.into_inner()))
+                Ok(Begun::Whole(agent.invoke(request).await?.into_inner().into()))
             }
         });
-        let progress = Progress::new(meta.progress_token.clone(), level);
+        let progress = Progress::new(visit.revision, meta.progress_token.clone(), level);
         let begun = begun.await;
         match begun {
             Ok(Ok(Begun::Parts(parts))) => {
                 Flow::new(Arc::clone(self), visit, target, request, cancellable).listen(parts, progress)
             }
-            Ok(Ok(Begun::Whole(answer))) => match target.asks(&visit, &answer) {
+            Ok(Ok(Begun::Whole(answer))) => match visit.question(&answer) {
                 Some(question) => {
                     Flow::new(Arc::clone(self), visit, target, request, cancellable).ask(question)
                 }
@@ -169,7 +161,7 @@ impl Door {
     }
 
     /// Asks something in the session that a client works in, and once more if somebody has ended its standing one and the refused
-    /// request did nothing. Tells apart why there is no session, and what came of asking.
+    /// request did nothing. The outer error is that there was no session, and nothing was done; the inner result is what came of asking.
     pub(super) async fn within<T, F>(
         &self,
         visitor: &Visitor,
@@ -193,11 +185,38 @@ impl Door {
             }
             self.sessions.forget(visitor, &session);
             // INVARIANT I1: another session knows nothing of what ran in this one.
-            if !std::mem::take(&mut again) || !did_nothing(&status) {
+            if !did_nothing(&status) {
                 return Ok(Err(error));
+            }
+            if !std::mem::take(&mut again) {
+                return Err(error);
             }
         }
     }
+}
+
+/// Decides by the first part of an answer whether the client gets a stream.
+async fn begin(response: tonic::Response<Streaming<InvokeStreamResponse>>) -> Result<Begun, Status> {
+    let repeated = response.metadata().get(REPEATED_HEADER).cloned();
+    let mut parts = response.into_inner();
+    match timeout(FIRST_PART, parts.next()).await.ok().flatten() {
+        // Some clients take far less in an event than in a body.
+        Some(Ok(part)) if part.result.is_some() => Ok(Begun::Whole(whole(part).into())),
+        // Clients learn by the HTTP status alone that their session has ended.
+        Some(Err(mut status)) if Error::from_status(&status).code() == ErrorCode::SessionInvalid => {
+            if let Some(repeated) = repeated {
+                status.metadata_mut().insert(REPEATED_HEADER, repeated);
+            }
+            Err(status)
+        }
+        first => Ok(Begun::Parts(stream::iter(first).chain(parts).boxed())),
+    }
+}
+
+/// Returns the answer that the last part holds.
+pub(super) fn whole(part: InvokeStreamResponse) -> InvokeResponse {
+    let InvokeStreamResponse { invocation_id, event_id, result, .. } = part;
+    InvokeResponse { invocation_id, event_id, result, ..InvokeResponse::default() }
 }
 
 /// Tells whether a call was refused before anything of it began.
@@ -208,22 +227,6 @@ pub(super) fn unadmitted(status: &Status) -> bool {
 /// Names the call that answers what a tool asked in the one of this key: a call of its own, and the same each time that it is answered so.
 pub(super) fn answering(key: &str, inputs: &[u8]) -> String {
     HEXLOWER.encode(digest(&SHA256, &[key.as_bytes(), b" ", inputs].concat()).as_ref())
-}
-
-/// Sends events as they come, through proxies that would gather them too.
-pub(super) fn events_response(
-    events: impl Stream<Item = Result<Event, Infallible>> + Send + 'static,
-) -> Response {
-    let mut response = Sse::new(events).keep_alive(KeepAlive::new().interval(SILENCE)).into_response();
-    let buffering = HeaderName::from_static("x-accel-buffering");
-    response.headers_mut().insert(buffering, HeaderValue::from_static("no"));
-    response
-}
-
-/// Makes an event of a message. Line breaks between its tokens, which a tool may have put there, would be more than one line.
-pub(super) fn event(json: &[u8]) -> Event {
-    let text = String::from_utf8_lossy(json).replace(['\r', '\n'], " ");
-    Event::default().data(text)
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use aesp_audit::Refused;
 use aesp_mcp::{
-    Discovered, Headers, Id, Initialized, List, Listing, Message, Method, Refusal, Request as Asked,
+    Abilities, Accept, Discovered, Id, Initialized, List, Listing, Method, Refusal, Request as Asked,
     Revision, Threshold, answer, empty, refusal,
 };
 use aesp_proto::{
@@ -10,7 +10,6 @@ use aesp_proto::{
     v1::{ContractKind, ListToolsRequest, ListToolsResponse, Page, ToolSummary, mcp_session_ask::Said},
 };
 use axum::{
-    body::{Body, Bytes, to_bytes},
     extract::{Request, State},
     http::{Extensions, HeaderMap, HeaderValue, StatusCode, header, request::Parts},
     response::{IntoResponse, Response},
@@ -20,10 +19,9 @@ use serde::Serialize;
 
 use super::{
     listen,
-    metadata::challenge,
+    metadata::{self, challenge},
     metrics::Metrics,
     sessions::{Sessions, agent},
-    threshold::host,
     told::Target,
 };
 use crate::{
@@ -36,8 +34,8 @@ use crate::{
 
 pub(super) const SESSION_HEADER: &str = "mcp-session-id";
 const JSON: &str = "application/json";
-/// Tools on a page, unless there are fewer.
-const PAGE: u32 = 100;
+/// The most entries that `ListTools` returns at a time.
+const PAGE: u32 = 1_000;
 /// Clients that are told of changes at this node: one tenant's, and all.
 const LISTENERS_A_TENANT: usize = 1_000;
 const LISTENERS: usize = 10_000;
@@ -51,7 +49,7 @@ pub(super) struct Door {
     pub(super) sessions: Sessions,
     pub(super) listeners: Places,
     pub(super) metrics: Metrics,
-    message_bytes: usize,
+    pub(super) message_bytes: usize,
 }
 
 /// A request whose sender is known.
@@ -59,24 +57,21 @@ pub(super) struct Visit {
     pub(super) visitor: Visitor,
     pub(super) id: Id,
     pub(super) revision: Revision,
-    /// The session that it names.
+    /// What its client can be asked.
+    pub(super) abilities: Abilities,
+    /// The session that it names, which lived when the request came.
     pub(super) named: Option<String>,
     /// Whether its answer may come in parts.
     pub(super) streams: bool,
-    /// The name that it came under.
-    host: String,
-}
-
-/// Answers a message.
-pub(super) async fn post(State(door): State<Arc<Door>>, request: Request) -> Response {
-    door.take(request).await.unwrap_or_else(|refused| refused)
+    /// Where to log in. Nothing in a batch, whose parts can't have an HTTP status of their own.
+    pub(super) metadata: Option<String>,
 }
 
 /// Ends a session.
 pub(super) async fn delete(State(door): State<Arc<Door>>, request: Request) -> Response {
-    let host = host(&request).unwrap_or_default().to_owned();
+    let metadata = metadata::address(&request);
     let (parts, _) = request.into_parts();
-    let visitor = match door.enter(&parts, &host).await {
+    let visitor = match door.enter(&parts, &metadata).await {
         Ok(visitor) => visitor,
         Err(refused) => return refused,
     };
@@ -93,15 +88,13 @@ pub(super) async fn delete(State(door): State<Arc<Door>>, request: Request) -> R
     }
 }
 
+/// Returns the value of a header; an empty one is none.
 pub(super) fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
-    headers.get(name)?.to_str().ok()
+    headers.get(name)?.to_str().ok().filter(|value| !value.is_empty())
 }
 
-/// Tells whether a header names the media type.
-pub(super) fn names(headers: &HeaderMap, name: header::HeaderName, media: &str) -> bool {
-    let values = headers.get_all(name);
-    let mut all = values.iter().filter_map(|value| value.to_str().ok()).flat_map(|value| value.split(','));
-    all.any(|one| one.split(';').next().unwrap_or_default().trim().eq_ignore_ascii_case(media))
+pub(super) fn accept(headers: &HeaderMap) -> Accept {
+    Accept::read(headers.get_all(header::ACCEPT).iter().filter_map(|value| value.to_str().ok()))
 }
 
 pub(super) fn json(status: u16, body: Vec<u8>) -> Response {
@@ -139,90 +132,30 @@ impl Door {
     }
 
     /// Finds out who sent a request, or says how to become known.
-    pub(super) async fn enter(&self, parts: &Parts, host: &str) -> Result<Visitor, Response> {
+    pub(super) async fn enter(&self, parts: &Parts, metadata: &str) -> Result<Visitor, Response> {
         let peer = parts.extensions.get::<PeerInfo>().cloned().unwrap_or_default();
         let visitor = self.front.visitor(&parts.headers, &peer).await;
         visitor.map_err(|error| {
             self.metrics.refused.with_label_values(&["credentials"]).inc();
-            challenge(host, bearer(&parts.headers).is_some(), &error)
+            challenge(metadata, bearer(&parts.headers).is_some(), &error)
         })
     }
 
-    async fn take(self: &Arc<Self>, request: Request) -> Result<Response, Response> {
-        let host = host(&request).unwrap_or_default().to_owned();
-        let (parts, body) = request.into_parts();
-        let malformed = || self.turn_away(&parts.extensions, "message");
-        // Pages can send anything else without asking first.
-        if !names(&parts.headers, header::CONTENT_TYPE, JSON) {
-            malformed();
-            let error = Error::invalid("the body must be JSON").remedy("send content-type: application/json");
-            return Err((StatusCode::UNSUPPORTED_MEDIA_TYPE, problem(&error)).into_response());
-        }
-        let visitor = self.enter(&parts, &host).await?;
-        let body = self.read(body).await.inspect_err(|_| malformed())?;
-        let headers = Headers {
-            version: text(&parts.headers, "mcp-protocol-version"),
-            method: text(&parts.headers, "mcp-method"),
-            name: text(&parts.headers, "mcp-name"),
-            session: text(&parts.headers, SESSION_HEADER),
-        };
-        let (id, method, params) = match Message::parse(&body) {
-            Ok(Message::Request { id, method, params }) => (id, method, params),
-            Ok(Message::Notification { method, params }) => {
-                if let (Some(session), Some(id)) = (headers.session, Asked::cancelled(&method, params)) {
-                    Box::pin(self.cancel(&visitor, session, id)).await;
-                }
-                return Ok(StatusCode::ACCEPTED.into_response());
-            }
-            Ok(Message::Response { id, result }) => {
-                if let Some(session) = headers.session {
-                    Box::pin(self.answered(&visitor, session, id, result)).await;
-                }
-                return Ok(StatusCode::ACCEPTED.into_response());
-            }
-            Err((id, why)) => {
-                malformed();
-                return Err(refused(id.as_ref(), &why));
-            }
-        };
-        let asked = Asked::read(&headers, &method, params).map_err(|why| {
-            malformed();
-            refused(Some(&id), &why)
-        })?;
-        self.metrics.messages.with_label_values(&[&method, asked.revision.as_str()]).inc();
-        let named = headers.session.filter(|_| asked.revision == Revision::Handshake).map(str::to_owned);
-        let streams = names(&parts.headers, header::ACCEPT, "text/event-stream");
-        let visit = Visit { visitor, id, revision: asked.revision, named, streams, host };
-        self.serve(visit, asked).await
-    }
-
-    async fn read(&self, body: Body) -> Result<Bytes, Response> {
-        let read = to_bytes(body, self.message_bytes).await;
-        read.map_err(|_| {
-            let error = Error::invalid("the message broke off, or is larger than this node takes");
-            (StatusCode::PAYLOAD_TOO_LARGE, problem(&error)).into_response()
-        })
-    }
-
-    async fn serve(self: &Arc<Self>, visit: Visit, asked: Asked) -> Result<Response, Response> {
+    pub(super) async fn serve(self: &Arc<Self>, visit: Visit, asked: Asked) -> Result<Response, Response> {
         // What is seldom is boxed, or each call would carry and move the room that it takes.
         Ok(match asked.method {
-            Method::Initialize { abilities, .. } => {
-                let created = self.sessions.create(&visit.visitor, abilities).await;
+            Method::Initialize { abilities } => {
+                let created = self.sessions.create(&visit.visitor, visit.revision, abilities).await;
                 let session = created.map_err(|error| visit.failed(&error))?;
                 self.front.conversations.followed.insert(session.clone(), ());
-                let mut response = visit.reply(&Initialized::new());
+                let mut response = visit.reply(&Initialized::new(visit.revision));
                 let session = HeaderValue::try_from(session).expect("an id is ASCII");
                 response.headers_mut().insert(SESSION_HEADER, session);
                 response
             }
             Method::Discover => visit.reply(&Discovered::new()),
-            Method::Ping => {
-                self.look(&visit).await?;
-                visit.reply(&empty())
-            }
+            Method::Ping => visit.reply(&empty()),
             Method::SetLevel(level) => {
-                self.look(&visit).await?;
                 if let Some(session) = &visit.named {
                     let said = Said::Level(serde_json::json!(level).to_string());
                     Box::pin(self.relay(session, said, None)).await;
@@ -231,10 +164,8 @@ impl Door {
             }
             Method::Complete(completing) => Box::pin(self.complete(&visit, &completing)).await?,
             Method::List { of, cursor } => {
-                let page = Page { limit: PAGE, cursor };
-                let listed = self.list(&visit.visitor, visit.named.as_deref(), kind(of), page).await;
-                let listed = listed.map_err(|error| visit.failed(&error))?;
-                visit.reply(&Listing::new(visit.revision, of, &listed.tools, listed.next_cursor))
+                let page = Box::pin(self.page(&visit, of, cursor)).await;
+                visit.reply(&page.map_err(|error| visit.failed(&error))?)
             }
             Method::Subscribe { uri, wanted } => Box::pin(self.subscribe(&visit, uri, wanted)).await?,
             Method::Call(call) => self.call(visit, call, asked.meta).await,
@@ -242,13 +173,27 @@ impl Door {
         })
     }
 
-    /// Keeps the session that a request names, if it does, and refuses one that has ended.
-    pub(super) async fn look(&self, visit: &Visit) -> Result<(), Response> {
-        if visit.named.is_some() {
-            let found = self.sessions.of(&visit.visitor, visit.named.as_deref()).await;
-            found.map_err(|error| visit.failed(&error))?;
+    /// Gathers the service's pages into one that is as large as clients can take.
+    async fn page(&self, visit: &Visit, of: List, mut cursor: String) -> Result<Listing, Error> {
+        let list = |limit, cursor| {
+            self.list(&visit.visitor, visit.named.as_deref(), kind(of), Page { limit, cursor })
+        };
+        let mut listing = Listing::empty(visit.revision, of);
+        loop {
+            let listed = list(PAGE, cursor.clone()).await?;
+            let taken = listing.fill(&listed.tools);
+            if taken < listed.tools.len() {
+                // Cursors are the service's own, so it is asked for the one behind what was taken.
+                if taken > 0 {
+                    cursor = list(u32::try_from(taken).unwrap_or(PAGE), cursor).await?.next_cursor;
+                }
+                return Ok(listing.followed_by(cursor));
+            }
+            if listed.next_cursor.is_empty() {
+                return Ok(listing);
+            }
+            cursor = listed.next_cursor;
         }
-        Ok(())
     }
 
     /// Lists what of a kind the caller may use.
@@ -276,7 +221,7 @@ impl Door {
         kind: ContractKind,
     ) -> Result<Vec<ToolSummary>, Error> {
         let mut all = Vec::new();
-        let mut page = Page { limit: 1_000, cursor: String::new() };
+        let mut page = Page { limit: PAGE, cursor: String::new() };
         loop {
             let listed = self.list(visitor, named, kind, page.clone()).await?;
             all.extend(listed.tools);
@@ -302,9 +247,10 @@ impl Visit {
         json(200, answer(self.revision, &self.id, result))
     }
 
-    /// Says that there is no result.
+    /// Says that there is no result, of a request that has had no effect.
     pub(super) fn failed(&self, error: &Error) -> Response {
-        self.refused(error, Refusal::of(error))
+        let why = Refusal::of(error);
+        self.refused(error, if error.code() == ErrorCode::SessionInvalid { why.not_started() } else { why })
     }
 
     /// As [`failed`](Self::failed), of something that was called.
@@ -313,10 +259,12 @@ impl Visit {
     }
 
     fn refused(&self, error: &Error, why: Refusal) -> Response {
-        match error.code() {
-            _ if error.http_status() == 401 => challenge(&self.host, true, error),
+        match (error.code(), &self.metadata) {
+            (_, Some(metadata)) if error.http_status() == 401 => challenge(metadata, true, error),
             // Clients begin a new session when they hear it.
-            ErrorCode::SessionInvalid if self.named.is_some() => json(404, refusal(Some(&self.id), &why)),
+            (ErrorCode::SessionInvalid, _) if self.named.is_some() => {
+                json(404, refusal(Some(&self.id), &why))
+            }
             _ => refused(Some(&self.id), &why),
         }
     }

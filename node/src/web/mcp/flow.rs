@@ -1,22 +1,19 @@
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use aesp_mcp::{Progress, Question, request};
-use aesp_proto::{
-    Error, ErrorCode,
-    v1::{InvokeRequest, InvokeResponse, InvokeStreamResponse},
-};
+use aesp_proto::{Error, ErrorCode, v1::InvokeRequest};
 use axum::response::{Response, sse::Event};
-use futures::{future::join_all, stream};
+use futures::{StreamExt, future::join_all, stream};
 use serde_json::{Map, Value};
 use tokio::{
     sync::oneshot,
     time::{Instant, timeout_at},
 };
-use tonic::Streaming;
 
 use super::{
-    call::{Cancellable, answering, event, events_response},
+    call::{Cancellable, Parts, answering, whole},
     door::{Door, Visit},
+    events::{event, events_response},
     sessions::agent,
     told::Target,
 };
@@ -33,7 +30,7 @@ pub(super) struct Flow {
     target: Target,
     /// The call, to be made again with the answers.
     request: InvokeRequest,
-    parts: Option<Streaming<InvokeStreamResponse>>,
+    parts: Option<Parts>,
     progress: Progress,
     waiting: VecDeque<Event>,
     asked: Option<Asked>,
@@ -56,7 +53,7 @@ impl Flow {
         request: InvokeRequest,
         call: Cancellable,
     ) -> Self {
-        let (progress, waiting) = (Progress::new(None, None), VecDeque::new());
+        let (progress, waiting) = (Progress::new(visit.revision, None, None), VecDeque::new());
         Self {
             door,
             visit,
@@ -73,7 +70,7 @@ impl Flow {
     }
 
     /// Tells the parts of an answer as they come.
-    pub(super) fn listen(self, parts: Streaming<InvokeStreamResponse>, progress: Progress) -> Response {
+    pub(super) fn listen(self, parts: Parts, progress: Progress) -> Response {
         Self { parts: Some(parts), progress, ..self }.respond()
     }
 
@@ -113,7 +110,7 @@ impl Flow {
             if let Err(error) = self.go_on().await {
                 // Or each call that streams would meet the same ended session.
                 if error.code() == ErrorCode::SessionInvalid {
-                    self.door.sessions.doubt(&self.visit.visitor);
+                    self.door.sessions.doubt(&self.visit.visitor, self.visit.named.as_deref());
                 }
                 self.end(self.visit.uncallable(&self.target, &error));
             }
@@ -130,20 +127,15 @@ impl Flow {
             self.answer(asked).await?;
         }
         let ended = || Error::new(ErrorCode::InternalError, "the call ended without an answer");
-        let part = self.parts.as_mut().ok_or_else(ended)?.message().await;
+        let part = self.parts.as_mut().ok_or_else(ended)?.next().await.transpose();
         let part = part.map_err(|status| Error::from_status(&status))?.ok_or_else(ended)?;
         if part.result.is_none() {
             let notice = self.progress.part(&part.payload_json);
             self.waiting.extend(notice.map(|notice| event(notice.to_json().as_bytes())));
             return Ok(());
         }
-        let answered = InvokeResponse {
-            invocation_id: part.invocation_id,
-            event_id: part.event_id,
-            result: part.result,
-            ..InvokeResponse::default()
-        };
-        match self.target.asks(&self.visit, &answered) {
+        let answered = whole(part);
+        match self.visit.question(&answered) {
             Some(question) if self.rounds < ROUNDS => self.put(question),
             _ => self.end(self.visit.outcome(&self.target, &answered).1),
         }
@@ -173,7 +165,7 @@ impl Flow {
             ..self.request.clone()
         };
         let parts = agent(&self.visit.visitor).invoke_stream(request).await;
-        self.parts = Some(parts.map_err(|status| Error::from_status(&status))?.into_inner());
+        self.parts = Some(parts.map_err(|status| Error::from_status(&status))?.into_inner().boxed());
         Ok(())
     }
 }

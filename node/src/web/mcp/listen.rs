@@ -5,11 +5,11 @@ use std::{
 };
 
 use aesp_mcp::{Filter, Id, List, Listening, Revision, acknowledged, answer, list_changed, resource_updated};
-use aesp_proto::{Error, Revision as Rights, v1::ToolSummary};
+use aesp_proto::{Error, ErrorCode, Revision as Rights, v1::ToolSummary};
 use aws_lc_rs::digest::{Context as Digest, SHA256};
 use axum::{
     extract::{Request, State},
-    http::{StatusCode, header},
+    http::StatusCode,
     response::{IntoResponse, Response, sse::Event},
 };
 use futures::stream;
@@ -20,10 +20,10 @@ use tokio::{
 };
 
 use super::{
-    call::{event, events_response},
-    door::{Door, SESSION_HEADER, Visit, kind, names, text},
+    door::{Door, SESSION_HEADER, Visit, accept, kind, text},
+    events::{event, events_response},
+    metadata,
     subscribed::Updates,
-    threshold::host,
 };
 use crate::{
     places::Place,
@@ -59,18 +59,22 @@ struct Listener {
 ///
 /// Source: MCP 2025-11-25, "Listening for Messages from the Server".
 pub(super) async fn get(State(door): State<Arc<Door>>, request: Request) -> Response {
-    let host = host(&request).unwrap_or_default().to_owned();
+    let metadata = metadata::address(&request);
     let (parts, _) = request.into_parts();
-    let visitor = match door.enter(&parts, &host).await {
+    let visitor = match door.enter(&parts, &metadata).await {
         Ok(visitor) => visitor,
         Err(refused) => return refused,
     };
     let session = text(&parts.headers, SESSION_HEADER);
-    let (Some(session), true) = (session, names(&parts.headers, header::ACCEPT, "text/event-stream")) else {
+    let (Some(session), true) = (session, accept(&parts.headers).events) else {
         return StatusCode::METHOD_NOT_ALLOWED.into_response();
     };
-    if door.sessions.of(&visitor, Some(session)).await.is_err() {
-        return StatusCode::NOT_FOUND.into_response();
+    match door.sessions.of(&visitor, Some(session)).await {
+        Ok(_) => {}
+        Err(error) if error.code() == ErrorCode::SessionInvalid => {
+            return StatusCode::NOT_FOUND.into_response();
+        }
+        Err(error) => return problem(&error),
     }
     door.recall(session).await;
     let everything = Filter {

@@ -17,7 +17,7 @@ use crate::web::problem::problem;
 /// Source: RFC 9728 §2, §3: `resource` is the address that the client used.
 pub(super) async fn serve(State(door): State<Arc<Door>>, request: Request) -> Response {
     let metadata = json!({
-        "resource": format!("https://{}/mcp", host(&request).unwrap_or_default()),
+        "resource": format!("https://{}{}", host(&request).unwrap_or_default(), path(&request)),
         "authorization_servers": [door.issuer],
         "bearer_methods_supported": ["header"],
         "resource_name": "AESP Host",
@@ -25,16 +25,26 @@ pub(super) async fn serve(State(door): State<Arc<Door>>, request: Request) -> Re
     ([(header::CACHE_CONTROL, "public, max-age=300")], Json(metadata)).into_response()
 }
 
-/// Refuses somebody who is not known, and says where to become known.
+/// Returns the endpoint's path as the client wrote it.
+fn path(request: &Request) -> &'static str {
+    if request.uri().path().ends_with("/mcp/") { "/mcp/" } else { "/mcp" }
+}
+
+/// Returns the address of the metadata for a request to the endpoint.
+pub(super) fn address(request: &Request) -> String {
+    let host = host(request).unwrap_or_default();
+    format!("https://{host}/.well-known/oauth-protected-resource{}", path(request))
+}
+
+/// Refuses somebody who is not known, and says where to become known: at this [`address`].
 ///
 /// Source: RFC 9728 §5.1, RFC 6750 §3, RFC 9470 §3.
-pub(super) fn challenge(host: &str, shown: bool, error: &Error) -> Response {
+pub(super) fn challenge(metadata: &str, shown: bool, error: &Error) -> Response {
     let mut response = problem(error);
     if response.status() != 401 {
         return response;
     }
-    let mut value =
-        format!("Bearer resource_metadata=\"https://{host}/.well-known/oauth-protected-resource/mcp\"");
+    let mut value = format!("Bearer resource_metadata=\"{metadata}\"");
     let code = match error.code() {
         ErrorCode::MfaRequired => Some("insufficient_user_authentication"),
         _ if shown => Some("invalid_token"),
@@ -56,7 +66,8 @@ mod tests {
     use super::*;
 
     fn told(shown: bool, error: &Error) -> String {
-        let response = challenge("host.example:8443", shown, error);
+        let request = Request::get("https://host.example:8443/mcp").body(axum::body::Body::empty()).unwrap();
+        let response = challenge(&address(&request), shown, error);
         let value = response.headers().get(header::WWW_AUTHENTICATE);
         value.map(|value| value.to_str().unwrap().to_owned()).unwrap_or_default()
     }

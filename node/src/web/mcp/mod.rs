@@ -1,17 +1,20 @@
 //! The MCP front door: streamable HTTP at `/mcp`, on any node.
 //!
-//! What is said is read and written by `aesp-mcp`; what is asked goes to `AgentService`. Clients of revision 2025-11-25 get a session of
+//! What is said is read and written by `aesp-mcp`; what is asked goes to `AgentService`. Clients that send `initialize` get a session of
 //! their own, which is an AESP session and is found at any node; all others work in the standing session of their account.
 
 mod answers;
+mod batch;
 mod call;
 mod complete;
 mod conversations;
 mod door;
+mod events;
 mod flow;
 mod listen;
 mod metadata;
 mod metrics;
+mod post;
 mod relay;
 mod sessions;
 mod subscribed;
@@ -26,7 +29,7 @@ use axum::{
 };
 use prometheus::Registry;
 
-use super::Front;
+use super::{Front, with_slashes};
 use crate::Config;
 pub(crate) use conversations::Conversations;
 use door::Door;
@@ -39,11 +42,11 @@ pub(super) fn router(
 ) -> Result<Router, prometheus::Error> {
     let door = Arc::new(Door::new(front, config, registry)?);
     let knock = middleware::from_fn_with_state(Arc::clone(&door), threshold::knock);
-    Ok(Router::new()
-        .route("/mcp", post(door::post).get(listen::get).delete(door::delete))
+    let routes = with_slashes([
+        ("/mcp", post(post::post).get(listen::get).delete(door::delete)),
         // Clients look beside the path first, then at the root.
-        .route("/.well-known/oauth-protected-resource/mcp", get(metadata::serve))
-        .route("/.well-known/oauth-protected-resource", get(metadata::serve))
-        .route_layer(knock)
-        .with_state(door))
+        ("/.well-known/oauth-protected-resource/mcp", get(metadata::serve)),
+        ("/.well-known/oauth-protected-resource", get(metadata::serve)),
+    ]);
+    Ok(routes.route_layer(knock).with_state(door))
 }

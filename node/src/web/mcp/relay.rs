@@ -17,7 +17,6 @@ use aesp_proto::{
 use bytes::Bytes;
 use futures::{StreamExt, stream::FuturesUnordered};
 use prost::Message;
-use serde_json::json;
 use tokio::time::timeout;
 use tracing::debug;
 
@@ -38,7 +37,7 @@ impl Door {
 
     /// Takes an answer: only a client that has the session can answer what it was asked there.
     pub(super) async fn answered(&self, visitor: &Visitor, session: &str, id: Id, result: Option<&str>) {
-        let Id::Text(id) = id else { return };
+        let Some(id) = id.text() else { return };
         let Some(node) = id.split('-').nth(1).and_then(|node| node.parse().ok()) else { return };
         if self.sessions.of(visitor, Some(session)).await.is_ok() {
             let answer = McpAnswer { id, result_json: result.unwrap_or_default().to_owned() };
@@ -48,7 +47,7 @@ impl Door {
 
     /// Cancels a call, if it runs.
     pub(super) async fn cancel(&self, visitor: &Visitor, session: &str, id: Id) {
-        let id = json!(id).to_string();
+        let id = id.as_json().to_owned();
         if id.len() > RELAYED_BYTES || self.sessions.of(visitor, Some(session)).await.is_err() {
             return;
         }

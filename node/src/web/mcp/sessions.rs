@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use aesp_mcp::Abilities;
+use aesp_mcp::{Abilities, Revision};
 use aesp_proto::{
     Error, PrincipalId,
     v1::{
@@ -31,11 +31,19 @@ pub(super) struct Sessions {
 #[derive(Clone, Copy)]
 struct Kept {
     until: Instant,
-    /// What its client can be asked.
-    abilities: Abilities,
+    terms: Terms,
 }
 
-/// Where a session says what its client can be asked.
+/// What `initialize` settled. It is in the session's metadata, so every node knows it.
+#[derive(Clone, Copy)]
+pub(super) struct Terms {
+    pub(super) revision: Option<Revision>,
+    /// What its client can be asked.
+    pub(super) abilities: Abilities,
+}
+
+/// Their names in the metadata.
+const REVISION: &str = "mcp.revision";
 const ABILITIES: &str = "mcp.capabilities";
 
 #[derive(Clone)]
@@ -56,7 +64,8 @@ fn until(session: &Session) -> Instant {
 
 fn kept(session: &Session) -> Kept {
     let abilities = session.metadata.get(ABILITIES).map(|text| Abilities::from_text(text));
-    Kept { until: until(session), abilities: abilities.unwrap_or_default() }
+    let revision = session.metadata.get(REVISION).map(|name| Revision::negotiate(name));
+    Kept { until: until(session), terms: Terms { revision, abilities: abilities.unwrap_or_default() } }
 }
 
 impl Sessions {
@@ -65,8 +74,17 @@ impl Sessions {
     }
 
     /// Creates a session for a client that keeps it.
-    pub(super) async fn create(&self, visitor: &Visitor, abilities: Abilities) -> Result<String, Error> {
-        let metadata = [(ABILITIES.to_owned(), abilities.to_text())].into();
+    pub(super) async fn create(
+        &self,
+        visitor: &Visitor,
+        revision: Revision,
+        abilities: Abilities,
+    ) -> Result<String, Error> {
+        let metadata = [
+            (REVISION.to_owned(), revision.as_str().to_owned()),
+            (ABILITIES.to_owned(), abilities.to_text()),
+        ]
+        .into();
         let request = CreateSessionRequest { metadata, ..CreateSessionRequest::default() };
         let created = agent(visitor).create_session(request).await;
         let created = created.map_err(|status| Error::from_status(&status))?.into_inner();
@@ -82,9 +100,9 @@ impl Sessions {
         Ok(named.to_owned())
     }
 
-    /// Returns what the client of a session can be asked.
-    pub(super) async fn abilities(&self, visitor: &Visitor, named: &str) -> Result<Abilities, Error> {
-        Ok(self.kept(visitor, named).await?.abilities)
+    /// Returns the terms of a session that the caller has, and keeps it alive.
+    pub(super) async fn terms(&self, visitor: &Visitor, named: &str) -> Result<Terms, Error> {
+        Ok(self.kept(visitor, named).await?.terms)
     }
 
     async fn kept(&self, visitor: &Visitor, named: &str) -> Result<Kept, Error> {
@@ -119,9 +137,12 @@ impl Sessions {
         self.renewed.remove(&(visitor.caller.principal_id(), session.to_owned()));
     }
 
-    /// Has the caller's standing session looked for anew.
-    pub(super) fn doubt(&self, visitor: &Visitor) {
-        self.standing.remove(&worker(visitor));
+    /// Has the session that a request was in looked for again.
+    pub(super) fn doubt(&self, visitor: &Visitor, named: Option<&str>) {
+        match named {
+            Some(named) => self.forget(visitor, named),
+            None => drop(self.standing.remove(&worker(visitor))),
+        }
     }
 
     /// Ends a client's session, with what runs in it.

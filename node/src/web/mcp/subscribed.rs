@@ -89,7 +89,6 @@ impl Door {
                 "changes are told in sessions: begin one with initialize",
             )));
         };
-        self.look(visit).await?;
         if uri.len() > RELAYED_BYTES {
             return Err(refuse(&Refusal::invalid_params(format!("a URI has at most {RELAYED_BYTES} bytes"))));
         }

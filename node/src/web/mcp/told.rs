@@ -1,5 +1,5 @@
 use aesp_mcp::{
-    Abilities, Question, Refusal, Revision, Sought, answer, asking, failed, read, refusal, refused, succeeded,
+    Question, Refusal, Revision, Sought, answer, asking, failed, read, refusal, refused, succeeded,
 };
 use aesp_proto::{
     Error, ErrorCode,
@@ -9,20 +9,10 @@ use axum::response::Response;
 
 use super::door::{Visit, json};
 
-/// What a client called, and what it can be asked about it.
+/// What a client called.
 pub(super) struct Target {
     pub(super) sought: Sought,
     pub(super) name: String,
-    pub(super) abilities: Abilities,
-}
-
-impl Target {
-    /// Returns what the tool asks first, of a client that is asked in its session.
-    pub(super) fn asks(&self, visit: &Visit, answer: &InvokeResponse) -> Option<Question> {
-        let may = visit.revision == Revision::Handshake && visit.streams && visit.named.is_some();
-        let result = answer.result.as_ref().filter(|result| may && is_question(result.status()))?;
-        Question::read(result, self.abilities).ok()
-    }
 }
 
 fn is_question(status: ResultStatus) -> bool {
@@ -30,6 +20,13 @@ fn is_question(status: ResultStatus) -> bool {
 }
 
 impl Visit {
+    /// Returns what the tool asks first, of a client that is asked in its session.
+    pub(super) fn question(&self, answer: &InvokeResponse) -> Option<Question> {
+        let may = self.streams && self.named.is_some();
+        let result = answer.result.as_ref().filter(|result| may && is_question(result.status()))?;
+        Question::read(result, self.abilities).ok().filter(|question| question.fits(self.revision))
+    }
+
     /// Tells what a call came to.
     pub(super) fn told(&self, target: &Target, answer: &InvokeResponse) -> Response {
         let (status, body) = self.outcome(target, answer);
@@ -40,17 +37,17 @@ impl Visit {
     pub(super) fn outcome(&self, target: &Target, answered: &InvokeResponse) -> (u16, Vec<u8>) {
         let refuse = |why: Refusal| (why.status(), refusal(Some(&self.id), &why));
         if let Some(result) = answered.result.as_ref().filter(|result| is_question(result.status())) {
-            return match (Question::read(result, target.abilities), self.revision) {
+            return match (Question::read(result, self.abilities), self.revision) {
                 (Ok(question), Revision::Stateless) => {
                     (200, asking(&self.id, &question.into_result(&answered.event_id)))
                 }
                 (Err(incapable), Revision::Stateless) => refuse(incapable),
-                (_, Revision::Handshake) => {
+                _ => {
                     let error = Error::new(
                         ErrorCode::InvalidRequest,
                         "the tool asks something that this client can't be asked",
                     )
-                    .remedy("use a client that declares what is asked, and takes text/event-stream");
+                    .remedy("use a client that declares what is asked, speaks a revision that has it, and takes text/event-stream");
                     (200, self.uncallable(target, &error))
                 }
             };
