@@ -14,7 +14,7 @@ use super::{
 use crate::Build;
 
 const USUAL_ENDPOINT: &str = "https://localhost:9443";
-const USUAL_CA: &str = "aesp-data/pki/ca.pem";
+pub(super) const USUAL_CA: &str = "aesp-data/pki/ca.pem";
 
 /// What every command takes.
 #[derive(Args, Debug, Clone)]

@@ -31,6 +31,7 @@ mod key;
 mod listeners;
 mod login;
 mod logout;
+mod mcp;
 mod node;
 mod page;
 mod pinned;
@@ -137,6 +138,9 @@ enum Command {
     /// Processes that run tools.
     #[command(subcommand)]
     Runtime(runtime::Runtime),
+    /// For MCP clients.
+    #[command(subcommand)]
+    Mcp(mcp::Mcp),
     /// The nodes of the cluster.
     #[command(subcommand)]
     Cluster(cluster::Cluster),
@@ -227,6 +231,7 @@ async fn run(cli: Cli, build: Build) -> Result<(), Failure> {
         Command::Audit(command) => command.run(&ctx).await,
         Command::Alert(command) => command.run(&ctx).await,
         Command::Runtime(command) => command.run(&ctx).await,
+        Command::Mcp(command) => Box::pin(command.run(&ctx)).await,
         Command::Cluster(command) => command.run(&ctx).await,
         Command::Backup(command) => command.run(&ctx).await,
         Command::Restore(command) => command.run(&ctx).await,

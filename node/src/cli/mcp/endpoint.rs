@@ -1,0 +1,182 @@
+//! The Host's MCP endpoint as an HTTP client reaches it.
+
+use std::{
+    path::Path,
+    sync::atomic::{AtomicBool, Ordering},
+    time::Duration,
+};
+
+use aesp_outbound::{Material, credential};
+use aesp_proto::{Error, ErrorCode, chain};
+use aesp_sdk::{Credentials, TokenSource};
+use futures::{
+    StreamExt,
+    stream::{self, BoxStream},
+};
+use reqwest::{
+    Client, Method, RequestBuilder, Response, StatusCode, Url,
+    header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE},
+    redirect::Policy,
+};
+use secrecy::{ExposeSecret, SecretString};
+use serde_json::Value;
+use sse_stream::SseStream;
+use tokio::{
+    sync::Mutex,
+    time::{Instant, sleep},
+};
+
+use crate::cli::{
+    context::{Context, USUAL_CA},
+    failure::Failure,
+    remembered::Remembered,
+};
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// How often a connection is probed, so that no request waits for ever on a node that has vanished.
+const PING: Duration = Duration::from_secs(15);
+/// How long a request waits for a node that restarts, and the pause between its attempts.
+const RESTART: Duration = Duration::from_secs(10);
+const RETRY: Duration = Duration::from_millis(200);
+
+pub(super) struct Endpoint {
+    http: Client,
+    url: Url,
+    login: Login,
+    /// Whether it has ever answered. If not, an error is one of configuration, and is reported at once.
+    reached: AtomicBool,
+}
+
+enum Login {
+    /// An API key or access token.
+    Given(SecretString),
+    /// What `aesp login` remembers. One request at a time asks for it, since that locks a file.
+    Remembered(Mutex<Remembered>),
+    /// A client certificate, or nothing.
+    Connection,
+}
+
+impl Endpoint {
+    /// Prepares the client; nothing is sent yet. Without a certificate authority of its own it trusts the system's.
+    pub(super) fn new(ctx: &Context, url: Url) -> Result<Self, Failure> {
+        let profile = &ctx.profile;
+        let unusable =
+            |why: String| Failure::usage(why, "check AESP_CA, AESP_CLIENT_CERT and AESP_CLIENT_KEY");
+        if profile.client_cert.is_some() != profile.client_key.is_some() {
+            return Err(unusable("a client certificate and its key go together".into()));
+        }
+        let files = aesp_outbound::Endpoint {
+            name: "host".into(),
+            target: url.to_string(),
+            ca: profile.ca.clone().or_else(|| Path::new(USUAL_CA).exists().then(|| USUAL_CA.into())),
+            certificate: profile.client_cert.clone(),
+            certificate_key: profile.client_key.clone(),
+            timeout: CONNECT_TIMEOUT,
+        };
+        let mut tls = Material::read(&files).and_then(|material| material.client()).map_err(unusable)?;
+        tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+        let http = Client::builder()
+            .no_proxy()
+            .redirect(Policy::none())
+            .connect_timeout(CONNECT_TIMEOUT)
+            .http2_keep_alive_interval(PING)
+            .user_agent(concat!("aesp-mcp-stdio/", env!("CARGO_PKG_VERSION")))
+            .tls_backend_preconfigured(tls)
+            .build()
+            .map_err(|error| unusable(chain(&error)))?;
+        let login = match (&profile.token, &profile.login, &ctx.profile_path) {
+            (Some(token), ..) => Login::Given(token.trim().into()),
+            (None, Some(_), Some(path)) => {
+                let renewing = ctx.client_as(Credentials::Anonymous)?;
+                Login::Remembered(Mutex::new(Remembered::new(path.clone(), renewing)))
+            }
+            _ => Login::Connection,
+        };
+        Ok(Self { http, url, login, reached: AtomicBool::new(false) })
+    }
+
+    /// Sends a request with the credentials, and with what `complete` adds.
+    ///
+    /// While a node restarts, it is sent again if it never left this machine, or if it is `repeatable`.
+    pub(super) async fn send(
+        &self,
+        method: Method,
+        repeatable: bool,
+        complete: impl Fn(RequestBuilder) -> RequestBuilder,
+    ) -> Result<Response, Error> {
+        let until = Instant::now() + RESTART;
+        loop {
+            let request = self.http.request(method.clone(), self.url.clone());
+            let request = request.header(ACCEPT, "application/json, text/event-stream");
+            let error = match complete(self.authorized(request).await?).send().await {
+                Ok(response) => {
+                    self.reached.store(true, Ordering::Relaxed);
+                    return Ok(response);
+                }
+                Err(error) => error.without_url(),
+            };
+            let safe = error.is_connect() || repeatable && !error.is_builder();
+            if safe && self.reached.load(Ordering::Relaxed) && Instant::now() < until {
+                sleep(RETRY).await;
+            } else if error.is_connect() {
+                let message = format!("the Host at {} can't be reached: {}", self.url, chain(&error));
+                let next = "check that the node runs, and --url and AESP_CA";
+                return Err(Error::new(ErrorCode::TransportError, message).remedy(next));
+            } else {
+                return Err(broken(&chain(&error)));
+            }
+        }
+    }
+
+    async fn authorized(&self, request: RequestBuilder) -> Result<RequestBuilder, Error> {
+        let token = match &self.login {
+            Login::Given(token) => token.clone(),
+            Login::Remembered(remembered) => remembered.lock().await.access_token().await?,
+            Login::Connection => return Ok(request),
+        };
+        let value = credential("Bearer", token.expose_secret()).map_err(|_| {
+            Error::new(ErrorCode::InvalidCredentials, "AESP_API_KEY has characters that no key has")
+        })?;
+        Ok(request.header(AUTHORIZATION, value))
+    }
+}
+
+/// Reports a connection that broke after a request may have arrived.
+pub(super) fn broken(cause: &str) -> Error {
+    Error::new(ErrorCode::TransportError, format!("the connection to the Host broke: {cause}"))
+        .remedy("a tool may have run all the same; check its effect before you call it again")
+}
+
+/// Returns the messages of an answer, which is JSON, a stream of events, or empty.
+pub(super) fn messages(response: Response) -> BoxStream<'static, Result<Vec<u8>, Error>> {
+    let media = response.headers().get(CONTENT_TYPE).and_then(|media| media.to_str().ok());
+    let bodies = if media.is_some_and(|media| media.to_ascii_lowercase().starts_with("text/event-stream")) {
+        let events = SseStream::new(reqwest::Body::from(response));
+        let data = events.map(|event| event.map(|event| event.data.unwrap_or_default().into_bytes()));
+        data.map(|data| data.map_err(|error| broken(&chain(&error)))).boxed()
+    } else {
+        let whole = stream::once(response.bytes());
+        whole.map(|body| body.map(Vec::from).map_err(|error| broken(&chain(&error.without_url())))).boxed()
+    };
+    bodies.filter(|body| std::future::ready(!body.as_ref().is_ok_and(Vec::is_empty))).boxed()
+}
+
+/// Returns why the Host, or something before it, refused a request with this status and body.
+pub(super) fn refusal(status: StatusCode, body: &[u8]) -> Error {
+    let body: Value = serde_json::from_slice(body).unwrap_or_default();
+    let (text, data) = match body.get("error") {
+        Some(error) => (&error["message"], &error["data"]),
+        None => (&body["detail"], &body),
+    };
+    let code = data["code"].as_str().and_then(ErrorCode::from_str_name).unwrap_or(ErrorCode::TransportError);
+    let cause = text.as_str().map(|text| format!(": {text}")).unwrap_or_default();
+    let error = Error::new(code, format!("the Host answered {status}{cause}"));
+    match (status, data["next"].as_str()) {
+        (StatusCode::UNAUTHORIZED, _) if code != ErrorCode::MfaRequired => {
+            error.remedy("set AESP_API_KEY to a valid key, or log in: aesp login")
+        }
+        (_, Some(next)) => error.remedy(next),
+        (StatusCode::NOT_FOUND, None) => error.remedy("check --url: the Host's MCP endpoint is /mcp"),
+        _ => error,
+    }
+}
