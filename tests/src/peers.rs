@@ -42,6 +42,29 @@ pub fn mcp_js(binary: &str, ca: Option<&Path>) -> anyhow::Result<Command> {
     Ok(command)
 }
 
+/// Returns a command of `tests/peers/mcp_client.py` on the `oldest` or `newest` Python SDK of MCP.
+///
+/// # Errors
+/// When it is not installed.
+pub fn mcp_python_client(age: &str) -> anyhow::Result<Command> {
+    let variable = format!("AESP_MCP_CLIENT_{}_BIN", age.to_uppercase());
+    let mut command = Command::new(find(&variable, &format!("mcp-client-{age}"), "python")?);
+    command.arg(concat!(env!("AESP_REPOSITORY"), "/tests/peers/mcp_client.py"));
+    Ok(command)
+}
+
+/// Returns a command of `tests/peers/mcp-client.mjs` on a package of MCP's TypeScript SDK.
+///
+/// # Errors
+/// When it is not installed.
+pub fn mcp_js_client(package: &str) -> anyhow::Result<Command> {
+    let node = find("AESP_MCP_CLIENT_JS_BIN", "mcp-client-js", "node")?;
+    let mut command = Command::new(&node);
+    command.arg(concat!(env!("AESP_REPOSITORY"), "/tests/peers/mcp-client.mjs")).arg(package);
+    command.env("MODULES", node.parent().context("a program is in a folder")?);
+    Ok(command)
+}
+
 /// Returns how a bridge starts `mcp-server-everything`.
 ///
 /// # Errors
