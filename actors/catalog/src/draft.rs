@@ -97,9 +97,7 @@ fn invalid<T>(what: impl Into<String>) -> Result<T, Error> {
 
 /// Checks the name of a tool.
 pub(crate) fn check_name(name: &str) -> Result<(), Error> {
-    let first = name.bytes().next().is_some_and(|b| b.is_ascii_alphabetic() || b == b'_');
-    let rest = name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_' || b == b'-');
-    if first && rest && name.len() <= 64 {
+    if aesp_policy::is_tool_name(name) {
         return Ok(());
     }
     invalid("a name is a letter or underscore, then at most 63 letters, digits, underscores or hyphens")

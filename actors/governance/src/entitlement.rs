@@ -1,6 +1,9 @@
 //! What somebody can have, ask for, and answer for. Pure.
 
-use std::{collections::BTreeMap, fmt};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
 
 use aesp_catalog::Contract;
 use aesp_policy::{Grant, Role};
@@ -101,6 +104,9 @@ fn invokes(role: &Role, tool: &str, contract: Option<&Contract>) -> bool {
 fn covers(resource: &str, tool: &str, contract: Option<&Contract>) -> bool {
     match (resource.split_once(':'), contract) {
         (None, _) => resource == "*",
+        (Some(("tool", name)), _) if !name.contains('@') && name.ends_with('*') => {
+            tool.starts_with(name.trim_end_matches('*'))
+        }
         // Who has any version of it has it.
         (Some(("tool", name)), _) => name.split('@').next() == Some(tool),
         (Some(("tag", tag)), Some(contract)) => contract.tags().iter().any(|one| one == tag),
@@ -128,6 +134,7 @@ pub(crate) fn role_of_tool(tool: &str) -> Role {
         description: format!("Calls {tool} and nothing else; for those who asked for it."),
         inherits: vec![],
         grants: vec![Grant { actions: vec![INVOKE.into()], resources: vec![format!("tool:{tool}")] }],
+        prefixes: BTreeSet::new(),
         built_in: false,
     }
 }
@@ -164,8 +171,21 @@ mod tests {
             description: String::new(),
             inherits: texts(inherits),
             grants,
+            prefixes: BTreeSet::new(),
             built_in: false,
         }
+    }
+
+    #[test]
+    fn a_prefix_gives_its_tools_unless_it_is_inert() {
+        let roles = [
+            role("live", &[], &["tool:pa*"]).with_prefixes(),
+            role("every", &[], &["tool:*"]).with_prefixes(),
+            role("other", &[], &["tool:pay_*"]).with_prefixes(),
+            role("inert", &[], &["tool:pa*"]),
+        ];
+        let givers = Entitlement::Tool("pay".into()).givers(&roles, None);
+        assert_eq!(givers, [("every".to_owned(), true), ("live".to_owned(), true)].into());
     }
 
     #[test]

@@ -87,6 +87,7 @@ fn role(number: usize) -> Role {
         description: String::new(),
         inherits: vec![],
         grants: vec![Grant { actions: vec!["tool.invoke".into()], resources: tools }],
+        prefixes: Default::default(),
         built_in: false,
     }
 }

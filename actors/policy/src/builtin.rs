@@ -148,7 +148,14 @@ fn administration(platform: bool) -> Vec<String> {
 }
 
 fn role(name: &str, description: &str, grants: Vec<Grant>) -> Role {
-    Role { name: name.into(), description: description.into(), inherits: vec![], grants, built_in: true }
+    Role {
+        name: name.into(),
+        description: description.into(),
+        inherits: vec![],
+        grants,
+        prefixes: Default::default(),
+        built_in: true,
+    }
 }
 
 fn grant<S: Into<String>>(actions: impl IntoIterator<Item = S>, resources: &[&str]) -> Grant {

@@ -192,6 +192,7 @@ fn alone(policy: StoredPolicy, cases: &[Case], questions: &[Question]) -> Result
         description: String::new(),
         inherits: Vec::new(),
         grants: Vec::new(),
+        prefixes: BTreeSet::new(),
         built_in: false,
     };
     let roles: Vec<_> = names.iter().map(bare).collect();

@@ -25,6 +25,7 @@ mod lint;
 mod managed;
 mod needs;
 mod obstacles;
+mod pattern;
 mod question;
 mod request;
 mod role;
@@ -62,6 +63,7 @@ pub use lifecycle::{
 pub use lint::{Finding, Flaw, Known};
 pub use managed::{Change, Policy, PolicyVersion, Stage, Step};
 pub use obstacles::obstacles;
+pub use pattern::is_tool_name;
 pub use question::{OwnedAuthentication, OwnedResource, Question, Tool};
 pub use request::{Authentication, Context, Data, PolicyArguments, PolicyValue, Request, Resource};
 pub use role::{Grant, Role};

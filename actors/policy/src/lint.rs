@@ -4,6 +4,7 @@
 use std::{
     collections::{BTreeSet, HashMap, HashSet},
     fmt,
+    ops::Bound::{Included, Unbounded},
     sync::Arc,
 };
 
@@ -11,9 +12,10 @@ use aesp_proto::{PrincipalId, Timestamp};
 use cedar_policy::{Effect, EntityUid, PrincipalConstraint, ResourceConstraint};
 
 use crate::{
-    Snapshot,
+    Role, Snapshot,
     authorize::GUARD_RAIL,
     index::{Entry, Scope, scopes},
+    pattern,
     schema::{ActionIndex, vocabulary},
 };
 
@@ -46,6 +48,8 @@ pub enum Flaw {
     NobodyHasIt,
     /// A rule is about something or somebody that is not there, so that it never applies.
     NeverApplies(String),
+    /// This resource of a grant matches nothing, whatever tools there are.
+    Inert(String),
     /// A rule permits nothing, because this policy forbids all of it, always.
     Overruled(Arc<str>),
     /// A rule permits calls of every tool, also of those to come.
@@ -61,6 +65,7 @@ impl Flaw {
         match self {
             Self::NobodyHasIt => "role-without-holders",
             Self::NeverApplies(_) => "never-applies",
+            Self::Inert(_) => "inert-grant",
             Self::Overruled(_) => "always-overruled",
             Self::EveryTool => "gives-every-tool",
             Self::Everybody => "gives-everybody",
@@ -73,6 +78,10 @@ impl fmt::Display for Flaw {
         match self {
             Self::NobodyHasIt => f.write_str("nobody has it, and no group"),
             Self::NeverApplies(what) => write!(f, "a rule of it never applies: {what}"),
+            Self::Inert(resource) => write!(
+                f,
+                "{resource} grants nothing, as when it was stored; to grant by prefix, remove it from the role and add it again"
+            ),
             Self::Overruled(by) => {
                 write!(f, "a rule of it permits nothing: {by} forbids all that it permits")
             }
@@ -89,10 +98,11 @@ impl Snapshot {
     pub fn findings(&self, known: &Known<'_>, now: Timestamp) -> Vec<Finding> {
         let held = self.held_roles(known.is_active, now);
         let (built_in, own): (Vec<_>, Vec<_>) = self.roles().into_iter().partition(|role| role.built_in);
-        let nobody_has = own.into_iter().filter(|role| !held.contains(role.name.as_str()));
+        let nobody_has = own.iter().filter(|role| !held.contains(role.name.as_str()));
         let mut found: Vec<_> = nobody_has
             .map(|role| Finding { source: format!("role:{}", role.name).into(), flaw: Flaw::NobodyHasIt })
             .collect();
+        found.extend(own.iter().flat_map(|role| idle_patterns(role, known)));
         let tried: HashSet<String> = self.index.tried().map(|id| id.to_string()).collect();
         let in_force = |entry: &&Entry| !entry.source.contains('@') && !tried.contains(&*entry.source);
         let entries: Vec<&Entry> = self.index.entries().filter(in_force).collect();
@@ -111,6 +121,22 @@ impl Snapshot {
         found.dedup();
         found
     }
+}
+
+/// Finds the resources of a role that can't match, and the prefixes that no tool in service has.
+fn idle_patterns(role: &Role, known: &Known<'_>) -> Vec<Finding> {
+    let begins = |prefix: &str| {
+        known
+            .tools
+            .range::<str, _>((Included(prefix), Unbounded))
+            .next()
+            .is_some_and(|tool| tool.starts_with(prefix))
+    };
+    let unused = role.prefixes.iter().filter_map(|one| pattern::prefix(one)).filter(|prefix| !begins(prefix));
+    let unused =
+        unused.map(|prefix| Flaw::NeverApplies(format!("no tool in service begins with {prefix:?}")));
+    let inert = role.inert().into_iter().map(|resource| Flaw::Inert(resource.to_owned()));
+    inert.chain(unused).map(|flaw| Finding { source: format!("role:{}", role.name).into(), flaw }).collect()
 }
 
 /// Returns the scopes in which everything is forbidden, whatever the circumstances, each with the policy that does it.

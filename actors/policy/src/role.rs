@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Error,
     index::Entry,
+    pattern,
     schema::{ActionIndex, Target, Vocabulary, uid, vocabulary},
 };
 
@@ -28,6 +29,9 @@ pub struct Role {
     pub inherits: Vec<String>,
     /// What it grants itself.
     pub grants: Vec<Grant>,
+    /// The resources `tool:PREFIX*` of its grants that match by prefix. Any other was stored when it matched nothing, and still does.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub prefixes: BTreeSet<String>,
     /// Made by the Host; never stored.
     #[serde(skip)]
     pub built_in: bool,
@@ -38,7 +42,8 @@ pub struct Role {
 pub struct Grant {
     /// Action ids, groups (`session.*`, `*.read`) or `*`.
     pub actions: Vec<String>,
-    /// `tool:NAME`, `tool:NAME@VERSION` (`1.2.0`, `1.2.*`, `1.*`), `tag:TAG`, `classification:NAME`, `data:CLASSIFICATION`, `session:own` or `*`.
+    /// `tool:NAME`, `tool:PREFIX*`, `tool:NAME@VERSION` (`1.2.0`, `1.2.*`, `1.*`), `tag:TAG`, `classification:NAME`,
+    /// `data:CLASSIFICATION`, `session:own` or `*`.
     pub resources: Vec<String>,
 }
 
@@ -47,6 +52,8 @@ pub struct Grant {
 pub(crate) enum Extent {
     All,
     Tool(String),
+    /// The tools whose names begin so. Only [`Role::extent`] makes one.
+    Prefix(String),
     /// Those versions of a tool that are like a pattern.
     Versions(String, String),
     Data(String),
@@ -73,7 +80,7 @@ impl FromStr for Extent {
             Some(("classification", name)) => Ok(Self::Classification(name.to_owned())),
             Some(("session", "own")) => Ok(Self::OwnSessions),
             _ => refused(
-                "expected tool:NAME[@VERSION], tag:TAG, classification:NAME, data:CLASS, session:own or *",
+                "expected tool:NAME[@VERSION], tool:PREFIX*, tag:TAG, classification:NAME, data:CLASS, session:own or *",
             ),
         }
     }
@@ -84,7 +91,7 @@ impl Extent {
         match self {
             Self::All => true,
             Self::Data(_) => target == Target::Data,
-            Self::Tool(_) | Self::Versions(..) | Self::Tag(_) | Self::Classification(_) => {
+            Self::Tool(_) | Self::Prefix(_) | Self::Versions(..) | Self::Tag(_) | Self::Classification(_) => {
                 target == Target::Tool
             }
             Self::OwnSessions => target == Target::Session,
@@ -95,7 +102,7 @@ impl Extent {
     pub(crate) fn entity(&self) -> Option<EntityUid> {
         let names = vocabulary();
         match self {
-            Self::All | Self::OwnSessions => None,
+            Self::All | Self::Prefix(_) | Self::OwnSessions => None,
             Self::Tool(name) | Self::Versions(name, _) => Some(uid(&names.tool, name)),
             Self::Tag(name) => Some(uid(&names.tag, name)),
             Self::Classification(name) => Some(uid(&names.classification, name)),
@@ -107,6 +114,7 @@ impl Extent {
     pub(crate) fn condition(&self) -> Option<String> {
         match self {
             Self::OwnSessions => Some("resource.owner == principal".into()),
+            Self::Prefix(prefix) if !prefix.is_empty() => Some(format!("resource.name like \"{prefix}*\"")),
             Self::Versions(_, like) => Some(format!("resource.version like \"{}\"", like.escape_default())),
             _ => None,
         }
@@ -208,6 +216,52 @@ impl Role {
         Ok(())
     }
 
+    /// Checks that every resource can match something, except those that the role had `before`.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] with the first that can't.
+    pub(crate) fn check_patterns(&self, before: Option<&Self>) -> Result<(), Error> {
+        let kept: BTreeSet<&String> = before.into_iter().flat_map(Self::resources).collect();
+        for resource in self.resources().filter(|resource| !kept.contains(resource)) {
+            if let Some(why) = pattern::fault(&self.extent(resource)?) {
+                return Err(Error::Invalid(format!("grant resource {resource:?} can never match: {why}")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the role with each of its resources `tool:PREFIX*` matching by prefix.
+    #[must_use]
+    pub fn with_prefixes(mut self) -> Self {
+        self.prefixes = self.resources().filter(|one| pattern::prefix(one).is_some()).cloned().collect();
+        self
+    }
+
+    /// Returns the resources that match nothing, whatever tools there are. They were stored before that was refused.
+    #[must_use]
+    pub fn inert(&self) -> BTreeSet<&str> {
+        self.resources().filter(|resource| self.is_inert(resource)).map(String::as_str).collect()
+    }
+
+    fn is_inert(&self, resource: &str) -> bool {
+        match self.extent(resource) {
+            // A tag or a label of data may have a literal `*`.
+            Ok(Extent::Tag(_) | Extent::Data(_)) | Err(_) => false,
+            Ok(extent) => pattern::fault(&extent).is_some(),
+        }
+    }
+
+    fn resources(&self) -> impl Iterator<Item = &String> {
+        self.grants.iter().flat_map(|grant| &grant.resources)
+    }
+
+    /// Reads a resource of one of its grants.
+    fn extent(&self, resource: &str) -> Result<Extent, Error> {
+        let extent = resource.parse()?;
+        let prefix = pattern::prefix(resource).filter(|_| self.prefixes.contains(resource));
+        Ok(prefix.map_or(extent, |prefix| Extent::Prefix(prefix.to_owned())))
+    }
+
     /// Returns how many Cedar policies the grants amount to.
     pub(crate) fn rules(&self) -> usize {
         self.grants.iter().map(|grant| grant.resources.len()).sum()
@@ -221,7 +275,7 @@ impl Role {
         let mut entries = Vec::new();
         for grant in &self.grants {
             for resource in &grant.resources {
-                let extent: Extent = resource.parse()?;
+                let extent = self.extent(resource)?;
                 let id = PolicyId::new(format!("{source}#{}", entries.len()));
                 entries.push(Entry::new(extent.permit(id, &role, &grant.actions)?, source.clone()));
             }
@@ -229,15 +283,15 @@ impl Role {
         Ok(entries)
     }
 
-    /// Returns what the role grants itself, action by action.
+    /// Returns what the role grants itself, action by action. Resources that match nothing are left out.
     #[must_use]
     pub fn permissions(&self) -> Vec<v1::EffectivePermission> {
         let names = vocabulary();
         let mut found = Vec::new();
         for grant in &self.grants {
-            for resource in &grant.resources {
-                let actions = resource
-                    .parse()
+            for resource in grant.resources.iter().filter(|resource| !self.is_inert(resource)) {
+                let actions = self
+                    .extent(resource)
                     .and_then(|extent| covered(&grant.actions, &extent, names))
                     .unwrap_or_default();
                 found.extend(actions.into_iter().map(|index| v1::EffectivePermission {
@@ -281,8 +335,10 @@ impl From<v1::Role> for Role {
             description: role.description,
             inherits: role.inherits,
             grants: grants.collect(),
+            prefixes: BTreeSet::new(),
             built_in: false,
         }
+        .with_prefixes()
     }
 }
 
@@ -300,7 +356,7 @@ impl Role {
                 .map(|g| v1::Grant { actions: g.actions.clone(), resources: g.resources.clone() })
                 .collect(),
             built_in: self.built_in,
-            inert_resources: Vec::new(),
+            inert_resources: self.inert().into_iter().map(str::to_owned).collect(),
         }
     }
 }

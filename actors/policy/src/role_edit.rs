@@ -17,6 +17,16 @@ pub struct RoleEdit {
 }
 
 impl RoleEdit {
+    /// Returns the edit with the inert resources of the `stored` role still inert: a client sends them back as it read them.
+    #[must_use]
+    pub fn keeping_inert(mut self, stored: &Role) -> Self {
+        for resource in stored.inert() {
+            self.before.prefixes.remove(resource);
+            self.after.prefixes.remove(resource);
+        }
+        self
+    }
+
     /// Stores the role, and bumps the revision. The caller has asked [`Snapshot::check_edit`](crate::Snapshot::check_edit).
     ///
     /// # Errors
@@ -45,6 +55,7 @@ impl RoleEdit {
     /// Checks it against the stored roles, and returns those that the role inherits anew.
     async fn check(&self, tx: &Transaction, tenant: TenantId) -> Result<BTreeSet<String>, Error> {
         self.after.check()?;
+        self.after.check_patterns(Some(&self.before))?;
         let name = &self.after.name;
         if builtin::find(tenant, name).is_some() {
             return Err(Error::BuiltIn(name.clone()));

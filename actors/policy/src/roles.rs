@@ -14,6 +14,7 @@ use crate::{Error, GroupAssignment, Role, builtin, rows::Assignment, separation,
 /// unknown parent, [`Error::Cycle`], [`Error::TooMany`].
 pub async fn create_role(tx: &Transaction, tenant: TenantId, role: &Role) -> Result<(), Error> {
     role.check()?;
+    role.check_patterns(None)?;
     if builtin::find(tenant, &role.name).is_some() {
         return Err(Error::BuiltIn(role.name.clone()));
     }

@@ -225,6 +225,12 @@ impl Snapshot {
         found
     }
 
+    /// Returns the role of this name.
+    #[must_use]
+    pub fn role(&self, name: &str) -> Option<&Role> {
+        self.roles.get(name).map(|role| &role.role)
+    }
+
     /// Returns the roles of the tenant, built-in ones included, by name.
     #[must_use]
     pub fn roles(&self) -> Vec<&Role> {

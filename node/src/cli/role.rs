@@ -15,7 +15,7 @@ pub(crate) enum Role {
         /// A role whose grants this one has too; may be repeated.
         #[arg(long)]
         inherits: Vec<String>,
-        /// ACTIONS=RESOURCES, for example `tool.invoke=tool:git_log,tag:vcs` or `session.*=*`; may be repeated.
+        /// ACTIONS=RESOURCES, for example `tool.invoke=tool:git_*,tag:server:files` or `session.*=*`; may be repeated.
         #[arg(long, value_parser = grant)]
         grant: Vec<v1::Grant>,
     },
@@ -140,6 +140,16 @@ async fn find(ctx: &Context, name: &str) -> Result<v1::Role, Failure> {
     }
 }
 
+fn warn_of_inert(ctx: &Context, role: &v1::Role) -> Result<(), Failure> {
+    role.inert_resources.iter().try_for_each(|resource| {
+        ctx.console.note(&format!(
+            "warning: {resource:?} of the role {} grants nothing, as when it was stored; \
+             to grant by prefix, remove it from the role and add it again",
+            role.name
+        ))
+    })
+}
+
 fn grant(text: &str) -> Result<v1::Grant, String> {
     let list =
         |part: &str| part.split(',').map(str::trim).filter(|s| !s.is_empty()).map(str::to_owned).collect();
@@ -168,11 +178,15 @@ impl Role {
                 let role = Some(edit.applied_to(expected.clone()));
                 let request =
                     v1::UpdateRoleRequest { tenant_id, role, expected: Some(expected), even_if_locked_out };
-                ctx.show("Role", authorization.update_role(request).await?)
+                let updated = authorization.update_role(request).await?;
+                warn_of_inert(ctx, updated.get_ref())?;
+                ctx.show("Role", updated)
             }
             Self::List(page) => {
                 let request = v1::ListRolesRequest { tenant_id, page: page.into() };
-                ctx.show_list("ListRolesResponse", authorization.list_roles(request).await?, "roles", COLUMNS)
+                let listed = authorization.list_roles(request).await?;
+                listed.get_ref().roles.iter().try_for_each(|role| warn_of_inert(ctx, role))?;
+                ctx.show_list("ListRolesResponse", listed, "roles", COLUMNS)
             }
             Self::Delete { name } => {
                 let request = v1::DeleteRoleRequest { tenant_id, name };

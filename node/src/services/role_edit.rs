@@ -26,11 +26,16 @@ pub(super) async fn update(
     context.access.permit_tenant(granted.caller(), "role.create", tenant).await?;
     context.access.permit_tenant(granted.caller(), "role.assign", tenant).await?;
     let warned = asked.even_if_locked_out;
-    let edit = Arc::new(context.checked(granted, "role", read(asked)).await?);
+    let edit = context.checked(granted, "role", read(asked)).await?;
+    let view = context.views.get(tenant).await?;
+    // If the view is behind, the transaction finds that the stored role is not `before`.
+    let edit = Arc::new(match view.policy.role(&edit.after.name) {
+        Some(stored) => edit.keeping_inert(stored),
+        None => edit,
+    });
     let (wire, resource) = (edit.after.to_wire(tenant), format!("role:{}", edit.after.name));
     let granted = &granted.clone().noting(difference(&edit));
     // Who gets a second role at this very moment has neither: the snapshot sees to that.
-    let view = context.views.get(tenant).await?;
     let (role, now) = (edit.after.clone(), context.clock.now());
     let then = aside::compute(move || {
         view.policy.check_edit(&role, now)?;

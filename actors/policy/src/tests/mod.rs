@@ -10,6 +10,7 @@ mod hostile;
 mod lifecycle;
 mod lint;
 mod needed;
+mod prefixes;
 mod properties;
 mod store;
 mod terms;
@@ -41,6 +42,7 @@ fn role(name: &str, inherits: &[&str], grants: &[(&[&str], &[&str])]) -> Role {
         description: String::new(),
         inherits: texts(inherits),
         grants: grants.collect(),
+        prefixes: Default::default(),
         built_in: false,
     }
 }

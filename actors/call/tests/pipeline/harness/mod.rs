@@ -349,6 +349,7 @@ async fn populate(tx: &Transaction, entropy: &Entropy, now: Timestamp) -> Result
         description: String::new(),
         inherits: vec!["agent".into()],
         grants: vec![Grant { actions: vec!["tool.invoke".into()], resources: vec!["*".into()] }],
+        prefixes: Default::default(),
         built_in: false,
     };
     aesp_policy::create_role(tx, TENANT, &role).await?;
