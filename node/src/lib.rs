@@ -3,6 +3,7 @@
 mod accounts;
 mod addressees;
 mod backup;
+mod blind_policies;
 mod build;
 pub mod cli;
 mod cluster;

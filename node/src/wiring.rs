@@ -302,6 +302,7 @@ pub(crate) async fn assemble(
     exceptions::start(&context, closing.clone());
     reviews::start(&context, &config.approvals, &closing);
     accounts::start(&context, closing.clone());
+    crate::blind_policies::start(&context, closing.clone());
     notices::start(&context, &config.approvals, closing.clone());
     followers::start(&context, &registry, closing.clone()).await?;
     context.witnessing.start(closing.clone());

@@ -159,7 +159,7 @@ impl Admitted {
                 Ok(Validated {
                     admitted: self,
                     contract,
-                    arguments,
+                    arguments: Arc::new(arguments),
                     digest,
                     deadline,
                     approved: None,

@@ -13,7 +13,7 @@ use aesp_proto::Error;
 use crate::{Caller, admitted::Admitted};
 
 /// The field of a call's record that has the arguments which policies may read, JSON of [`PolicyArguments`]: what is needed to decide
-/// again. Of tools whose contracts let policies read some.
+/// again. Redacted ones are left out.
 pub const POLICY_ARGUMENTS: &str = "policy_arguments";
 /// The field that says how deep a call was nested; absent of an agent's own.
 pub const DEPTH: &str = "depth";
@@ -37,7 +37,7 @@ pub(crate) fn on_circumstances(event: &mut Event, admitted: &Admitted) {
 
 /// Says what policies could read of the arguments.
 pub(crate) fn on_arguments(event: &mut Event, contract: &Contract, visible: &PolicyArguments) {
-    if !contract.policy_visible().is_empty()
+    if contract.records_arguments()
         && let Ok(visible) = serde_json::to_string(visible)
     {
         event.details.fields.push((POLICY_ARGUMENTS.into(), visible));

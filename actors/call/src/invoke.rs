@@ -191,8 +191,8 @@ impl Calls {
         if let Some(tool) = &tool {
             captured::classify(&mut event, tool.contract());
         }
-        // Most tools show policies nothing: their arguments are not read again.
-        if let Some(tool) = tool.filter(|tool| !tool.contract().policy_visible().is_empty())
+        // Most tools have none recorded: their arguments are not read again.
+        if let Some(tool) = tool.filter(|tool| tool.contract().records_arguments())
             && let Ok(arguments) = tool.check_arguments(&request.arguments)
             && let Ok(visible) = tool.policy_arguments(&arguments)
         {

@@ -22,7 +22,7 @@ use crate::{
 pub(crate) struct Validated {
     pub(crate) admitted: Admitted,
     pub(crate) contract: Arc<Compiled>,
-    pub(crate) arguments: Value,
+    pub(crate) arguments: Arc<Value>,
     /// Tells a repeat from another call.
     pub(crate) digest: [u8; 32],
     pub(crate) deadline: Instant,
@@ -49,8 +49,10 @@ pub(crate) struct Standing {
     pub(crate) session: SessionId,
     pub(crate) depth: u32,
     pub(crate) contract: Arc<Compiled>,
-    /// The arguments that policies may read.
+    /// The visible arguments that are recorded.
     pub(crate) visible: PolicyArguments,
+    /// All of them: a policy that comes while the call runs may read others.
+    arguments: Arc<Value>,
     /// What somebody has approved of it.
     approved: Vec<Demand>,
     /// What the session did before.
@@ -108,6 +110,7 @@ impl Validated {
             depth: admitted.depth,
             contract: Arc::clone(&self.contract),
             visible: self.contract.policy_arguments(&self.arguments)?,
+            arguments: Arc::clone(&self.arguments),
             approved: self.approved.as_ref().map(|approved| approved.demands.clone()).unwrap_or_default(),
             before: self.before.as_ref().map(|before| Arc::clone(&before.history)),
             inquiries: Inquiries::default(),
@@ -183,6 +186,7 @@ impl Calls {
             depth: 0,
             contract: Arc::clone(contract),
             visible: contract.policy_arguments(&arguments)?,
+            arguments: Arc::new(arguments),
             approved: Vec::new(),
             before,
             inquiries: Inquiries::default(),
@@ -263,6 +267,7 @@ impl Standing {
         let ask = |caller: &Caller| {
             let context = Context {
                 arguments: Some(&self.visible),
+                call: Some(self.contract.call_arguments(&self.arguments)),
                 history: before,
                 depth: self.depth,
                 approved: &self.approved,

@@ -1,13 +1,13 @@
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
-use aesp_policy::{PolicyArguments, PolicyValue, Resource};
+use aesp_policy::{CallArguments, PolicyArguments, Resource};
 use aesp_proto::TenantId;
 use quick_cache::sync::Cache;
 use serde_json::{Map, Value};
 
 use crate::{
-    Asking, CedarType, Contract, Digest, Error, Kind, Violation, document, rows::StoredContract,
-    schema::Schema, uris::Uris,
+    Asking, Contract, Digest, Error, Kind, Violation, document, rows::StoredContract, schema::Schema,
+    uris::Uris,
 };
 
 /// The longest arguments and parts of a stream.
@@ -192,19 +192,18 @@ impl Compiled {
         check("chunk", chunk, read("chunk", json, MAX_ARGUMENTS_BYTES)?)
     }
 
-    /// Returns the arguments that policies may read, of those that are there.
+    /// Returns the visible arguments that are not redacted, of those that are there.
     ///
     /// # Errors
     /// [`Error::NotVisible`] if one can't be given with its declared type: policies that would not see it are not asked.
     pub fn policy_arguments(&self, arguments: &Value) -> Result<PolicyArguments, Error> {
-        let mut out = PolicyArguments::new();
-        for visible in self.contract.policy_visible() {
-            let Some(value) = arguments.pointer(&visible.path) else { continue };
-            let typed =
-                typed(value, visible.cedar_type).ok_or_else(|| Error::NotVisible(visible.path.clone()))?;
-            out.insert(visible.path.clone(), typed);
-        }
-        Ok(out)
+        self.call_arguments(arguments).recorded().map_err(|pointer| Error::NotVisible(pointer.to_owned()))
+    }
+
+    /// Returns the arguments of a call for the authoriser, which extracts the redacted ones that policies read.
+    #[must_use]
+    pub fn call_arguments<'a>(&'a self, json: &'a Value) -> CallArguments<'a> {
+        CallArguments { json, visible: self.contract.policy_visible() }
     }
 }
 
@@ -214,41 +213,4 @@ fn read(what: &'static str, json: &[u8], limit: usize) -> Result<Value, Error> {
 
 fn check(what: &'static str, schema: &Schema, value: Value) -> Result<Value, Error> {
     schema.check(&value).map(|()| value).map_err(|violations| Error::Violations { what, violations })
-}
-
-fn typed(value: &Value, cedar_type: CedarType) -> Option<PolicyValue> {
-    match cedar_type {
-        CedarType::String => value.as_str().map(|text| PolicyValue::String(text.to_owned())),
-        CedarType::Long => long(value).map(PolicyValue::Long),
-        CedarType::Boolean => value.as_bool().map(PolicyValue::Bool),
-        CedarType::Decimal => decimal(value).map(PolicyValue::Decimal),
-        CedarType::StringSet => {
-            let texts = value.as_array()?.iter().map(|item| item.as_str().map(str::to_owned));
-            texts.collect::<Option<BTreeSet<_>>>().map(PolicyValue::Set)
-        }
-    }
-}
-
-/// Returns the integer; JSON Schema counts 1.0 as one.
-fn long(value: &Value) -> Option<i64> {
-    value.as_i64().or_else(|| {
-        let float = value.as_f64()?;
-        // Beyond 2^53 a float does not say which integer it was.
-        #[expect(clippy::cast_possible_truncation, reason = "integral and in range")]
-        (float.fract() == 0.0 && float.abs() <= 9_007_199_254_740_992.0).then_some(float as i64)
-    })
-}
-
-/// Returns the ten-thousandths; nothing if the number has more decimal places or is out of range.
-fn decimal(value: &Value) -> Option<i64> {
-    if let Some(whole) = value.as_i64() {
-        return whole.checked_mul(10_000);
-    }
-    // The shortest decimal text of a float is the number that was meant.
-    let text = value.as_f64()?.to_string();
-    let (whole, fraction) = text.split_once('.').unwrap_or((&text, ""));
-    if fraction.len() > 4 {
-        return None;
-    }
-    format!("{whole}{fraction:0<4}").parse().ok()
 }

@@ -1,5 +1,6 @@
 use std::{collections::BTreeSet, fmt, time::Duration};
 
+use aesp_policy::Visible;
 use aesp_proto::{TenantId, v1};
 use data_encoding::HEXLOWER;
 use semver::Version;
@@ -54,31 +55,6 @@ pub enum Classification {
     Confidential,
     /// Those named.
     Restricted,
-}
-
-/// The Cedar type of an argument that policies may read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum CedarType {
-    /// Text.
-    String,
-    /// A 64-bit integer.
-    Long,
-    /// True or false.
-    Boolean,
-    /// A number with at most four decimal places.
-    Decimal,
-    /// A set of texts.
-    #[serde(rename = "Set<String>")]
-    StringSet,
-}
-
-/// An argument that policies may read.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Visible {
-    /// JSON pointer into the arguments.
-    pub path: String,
-    /// Its type for policies.
-    pub cedar_type: CedarType,
 }
 
 /// The SHA-256 over a contract's canonical JSON (RFC 8785): what was reviewed is what is called.
@@ -337,20 +313,6 @@ impl Classification {
             Self::Internal => "INTERNAL",
             Self::Confidential => "CONFIDENTIAL",
             Self::Restricted => "RESTRICTED",
-        }
-    }
-}
-
-impl CedarType {
-    /// Returns the name in contracts.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::String => "String",
-            Self::Long => "Long",
-            Self::Boolean => "Boolean",
-            Self::Decimal => "Decimal",
-            Self::StringSet => "Set<String>",
         }
     }
 }

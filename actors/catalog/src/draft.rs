@@ -7,10 +7,11 @@ use semver::Version;
 use serde_json::Value;
 
 use crate::{
-    CedarType, Classification, Contract, Effects, Error, Risk, Traits, Visible,
+    Classification, Contract, Effects, Error, Risk, Traits,
     contract::Content,
     document,
     schema::{MAX_SCHEMA_BYTES, Schema},
+    visible,
 };
 
 /// The longest time that a call may take.
@@ -71,7 +72,8 @@ impl Contract {
             required_roles: listed("required_roles", &draft.required_roles)?,
             tags: listed("tags", &draft.tags)?,
             offered_to,
-            policy_visible: visible(draft, &parameters)?,
+            policy_visible: visible::read(&draft.policy_visible, &parameters)
+                .map_err(Error::InvalidContract)?,
             traits: Traits::parse(draft.traits.as_ref(), &parameters, effects)?,
             cost_micros: draft.cost_micros,
             parameters,
@@ -79,7 +81,7 @@ impl Contract {
     }
 
     /// Checks a tool that a Runtime registers itself, in DEVELOPMENT mode. The contract says so wherever it appears, and is never
-    /// stored in a catalogue.
+    /// stored in a catalogue. Unless it lists visible arguments, it shows the default ones.
     ///
     /// # Errors
     /// As [`from_draft`](Self::from_draft); it can't be offered to anybody either.
@@ -87,7 +89,11 @@ impl Contract {
         if !draft.offered_to.is_empty() {
             return invalid("a development contract is for the Runtime's own tenant and can't be offered");
         }
-        Self::from_draft(draft, BTreeSet::new()).map(Self::for_development)
+        let mut draft = draft.clone();
+        if draft.policy_visible.is_empty() {
+            draft.policy_visible.push(visible::default_visible());
+        }
+        Self::from_draft(&draft, BTreeSet::new()).map(Self::for_development)
     }
 }
 
@@ -159,65 +165,4 @@ fn listed(what: &str, texts: &[String]) -> Result<Vec<String>, Error> {
         return invalid(format!("{what} are at most {MAX_LISTED} different texts of 1 to 64 bytes"));
     }
     Ok(texts.to_vec())
-}
-
-fn visible(draft: &v1::ContractDraft, parameters: &Value) -> Result<Vec<Visible>, Error> {
-    let mut seen = HashSet::new();
-    let mut out = Vec::new();
-    if draft.policy_visible.len() > MAX_LISTED {
-        return invalid(format!("policy_visible are at most {MAX_LISTED}"));
-    }
-    for declared in &draft.policy_visible {
-        let all = [
-            CedarType::String,
-            CedarType::Long,
-            CedarType::Boolean,
-            CedarType::Decimal,
-            CedarType::StringSet,
-        ];
-        let Some(cedar_type) = all.into_iter().find(|kind| kind.as_str() == declared.cedar_type) else {
-            return invalid("cedar_type is String, Long, Boolean, Decimal or Set<String>");
-        };
-        if !seen.insert(&declared.path) {
-            return invalid(format!("policy_visible names {:?} twice", declared.path));
-        }
-        let Some(schema) = property(parameters, &declared.path) else {
-            return invalid(format!(
-                "policy_visible {:?} is not a declared property of the arguments",
-                declared.path
-            ));
-        };
-        if !suits(schema, cedar_type) {
-            return invalid(format!(
-                "policy_visible {:?} is not declared as a {}",
-                declared.path,
-                cedar_type.as_str()
-            ));
-        }
-        out.push(Visible { path: declared.path.clone(), cedar_type });
-    }
-    Ok(out)
-}
-
-/// Returns the schema of the property at a pointer such as `/filter/limit`.
-fn property<'a>(schema: &'a Value, path: &str) -> Option<&'a Value> {
-    if path.len() > 200 {
-        return None;
-    }
-    path.strip_prefix('/')?
-        .split('/')
-        .try_fold(schema, |at, token| at.get("properties")?.get(token.replace("~1", "/").replace("~0", "~")))
-}
-
-/// Tells whether the schema's own type, if it has one, can be given as the Cedar type. Where it has none, a document that does
-/// not fit is refused when it comes.
-fn suits(schema: &Value, cedar_type: CedarType) -> bool {
-    let Some(declared) = schema.get("type").and_then(Value::as_str) else { return true };
-    match cedar_type {
-        CedarType::String => declared == "string",
-        CedarType::Long => declared == "integer",
-        CedarType::Boolean => declared == "boolean",
-        CedarType::Decimal => declared == "number" || declared == "integer",
-        CedarType::StringSet => declared == "array",
-    }
 }

@@ -58,6 +58,7 @@ pub(crate) fn cautious(name: String, version: &str, description: &str) -> v1::Co
         risk: v1::Risk::High.into(),
         timeout_ms: 30_000,
         security_classification: "INTERNAL".into(),
+        policy_visible: vec![crate::default_visible()],
         ..v1::ContractDraft::default()
     }
 }

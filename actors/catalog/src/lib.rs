@@ -21,16 +21,16 @@ mod snapshot;
 mod traits;
 mod uris;
 mod violation;
+mod visible;
 
 #[cfg(test)]
 mod tests;
 
 pub use adm::import_adm;
+pub use aesp_policy::{CedarType, Visible};
 pub use changes::{activate, create_draft, deprecate, introduce, retire, retire_due};
 pub use compiled::{Compiled, Compiler, MAX_ARGUMENTS_BYTES, MAX_RESULT_BYTES};
-pub use contract::{
-    CedarType, Classification, Contract, Digest, Effects, RECORD_TAG, Risk, Visible, WITHHOLD_TAG,
-};
+pub use contract::{Classification, Contract, Digest, Effects, RECORD_TAG, Risk, WITHHOLD_TAG};
 pub use difference::difference;
 pub use document::has_wide_number;
 pub use error::{Error, Violation};
@@ -41,3 +41,4 @@ pub use rows::{Deprecation, Origin, Status, StoredContract};
 pub use snapshot::Snapshot;
 pub use traits::{Asking, Kind, Traits};
 pub use uris::has_uri;
+pub use visible::{Declared, default_visible};

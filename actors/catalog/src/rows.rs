@@ -184,7 +184,7 @@ impl Contract {
                 .map(|v| v1::PolicyVisible {
                     path: v.path.clone(),
                     cedar_type: v.cedar_type.as_str().to_owned(),
-                    redacted: false,
+                    redacted: v.redacted,
                 })
                 .collect(),
             digest: self.digest().as_bytes().to_vec(),

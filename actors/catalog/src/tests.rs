@@ -238,6 +238,9 @@ fn policies_get_typed_arguments_or_none() {
 
 #[test]
 fn development_contracts_say_so() {
+    let unlisted = v1::ContractDraft { policy_visible: vec![], ..draft() };
+    let shown = Contract::development(&unlisted).expect("valid");
+    assert!(shown.policy_visible().iter().any(|visible| visible.path == "/repo" && visible.redacted));
     let development = Contract::development(&draft()).expect("valid");
     assert!(development.is_development() && development.to_wire().origin == "development");
     let compiler = Compiler::new();

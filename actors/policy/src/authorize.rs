@@ -5,6 +5,7 @@ use sha2::{Digest, Sha256};
 
 use crate::{
     Basis, Decision, Demand, Denied, Obligation, Pending, Permit, Request, Resource, Snapshot, StepUp,
+    arguments::Extracted,
     cache::Key,
     engine::{Case, Findings},
     entities::{Parties, Slice},
@@ -109,13 +110,23 @@ fn decide(snapshot: &Snapshot, request: &Request<'_>, mut basis: Basis, lot: Lot
     let parties = Parties::of(snapshot, request, &roles);
     let candidates = snapshot.index.candidates(index, &parties, lot);
     basis.evaluated = candidates.len();
+    let extracted = match Extracted::of(request, &candidates) {
+        Ok(extracted) => extracted,
+        Err((entry, why)) => {
+            basis.errors.push(format!("policy `{}`: {why}", entry.policy.id()));
+            basis.policies = vec![entry.source.clone()];
+            return deny(basis, ErrorCode::PolicyEvaluationFailed, why);
+        }
+    };
+    let extended = extracted.for_cedar(request);
+    let extended = extended.as_ref().unwrap_or(request);
     // Cedar is told what its policies read, and nothing if it has none to evaluate.
     let for_cedar = candidates.iter().filter(|entry| entry.residual.is_some() && entry.engine.is_none());
     let needs = for_cedar.map(|entry| entry.needs).reduce(BitOr::bitor);
-    let key = needs.and_then(|needs| Key::of(snapshot, request, &roles, &candidates, needs));
+    let key = needs.and_then(|needs| Key::of(snapshot, extended, &roles, &candidates, needs));
     let known = key.as_ref().and_then(|key| snapshot.cache.get(key));
     let needs = needs.filter(|_| known.is_none());
-    let slice = needs.map(|needs| Slice::new(snapshot, request, action, parties, needs));
+    let slice = needs.map(|needs| Slice::new(snapshot, extended, action, parties, needs));
     let slice = match slice.transpose() {
         Ok(slice) => slice,
         Err(fault) => {
@@ -123,7 +134,7 @@ fn decide(snapshot: &Snapshot, request: &Request<'_>, mut basis: Basis, lot: Lot
             return deny(basis, ErrorCode::PolicyEvaluationFailed, "the request can't be decided");
         }
     };
-    let case = Case::new(snapshot, request, &roles, slice.as_ref());
+    let case = Case::new(snapshot, request, &roles, slice.as_ref()).with(&extracted);
     if let Some(emergency) = emergency {
         within_guard_rails(&candidates, &case, &mut basis)?;
         basis.policies = vec![format!("override:{emergency}").into()];

@@ -88,7 +88,7 @@ impl Key {
         #[rustfmt::skip]
         let Context {
             source_ip, session, arguments, depth, authentication, emergency,
-            now: _, history: _, approved: _, remote: _,
+            call: _, now: _, history: _, approved: _, remote: _,
         } = context;
         // The roles of others end with time, too.
         let passes = needs.intersects(Needs::NOW | Needs::HISTORY)

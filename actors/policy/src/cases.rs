@@ -1,5 +1,7 @@
 //! Unit tests of a policy: tables that stand beside its text and say what it must say.
 
+mod contract;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::IpAddr,
@@ -12,6 +14,7 @@ use serde::Deserialize;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use toml::Value;
 
+pub use self::contract::Contracts;
 use crate::{
     Act, Assignment, CallName, Data, Deadline, Decision, Error, Full, History, OwnedResource, Parts,
     PolicyArguments, PolicyValue, Question, Role, Snapshot, StoredPolicy, Tool, authorize,
@@ -45,14 +48,10 @@ struct Case {
     principal_kind: String,
     #[serde(default = "tool")]
     tool: String,
-    #[serde(default = "first")]
-    version: String,
-    #[serde(default = "read_only")]
-    effects: String,
-    #[serde(default = "low")]
-    risk: String,
-    #[serde(default = "internal")]
-    classification: String,
+    version: Option<String>,
+    effects: Option<String>,
+    risk: Option<String>,
+    classification: Option<String>,
     #[serde(default)]
     tags: Vec<String>,
     /// Whether the session of a question about one is the principal's own.
@@ -114,15 +113,6 @@ fn service_account() -> String {
 fn tool() -> String {
     "tool".into()
 }
-fn first() -> String {
-    "1.0.0".into()
-}
-fn read_only() -> String {
-    "READ_ONLY".into()
-}
-fn low() -> String {
-    "LOW".into()
-}
 fn internal() -> String {
     "INTERNAL".into()
 }
@@ -139,6 +129,14 @@ fn once() -> u16 {
 /// # Errors
 /// [`Error::Invalid`] if the table can't be read, [`Error::InvalidPolicy`] if the text is no policy.
 pub fn run_tests(text: &str, table: &str) -> Result<Vec<String>, Error> {
+    run_tests_against(text, table, &|_, _| None)
+}
+
+/// As [`run_tests`], with each test of a tool that is in service decided by that tool's contract.
+///
+/// # Errors
+/// As [`run_tests`].
+pub fn run_tests_against(text: &str, table: &str, contracts: Contracts<'_>) -> Result<Vec<String>, Error> {
     if table.len() > MAX_TABLE_BYTES {
         return Err(Error::Invalid(format!("the tests are longer than {MAX_TABLE_BYTES} bytes")));
     }
@@ -161,7 +159,15 @@ pub fn run_tests(text: &str, table: &str) -> Result<Vec<String>, Error> {
         let environment = case.environment.as_deref().unwrap_or(snapshot.environment());
         let budget = case.budget.as_deref().unwrap_or(snapshot.budget());
         let snapshot = snapshot.clone().in_environment(environment).with_budget(budget);
-        let decision = authorize(&snapshot, &entropy, &question.as_request());
+        let real = match case.by_contract(question, contracts) {
+            Ok(real) => real,
+            Err(why) => {
+                failed.push(format!("{}: {why}", case.name));
+                continue;
+            }
+        };
+        let request = real.as_ref().map_or_else(|| question.as_request(), contract::Call::as_request);
+        let decision = authorize(&snapshot, &entropy, &request);
         if let Some(error) = decision.basis().errors.first() {
             failed.push(format!("{}: it could not be evaluated: {error}", case.name));
             continue;
@@ -261,7 +267,10 @@ impl Case {
             Target::Tenant => OwnedResource::Tenant(TENANT),
             Target::Data => OwnedResource::Data(
                 TENANT,
-                Data { classification: self.classification.clone(), ..self.data.clone() },
+                Data {
+                    classification: self.classification.clone().unwrap_or_else(internal),
+                    ..self.data.clone()
+                },
             ),
             Target::Session => {
                 let owner = if self.own_session { principal } else { PrincipalId::from_bytes([3; 16]) };
@@ -270,10 +279,10 @@ impl Case {
             Target::Tool => OwnedResource::Tool(Tool {
                 tenant: TENANT,
                 name: self.tool.clone(),
-                version: self.version.clone(),
-                effects: self.effects.clone(),
-                risk: self.risk.clone(),
-                classification: self.classification.clone(),
+                version: self.version.as_deref().unwrap_or("1.0.0").to_owned(),
+                effects: self.effects.as_deref().unwrap_or("READ_ONLY").to_owned(),
+                risk: self.risk.as_deref().unwrap_or("LOW").to_owned(),
+                classification: self.classification.clone().unwrap_or_else(internal),
                 tags: self.tags.clone(),
                 required_roles: Vec::new(),
                 development: false,

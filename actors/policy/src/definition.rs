@@ -1,7 +1,7 @@
 //! A `PolicyDefinition` as a policy's text, in JSON: one rule whose condition another engine than Cedar evaluates. What it is about
 //! becomes a Cedar scope, so that it lies in the same index, and has the same life cycle, as every policy.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use cedar_policy::{Policy, PolicyId};
 use serde::Deserialize;
@@ -38,6 +38,8 @@ struct Rule {
     condition: Option<String>,
     /// Instead of a condition: the rule applies to what this remote decision point does not permit.
     decision_point: Option<String>,
+    /// The pointers of the arguments that the decision point gets; all visible ones if absent.
+    arguments: Option<BTreeSet<String>>,
     effect: Effect,
     actions: Vec<String>,
     #[serde(default)]
@@ -98,8 +100,10 @@ pub(crate) fn compile(source: &Arc<str>, text: &str) -> Result<Vec<Entry>, Strin
             engine: Some(Arc::clone(&engine)),
             only_obliges: rule.effect == Effect::Audit,
             needs,
+            one_of_many: applies_to.len() > 1,
             ..Entry::new(policy, source.clone())
-        })
+        }
+        .with_reads())
     };
     applies_to.iter().enumerate().map(one).collect()
 }
@@ -107,6 +111,9 @@ pub(crate) fn compile(source: &Arc<str>, text: &str) -> Result<Vec<Entry>, Strin
 impl Rule {
     fn engine(&self) -> Result<(Arc<dyn Engine>, Needs), String> {
         match (&self.condition, &self.decision_point) {
+            (Some(_), None) if self.arguments.is_some() => {
+                Err("arguments go with a decision_point; a condition gets those that it reads".into())
+            }
             (Some(condition), None) => {
                 let cel = Cel::compile(condition)?;
                 if cel.looks_back() && self.actions != [INVOKE] {
@@ -119,7 +126,10 @@ impl Rule {
             (None, Some(_)) if self.effect != Effect::Deny || self.actions != [INVOKE] => Err(format!(
                 r#"a rule with a decision_point has the effect DENY and the actions ["{INVOKE}"]"#
             )),
-            (None, Some(name)) => Ok((Arc::new(DecisionPoint(name.as_str().into())), Needs::default())),
+            (None, Some(name)) => {
+                let point = DecisionPoint { name: name.as_str().into(), arguments: self.arguments.clone() };
+                Ok((Arc::new(point), Needs::default()))
+            }
             _ => Err("a rule has either a condition or a decision_point".into()),
         }
     }

@@ -16,7 +16,13 @@ use serde_json::Value;
 pub use self::remote::{Inquiries, Inquiry, Remote};
 pub(crate) use self::{cedar::Cedar, cel::Cel, remote::DecisionPoint};
 use crate::{
-    Request, Snapshot, authorize::REPAIRS, cache::Holding, entities::Slice, index::Entry, snapshot::RoleName,
+    Request, Resource, Snapshot,
+    arguments::{Extracted, Reads},
+    authorize::REPAIRS,
+    cache::Holding,
+    entities::Slice,
+    index::Entry,
+    snapshot::RoleName,
 };
 
 /// The processor time that the conditions of one decision may take. Not the wall clock's: a busy machine must not deny.
@@ -26,6 +32,9 @@ const TIME_LIMIT: Duration = Duration::from_millis(100);
 pub(crate) trait Engine: Debug + Send + Sync {
     /// Tells whether the condition of a policy holds in a case that is within its scope; or why that can't be said.
     fn holds(&self, entry: &Entry, case: &Case<'_>) -> Result<bool, String>;
+
+    /// Returns the arguments that the condition of a policy reads: of any tool, or those that matter for this one.
+    fn reads(&self, entry: &Entry, tool: Option<&Resource<'_>>) -> Reads;
 
     /// Tells whether somebody else is asked: then only about what all other engines let pass.
     fn is_remote(&self) -> bool {
@@ -40,6 +49,7 @@ pub(crate) struct Case<'a> {
     roles: &'a [&'a RoleName],
     /// In Cedar's terms, if Cedar has something to evaluate.
     cedar: Option<Evaluator<'a>>,
+    extracted: Option<&'a Extracted>,
     /// In JSON, once somebody has asked.
     facts: OnceCell<Result<Value, String>>,
     /// From the first look at the clock, which costs a system call: few and plain policies do without.
@@ -58,9 +68,28 @@ impl<'a> Case<'a> {
             request,
             roles,
             cedar: slice.map(Slice::evaluator),
+            extracted: None,
             facts: OnceCell::new(),
             deadline: OnceCell::new(),
         }
+    }
+
+    /// Adds the redacted arguments that its policies read.
+    pub(crate) fn with(self, extracted: &'a Extracted) -> Self {
+        Self { extracted: Some(extracted), ..self }
+    }
+
+    /// Asks a policy's engine.
+    fn holds(&self, entry: &Entry) -> Result<bool, String> {
+        let holds = entry.engine.as_deref().unwrap_or(&Cedar).holds(entry, self);
+        // The error goes to the audit log, and an interpreter may quote the values that it failed on.
+        let may_quote =
+            || !entry.is_remote() && self.extracted.is_some_and(|extracted| extracted.reached(entry));
+        holds.map_err(|why| match self.facts.get() {
+            Some(Err(too_long)) if *too_long == why => why,
+            _ if may_quote() => "its condition failed; the details may quote a redacted argument".into(),
+            _ => why,
+        })
     }
 
     fn facts(&self) -> Result<&Value, String> {
@@ -144,7 +173,7 @@ impl<'a> Findings<'a> {
         let timed = || !REPAIRS.contains(&case.request.action);
         for (number, entry) in (1..).zip(entries) {
             let in_time = if number % STRETCH == 0 && timed() { case.deadline().check() } else { Ok(()) };
-            match in_time.and_then(|()| entry.engine.as_deref().unwrap_or(&Cedar).holds(entry, case)) {
+            match in_time.and_then(|()| case.holds(entry)) {
                 Ok(false) => {}
                 Ok(true) => self.add(entry),
                 Err(why) => {

@@ -36,7 +36,7 @@ impl Lineage {
         Self { own: uid(&vocabulary().principal, who.to_string()), ancestors }
     }
 
-    fn of_resource(resource: &Resource<'_>) -> Self {
+    pub(crate) fn of_resource(resource: &Resource<'_>) -> Self {
         let names = vocabulary();
         let tenant = uid(&names.tenant, resource.tenant().to_string());
         let (own, ancestors) = match resource {
@@ -133,6 +133,22 @@ impl Slice {
         let entities =
             Entities::from_entities(slice, None::<&NoEntitiesSchema>, closure, Extensions::all_available())?;
         Ok(Self { request: ast::Request::new_unchecked(who, what, which, Some(context)), entities })
+    }
+
+    /// Returns a slice in which nothing but the resource is known.
+    pub(crate) fn of_resource(resource: &Resource<'_>) -> Result<Self, Fault> {
+        let lineage = Lineage::of_resource(resource);
+        let party = || EntityUIDEntry::known(lineage.own.clone().into(), None);
+        let request = ast::Request::new_unchecked(party(), party(), party(), Some(ast::Context::empty()));
+        let entity = lineage.into_entity(Needs::all(), attributes(resource, Needs::all()), []);
+        let closure = TCComputation::AssumeAlreadyComputed;
+        let entities = Entities::from_entities(
+            [entity],
+            None::<&NoEntitiesSchema>,
+            closure,
+            Extensions::all_available(),
+        )?;
+        Ok(Self { request, entities })
     }
 
     pub(crate) fn evaluator(&self) -> Evaluator<'_> {

@@ -12,9 +12,10 @@ use rpds::HashTrieMapSync;
 
 use self::places::Places;
 use crate::{
-    Canary,
-    engine::Engine,
-    entities::Parties,
+    Canary, Resource,
+    arguments::Reads,
+    engine::{Cedar, Engine},
+    entities::{Lineage, Parties},
     needs::Needs,
     schema::{ActionIndex, vocabulary},
 };
@@ -41,6 +42,12 @@ pub(crate) struct Entry {
     pub(crate) engine: Option<Arc<dyn Engine>>,
     /// Whether it permits nothing, and only adds its obligation to what others permit.
     pub(crate) only_obliges: bool,
+    /// The arguments that it reads of any tool; none if it reads none.
+    pub(crate) reads: Option<Arc<Reads>>,
+    /// See [`StoredPolicy::strict`](crate::StoredPolicy).
+    pub(crate) strict: bool,
+    /// Whether its condition is shared by policies with other scopes.
+    pub(crate) one_of_many: bool,
 }
 
 /// The policies of one role or text.
@@ -82,7 +89,29 @@ impl Entry {
             names_groups: false,
             engine: None,
             only_obliges: false,
+            reads: None,
+            strict: false,
+            one_of_many: false,
         }
+    }
+
+    /// Notes which arguments it reads, if it is about calls.
+    pub(crate) fn with_reads(self) -> Self {
+        let reads = self.engine.as_deref().unwrap_or(&Cedar).reads(&self, None);
+        let invoke = vocabulary().action("tool.invoke").map(|(index, _)| index);
+        let calls = || scopes(&self.policy).iter().any(|(action, ..)| action.is_none() || *action == invoke);
+        let reads = (!reads.is_empty() && calls()).then(|| Arc::new(reads));
+        Self { reads, ..self }
+    }
+
+    /// Returns the arguments that matter to it when this tool is called.
+    pub(crate) fn reads_for(&self, tool: &Resource<'_>) -> Reads {
+        self.engine.as_deref().unwrap_or(&Cedar).reads(self, Some(tool))
+    }
+
+    /// Returns the entity that its scope names as the resource.
+    pub(crate) fn scope_resource(&self) -> Option<EntityUid> {
+        resource_of(&self.policy)
     }
 
     /// Tells whether somebody else is asked about it.
@@ -146,6 +175,8 @@ pub(crate) struct Counts {
     pub(crate) groups: isize,
     /// What remote decision points say.
     pub(crate) remote: isize,
+    /// What the arguments of a call are.
+    pub(crate) arguments: isize,
 }
 
 impl Counts {
@@ -153,6 +184,7 @@ impl Counts {
         self.history += times * isize::from(entry.needs.contains(Needs::HISTORY));
         self.groups += times * isize::from(entry.names_groups);
         self.remote += times * isize::from(entry.is_remote());
+        self.arguments += times * isize::from(entry.reads.is_some());
     }
 }
 
@@ -230,6 +262,12 @@ impl Index {
         found
     }
 
+    /// Returns the policies about a tool that read arguments, whoever calls it; of a trial those of both versions.
+    pub(crate) fn readers(&self, tool: &Lineage) -> Vec<&Entry> {
+        let tried = self.trials.iter().flat_map(|trial| [&trial.usual, &trial.tried]);
+        tried.chain([&self.places]).flat_map(|places| places.readers(tool)).collect()
+    }
+
     /// Tells whether a version in shadow is tried with these.
     pub(crate) fn shadows(&self, lot: Lot) -> bool {
         self.trials.iter().any(|trial| trial.canary.shadow && trial.takes(lot))
@@ -260,12 +298,7 @@ pub(crate) fn scopes(policy: &Policy) -> Vec<Scope> {
             Some(uid)
         }
     };
-    let resource = match policy.resource_constraint() {
-        ResourceConstraint::Any | ResourceConstraint::Is(_) => None,
-        ResourceConstraint::In(uid) | ResourceConstraint::Eq(uid) | ResourceConstraint::IsIn(_, uid) => {
-            Some(uid)
-        }
-    };
+    let resource = resource_of(policy);
     let mut actions: Vec<Option<ActionIndex>> = match policy.action_constraint() {
         ActionConstraint::Any => vec![None],
         ActionConstraint::Eq(uid) => members(&uid),
@@ -274,6 +307,15 @@ pub(crate) fn scopes(policy: &Policy) -> Vec<Scope> {
     actions.sort_unstable();
     actions.dedup();
     actions.into_iter().map(|action| (action, principal.clone(), resource.clone())).collect()
+}
+
+fn resource_of(policy: &Policy) -> Option<EntityUid> {
+    match policy.resource_constraint() {
+        ResourceConstraint::Any | ResourceConstraint::Is(_) => None,
+        ResourceConstraint::In(uid) | ResourceConstraint::Eq(uid) | ResourceConstraint::IsIn(_, uid) => {
+            Some(uid)
+        }
+    }
 }
 
 fn members(uid: &EntityUid) -> Vec<Option<ActionIndex>> {

@@ -4,6 +4,7 @@
 //! them, and an index by scope gives the evaluator only those that can apply. The vocabulary of policies is [`SCHEMA`].
 //! Conditions are evaluated by engines: Cedar, CEL, or a remote decision point ([`Inquiries`]).
 
+mod arguments;
 mod assignments;
 mod authorize;
 mod builtin;
@@ -44,12 +45,13 @@ mod wire;
 #[cfg(test)]
 mod tests;
 
+pub use arguments::{BlindSpot, CallArguments, CedarType, Visible};
 pub use assignments::{
     Terms, all_assignments, assign_role, list_assignments, note_origin, revoke_role, set_roles,
 };
 pub use authorize::{authorize, authorize_both};
 pub use canary::Canary;
-pub use cases::run_tests;
+pub use cases::{Contracts, run_tests, run_tests_against};
 pub use decision::{Basis, Decision, Demand, Denied, Obligation, Pending, Permit, StepUp, Verdict};
 pub use definition::is_definition;
 pub use engine::{Deadline, Inquiries, Inquiry, Remote};
@@ -69,7 +71,7 @@ pub use request::{Authentication, Context, Data, PolicyArguments, PolicyValue, R
 pub use role::{Grant, Role};
 pub use role_edit::RoleEdit;
 pub use roles::{create_role, delete_role, list_roles, with_inherited};
-pub use rows::{Assignment, Origin, StoredCanary, StoredPolicy};
+pub use rows::{Assignment, Origin, StoredCanary, StoredPolicy, has_lenient_policies};
 pub use schema::SCHEMA;
 pub use semver::Version;
 pub use separation::{Conflict, Separation, check_separation, delete_separation, put_separation};

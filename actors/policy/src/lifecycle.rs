@@ -253,6 +253,7 @@ async fn try_version(
         policy: policy.id,
         text: chosen.text.clone(),
         schema: chosen.schema,
+        strict: true,
         canary: canary.clone(),
     };
     tx.put(tenant, &policy.id, &row).await?;
@@ -283,6 +284,7 @@ async fn put_in_force(
         created_by: policy.created_by,
         version: chosen.version.clone(),
         schema: chosen.schema,
+        strict: true,
     };
     tally::policy(tx, tenant, &policy.text, &row.text).await?;
     if policy.guard_rail {

@@ -188,13 +188,7 @@ fn missing(entry: &Entry, known: &Known<'_>, held: &HashSet<&str>) -> Option<Str
     if let Some(uid) = nobody {
         return Some(format!("there is no {uid}, or nobody has it"));
     }
-    let resource = match entry.policy.resource_constraint() {
-        ResourceConstraint::Any | ResourceConstraint::Is(_) => None,
-        ResourceConstraint::In(uid) | ResourceConstraint::Eq(uid) | ResourceConstraint::IsIn(_, uid) => {
-            Some(uid)
-        }
-    };
-    let nothing = resource.filter(|uid| {
+    let nothing = entry.scope_resource().filter(|uid| {
         let name = uid.id().unescaped();
         (*uid.type_name() == names.tool && !known.tools.contains(name))
             || (*uid.type_name() == names.tag && !known.tags.contains(name))

@@ -40,6 +40,10 @@ bitflags::bitflags! {
 }
 
 impl Needs {
+    /// Arguments of every type.
+    pub(crate) const HOLDERS: Self =
+        Self::STRINGS.union(Self::LONGS).union(Self::BOOLEANS).union(Self::DECIMALS).union(Self::SETS);
+
     /// Returns what a condition reads; everything when that is not plain to see.
     pub(crate) fn of(condition: &Expr) -> Self {
         let is_context = |part: &Expr| matches!(part.expr_kind(), ExprKind::Var(Var::Context));

@@ -5,6 +5,7 @@ use cedar_policy::Effect;
 
 use crate::{
     Decision, Request, Snapshot,
+    arguments::Extracted,
     authorize::GUARD_RAIL,
     engine::{Case, Findings},
     entities::{Parties, Slice},
@@ -40,6 +41,9 @@ pub fn obstacles(snapshot: &Snapshot, request: &Request<'_>, decision: &Decision
     rules.retain(|entry| entry.policy.effect() == effect && is_quoted(entry));
     if effect == Effect::Forbid {
         let needs: Needs = rules.iter().map(|entry| entry.needs).collect();
+        let Ok(extracted) = Extracted::of(request, &rules) else { return Vec::new() };
+        let extended = extracted.for_cedar(request);
+        let request = extended.as_ref().unwrap_or(request);
         let Ok(slice) = Slice::new(snapshot, request, action, parties, needs) else { return Vec::new() };
         let mut found = Findings::default();
         found.evaluate(rules.into_iter(), &Case::new(snapshot, request, &roles, Some(&slice)));

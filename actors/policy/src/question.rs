@@ -110,6 +110,7 @@ impl Question {
                 source_ip: self.source_ip,
                 session: self.session,
                 arguments: self.arguments.as_ref(),
+                call: None,
                 history: self.history.as_ref(),
                 depth: self.depth,
                 approved: &[],
@@ -126,7 +127,9 @@ impl Question {
 }
 
 impl OwnedResource {
-    fn as_resource(&self) -> Resource<'_> {
+    /// Returns the resource as the authoriser takes it.
+    #[must_use]
+    pub fn as_resource(&self) -> Resource<'_> {
         match self {
             Self::Tenant(tenant) => Resource::Tenant(*tenant),
             Self::Session { id, owner, tenant } => {

@@ -5,8 +5,9 @@ use std::{
 
 use aesp_proto::{OverrideId, PrincipalId, SessionId, TenantId, Timestamp};
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
-use crate::{Demand, History, Remote};
+use crate::{CallArguments, Demand, History, Remote};
 
 /// What the authoriser is asked: may `principal` do `action` to `resource`?
 #[derive(Clone, Debug)]
@@ -112,8 +113,10 @@ pub struct Context<'a> {
     pub source_ip: Option<IpAddr>,
     /// The session that it came in.
     pub session: Option<SessionId>,
-    /// The arguments that the contract makes visible to policies; for `tool.invoke` only.
+    /// The [recorded](CallArguments::recorded) arguments; for `tool.invoke` only.
     pub arguments: Option<&'a PolicyArguments>,
+    /// All arguments of the call, from which policies get the redacted ones that they read.
+    pub call: Option<CallArguments<'a>>,
     /// What the session did before; for `tool.invoke`, and asked for only if [`Snapshot::looks_back`](crate::Snapshot::looks_back). A
     /// condition on what is not known denies.
     pub history: Option<&'a History>,
@@ -151,6 +154,7 @@ impl Context<'_> {
             source_ip: None,
             session: None,
             arguments: None,
+            call: None,
             history: None,
             depth: 0,
             authentication: None,
@@ -178,4 +182,17 @@ pub enum PolicyValue {
     Decimal(i64),
     /// Cedar `Set<String>`.
     Set(BTreeSet<String>),
+}
+
+impl PolicyValue {
+    /// Returns the value as CEL and decision points get it.
+    pub(crate) fn to_json(&self) -> Value {
+        match self {
+            Self::String(text) => json!(text),
+            Self::Long(number) => json!(number),
+            Self::Bool(truth) => json!(truth),
+            Self::Decimal(units) => json!(*units as f64 / 10_000.0),
+            Self::Set(texts) => json!(texts),
+        }
+    }
 }

@@ -80,6 +80,10 @@ pub struct StoredPolicy {
     pub version: Version,
     /// The fingerprint of the schema that it was validated against.
     pub(crate) schema: u64,
+    /// Whether a call is refused if it has an argument that the policy reads and can't see. Not so for what an earlier release put in
+    /// force: an upgrade refuses no call that was permitted.
+    #[serde(default)]
+    pub(crate) strict: bool,
 }
 
 pub(crate) fn first_version() -> Version {
@@ -109,6 +113,9 @@ pub struct StoredCanary {
     pub(crate) text: String,
     pub(crate) schema: u64,
     pub(crate) canary: Canary,
+    /// As that of [`StoredPolicy`].
+    #[serde(default)]
+    pub(crate) strict: bool,
 }
 
 impl Row for StoredCanary {
@@ -133,10 +140,36 @@ impl StoredPolicy {
         if !faults.is_empty() {
             return Err(Error::InvalidPolicy(faults));
         }
+        Ok(Self::validated(id, name, text, created_by, created_at))
+    }
+
+    /// Takes a text that [`validate_policy`](crate::validate_policy) has accepted.
+    #[must_use]
+    pub fn validated(
+        id: TokenId,
+        name: &str,
+        text: String,
+        created_by: PrincipalId,
+        created_at: Timestamp,
+    ) -> Self {
         let (name, description) = (name.to_owned(), String::new());
         let (version, schema) = (first_version(), schema_fingerprint());
-        Ok(Self { id, name, description, text, created_at, created_by, version, schema })
+        Self { id, name, description, text, created_at, created_by, version, schema, strict: true }
     }
+}
+
+/// Tells whether a policy of an earlier release that may read arguments decides in a tenant. Cheaper than loading its snapshot.
+///
+/// # Errors
+/// [`Error::Store`].
+pub async fn has_lenient_policies(tx: &Transaction, tenant: TenantId) -> Result<bool, Error> {
+    let lenient = |strict: bool, text: &str| !strict && text.contains("arguments");
+    let own = tx.scan_all::<StoredPolicy>(tenant, vec![]).await?;
+    let rails = tx.scan_all::<GuardRail>(TenantId::PLATFORM, vec![]).await?;
+    let tried = tx.scan_all::<StoredCanary>(tenant, vec![]).await?;
+    let mut in_force = own.iter().chain(rails.iter().map(|rail| &rail.0));
+    Ok(in_force.any(|one| lenient(one.strict, &one.text))
+        || tried.iter().any(|one| lenient(one.strict, &one.text)))
 }
 
 /// Returns the fingerprint of the schema. A policy that was validated against another is validated again when it is loaded.

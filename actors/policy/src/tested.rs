@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::{Error, run_tests};
+use crate::{Contracts, Error, run_tests_against};
 
 /// Proof that a text is a valid policy, and which of its tests fail. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -16,9 +16,21 @@ impl Tested {
     /// Validates a text and runs its tests. Computes for too long for an async thread.
     ///
     /// # Errors
-    /// As [`run_tests`].
+    /// As [`run_tests_against`].
     pub fn run(text: &str, tests: &str) -> Result<Self, Error> {
-        Ok(Self { failed: run_tests(text, tests)?.into(), text: text.into(), tests: tests.into() })
+        Self::against(text, tests, &|_, _| None)
+    }
+
+    /// As [`run`](Self::run), with the contracts of the tools that are in service.
+    ///
+    /// # Errors
+    /// As [`run_tests_against`].
+    pub fn against(text: &str, tests: &str, contracts: Contracts<'_>) -> Result<Self, Error> {
+        Ok(Self {
+            failed: run_tests_against(text, tests, contracts)?.into(),
+            text: text.into(),
+            tests: tests.into(),
+        })
     }
 
     /// Returns which tests failed, and how.

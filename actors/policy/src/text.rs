@@ -60,7 +60,7 @@ pub(crate) fn recompile(source: &Arc<str>, text: &str) -> Result<Vec<Entry>, Vec
     let named = parsed.policies().chain(&linked).map(|policy| {
         let number = policy.id().to_string().trim_start_matches("policy").to_owned();
         let policy = policy.new_id(PolicyId::new(format!("{source}#{number}")));
-        Entry { names_groups, ..Entry::new(policy, source.clone()) }
+        Entry { names_groups, ..Entry::new(policy, source.clone()) }.with_reads()
     });
     Ok(named.collect())
 }

@@ -20,6 +20,7 @@ mod directory;
 mod drill;
 mod emergency;
 mod enrol;
+mod expose;
 mod failure;
 mod file;
 mod identity;

@@ -73,6 +73,8 @@ pub(crate) enum Tool {
         #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..=99))]
         share: u32,
     },
+    /// Activate the next patch version of one, with its scalar arguments and lists of strings visible to policies.
+    Expose(super::expose::Expose),
     /// Run the security tests of a version, in another tenant where the tool can do no harm.
     Check {
         name: String,
@@ -150,6 +152,7 @@ impl Tool {
                 return ctx.show_list("GetToolUsageResponse", answer, "tools", USAGE);
             }
             Self::Import(import) => return import.run(ctx).await,
+            Self::Expose(expose) => return expose.run(ctx).await,
             Self::Try { name, args, version } => return call::try_once(ctx, name, &args, version).await,
             Self::Show { name, version } => {
                 catalog

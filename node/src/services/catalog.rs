@@ -138,6 +138,9 @@ impl catalog_service_server::CatalogService for Catalog {
         let (owner, by, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
         let asked = entry.message;
         let resource = format!("contract:{}@{}", asked.name, asked.version);
+        let visible =
+            super::visibility::check_activation(&self.0, owner, (&asked.name, &asked.version)).await;
+        self.0.checked(&granted, &resource, visible).await?;
         let named = (asked.name.clone(), asked.version.clone());
         let stored = self.0.governed(
             &granted,

@@ -21,6 +21,7 @@ use super::{
     access::name_of,
     enter,
     simulation::{ACTION, Looked, Range, moment, recorded},
+    visibility,
 };
 
 /// Parts of a count that one answer adds up.
@@ -77,7 +78,8 @@ impl Lint {
         // Those that decided alone, and those that said the same as others.
         let (mut alone, mut among) = (BTreeSet::<String>::new(), BTreeSet::<String>::new());
         let mut pasts = HashMap::new();
-        let looked = recorded(&self.0, view, range, |call| {
+        let in_force = [&*view.policy];
+        let looked = recorded(&self.0, view, &in_force, range, |call| {
             let past = pasts.entry(call.session()).or_insert_with(|| looks_back.then(History::default));
             let decision = call.decision(&view.policy, past, &self.0.entropy);
             match decision.basis().policies.as_slice() {
@@ -86,9 +88,10 @@ impl Lint {
             }
             call.note(past, decision.verdict());
         });
-        let Looked { replayed, not_replayable, cut, oldest_ms, .. } = looked.await?;
+        let Looked { replayed, not_replayable, cut, oldest_ms, undecided, .. } = looked.await?;
         let idle = policies.iter().filter(|policy| {
-            decides_calls(policy) && !alone.contains(&policy.id.to_string()) && replayed > 0
+            let id = policy.id.to_string();
+            decides_calls(policy) && !alone.contains(&id) && !undecided.contains(id.as_str()) && replayed > 0
         });
         let found = idle.map(|policy| {
             let why = if among.contains(&policy.id.to_string()) {
@@ -170,7 +173,22 @@ fn flaws(view: &View, policies: &[Policy], now: Timestamp) -> Vec<PolicyFinding>
             },
         }
     });
-    findings.collect()
+    let hidden = visibility::in_service(&view.policy, view).into_iter().map(|hidden| {
+        let policy = policies.get(&hidden.policy);
+        let calls =
+            if hidden.strict { "calls with it are refused" } else { "it decides as if calls had none" };
+        PolicyFinding {
+            finding: "hidden-argument".into(),
+            text: format!("{}, so {calls}; {}", hidden.describe("it"), hidden.remedy),
+            policy_name: policy.map(|policy| policy.name.clone()).unwrap_or_default(),
+            since_ms: policy.map_or(0, |policy| policy.created_at.0),
+            policy_id: hidden.policy,
+            tool: hidden.tool,
+            argument: hidden.pointer,
+            ..PolicyFinding::default()
+        }
+    });
+    hidden.chain(findings).collect()
 }
 
 /// Tells whether a policy is about calls of tools, perhaps among others. Only calls are on record with all that is needed to decide again.

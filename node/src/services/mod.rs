@@ -55,6 +55,7 @@ pub(crate) mod tenant;
 #[cfg(test)]
 mod tests;
 mod usage;
+pub(crate) mod visibility;
 
 use aesp_proto::v1::{
     access_evaluation_service_server::AccessEvaluationServiceServer,

@@ -22,7 +22,10 @@ use self::{
     precautions::missing_stage,
     records::{fields, tried_with},
 };
-use super::{Context, aside, enter, governed, simulation};
+use super::{
+    Context, aside, enter, governed, simulation,
+    visibility::{self, Review},
+};
 
 /// The Cedar policies of a tenant.
 pub(crate) struct Policies(pub(crate) Context);
@@ -33,17 +36,31 @@ impl Policies {
         Change { by: granted.caller().principal_id(), at: self.0.clock.now(), seen }
     }
 
-    /// Validates a text and runs its tests; what can't be read is refused on record.
+    /// Validates a text, compares it with the contracts and runs its tests; returns the warnings too. A refusal is recorded.
     async fn test(
         &self,
         granted: &Granted,
         resource: &str,
         text: &str,
         tests: &str,
-    ) -> Result<Tested, Error> {
+        guard_rail: bool,
+    ) -> Result<(Tested, Vec<String>), Error> {
         let (text, tests) = (text.to_owned(), tests.to_owned());
-        let tested = aside::compute(move || Tested::run(&text, &tests)).await;
-        self.0.checked(granted, resource, tested).await
+        let view = self.0.views.get(granted.tenant()).await?;
+        let tested = aside::compute(move || {
+            let tested =
+                Tested::against(&text, &tests, &|name, version| visibility::offered(&view, name, version))?;
+            let review = Review::of(&view, &text);
+            Ok((tested, if guard_rail { review.of_guard_rail() } else { review }))
+        });
+        let accepted = tested.await.and_then(|(tested, review)| Ok((tested, review.accept()?)));
+        self.0.checked(granted, resource, accepted).await
+    }
+
+    /// Compares a valid text with the contracts.
+    async fn review(&self, tenant: TenantId, text: String) -> Result<Review, Error> {
+        let view = self.0.views.get(tenant).await?;
+        aside::compute(move || Ok(Review::of(&view, &text))).await
     }
 
     async fn find(&self, granted: &Granted, named: &str) -> Result<Policy, Error> {
@@ -87,7 +104,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let granted = granted.noting(fields(id, version.as_ref(), None));
         let in_order = self.in_order(&granted, Some("apply")).await;
         self.0.checked(&granted, &resource, in_order).await?;
-        let tested = self.test(&granted, &resource, &proposal.text, &proposal.tests).await?;
+        let (tested, warnings) =
+            self.test(&granted, &resource, &proposal.text, &proposal.tests, proposal.guard_rail).await?;
         let kept = self.keeps_author(&granted, id, proposal.text.clone()).await;
         self.0.checked(&granted, &resource, kept).await?;
         let wanted = governed::known(Sort::Policy, &proposal.name, json!({ "text": proposal.text }));
@@ -97,7 +115,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
                 Ok(aesp_policy::create_policy(tx, tenant, id, &proposal, &tested, author, now).await?)
             })
         });
-        Ok(Response::new(created.await?.to_wire(tenant)))
+        Ok(Response::new(Wire { warnings, ..created.await?.to_wire(tenant) }))
     }
 
     async fn update_policy(
@@ -120,7 +138,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             guard_rail: asked.guard_rail,
         };
         let (id, tenant) = (TokenId::random(&self.0.entropy), granted.tenant());
-        let tested = self.test(&granted, &resource, &proposal.text, &proposal.tests).await?;
+        let (tested, warnings) =
+            self.test(&granted, &resource, &proposal.text, &proposal.tests, proposal.guard_rail).await?;
         let failed_tests = tested.failed().to_vec();
         let proposed = self.0.commit_noting(&granted, &resource, move |tx| {
             let (proposal, tested) = (proposal.clone(), tested.clone());
@@ -131,7 +150,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             })
         });
         let (policy, version) = proposed.await?;
-        Ok(Response::new(WireVersion { failed_tests, ..version.to_wire(&policy) }))
+        Ok(Response::new(WireVersion { failed_tests, warnings, ..version.to_wire(&policy) }))
     }
 
     async fn activate_policy(
@@ -161,7 +180,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             let kept = self.keeps_author(&granted, policy.id, text.clone()).await;
             self.0.checked(&granted, &resource, kept).await?;
         }
-        let tested = self.test(&granted, &resource, &chosen.text, &chosen.tests).await?;
+        let (tested, warnings) =
+            self.test(&granted, &resource, &chosen.text, &chosen.tests, policy.guard_rail).await?;
         let tried_with = canary.as_ref().map(tried_with);
         // By its id: the name may be another policy's by then.
         let (named, version) = (policy.id.to_string(), chosen.version);
@@ -177,7 +197,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
                 Ok(aesp_policy::activate_policy(tx, tenant, &named, version, &tested, canary, change).await?)
             })
         });
-        Ok(Response::new(activated.await?.to_wire(tenant)))
+        Ok(Response::new(Wire { warnings, ..activated.await?.to_wire(tenant) }))
     }
 
     async fn simulate_policy(
@@ -212,6 +232,9 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let change = self.change(&granted, None);
         let tried = StoredPolicy::new(id, "", text, change.by, change.at).map_err(Error::from);
         let tried = self.0.checked(&granted, &resource, tried).await?;
+        // Of a policy that can't see its arguments, "nothing would change" would mislead.
+        let reviewed = self.review(tenant, tried.text.clone()).await.and_then(Review::accept);
+        self.0.checked(&granted, &resource, reviewed).await?;
         let view = self.0.views.get(tenant).await.map_err(Error::from)?;
         let then = view.policy.with_policy(&tried);
         let replayed = simulation::replay(&self.0, &view, &then, &asked).await;
@@ -257,7 +280,10 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         });
         let policy = rolled_back.await?;
         self.0.apply(tenant).await?;
-        Ok(Response::new(policy.to_wire(tenant)))
+        // The way back is never barred, so what would be refused is a warning here.
+        let review = self.review(tenant, policy.text.clone()).await?;
+        let warnings = [review.errors(), review.warnings].concat();
+        Ok(Response::new(Wire { warnings, ..policy.to_wire(tenant) }))
     }
 
     async fn delete_policy(
@@ -341,15 +367,21 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         self.0.read(&granted, "policy text".into(), |_| Box::pin(async { Ok(()) })).await?;
         let ValidatePolicyRequest { text, tests, .. } = entry.message;
+        let view = self.0.views.get(granted.tenant()).await.map_err(Error::from)?;
         let validated = aside::compute(move || {
             let errors = aesp_policy::validate_policy(&text);
-            let failed_tests =
-                if errors.is_empty() { aesp_policy::run_tests(&text, &tests)? } else { Vec::new() };
+            if !errors.is_empty() {
+                return Ok(ValidatePolicyResponse { errors, ..Default::default() });
+            }
+            let offered = |name: &str, version: Option<&str>| visibility::offered(&view, name, version);
+            let failed_tests = aesp_policy::run_tests_against(&text, &tests, &offered)?;
+            let review = Review::of(&view, &text);
+            let errors = review.errors();
             Ok(ValidatePolicyResponse {
                 valid: errors.is_empty(),
                 errors,
                 failed_tests,
-                warnings: Vec::new(),
+                warnings: review.warnings,
             })
         });
         Ok(Response::new(validated.await?))

@@ -2,10 +2,14 @@
 
 mod pages;
 
-use std::collections::{BTreeMap, HashMap};
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    sync::Arc,
+};
 
-use aesp_audit::{ERASED_AT, Filter, Query};
+use aesp_audit::{ERASED_AT, Filter, Query, fields::ARGUMENTS_CONTENT};
 use aesp_call::{AUTHENTICATION, BEHALF_AUTHENTICATION, DEPTH, POLICY_ARGUMENTS, View};
+use aesp_catalog::Compiled;
 use aesp_identity::{Principal, Proof};
 use aesp_policy::{
     Act, CallName, Decision, History, OwnedAuthentication, OwnedResource, Question, Request, Snapshot,
@@ -15,6 +19,7 @@ use aesp_proto::{
     Entropy, Error, ErrorCode, PrincipalId, SessionId, Timestamp,
     v1::{AuditEvent, Outcome, PolicyDifference, SimulatePolicyRequest, SimulatePolicyResponse},
 };
+use serde_json::Value;
 
 use super::Context;
 
@@ -34,6 +39,9 @@ pub(super) struct Call {
     /// The same for whom it was made, if that was another: both must be permitted.
     theirs: Option<Question>,
     tool: String,
+    contract: Arc<Compiled>,
+    /// All of its arguments, where a policy reads redacted ones.
+    content: Option<Value>,
     at: Timestamp,
     event: String,
     /// Whether it was begun, as far as the record tells.
@@ -56,6 +64,8 @@ pub(super) struct Looked {
     pub(super) replayed: u64,
     /// Calls of which the record does not say all that it takes.
     pub(super) not_replayable: u64,
+    /// The policies that read redacted arguments of such calls.
+    pub(super) undecided: BTreeSet<Arc<str>>,
     /// Whether any of those were erased.
     pub(super) erased: bool,
     /// Whether there are older ones.
@@ -77,13 +87,14 @@ pub(super) struct Range {
     pub(super) looks_back: bool,
 }
 
-/// Reads the calls in a range of time, and has each of them decided again.
+/// Reads the calls in a range of time, and has each of them decided again: those whose records have all that `policies` read.
 ///
 /// # Errors
 /// `INVALID_REQUEST` for too many calls; the search's.
 pub(super) async fn recorded(
     context: &Context,
     view: &View,
+    policies: &[&Snapshot],
     range: Range,
     mut decide: impl FnMut(Call) + Send,
 ) -> Result<Looked, Error> {
@@ -114,7 +125,9 @@ pub(super) async fn recorded(
             }
             looked.oldest_ms = event.timestamp_ms;
             looked.newest_ms = looked.newest_ms.max(event.timestamp_ms);
-            let Some(call) = Call::read(view, &event) else {
+            let call = Call::read(view, &event);
+            let call = call.and_then(|call| call.with_redacted(policies, &event, &mut looked.undecided));
+            let Some(call) = call else {
                 looked.not_replayable += 1;
                 looked.erased |= event.metadata.contains_key(ERASED_AT);
                 continue;
@@ -161,11 +174,12 @@ pub(super) async fn replay(
     let range = Range { start_ms: asked.start_ms, end_ms, limit: asked.limit, looks_back };
     let mut compared = Compared { context, view, then, changed: 0, lines: BTreeMap::new() };
     let mut pasts = HashMap::new();
-    let looked = recorded(context, view, range, |call| {
+    let policies = [&*view.policy, then];
+    let looked = recorded(context, view, &policies, range, |call| {
         let past = pasts.entry(call.own.session);
         compared.decide(call, past.or_insert_with(|| [(); 2].map(|()| looks_back.then(History::default))));
     });
-    let Looked { replayed, not_replayable, erased, cut, oldest_ms, newest_ms } = looked.await?;
+    let Looked { replayed, not_replayable, erased, cut, oldest_ms, newest_ms, .. } = looked.await?;
     // "Nothing would change" would be a false comfort.
     if erased && replayed == 0 {
         let error =
@@ -227,10 +241,10 @@ impl Call {
         let (name, version) =
             named.split_once('@').map_or((named, None), |(name, version)| (name, Some(version)));
         let compiled = view.catalog.find(name, version)?;
-        let arguments = if compiled.contract().policy_visible().is_empty() {
-            None
-        } else {
+        let arguments = if compiled.contract().records_arguments() {
             Some(serde_json::from_str(event.metadata.get(POLICY_ARGUMENTS)?).ok()?)
+        } else {
+            None
         };
         let resource = OwnedResource::from(&compiled.resource(tenant));
         let depth: u32 = event.metadata.get(DEPTH).map_or(Ok(0), |depth| depth.parse()).ok()?;
@@ -265,10 +279,42 @@ impl Call {
             own,
             theirs,
             tool: name.to_owned(),
+            contract: Arc::clone(compiled),
+            content: None,
             at: Timestamp(event.timestamp_ms),
             event: event.event_id.clone(),
             begun: event.outcome() != Outcome::Denied,
         })
+    }
+
+    /// Adds the redacted arguments if a policy reads any. Only a record with the whole content has them; otherwise the policies are
+    /// noted as `undecided`.
+    fn with_redacted(
+        mut self,
+        policies: &[&Snapshot],
+        event: &AuditEvent,
+        undecided: &mut BTreeSet<Arc<str>>,
+    ) -> Option<Self> {
+        let (tool, visible) =
+            (self.contract.resource(self.own.tenant), self.contract.contract().policy_visible());
+        let readers: Vec<_> =
+            policies.iter().flat_map(|one| one.readers_of_redacted(&tool, visible)).collect();
+        if readers.is_empty() {
+            return Some(self);
+        }
+        self.content = event.metadata.get(ARGUMENTS_CONTENT).and_then(|json| serde_json::from_str(json).ok());
+        if self.content.is_none() {
+            undecided.extend(readers);
+            return None;
+        }
+        Some(self)
+    }
+
+    fn request<'a>(&'a self, question: &'a Question, past: &'a Option<History>) -> Request<'a> {
+        let mut request = question.as_request();
+        request.context.history = past.as_ref();
+        request.context.call = self.content.as_ref().map(|json| self.contract.call_arguments(json));
+        request
     }
 
     fn verdict(&self, policy: &Snapshot, past: &Option<History>, entropy: &Entropy) -> Verdict {
@@ -277,15 +323,10 @@ impl Call {
 
     /// Decides it again, after `past` of its session.
     pub(super) fn decision(&self, policy: &Snapshot, past: &Option<History>, entropy: &Entropy) -> Decision {
-        fn request<'a>(question: &'a Question, past: &'a Option<History>) -> Request<'a> {
-            let mut request = question.as_request();
-            request.context.history = past.as_ref();
-            request
-        }
-        let own = request(&self.own, past);
+        let own = self.request(&self.own, past);
         match &self.theirs {
             None => authorize(policy, entropy, &own),
-            Some(theirs) => authorize_both(entropy, (policy, &own), (policy, &request(theirs, past))),
+            Some(theirs) => authorize_both(entropy, (policy, &own), (policy, &self.request(theirs, past))),
         }
     }
 

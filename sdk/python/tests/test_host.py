@@ -83,3 +83,10 @@ async def test_the_tools_of_a_module_are_served_without_a_program(host):
     finally:
         serving.kill()
     assert (serving.returncode, b"stopped by SIGTERM" in said) == (0, True)
+
+
+def test_policies_see_the_arguments_of_a_tool(host):
+    shown = host.command("tool", "show", "greet", "--tenant", host.tenant)["policy_visible"]
+    types = {one["path"]: one["cedar_type"] for one in shown if one["redacted"]}
+    assert types == {"/name": "String", "/times": "Long", "/title": "String"}
+    assert [one.path for one in greet.contract.to_wire().policy_visible] == ["*"]

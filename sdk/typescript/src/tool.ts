@@ -56,10 +56,14 @@ export function tool<const P extends JsonSchema>(options: ContractOptions<P>, ru
   return { contract, offeredAs, run: run as Tool["run"] };
 }
 
+/** The Host expands it: policies see every scalar argument and list of strings. */
+const DEFAULT_VISIBLE = "*";
+
 /** Returns the content of the file that `aesp tool create --file` takes. */
 export function contractFile(contract: Contract): JsonObject {
   const { returns, chunks, timeoutMs, requiredRoles, ...same } = contract;
-  const file = { ...same, return_type: returns, timeout_ms: timeoutMs, required_roles: requiredRoles };
+  const visible = [{ path: DEFAULT_VISIBLE }];
+  const file = { ...same, return_type: returns, timeout_ms: timeoutMs, required_roles: requiredRoles, policy_visible: visible };
   return { ...file, supports_streaming: chunks !== undefined, ...(chunks && { chunk_schema: chunks }) } as unknown as JsonObject;
 }
 
@@ -79,6 +83,7 @@ export function contractDraft(contract: Contract): MessageInitShape<typeof Contr
     securityClassification: contract.classification,
     requiredRoles: [...contract.requiredRoles],
     tags: [...contract.tags],
+    policyVisible: [{ path: DEFAULT_VISIBLE }],
   };
 }
 

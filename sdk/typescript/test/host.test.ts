@@ -45,6 +45,13 @@ after(async () => {
 
 const ada = { name: "Ada" };
 
+test("policies see the arguments of a tool", () => {
+  assert.deepEqual(host.command(["tool", "show", "greet", "--tenant", "test"])["policy_visible"], [
+    { path: "/name", cedar_type: "String", redacted: true },
+    { path: "/times", cedar_type: "Long", redacted: true },
+  ]);
+});
+
 test("a function becomes a governed tool", async () => {
   const result = await session.call("greet", { ...ada, times: 2 });
   assert.deepEqual(result.content, { text: "Hello, Ada!!" });

@@ -58,6 +58,7 @@ mod owner;
 mod people;
 mod pki;
 mod policies;
+mod policy_arguments;
 mod raw_runtime;
 mod receipts;
 mod repeats;

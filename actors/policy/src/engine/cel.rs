@@ -5,6 +5,8 @@
 //!
 //! Source: <https://github.com/google/cel-spec/blob/master/doc/langdef.md>.
 
+mod reads;
+
 use std::{
     collections::{BTreeSet, HashMap},
     sync::{Arc, LazyLock},
@@ -25,8 +27,11 @@ use cel::{
 use regex::RegexBuilder;
 use serde_json::Value as Json;
 
-use super::{Case, Deadline, Engine, facts::MEMBERS};
-use crate::index::Entry;
+use super::{
+    Case, Deadline, Engine,
+    facts::{self, MEMBERS},
+};
+use crate::{Resource, arguments::Reads, index::Entry};
 
 const MAX_BYTES: usize = 2_000;
 /// How deep an expression may be: the interpreter recurses with it.
@@ -93,6 +98,19 @@ impl Engine for Cel {
             // It may quote what it compared.
             Err(error) => Err(error.to_string().chars().take(300).collect()),
         }
+    }
+
+    fn reads(&self, _: &Entry, tool: Option<&Resource<'_>>) -> Reads {
+        let tool = tool.filter(|_| self.variables.contains("resource")).map(|tool| {
+            let mut context = Context::with_env(Arc::clone(&STANDARD));
+            context.add_variable_from_value("resource", value(&facts::resource(tool)));
+            context
+        });
+        let answer = |part: &IdedExpr| match tool.as_ref()?.resolve(part) {
+            Ok(Value::Bool(truth)) => Some(truth),
+            _ => None,
+        };
+        reads::fold(&self.expression, &answer).reads()
     }
 }
 

@@ -4,7 +4,7 @@ use serde_json::{Map, Value, json};
 use time::OffsetDateTime;
 
 use super::Case;
-use crate::{History, PolicyValue, Resource, Window};
+use crate::{History, Resource, Window};
 
 /// The longest arguments. Everything but a loop costs CEL time and memory in proportion to them.
 const MAX_ARGUMENT_BYTES: usize = 64 * 1024;
@@ -29,8 +29,9 @@ pub(super) const MEMBERS: [(&str, &str); 5] = [
 pub(super) fn of(case: &Case<'_>) -> Result<Value, String> {
     let (request, given) = (case.request, &case.request.context);
     let arguments =
-        given.arguments.into_iter().flatten().map(|(path, value)| (path.clone(), argument(value)));
-    let arguments = Value::Object(arguments.collect());
+        given.arguments.into_iter().flatten().map(|(path, value)| (path.clone(), value.to_json()));
+    let redacted = case.extracted.into_iter().flat_map(|extracted| extracted.json.clone());
+    let arguments = Value::Object(arguments.chain(redacted).collect());
     if arguments.to_string().len() > MAX_ARGUMENT_BYTES {
         return Err(format!(
             "the arguments that policies may read have more than {MAX_ARGUMENT_BYTES} bytes"
@@ -69,7 +70,7 @@ pub(super) fn of(case: &Case<'_>) -> Result<Value, String> {
     })))
 }
 
-fn resource(resource: &Resource<'_>) -> Value {
+pub(super) fn resource(resource: &Resource<'_>) -> Value {
     let (kind, id, mut told) = match *resource {
         Resource::Tenant(id) => ("tenant", id.to_string(), json!({})),
         Resource::Session { id, owner, .. } => {
@@ -102,16 +103,6 @@ fn history(past: &History, case: &Case<'_>) -> Value {
         "lastDay": within(Window::Day),
         "last": past.last().map(|(tool, at)| json!({ "tool": tool, "at": at.0 })),
     })
-}
-
-fn argument(value: &PolicyValue) -> Value {
-    match value {
-        PolicyValue::String(text) => json!(text),
-        PolicyValue::Long(number) => json!(number),
-        PolicyValue::Bool(truth) => json!(truth),
-        PolicyValue::Decimal(units) => json!(*units as f64 / 10_000.0),
-        PolicyValue::Set(texts) => json!(texts),
-    }
 }
 
 /// Leaves out the members that are null.

@@ -4,14 +4,14 @@
 //! Source: OpenID AuthZEN Authorization API 1.0, Access Evaluation API.
 
 use std::{
-    collections::HashMap,
+    collections::{BTreeSet, HashMap},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 use serde_json::{Value, json};
 
 use super::{Case, Engine};
-use crate::{authorize::GUARD_RAIL, index::Entry};
+use crate::{Resource, arguments::Reads, authorize::GUARD_RAIL, index::Entry, needs::Needs};
 
 /// What a decision knows of remote decision points.
 #[derive(Clone, Copy, Debug)]
@@ -65,7 +65,11 @@ impl Inquiries {
 
 /// The condition that the decision point of this name does not permit.
 #[derive(Debug)]
-pub(crate) struct DecisionPoint(pub(crate) Arc<str>);
+pub(crate) struct DecisionPoint {
+    pub(crate) name: Arc<str>,
+    /// The pointers of the arguments that it gets; all visible ones if there is no list.
+    pub(crate) arguments: Option<BTreeSet<String>>,
+}
 
 impl Engine for DecisionPoint {
     fn holds(&self, entry: &Entry, case: &Case<'_>) -> Result<bool, String> {
@@ -74,15 +78,21 @@ impl Engine for DecisionPoint {
             Remote::Presumed => Some(Ok(true)),
             Remote::Asked(inquiries) => {
                 let inquiry = Inquiry {
-                    point: Arc::clone(&self.0),
+                    point: Arc::clone(&self.name),
                     by_platform: entry.source.starts_with(GUARD_RAIL),
-                    body: evaluation(case.facts()?).to_string(),
+                    body: evaluation(case.facts()?, self.arguments.as_ref()).to_string(),
                 };
                 inquiries.answers().entry(inquiry).or_default().clone()
             }
         };
         let permits = answer.unwrap_or_else(|| Err("it was not asked".into()));
-        permits.map(|permits| !permits).map_err(|why| format!("decision point {}: {why}", self.0))
+        permits.map(|permits| !permits).map_err(|why| format!("decision point {}: {why}", self.name))
+    }
+
+    fn reads(&self, _: &Entry, _: Option<&Resource<'_>>) -> Reads {
+        let pointers = self.arguments.iter().flatten().map(|pointer| (pointer.clone(), Needs::empty()));
+        let unnamed = if self.arguments.is_none() { Needs::HOLDERS } else { Needs::empty() };
+        Reads { pointers: pointers.collect(), unnamed }
     }
 
     fn is_remote(&self) -> bool {
@@ -91,11 +101,15 @@ impl Engine for DecisionPoint {
 }
 
 /// Returns the question. Nothing in it depends on the time, so that it is the same one when it is decided again.
-fn evaluation(facts: &Value) -> Value {
+fn evaluation(facts: &Value, listed: Option<&BTreeSet<String>>) -> Value {
     let (principal, mut resource) = (&facts["principal"], facts["resource"].clone());
     let mut context = facts["context"].as_object().cloned().unwrap_or_default();
     context.retain(|name, _| !["now", "hour", "weekday"].contains(&name.as_str()));
-    resource["visibleArguments"] = context.remove("arguments").unwrap_or_default();
+    let mut arguments = context.remove("arguments").unwrap_or_default();
+    if let (Some(arguments), Some(listed)) = (arguments.as_object_mut(), listed) {
+        arguments.retain(|pointer, _| listed.contains(pointer));
+    }
+    resource["visibleArguments"] = arguments;
     json!({
         "subject": { "type": "principal", "id": principal["id"], "properties": principal },
         "action": { "name": facts["action"] },

@@ -4,14 +4,22 @@ use cedar_policy::EntityUid;
 use rpds::HashTrieMapSync;
 
 use super::{Entries, Entry, Scope, scopes};
-use crate::{entities::Parties, schema::ActionIndex};
+use crate::{
+    entities::{Lineage, Parties},
+    schema::ActionIndex,
+};
 
 /// The policies of one scope.
 type Place = Vec<Arc<Entry>>;
 
-/// The policies by what their scopes ask of the action, then of the principal, then of the resource.
+/// Policies by their scopes.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Places(Level<ActionIndex, Level<EntityUid, Level<EntityUid, Place>>>);
+pub(super) struct Places {
+    /// By what they ask of the action, then of the principal, then of the resource.
+    all: Level<ActionIndex, Level<EntityUid, Level<EntityUid, Place>>>,
+    /// Those that read arguments, by the resource alone.
+    readers: Level<EntityUid, Place>,
+}
 
 /// Policies by what one part of their scopes names.
 #[derive(Clone, Debug)]
@@ -72,7 +80,7 @@ impl Places {
             !place.is_empty()
         };
         for (action, principal, resource) in scopes {
-            self.0.change(action, |by_principal| {
+            self.all.change(action, |by_principal| {
                 by_principal.change(principal, |by_resource| by_resource.change(resource, then))
             });
         }
@@ -80,16 +88,32 @@ impl Places {
 
     pub(super) fn add(&mut self, entry: &Arc<Entry>) {
         self.each(scopes(&entry.policy), |place| place.push(Arc::clone(entry)));
+        if entry.reads.is_some() {
+            self.readers.change(entry.scope_resource(), |place| {
+                place.push(Arc::clone(entry));
+                true
+            });
+        }
     }
 
     pub(super) fn remove(&mut self, source: &str, entries: &Entries) {
         let own: HashSet<_> = entries.iter().flat_map(|entry| scopes(&entry.policy)).collect();
         self.each(own, |place| place.retain(|other| *other.source != *source));
+        for entry in entries.iter().filter(|entry| entry.reads.is_some()) {
+            self.readers.change(entry.scope_resource(), |place| {
+                place.retain(|other| *other.source != *source);
+                !place.is_empty()
+            });
+        }
+    }
+
+    pub(super) fn readers(&self, tool: &Lineage) -> Vec<&Entry> {
+        self.readers.find(tool.iter()).flatten().map(Arc::as_ref).collect()
     }
 
     /// Adds the policies within whose scopes a request may be.
     pub(super) fn find<'a>(&'a self, action: ActionIndex, parties: &Parties, found: &mut Vec<&'a Entry>) {
-        for by_principal in self.0.find([&action]) {
+        for by_principal in self.all.find([&action]) {
             for by_resource in by_principal.find(parties.principal.iter()) {
                 found.extend(by_resource.find(parties.resource.iter()).flatten().map(Arc::as_ref));
             }

@@ -7,7 +7,11 @@ use rpds::HashTrieMapSync;
 
 use super::{Snapshot, parallel};
 use crate::{
-    Canary, StoredCanary, StoredPolicy, authorize::GUARD_RAIL, index::Entries, rows::schema_fingerprint, text,
+    Canary, StoredCanary, StoredPolicy,
+    authorize::GUARD_RAIL,
+    index::{Entries, Entry},
+    rows::schema_fingerprint,
+    text,
 };
 
 /// The policies of a tenant, compiled.
@@ -24,18 +28,18 @@ pub(super) struct Texts {
 /// The policies of a text, or why it has none.
 type Compiled = Result<Entries, Vec<String>>;
 
-fn compile(source: &str, text: &str, schema: u64) -> Compiled {
+fn compile(source: &str, text: &str, schema: u64, strict: bool) -> Compiled {
     let read = if schema == schema_fingerprint() { text::recompile } else { text::compile };
-    Ok(read(&source.into(), text)?.into_iter().map(Arc::new).collect())
+    Ok(read(&source.into(), text)?.into_iter().map(|entry| Arc::new(Entry { strict, ..entry })).collect())
 }
 
 fn compile_policy(id: TokenId, stored: Option<&StoredPolicy>) -> Option<Compiled> {
-    stored.map(|stored| compile(&id.to_string(), &stored.text, stored.schema))
+    stored.map(|stored| compile(&id.to_string(), &stored.text, stored.schema, stored.strict))
 }
 
 impl Texts {
-    fn compile(&mut self, source: String, text: &str, schema: u64) -> Entries {
-        let compiled = compile(&source, text, schema);
+    fn compile(&mut self, source: String, text: &str, schema: u64, strict: bool) -> Entries {
+        let compiled = compile(&source, text, schema, strict);
         self.accept(source, compiled)
     }
 
@@ -81,7 +85,8 @@ impl Snapshot {
         }
         self.texts.tried.remove_mut(&id);
         if let Some(stored) = stored {
-            let entries = self.texts.compile(source(&stored.canary), &stored.text, stored.schema);
+            let entries =
+                self.texts.compile(source(&stored.canary), &stored.text, stored.schema, stored.strict);
             self.texts.tried.insert_mut(id, (stored.canary, entries));
         }
         self.place(id);
@@ -109,7 +114,7 @@ impl Snapshot {
             self.texts.broken.remove(&before);
         }
         for rail in &rails {
-            self.index.enforce(self.texts.compile(source(rail), &rail.text, rail.schema));
+            self.index.enforce(self.texts.compile(source(rail), &rail.text, rail.schema, rail.strict));
         }
         self.texts.guard_rails = rails.into();
     }

@@ -1,5 +1,6 @@
 //! Decisions, as users of the crate notice them.
 
+mod arguments;
 mod cached;
 mod decisions;
 mod engines;
@@ -68,6 +69,7 @@ fn policy(number: u8, text: &str) -> StoredPolicy {
         created_by: principal(0),
         version: crate::Version::new(1, 0, 0),
         schema: schema_fingerprint(),
+        strict: true,
     }
 }
 

@@ -96,7 +96,9 @@ fn hint(tenant: &str, event: &v1::AuditEvent) -> Option<String> {
         text.extend([" ", flag, value]);
     }
     if event.metadata.contains_key(aesp_call::POLICY_ARGUMENTS) {
-        text.push_str("\nadd the call's --args: the record has only those that policies read");
+        text.push_str("\nadd the call's --args: the record has only those that are visible and not redacted");
+    } else if event.resource.starts_with("tool:") && !event.policy_violations.is_empty() {
+        text.push_str("\nadd the call's --args if the policy reads them: the record doesn't have them");
     }
     if !event.on_behalf_of.is_empty() {
         text.push_str("\nask also for the principal on whose behalf it was: both must be permitted");

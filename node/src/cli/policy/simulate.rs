@@ -54,6 +54,9 @@ impl Simulate {
             told.not_replayable,
             if told.cut { "; there are older ones: --limit" } else { "" },
         ))?;
+        if told.not_replayable > 0 {
+            ctx.console.note("records lack redacted arguments; try a policy that reads them with: aesp policy activate --shadow")?;
+        }
         ctx.show_list("SimulatePolicyResponse", answer, "differences", COLUMNS)
     }
 }

@@ -43,14 +43,12 @@ impl Authorization {
         let contract = tool
             .and_then(|(name, version)| view.catalog.find(name, (!version.is_empty()).then_some(version)));
         let data = resource.strip_prefix("data:").map(|class| data(class, &asked.args_json)).transpose()?;
-        let arguments = match (contract, asked.args_json.is_empty() || data.is_some()) {
+        let given = match (contract, asked.args_json.is_empty() || data.is_some()) {
             (_, true) => None,
-            (Some(compiled), false) => {
-                let arguments = compiled.check_arguments(&asked.args_json)?;
-                Some(compiled.policy_arguments(&arguments)?)
-            }
+            (Some(compiled), false) => Some((compiled, compiled.check_arguments(&asked.args_json)?)),
             (None, false) => return Err(Error::invalid("args_json goes with a tool or data only")),
         };
+        let arguments = given.as_ref().map(|(compiled, json)| compiled.policy_arguments(json)).transpose()?;
         let circumstances = circumstances(&asked.context, self.0.clock.now())?;
         let resource = match (resource.split_once(':'), contract) {
             (Some(("tool", _)), Some(compiled)) => compiled.resource(tenant),
@@ -85,6 +83,7 @@ impl Authorization {
             resource,
             context: Circumstances {
                 arguments: arguments.as_ref(),
+                call: given.as_ref().map(|(compiled, json)| compiled.call_arguments(json)),
                 history: Some(&past),
                 remote: Remote::Asked(&inquiries),
                 ..circumstances

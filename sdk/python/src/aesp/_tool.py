@@ -40,6 +40,9 @@ Effects: TypeAlias = Literal["read_only", "idempotent", "non_idempotent"]
 Risk: TypeAlias = Literal["low", "medium", "high"]
 Classification: TypeAlias = Literal["PUBLIC", "INTERNAL", "CONFIDENTIAL", "RESTRICTED"]
 
+# The Host expands it: policies see every scalar argument and list of strings.
+_DEFAULT_VISIBLE = "*"
+
 
 @dataclass(frozen=True)
 class Contract:
@@ -61,6 +64,7 @@ class Contract:
     def to_file(self) -> dict[str, Any]:
         """Returns the content of the file that `aesp tool create --file` takes."""
         file = {**msgspec.to_builtins(self), "supports_streaming": self.chunk_schema is not None}
+        file["policy_visible"] = [{"path": _DEFAULT_VISIBLE}]
         if self.chunk_schema is None:
             del file["chunk_schema"]
         return file
@@ -81,6 +85,7 @@ class Contract:
             security_classification=self.classification,
             required_roles=self.required_roles,
             tags=self.tags,
+            policy_visible=[wire.PolicyVisible(path=_DEFAULT_VISIBLE)],
         )
 
 
