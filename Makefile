@@ -25,7 +25,7 @@ NODES ?= 1,3
 # How many seeds `make simulate` runs.
 SEEDS ?= 300
 
-.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks
+.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks
 
 help: ## Lists the commands.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -98,6 +98,10 @@ bench-backup: setup ## Measures the RPO, what snapshots cost running calls, and 
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup
 	@[ -n "$${AESP_TEST_FDB_BIN:-}" ] || echo "SKIPPED: FoundationDB's backup; AESP_TEST_FDB_BIN names no folder with the server's programs (docs/foundationdb.md)"
 	@[ -z "$${AESP_TEST_FDB_BIN:-}" ] || $(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup --fdb
+
+bench-catalog: setup ## Measures import, activation and listing with 1,000 and 10,000 tools.
+	$(BENCH_BUILD)
+	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) catalog
 
 bench-large: setup ## Measures 100,000 principals with 10,000 policies, searches in 10 million events, and writes behind 100 million.
 	$(BENCH_BUILD)

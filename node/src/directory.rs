@@ -5,7 +5,7 @@ use aesp_proto::{
     Result, TenantId,
     v1::{ContractDraft, ContractReference},
 };
-use aesp_runtime::{Admission, Directory, Registration, Rights, RuntimeSlot};
+use aesp_runtime::{Admission, ContractChanges, Directory, Registration, Rights, RuntimeSlot};
 use aesp_tenant::{RuntimeMode, Tenants};
 use async_trait::async_trait;
 
@@ -62,6 +62,17 @@ impl Directory for ViewDirectory {
 
     fn contracts(&self, tenant: TenantId) -> Vec<ContractReference> {
         self.0.peek(tenant).map(|view| view.catalog.references()).unwrap_or_default()
+    }
+
+    fn contract_changes(&self, tenant: TenantId, since: Option<u64>) -> ContractChanges {
+        let Some(view) = self.0.peek(tenant).filter(|view| view.tenant.refuses_calls().is_none()) else {
+            return ContractChanges::default();
+        };
+        let names = since.and_then(|since| view.catalog.changed_since(since));
+        ContractChanges {
+            position: Some(view.catalog.position()),
+            names: names.map(|names| names.into_iter().map(str::to_owned).collect()),
+        }
     }
 
     fn development(&self, tenant: TenantId) -> bool {

@@ -18,6 +18,8 @@ use crate::services::Context;
 const LOOK: Duration = Duration::from_secs(1);
 /// How many looks there are to one at everything else.
 const LOOKS: u64 = 60;
+/// The most versions of contracts that one transaction retires.
+const RETIREMENTS: usize = 16;
 
 /// Begins, until `closing`.
 pub(crate) fn start(context: &Context, closing: CancellationToken) {
@@ -35,7 +37,8 @@ pub(crate) fn start(context: &Context, closing: CancellationToken) {
                     done = overrides(&context, tenant).await;
                 }
                 if view.catalog.is_due(context.clock.now()) {
-                    done = done.and(contracts(&context, tenant).await);
+                    let due = view.catalog.due(context.clock.now()).collect();
+                    done = done.and(contracts(&context, tenant, due).await);
                 }
                 if count.is_multiple_of(LOOKS) {
                     done = done.and(approvals(&context, tenant).await);
@@ -79,12 +82,19 @@ async fn overrides(context: &Context, tenant: TenantId) -> Result<(), Error> {
 }
 
 /// Retires deprecated versions of contracts whose time has come.
-async fn contracts(context: &Context, tenant: TenantId) -> Result<(), Error> {
+async fn contracts(context: &Context, tenant: TenantId, due: Vec<(String, String)>) -> Result<(), Error> {
+    for some in due.chunks(RETIREMENTS) {
+        retire(context, tenant, some.to_vec()).await?;
+    }
+    context.apply(tenant).await
+}
+
+async fn retire(context: &Context, tenant: TenantId, due: Vec<(String, String)>) -> Result<(), Error> {
     let (now, entropy) = (context.clock.now(), context.entropy.clone());
     let retired = context.recorder.record_for(tenant, move |tx| {
-        let entropy = entropy.clone();
+        let (entropy, due) = (entropy.clone(), due.clone());
         Box::pin(async move {
-            let retired = aesp_catalog::retire_due(tx, tenant, now).await?;
+            let retired = aesp_catalog::retire_due(tx, tenant, &due, now).await?;
             let events = retired.iter().map(|row| {
                 let (kind, contract) = (EventType::ConfigurationChange, row.contract());
                 let mut event = Event::new(&entropy, tenant, kind, "contract.retire", Outcome::Success);
@@ -96,8 +106,7 @@ async fn contracts(context: &Context, tenant: TenantId) -> Result<(), Error> {
             Ok::<_, Error>(((), events))
         })
     });
-    retired.await?;
-    context.apply(tenant).await
+    retired.await
 }
 
 /// Notes which requests for approval nobody decided on in time.

@@ -270,6 +270,7 @@ pub(crate) async fn assemble(
         index: Index::new(store.clone(), searches.clone()),
         followers: Places::new(searches.followers, FOLLOWERS_A_TENANT, FOLLOWERS),
         damage: services::Damage::default(),
+        listings: aesp_catalog::Listings::default(),
         store,
         views,
         authenticator,

@@ -1,9 +1,13 @@
-use std::{collections::HashSet, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use aesp_catalog::{Compiled, Contract, Kind, Traits};
+use aesp_catalog::{Compiled, Contract, Kind, MAX_PAGE_BYTES, Traits};
 use aesp_policy::{Context, Deadline, Decision, Inquiries, Remote};
-use aesp_proto::{Error, ErrorCode, SessionId, v1::ToolSummary};
+use aesp_proto::{
+    Error, ErrorCode, SessionId,
+    v1::{ListToolsResponse, ToolSummary},
+};
 use aesp_tenant::RuntimeMode;
+use prost::Message as _;
 
 use crate::{
     Caller, Calls, View,
@@ -55,7 +59,8 @@ impl Calls {
         Some(Duration::from_millis(draft.timeout_ms.into()))
     }
 
-    /// Lists the tools, resources or prompts that the caller may call now, and no others.
+    /// Lists the tools, resources or prompts that the caller may call now, and no others: by name, at most `limit` and
+    /// [`MAX_PAGE_BYTES`] of those after the name `after`.
     ///
     /// # Errors
     /// Those of the view.
@@ -64,10 +69,11 @@ impl Calls {
         granted: &Granted,
         session: SessionId,
         kind: Kind,
-    ) -> Result<Vec<ToolSummary>, Error> {
+        after: &str,
+        limit: usize,
+    ) -> Result<ListToolsResponse, Error> {
         let caller = granted.caller();
         let view = self.views().get(caller.tenant()).await?;
-        let offered: HashSet<_> = self.runtimes().fulfilled(caller.tenant()).into_iter().collect();
         let past = self.past_of(&view.policy, caller.tenant(), session).await?;
         let inquiries = Inquiries::default();
         let context = Context {
@@ -75,38 +81,98 @@ impl Calls {
             remote: Remote::Asked(&inquiries),
             ..self.access().context(caller, Some(session))
         };
-        let all: Vec<_> = view.catalog.all_for(session).collect();
-        // What proposes values is called where these are wanted, and by no model.
-        let helpers: HashSet<_> = all
-            .iter()
-            .filter_map(|one| one.contract().traits().map(|traits| traits.completed_by.as_str()))
-            .collect();
-        let wanted = |contract: &Contract| contract.kind() == kind && !helpers.contains(contract.name());
-        let mut tools: Vec<Arc<Compiled>> = all.iter().map(|&compiled| Arc::clone(compiled)).collect();
-        if view.tenant.config().runtime_mode() == RuntimeMode::Development {
-            for draft in self.runtimes().development_tools(caller.tenant(), session) {
-                let compiled =
-                    Contract::development(&draft).and_then(|own| self.views().compiler().compile(&own));
-                let Ok(compiled) = compiled else { continue };
-                if view.catalog.find(&draft.name, None).is_none() {
-                    tools.push(compiled);
-                }
-            }
-        }
-        tools.retain(|compiled| wanted(compiled.contract()));
-        let mut listed = Vec::new();
-        for some in tools.chunks(TURN) {
-            let decide = || self.callable(&view, caller, &context, some);
+        let mut registered = self.development_tools(&view, session, kind, after);
+        let (mut listed, mut page) = (Vec::new(), ListToolsResponse::default());
+        let (mut after, mut bytes) = (after.to_owned(), 0);
+        'page: loop {
+            let some = merge(view.catalog.listed_for(session, kind, &after, TURN), &mut registered);
+            let Some(last) = some.last() else { break };
+            last.contract().name().clone_into(&mut after);
+            let decide = || self.callable(&view, caller, &context, &some);
             self.consult(&view.policy, &inquiries, || drop(decide())).await;
-            listed.extend(decide()?);
+            for compiled in decide()? {
+                let mut tool = summary(&compiled);
+                // A development tool is there because a Runtime registered it a moment ago.
+                tool.available = tool.development
+                    || self.runtimes().fulfils(caller.tenant(), session, &tool.name, &tool.version);
+                bytes += tool.encoded_len();
+                if let Some(last) = page.tools.last()
+                    && (page.tools.len() >= limit || bytes > MAX_PAGE_BYTES)
+                {
+                    page.next_cursor.clone_from(&last.name);
+                    break 'page;
+                }
+                page.tools.push(tool);
+                listed.push(compiled);
+            }
             tokio::task::yield_now().await;
         }
         // INVARIANT R1: rights may have changed meanwhile.
         let current = self.views().get(caller.tenant()).await?;
         if !current.same_rights(&view) {
-            listed = self.callable(&current, caller, &context, &listed)?;
+            let mut still = Vec::new();
+            for some in listed.chunks(TURN) {
+                still.extend(self.callable(&current, caller, &context, some)?);
+            }
+            let mut still = still.iter().peekable();
+            page.tools.retain(|tool| still.next_if(|one| one.contract().name() == tool.name).is_some());
         }
-        Ok(listed.iter().map(|compiled| summary(compiled, &offered)).collect())
+        Ok(page)
+    }
+
+    /// Returns the tools that Runtimes registered for the session and whose names come after `after`, by name.
+    fn development_tools(
+        &self,
+        view: &View,
+        session: SessionId,
+        kind: Kind,
+        after: &str,
+    ) -> BTreeMap<String, Arc<Compiled>> {
+        let mut tools = BTreeMap::new();
+        if view.tenant.config().runtime_mode() != RuntimeMode::Development {
+            return tools;
+        }
+        for draft in self.runtimes().development_tools(view.tenant.id(), session) {
+            let hidden = view.catalog.find_for(session, &draft.name, None).is_some()
+                || view.catalog.completes(&draft.name);
+            if draft.name.as_str() > after
+                && !hidden
+                && let Ok(compiled) =
+                    Contract::development(&draft).and_then(|own| self.views().compiler().compile(&own))
+                && compiled.contract().kind() == kind
+            {
+                // Of several with one name, the first is called.
+                tools.entry(draft.name.clone()).or_insert(compiled);
+            }
+        }
+        tools
+    }
+
+    /// Returns the entries that left or joined the caller's lists between two views, each with `available` false. An entry that did both
+    /// is there twice. Looks at the changed contracts only.
+    ///
+    /// Returns nothing if the whole lists have to be compared: more than contracts has changed, or the answer depends on the session.
+    #[must_use]
+    pub fn list_changes(&self, caller: &Caller, before: &View, after: &View) -> Option<Vec<ToolSummary>> {
+        let develops = after.tenant.config().runtime_mode() == RuntimeMode::Development;
+        if !after.same_but_for_contracts(before)
+            || develops
+            || after.policy.looks_back()
+            || after.policy.asks_others()
+        {
+            return None;
+        }
+        let mut changed = Vec::new();
+        for name in after.catalog.changed_since(before.catalog.position())? {
+            for catalog in [&before.catalog, &after.catalog] {
+                if catalog.is_introduced(name) {
+                    return None;
+                }
+                changed.extend(catalog.find(name, None).filter(|_| !catalog.completes(name)).cloned());
+            }
+        }
+        let callable = self.callable(after, caller, &self.access().context(caller, None), &changed).ok()?;
+        Some(callable.iter().map(|compiled| summary(compiled)).collect())
     }
 
     /// Returns those of the tools that the caller may call.
@@ -139,9 +205,23 @@ impl Calls {
     }
 }
 
-fn summary(compiled: &Compiled, offered: &HashSet<String>) -> ToolSummary {
+/// Adds to the next contracts of the catalogue the registered tools that belong among them; after its last, the next ones.
+fn merge(
+    mut some: Vec<Arc<Compiled>>,
+    registered: &mut BTreeMap<String, Arc<Compiled>>,
+) -> Vec<Arc<Compiled>> {
+    let end = match some.last() {
+        Some(last) => Some(last.contract().name().to_owned()),
+        None => registered.keys().nth(TURN).cloned(),
+    };
+    let later = end.map(|end| registered.split_off(&end)).unwrap_or_default();
+    some.extend(std::mem::replace(registered, later).into_values());
+    some.sort_by(|a, b| a.contract().name().cmp(b.contract().name()));
+    some
+}
+
+fn summary(compiled: &Compiled) -> ToolSummary {
     let contract = compiled.contract();
-    let version = contract.version().to_string();
     ToolSummary {
         name: contract.name().to_owned(),
         description: contract.description().to_owned(),
@@ -152,9 +232,8 @@ fn summary(compiled: &Compiled, offered: &HashSet<String>) -> ToolSummary {
         risk: contract.risk().as_str().to_owned(),
         classification: contract.classification().as_str().to_owned(),
         development: contract.is_development(),
-        // One for a session is there because a Runtime registered it a moment ago.
-        available: contract.is_development() || offered.contains(&format!("{}@{version}", contract.name())),
-        version,
+        available: false,
+        version: contract.version().to_string(),
         traits: contract.traits().map(Traits::to_wire),
     }
 }

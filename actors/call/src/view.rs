@@ -30,13 +30,13 @@ pub struct View {
     mark: Mark,
 }
 
-/// What the store says of a view at one read version, so that its parts agree with each other: of principals, roles and policies,
-/// of which there may be very many, only what has changed.
+/// What the store says of a view at one read version, so that its parts agree with each other: of contracts, principals, roles and
+/// policies, of which there may be very many, only what has changed.
 pub(crate) struct Read {
     rights: Rights,
     changes: Changes,
     tenant: aesp_tenant::Snapshot,
-    catalog: aesp_catalog::Snapshot,
+    catalog: aesp_catalog::Update,
     identity: aesp_identity::Update,
     policy: aesp_policy::Update,
     overrides: aesp_governance::Overrides,
@@ -53,16 +53,16 @@ pub fn subject(principal: &Principal) -> Subject {
 }
 
 impl Read {
-    /// Reads what leads from `last` to the view of now.
+    /// Reads what leads from `last` and `catalog` to the view of now. Returns nothing if `catalog` has to catch up first.
     ///
     /// # Errors
     /// Those of the parts; a tenant without a row is [`Error::UnknownTenant`].
     pub(crate) async fn since(
         tx: &Transaction,
         tenant: TenantId,
-        compiler: &Compiler,
+        catalog: &aesp_catalog::Snapshot,
         last: Option<&View>,
-    ) -> Result<Self, Error> {
+    ) -> Result<Option<Self>, Error> {
         let own = match aesp_tenant::Snapshot::load(tx, tenant).await {
             Err(aesp_tenant::Error::NotFound) => return Err(Error::UnknownTenant),
             loaded => loaded?,
@@ -71,26 +71,32 @@ impl Read {
         if own.row().status == aesp_tenant::Status::Deleted {
             return Err(Error::UnknownTenant);
         }
+        let Some(catalog) = aesp_catalog::Update::read(tx, catalog).await? else { return Ok(None) };
         let changes = tx.changes_since(tenant, last.map(|last| last.mark)).await?;
-        Ok(Self {
+        Ok(Some(Self {
             rights: Rights {
                 tenant: tx.revision(tenant).await?,
                 platform: tx.revision(TenantId::PLATFORM).await?,
             },
             tenant: own,
-            catalog: aesp_catalog::Snapshot::load(tx, tenant, compiler).await?,
+            catalog,
             identity: aesp_identity::Update::read(tx, &changes).await?,
             policy: aesp_policy::Update::read(tx, &changes).await?,
             overrides: aesp_governance::Overrides::load(tx, tenant).await?,
             changes,
-        })
+        }))
     }
 
-    /// Makes the view, from the same `last`. Computes, for seconds if a large tenant was read whole.
+    /// Makes the view, from the same `last` and `catalog`. Computes, for seconds if a large tenant was read whole.
     ///
     /// # Errors
     /// [`Error::Policy`].
-    pub(crate) fn into_view(self, last: Option<&View>) -> Result<View, Error> {
+    pub(crate) fn into_view(
+        self,
+        catalog: &aesp_catalog::Snapshot,
+        last: Option<&View>,
+        compiler: &Compiler,
+    ) -> Result<View, Error> {
         let tenant = self.changes.tenant();
         let (identity, policy) = match last.filter(|_| !self.changes.is_everything()) {
             Some(last) => ((*last.identity).clone(), (*last.policy).clone()),
@@ -105,7 +111,7 @@ impl Read {
             revision: self.rights.tenant,
             platform_revision: self.rights.platform,
             tenant: Arc::new(self.tenant),
-            catalog: Arc::new(self.catalog),
+            catalog: Arc::new(catalog.updated(self.catalog, compiler)),
             identity: Arc::new(identity.updated(self.identity)),
             policy: Arc::new(policy),
             overrides: Arc::new(self.overrides),
@@ -125,5 +131,13 @@ impl View {
     #[must_use]
     pub fn same_rights(&self, other: &Self) -> bool {
         self.revision == other.revision && self.platform_revision == other.platform_revision
+    }
+
+    /// Tells whether nothing but contracts has changed between the two.
+    #[must_use]
+    pub fn same_but_for_contracts(&self, other: &Self) -> bool {
+        let others =
+            |view: &Self| (view.revision.0 + view.platform_revision.0).wrapping_sub(view.catalog.revisions());
+        others(self) == others(other)
     }
 }

@@ -270,11 +270,18 @@ impl Views {
     }
 
     async fn load(&self, tenant: TenantId, last: Option<Arc<View>>) -> Result<View, Error> {
-        let (compiler, before) = (self.compiler(), last.as_deref());
-        let read =
-            self.0.store.run_borrowing(|tx| Box::pin(Read::since(tx, tenant, compiler, before))).await?;
+        let (store, compiler) = (&self.0.store, Arc::clone(&self.0.compiler));
+        let empty = || Arc::new(aesp_catalog::Snapshot::empty(tenant));
+        let mut catalog = last.as_ref().map_or_else(empty, |last| Arc::clone(&last.catalog));
+        let read = loop {
+            let (contracts, before) = (&*catalog, last.as_deref());
+            match store.run_borrowing(|tx| Box::pin(Read::since(tx, tenant, contracts, before))).await? {
+                Some(read) => break read,
+                None => catalog = Arc::new(Box::pin(catalog.caught_up(store, &compiler)).await?),
+            }
+        };
         // Off the threads that renew the lease and serve other tenants.
-        tokio::task::spawn_blocking(move || read.into_view(last.as_deref())).await?
+        tokio::task::spawn_blocking(move || read.into_view(&catalog, last.as_deref(), &compiler)).await?
     }
 
     /// Follows changes that other processes commit.

@@ -6,17 +6,17 @@
 //! deprecated before it is retired. What breaks those who use the version before needs a new major version.
 
 use aesp_proto::{PrincipalId, TenantId, Timestamp};
-use aesp_storage::{Blind, Kind, Transaction, encode};
+use aesp_storage::{Blind, Kind, Scan, Transaction, encode};
 use semver::Version;
 
 use crate::{
-    Contract, Error, compatibility,
+    Contract, Digest, Error, compatibility,
     read::active_versions,
-    rows::{DefaultVersion, Deprecation, Origin, Status, StoredContract},
+    rows::{ByUri, Counts, DefaultVersion, Deprecation, Origin, Status, StoredContract},
 };
 
 /// How many versions of contracts a tenant may have, retired ones included.
-const MAX_VERSIONS: usize = 2000;
+pub(crate) const MAX_VERSIONS: usize = 100_000;
 
 /// Stores a draft. The same content again is no change.
 ///
@@ -28,6 +28,29 @@ pub async fn create_draft(
     contract: &Contract,
     origin: Origin,
 ) -> Result<StoredContract, Error> {
+    Ok(store_draft(tx, owner, contract, origin, false).await?.0)
+}
+
+/// As [`create_draft`], but replaces a draft of the same name and version, and then also returns the digest that it had.
+///
+/// # Errors
+/// As [`create_draft`]; [`Error::VersionTaken`] only if the version is in service or retired.
+pub async fn replace_draft(
+    tx: &Transaction,
+    owner: TenantId,
+    contract: &Contract,
+    origin: Origin,
+) -> Result<(StoredContract, Option<Digest>), Error> {
+    store_draft(tx, owner, contract, origin, true).await
+}
+
+async fn store_draft(
+    tx: &Transaction,
+    owner: TenantId,
+    contract: &Contract,
+    origin: Origin,
+    replace: bool,
+) -> Result<(StoredContract, Option<Digest>), Error> {
     if contract.is_development() {
         return Err(Error::InvalidContract("a development contract is never stored".into()));
     }
@@ -36,18 +59,51 @@ pub async fn create_draft(
     }
     let version = contract.version().to_string();
     let key = key_of(tx, owner, contract.name(), &version).await?;
-    if let Some(stored) = tx.get::<StoredContract>(owner, &key).await? {
-        if stored.digest == contract.digest() {
-            return Ok(stored);
+    let replaced = match tx.get::<StoredContract>(owner, &key).await? {
+        Some(stored) if stored.digest == contract.digest() => return Ok((stored, None)),
+        Some(stored) if replace && stored.status == Status::Draft => Some(stored.digest),
+        Some(_) => return Err(Error::VersionTaken { name: contract.name().to_owned(), version }),
+        None => {
+            let versions = counted(tx, owner).await?;
+            if versions >= MAX_VERSIONS {
+                return Err(Error::TooMany { limit: MAX_VERSIONS });
+            }
+            set_count(tx, owner, versions + 1).await?;
+            None
         }
-        return Err(Error::VersionTaken { name: contract.name().to_owned(), version });
-    }
-    if tx.scan_all::<StoredContract>(owner, vec![]).await?.len() >= MAX_VERSIONS {
-        return Err(Error::TooMany { limit: MAX_VERSIONS });
-    }
+    };
     let row = StoredContract::draft(contract, origin);
     tx.put(owner, &key, &row).await?;
-    Ok(row)
+    Ok((row, replaced))
+}
+
+/// Returns how many versions a tenant has. The first time, it counts them and indexes the resources in service: a store that has no
+/// count is from a release that allowed 2,000 versions, which one transaction can read.
+async fn counted(tx: &Transaction, owner: TenantId) -> Result<usize, Error> {
+    if let Some(versions) = Counts::read(tx, owner).await?.versions {
+        return Ok(versions);
+    }
+    let rows = tx.scan::<StoredContract>(owner, Scan { limit: MAX_VERSIONS, ..Scan::default() }).await?;
+    for (key, row) in rows.iter().filter(|(_, row)| row.status == Status::Active) {
+        if let Some(key) = uri_key(tx, owner, key, row).await? {
+            tx.put(owner, &key, &ByUri).await?;
+        }
+    }
+    set_count(tx, owner, rows.len()).await?;
+    Ok(rows.len())
+}
+
+pub(crate) async fn set_count(tx: &Transaction, owner: TenantId, versions: usize) -> Result<(), Error> {
+    let counts = Counts { versions: Some(versions), ..Counts::read(tx, owner).await? };
+    Ok(tx.put(owner, &(), &counts).await?)
+}
+
+/// Has every node read the drafts of an import now. Otherwise the tenant's next change, perhaps a revocation, would wait for that.
+///
+/// # Errors
+/// [`Error::Store`].
+pub async fn note_import(tx: &Transaction, owner: TenantId) -> Result<(), Error> {
+    bump_one(tx, owner).await
 }
 
 /// Puts a version into service, and makes it the default of its name. For a version in service already only the latter.
@@ -101,7 +157,7 @@ pub async fn introduce(
     Ok(row)
 }
 
-/// Makes a version one that is in service, without storing that.
+/// Makes a version one that is in service. The caller stores it.
 async fn serve(
     tx: &Transaction,
     owner: TenantId,
@@ -119,6 +175,7 @@ async fn serve(
         return Err(Error::Retired);
     }
     refuse_clash(tx, owner, &row).await?;
+    claim_uri(tx, owner, &key, &row).await?;
     if row.status == Status::Draft {
         refuse_break(tx, owner, &row).await?;
         row.status = Status::Active;
@@ -182,20 +239,22 @@ pub async fn deprecate(
     Ok(row)
 }
 
-/// Retires the deprecated versions whose time has come, and returns them.
+/// Retires those of the `candidates` (name and version) that are deprecated and whose time has come, and returns them.
 ///
 /// # Errors
 /// [`Error::Store`].
 pub async fn retire_due(
     tx: &Transaction,
     owner: TenantId,
+    candidates: &[(String, String)],
     now: Timestamp,
 ) -> Result<Vec<StoredContract>, Error> {
+    let is_due =
+        |row: StoredContract| row.status == Status::Active && row.retires_at().is_some_and(|at| at <= now);
     let mut retired = Vec::new();
-    for row in tx.scan_all::<StoredContract>(owner, vec![]).await? {
-        if row.status == Status::Active && row.retires_at().is_some_and(|at| at <= now) {
-            let (name, version) = (row.content.name.clone(), row.content.version.to_string());
-            retired.push(retire(tx, owner, (&name, &version), "it was deprecated until now").await?);
+    for (name, version) in candidates {
+        if tx.get(owner, &key_of(tx, owner, name, version).await?).await?.is_some_and(is_due) {
+            retired.push(retire(tx, owner, (name, version), "it was deprecated until now").await?);
         }
     }
     Ok(retired)
@@ -224,6 +283,9 @@ pub async fn retire(
     if default.is_some_and(|default| default.version == row.content.version) {
         tx.delete::<DefaultVersion>(owner, &key.0).await?;
     }
+    if let Some(key) = uri_key(tx, owner, &key, &row).await? {
+        tx.delete::<ByUri>(owner, &key).await?;
+    }
     bump(tx, owner, &row).await?;
     Ok(row)
 }
@@ -241,16 +303,6 @@ pub(crate) async fn key_of(
 /// A name means one thing in a tenant: its own contract, or one that the platform offers it.
 async fn refuse_clash(tx: &Transaction, owner: TenantId, row: &StoredContract) -> Result<(), Error> {
     let name = row.content.name.as_str();
-    let uri_of = |row: &StoredContract| row.content.traits.as_ref().map(|traits| traits.uri.clone());
-    if let Some(uri) = uri_of(row).filter(|uri| !uri.is_empty()) {
-        // A URI means one thing, too.
-        let all = tx.scan_all::<StoredContract>(owner, vec![]).await?;
-        let mut others =
-            all.iter().filter(|other| other.status == Status::Active && other.content.name != name);
-        if others.any(|other| uri_of(other).as_ref() == Some(&uri)) {
-            return Err(Error::NameTaken { name: uri, owner: "the tenant" });
-        }
-    }
     if owner == TenantId::PLATFORM {
         for tenant in row.content.offered_to.iter().filter(|tenant| **tenant != owner) {
             if !active_versions(tx, *tenant, name).await?.is_empty() {
@@ -269,11 +321,50 @@ async fn refuse_clash(tx: &Transaction, owner: TenantId, row: &StoredContract) -
     Ok(())
 }
 
-async fn bump(tx: &Transaction, owner: TenantId, row: &StoredContract) -> Result<(), Error> {
-    tx.bump_revision(owner).await?;
-    for tenant in row.content.offered_to.iter().filter(|tenant| **tenant != owner) {
-        tx.bump_revision(*tenant).await?;
+/// Gives a resource its URI, which means one thing in a catalogue, too.
+async fn claim_uri(
+    tx: &Transaction,
+    owner: TenantId,
+    key: &(Blind, Blind),
+    row: &StoredContract,
+) -> Result<(), Error> {
+    let Some(own) = uri_key(tx, owner, key, row).await? else { return Ok(()) };
+    counted(tx, owner).await?;
+    for ((_, name, version), _) in
+        tx.scan::<ByUri>(owner, Scan { prefix: encode(&own.0), ..Scan::default() }).await?
+    {
+        // An older node retires a version without removing it from the index.
+        let is_active = |other: StoredContract| other.status == Status::Active;
+        if name != own.1 && tx.get(owner, &(name, version)).await?.is_some_and(is_active) {
+            let uri = row.uri().unwrap_or_default().to_owned();
+            return Err(Error::NameTaken { name: uri, owner: "the tenant" });
+        }
     }
+    Ok(tx.put(owner, &own, &ByUri).await?)
+}
+
+async fn uri_key(
+    tx: &Transaction,
+    owner: TenantId,
+    &(name, version): &(Blind, Blind),
+    row: &StoredContract,
+) -> Result<Option<(Blind, Blind, Blind)>, Error> {
+    let Some(uri) = row.uri() else { return Ok(None) };
+    Ok(Some((tx.blind(owner, Kind::CONTRACT_URI, uri).await?, name, version)))
+}
+
+async fn bump(tx: &Transaction, owner: TenantId, row: &StoredContract) -> Result<(), Error> {
+    bump_one(tx, owner).await?;
+    for tenant in row.content.offered_to.iter().filter(|tenant| **tenant != owner) {
+        bump_one(tx, *tenant).await?;
+    }
+    Ok(())
+}
+
+async fn bump_one(tx: &Transaction, tenant: TenantId) -> Result<(), Error> {
+    let counts = Counts::read(tx, tenant).await?;
+    tx.put(tenant, &(), &Counts { revisions: counts.revisions + 1, ..counts }).await?;
+    tx.bump_revision(tenant).await?;
     Ok(())
 }
 

@@ -169,7 +169,10 @@ impl From<Error> for aesp_proto::Error {
                 "correct it by the schema that the catalogue shows for the tool"
             }
             Error::NotFound => "list the contracts or tools that there are",
-            Error::VersionTaken { .. } | Error::Retired => "choose a new version",
+            Error::VersionTaken { .. } => {
+                "choose a new version; a draft that was never activated can also be replaced: aesp tool create --replace"
+            }
+            Error::Retired => "choose a new version",
             Error::Breaking { .. } => {
                 "give the draft the next major version; those who use the last one go on with it"
             }

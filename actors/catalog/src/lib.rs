@@ -13,7 +13,9 @@ mod error;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod import;
+mod listing;
 mod mcp;
+mod pages;
 mod read;
 mod rows;
 mod schema;
@@ -24,21 +26,26 @@ mod violation;
 mod visible;
 
 #[cfg(test)]
+mod store_tests;
+#[cfg(test)]
 mod tests;
 
 pub use adm::import_adm;
 pub use aesp_policy::{CedarType, Visible};
-pub use changes::{activate, create_draft, deprecate, introduce, retire, retire_due};
+pub use changes::{
+    activate, create_draft, deprecate, introduce, note_import, replace_draft, retire, retire_due,
+};
 pub use compiled::{Compiled, Compiler, MAX_ARGUMENTS_BYTES, MAX_RESULT_BYTES};
 pub use contract::{Classification, Contract, Digest, Effects, RECORD_TAG, Risk, WITHHOLD_TAG};
 pub use difference::difference;
 pub use document::has_wide_number;
 pub use error::{Error, Violation};
 pub use import::Import;
+pub use listing::{Cursor, Filter, Listings, MAX_PAGE_BYTES};
 pub use mcp::{import_mcp, import_mcp_with};
-pub use read::{get_contract, list_contracts};
+pub use read::{activation_bytes, get_contract, has_name, highest_draft};
 pub use rows::{Deprecation, Origin, Status, StoredContract};
-pub use snapshot::Snapshot;
+pub use snapshot::{Snapshot, Update};
 pub use traits::{Asking, Kind, Traits};
 pub use uris::has_uri;
 pub use visible::{Declared, default_visible};

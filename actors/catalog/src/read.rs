@@ -1,7 +1,8 @@
 //! What reads a catalogue, inside a transaction of the caller's.
 
-use aesp_proto::TenantId;
+use aesp_proto::{TenantId, v1};
 use aesp_storage::{Error as StoreError, Kind, Transaction};
+use futures::future::try_join_all;
 
 use crate::{
     Error, Status,
@@ -34,27 +35,46 @@ pub async fn get_contract(
     Err(Error::NotFound)
 }
 
-/// Returns every version that a tenant may see, with its owner, by name and version: its own, and the active ones that the
-/// platform offers it.
+/// Returns the tenant's draft of this name that has the highest version.
+///
+/// # Errors
+/// [`Error::NotFound`].
+pub async fn highest_draft(tx: &Transaction, owner: TenantId, name: &str) -> Result<StoredContract, Error> {
+    let drafts = versions(tx, owner, name).await?.into_iter().filter(|row| row.status == Status::Draft);
+    drafts.max_by(|a, b| a.content.version.cmp(&b.content.version)).ok_or(Error::NotFound)
+}
+
+/// Tells whether a tenant has any version of this name, or the platform offers it one.
 ///
 /// # Errors
 /// [`Error::Store`].
-pub async fn list_contracts(
-    tx: &Transaction,
-    tenant: TenantId,
-    status: Option<Status>,
-) -> Result<Vec<(TenantId, StoredContract)>, Error> {
-    let own = tx.scan_all::<StoredContract>(tenant, vec![]).await?.into_iter().map(|row| (tenant, row));
-    let mut rows: Vec<_> = own.collect();
-    if tenant != TenantId::PLATFORM {
-        let platform = tx.scan_all::<StoredContract>(TenantId::PLATFORM, vec![]).await?;
-        let visible = platform.into_iter().filter(|row| offered(row, tenant));
-        rows.extend(visible.map(|row| (TenantId::PLATFORM, row)));
+pub async fn has_name(tx: &Transaction, tenant: TenantId, name: &str) -> Result<bool, Error> {
+    if !versions(tx, tenant, name).await?.is_empty() {
+        return Ok(true);
     }
-    rows.retain(|(_, row)| status.is_none_or(|status| row.status == status));
-    let order = |row: &StoredContract| (row.content.name.clone(), row.content.version.clone());
-    rows.sort_by_cached_key(|(_, row)| order(row));
-    Ok(rows)
+    Ok(versions(tx, TenantId::PLATFORM, name).await?.iter().any(|row| offered(row, tenant)))
+}
+
+/// Returns about how many bytes the activation of each of these versions writes; 0 for one that does not exist.
+///
+/// # Errors
+/// [`Error::Store`].
+pub async fn activation_bytes(
+    tx: &Transaction,
+    owner: TenantId,
+    versions: &[v1::ContractToActivate],
+) -> Result<Vec<usize>, Error> {
+    /// What a new revision of one tenant counts. It is few bytes, but several reads and writes.
+    const REVISION_BYTES: usize = 2_000;
+    let mut reads = Vec::new();
+    for wanted in versions {
+        let key = key_of(tx, owner, &wanted.name, &wanted.version).await?;
+        reads.push(async move { tx.get::<StoredContract>(owner, &key).await });
+    }
+    let bytes = |row: StoredContract| {
+        serde_json::to_vec(&row).map_or(0, |json| json.len()) + row.content.offered_to.len() * REVISION_BYTES
+    };
+    Ok(try_join_all(reads).await?.into_iter().map(|row| row.map_or(0, bytes)).collect())
 }
 
 fn offered(row: &StoredContract, tenant: TenantId) -> bool {
@@ -68,18 +88,22 @@ async fn default_of(tx: &Transaction, owner: TenantId, name: &str) -> Result<Opt
     Ok(tx.get::<StoredContract>(owner, &key).await?)
 }
 
-/// Returns the active versions of a name; none where the owner's keys, and so its catalogue, are gone.
+/// Returns the active versions of a name.
 pub(crate) async fn active_versions(
     tx: &Transaction,
     owner: TenantId,
     name: &str,
 ) -> Result<Vec<StoredContract>, Error> {
-    let prefix = match tx.blind(owner, Kind::CONTRACT, name).await {
-        Ok(blind) => name_prefix(blind),
-        Err(StoreError::KeyDestroyed { .. }) => return Ok(vec![]),
-        Err(error) => return Err(error.into()),
-    };
-    let mut rows = tx.scan_all::<StoredContract>(owner, prefix).await?;
+    let mut rows = versions(tx, owner, name).await?;
     rows.retain(|row| row.status == Status::Active);
     Ok(rows)
+}
+
+/// Returns all versions of a name; none where the owner's keys, and so its catalogue, are gone.
+async fn versions(tx: &Transaction, owner: TenantId, name: &str) -> Result<Vec<StoredContract>, Error> {
+    match tx.blind(owner, Kind::CONTRACT, name).await {
+        Ok(blind) => Ok(tx.scan_all(owner, name_prefix(blind)).await?),
+        Err(StoreError::KeyDestroyed { .. }) => Ok(vec![]),
+        Err(error) => Err(error.into()),
+    }
 }

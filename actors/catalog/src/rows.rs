@@ -1,8 +1,8 @@
 use aesp_proto::{PrincipalId, TenantId, Timestamp, v1};
-use aesp_storage::{Blind, Kind, Row};
+use aesp_storage::{Blind, Kind, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
-use crate::{Contract, Digest, Traits, contract::Content};
+use crate::{Contract, Digest, Error, Traits, contract::Content};
 
 /// Where a version of a contract stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -65,6 +65,7 @@ pub struct Deprecation {
 /// Versions lie under the blind indexes of name and version.
 impl Row for StoredContract {
     const KIND: Kind = Kind::CONTRACT;
+    const TRACKED: bool = true;
     type Key = (Blind, Blind);
 }
 
@@ -77,7 +78,41 @@ pub(crate) struct DefaultVersion {
 
 impl Row for DefaultVersion {
     const KIND: Kind = Kind::ACTIVE_CONTRACT;
+    const TRACKED: bool = true;
     type Key = Blind;
+}
+
+/// What is counted of a tenant's catalogue.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Counts {
+    /// Its own versions. Absent until they are first counted, and its resources indexed by [`ByUri`].
+    pub(crate) versions: Option<usize>,
+    /// The tenant's revisions that changed nothing but a catalogue.
+    pub(crate) revisions: u64,
+}
+
+/// Not sealed: the platform counts revisions also for a tenant whose keys are destroyed.
+impl Row for Counts {
+    const KIND: Kind = Kind::CONTRACT_COUNT;
+    const SEALED: bool = false;
+    type Key = ();
+}
+
+impl Counts {
+    pub(crate) async fn read(tx: &Transaction, tenant: TenantId) -> Result<Self, Error> {
+        Ok(tx.get(tenant, &()).await?.unwrap_or_default())
+    }
+}
+
+/// Says that a version of a resource was put into service.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct ByUri;
+
+/// Lies under the blind indexes of URI, name and version.
+impl Row for ByUri {
+    const KIND: Kind = Kind::CONTRACT_URI;
+    const SEALED: bool = false;
+    type Key = (Blind, Blind, Blind);
 }
 
 impl Status {
@@ -119,6 +154,11 @@ impl StoredContract {
     /// Returns when it is retired by itself, if it is.
     pub(crate) fn retires_at(&self) -> Option<Timestamp> {
         self.deprecated.as_ref()?.retire_at
+    }
+
+    /// Returns the URI, or the template of URIs, of a resource.
+    pub(crate) fn uri(&self) -> Option<&str> {
+        self.content.traits.as_ref().map(|traits| traits.uri.as_str()).filter(|uri| !uri.is_empty())
     }
 
     /// Returns the tool's name.

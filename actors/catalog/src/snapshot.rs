@@ -1,76 +1,98 @@
+mod history;
+mod update;
+
 use std::{
     cmp::Reverse,
-    collections::{BTreeMap, HashMap},
+    collections::{BTreeMap, BTreeSet},
+    ops::Bound,
     sync::Arc,
 };
 
 use aesp_proto::{SessionId, TenantId, Timestamp, v1};
-use aesp_storage::Transaction;
-use semver::Version;
+use aesp_storage::Mark;
+use rpds::{HashTrieMapSync, RedBlackTreeMapSync, RedBlackTreeSetSync};
 use sha2::{Digest, Sha256};
 
-use crate::{
-    Compiled, Compiler, Error, Status,
-    rows::{DefaultVersion, StoredContract},
-    uris::Uris,
-};
+use self::history::History;
+pub use self::update::Update;
+use crate::{Compiled, Kind};
 
-/// The contracts in service in a tenant, compiled: its own, and those that the platform offers it. Immutable.
-#[derive(Debug, Default)]
+/// The contracts in service in a tenant, compiled: its own, and those that the platform offers it. Immutable; the next snapshot shares
+/// with it what has not changed.
+#[derive(Clone, Debug)]
 pub struct Snapshot {
-    names: BTreeMap<String, Versions>,
-    /// The resources' names by their URIs.
-    uris: HashMap<String, String>,
-    /// Those of whole templates of URIs, the one that says most first.
-    templates: Vec<Arc<Compiled>>,
-    /// When the first of the tenant's own is retired by itself.
-    next_retirement: Option<Timestamp>,
-    unusable: Vec<String>,
+    tenant: TenantId,
+    /// How far each owner's rows are read.
+    marks: BTreeMap<TenantId, Mark>,
+    /// How many revisions of the tenant and of the platform were changes of a catalogue.
+    revisions: u64,
+    names: RedBlackTreeMapSync<String, Name>,
+    /// The names of resources by their URIs.
+    uris: HashTrieMapSync<String, BTreeSet<String>>,
+    /// Resources with a template of URIs, the most specific first.
+    templates: RedBlackTreeMapSync<(Reverse<usize>, String), Arc<Compiled>>,
+    /// The contracts that propose values for others, and for how many.
+    completers: HashTrieMapSync<String, usize>,
+    /// The tenant's own versions that have a retirement date: the date, the name and the version.
+    retirements: RedBlackTreeSetSync<(Timestamp, String, String)>,
+    history: History,
 }
 
-#[derive(Debug, Default)]
+/// What is in service under one name.
+#[derive(Clone, Debug, Default)]
+struct Name {
+    own: Versions,
+    offered: Versions,
+}
+
+#[derive(Clone, Debug, Default)]
 struct Versions {
-    default: Option<Version>,
+    default: Option<String>,
     /// One that some sessions get instead, and how many of a hundred.
-    introduced: Option<(Version, u8)>,
-    active: HashMap<String, Arc<Compiled>>,
+    introduced: Option<(String, u8)>,
+    active: BTreeMap<String, Served>,
+}
+
+#[derive(Clone, Debug)]
+struct Served {
+    compiled: Arc<Compiled>,
+    share: Option<u8>,
+    retires_at: Option<Timestamp>,
+}
+
+impl Name {
+    /// Should a clash have got past activation, the platform's contract does not take the name of the tenant's own.
+    fn versions(&self) -> &Versions {
+        if self.own.active.is_empty() { &self.offered } else { &self.own }
+    }
+}
+
+impl Versions {
+    fn find(&self, version: Option<&str>) -> Option<&Arc<Compiled>> {
+        self.active.get(version.or(self.default.as_deref())?).map(|served| &served.compiled)
+    }
+
+    fn default_for(&self, session: SessionId, name: &str) -> Option<&Arc<Compiled>> {
+        let introduced = self.introduced.as_ref().filter(|(_, share)| lot(session, name) < *share);
+        self.find(introduced.map(|(newer, _)| newer.as_str()))
+    }
 }
 
 impl Snapshot {
-    /// Reads the catalogue of a tenant. A contract whose schemas this build does not accept is left out.
-    ///
-    /// # Errors
-    /// [`Error::Store`].
-    pub async fn load(tx: &Transaction, tenant: TenantId, compiler: &Compiler) -> Result<Self, Error> {
-        let mut snapshot = Self::default();
-        // The tenant's own come last: should a clash have got past activation, the platform's contract does not take its name.
-        if tenant != TenantId::PLATFORM {
-            let platform = tx.scan_all::<StoredContract>(TenantId::PLATFORM, vec![]).await?;
-            let offered = platform.into_iter().filter(|row| row.content.offered_to.contains(&tenant));
-            let defaults = tx.scan_all::<DefaultVersion>(TenantId::PLATFORM, vec![]).await?;
-            snapshot.add(offered, defaults, compiler);
+    /// Returns the catalogue of a tenant before anything is read of it.
+    #[must_use]
+    pub fn empty(tenant: TenantId) -> Self {
+        Self {
+            tenant,
+            marks: BTreeMap::new(),
+            revisions: 0,
+            names: RedBlackTreeMapSync::new_sync(),
+            uris: HashTrieMapSync::new_sync(),
+            templates: RedBlackTreeMapSync::new_sync(),
+            completers: HashTrieMapSync::new_sync(),
+            retirements: RedBlackTreeSetSync::new_sync(),
+            history: History::new(),
         }
-        let own = tx.scan_all::<StoredContract>(tenant, vec![]).await?;
-        let active = own.iter().filter(|row| row.status == Status::Active);
-        snapshot.next_retirement = active.filter_map(StoredContract::retires_at).min();
-        snapshot.add(own.into_iter(), tx.scan_all::<DefaultVersion>(tenant, vec![]).await?, compiler);
-        snapshot.index();
-        Ok(snapshot)
-    }
-
-    fn index(&mut self) {
-        let (mut one, mut many) = (HashMap::new(), Vec::new());
-        for compiled in self.defaults() {
-            match compiled.uris() {
-                Some(Uris::One(uri)) => {
-                    one.entry(uri.clone()).or_insert_with(|| compiled.contract().name().to_owned());
-                }
-                Some(Uris::Template { .. }) => many.push(Arc::clone(compiled)),
-                None => {}
-            }
-        }
-        many.sort_by_key(|compiled| Reverse(compiled.uris().map_or(0, Uris::literal)));
-        (self.uris, self.templates) = (one, many);
     }
 
     /// Returns the name of the contract that is meant: itself, or, of a URI, that of the resource which has it.
@@ -79,48 +101,15 @@ impl Snapshot {
         if !name.contains(':') {
             return Some(name);
         }
-        let one = self.uris.get(name).map(String::as_str);
+        let one = self.uris.get(name).and_then(BTreeSet::first).map(String::as_str);
         let has = |compiled: &&Arc<Compiled>| compiled.uris().is_some_and(|uris| uris.has(name));
-        one.or_else(|| self.templates.iter().find(has).map(|compiled| compiled.contract().name()))
-    }
-
-    fn add(
-        &mut self,
-        rows: impl Iterator<Item = StoredContract>,
-        defaults: Vec<DefaultVersion>,
-        compiler: &Compiler,
-    ) {
-        let mut names: HashMap<String, Versions> = HashMap::new();
-        for row in rows.filter(|row| row.status == Status::Active) {
-            match compiler.stored(&row) {
-                Ok(compiled) => {
-                    let versions = names.entry(row.content.name.clone()).or_default();
-                    if let Some(share) = row.share {
-                        versions.introduced = Some((row.content.version.clone(), share));
-                    }
-                    versions.active.insert(row.content.version.to_string(), compiled);
-                }
-                Err(error) => {
-                    self.unusable.push(format!("{} {}: {error}", row.content.name, row.content.version))
-                }
-            }
-        }
-        for default in defaults {
-            if let Some(versions) = names.get_mut(&default.name) {
-                versions.default = Some(default.version);
-            }
-        }
-        self.names.extend(names);
+        one.or_else(|| self.templates.values().find(has).map(|compiled| compiled.contract().name()))
     }
 
     /// Returns the contract of this name: the version named, or else the default one.
     #[must_use]
     pub fn find(&self, name: &str, version: Option<&str>) -> Option<&Arc<Compiled>> {
-        let versions = self.names.get(name)?;
-        match version {
-            Some(version) => versions.active.get(version),
-            None => versions.active.get(&versions.default.as_ref()?.to_string()),
-        }
+        self.names.get(name)?.versions().find(version)
     }
 
     /// Returns the contract that a session gets: as [`find`](Self::find), but without a version perhaps one that is introduced. A resource is
@@ -128,34 +117,58 @@ impl Snapshot {
     #[must_use]
     pub fn find_for(&self, session: SessionId, name: &str, version: Option<&str>) -> Option<&Arc<Compiled>> {
         let name = self.meant(name)?;
-        let introduced = self.names.get(name).and_then(|versions| versions.introduced.as_ref());
-        match introduced {
-            Some((newer, share)) if version.is_none() && lot(session, name) < *share => {
-                self.find(name, Some(&newer.to_string()))
-            }
-            _ => self.find(name, version),
-        }
+        let versions = self.names.get(name)?.versions();
+        if version.is_some() { versions.find(version) } else { versions.default_for(session, name) }
     }
 
-    /// Returns what a session gets of every name, by name.
-    pub fn all_for(&self, session: SessionId) -> impl Iterator<Item = &Arc<Compiled>> {
-        self.names.keys().filter_map(move |name| self.find_for(session, name, None))
+    /// Returns what a session may be shown of one kind, by name: at most `limit` contracts whose names come after `after`.
+    #[must_use]
+    pub fn listed_for(
+        &self,
+        session: SessionId,
+        kind: Kind,
+        after: &str,
+        limit: usize,
+    ) -> Vec<Arc<Compiled>> {
+        let names = self.names.range::<str, _>((Bound::Excluded(after), Bound::Unbounded));
+        let found = names.filter_map(|(name, served)| served.versions().default_for(session, name));
+        let listed =
+            |one: &&Arc<Compiled>| one.contract().kind() == kind && !self.completes(one.contract().name());
+        found.filter(listed).take(limit).cloned().collect()
+    }
+
+    /// Tells whether the contract proposes values for another one. Clients call it for that, and models are not shown it.
+    #[must_use]
+    pub fn completes(&self, name: &str) -> bool {
+        self.completers.contains_key(name)
+    }
+
+    /// Tells whether some sessions get another version of the name than others.
+    #[must_use]
+    pub fn is_introduced(&self, name: &str) -> bool {
+        self.names.get(name).is_some_and(|served| served.versions().introduced.is_some())
     }
 
     /// Tells whether the time of a deprecated version is over.
     #[must_use]
     pub fn is_due(&self, now: Timestamp) -> bool {
-        self.next_retirement.is_some_and(|at| at <= now)
+        self.due(now).next().is_some()
+    }
+
+    /// Returns the names and versions of the tenant's own deprecated contracts whose time is over.
+    pub fn due(&self, now: Timestamp) -> impl Iterator<Item = (String, String)> {
+        let over = self.retirements.iter().take_while(move |(at, ..)| *at <= now);
+        over.map(|(_, name, version)| (name.clone(), version.clone()))
     }
 
     /// Returns the default version of every name, by name.
     pub fn defaults(&self) -> impl Iterator<Item = &Arc<Compiled>> {
-        self.names.keys().filter_map(|name| self.find(name, None))
+        self.names.values().filter_map(|served| served.versions().find(None))
     }
 
     /// Returns every version in service, by name.
     pub fn all(&self) -> impl Iterator<Item = &Arc<Compiled>> {
-        self.names.values().flat_map(|versions| versions.active.values())
+        self.names.values().flat_map(|served| served.versions().active.values()).map(|one| &one.compiled)
     }
 
     /// Returns every version in service as Runtimes name them.
@@ -164,10 +177,22 @@ impl Snapshot {
         self.all().map(|compiled| compiled.contract().reference()).collect()
     }
 
-    /// Returns what is stored as active but can't be used, and why; for the log.
+    /// Returns a number that stands for these contracts within this process, for [`changed_since`](Self::changed_since).
     #[must_use]
-    pub fn unusable(&self) -> &[String] {
-        &self.unusable
+    pub fn position(&self) -> u64 {
+        self.history.position()
+    }
+
+    /// Returns the names under which anything has changed since an earlier snapshot; nothing if that is too long ago to tell.
+    #[must_use]
+    pub fn changed_since(&self, position: u64) -> Option<BTreeSet<&str>> {
+        self.history.since(position)
+    }
+
+    /// Returns how many revisions of the tenant and of the platform changed nothing but a catalogue.
+    #[must_use]
+    pub fn revisions(&self) -> u64 {
+        self.revisions
     }
 }
 

@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 
 use crate::{
     Compiled, Compiler, Contract, Deprecation, Effects, Error, Import, Kind, Origin, Snapshot, Status,
-    activate, create_draft, deprecate, get_contract, import_adm, import_mcp, introduce, list_contracts,
-    retire, retire_due,
+    activate, create_draft, deprecate, get_contract, import_adm, import_mcp, introduce, retire, retire_due,
+    store_tests::{list, load},
 };
 
 const NOW: Timestamp = Timestamp(1_790_000_000_000);
@@ -510,9 +510,7 @@ impl World {
 
     /// Returns what a tenant gets for the name without and with each version.
     async fn finds(&self, who: TenantId) -> (Option<String>, Vec<&'static str>) {
-        let compiler = &self.compiler;
-        let snapshot =
-            in_tx!(self.store, [compiler], |tx| Snapshot::load(tx, who, &compiler).await).expect("loads");
+        let snapshot = load(&self.store, &Snapshot::empty(who), &self.compiler).await;
         let default = snapshot.find("git_log", None).map(|found| found.contract().version().to_string());
         let versions = ["1.0.0", "1.1.0", "2.0.0"].into_iter();
         (default, versions.filter(|version| snapshot.find("git_log", Some(version)).is_some()).collect())
@@ -562,10 +560,7 @@ async fn a_break_needs_a_major_version_and_some_sessions_try_a_new_one_first() {
     let by = (PrincipalId::from_bytes([9; 16]), NOW);
     in_tx!(world.store, [], |tx| introduce(tx, tenant(1), ("git_log", "2.0.0"), None, 30, by).await)
         .expect("introduced");
-    let compiler = &world.compiler;
-    let load = async || {
-        in_tx!(world.store, [compiler], |tx| Snapshot::load(tx, tenant(1), &compiler).await).expect("loads")
-    };
+    let load = async || load(&world.store, &Snapshot::empty(tenant(1)), &world.compiler).await;
     let snapshot = load().await;
     let version = |number: u16| {
         let mut id = [0; 16];
@@ -592,7 +587,9 @@ async fn a_break_needs_a_major_version_and_some_sessions_try_a_new_one_first() {
     let snapshot = load().await;
     assert!(!snapshot.is_due(NOW) && snapshot.is_due(Timestamp(NOW.0 + 10)));
     let later = Timestamp(NOW.0 + 10);
-    let gone = in_tx!(world.store, [], |tx| retire_due(tx, tenant(1), later).await).expect("retired");
+    let due: Vec<_> = snapshot.due(later).collect();
+    let gone =
+        in_tx!(world.store, [due], |tx| retire_due(tx, tenant(1), &due, later).await).expect("retired");
     assert_eq!(gone.len(), 1);
     assert_eq!(world.finds(tenant(1)).await, (Some("2.0.0".into()), vec!["2.0.0"]));
 }
@@ -632,9 +629,11 @@ async fn the_platform_offers_and_names_do_not_clash() {
     assert!(matches!(world.activate(tenant(1), "2.0.0").await, Err(Error::NameTaken { .. })));
     let hidden = in_tx!(world.store, [], |tx| get_contract(tx, tenant(2), "git_log", Some("1.0.0")).await);
     assert!(matches!(hidden, Err(Error::NotFound)));
-    let listed = in_tx!(world.store, [], |tx| list_contracts(tx, tenant(1), Some(Status::Active)).await)
-        .expect("listed");
-    assert_eq!(listed.iter().map(|(owner, _)| *owner).collect::<Vec<_>>(), [TenantId::PLATFORM]);
+    let listed = list(&world.store, tenant(1), v1::ContractStatus::Active).await;
+    assert_eq!(
+        listed.iter().map(|one| &one.owner_tenant_id).collect::<Vec<_>>(),
+        [&TenantId::PLATFORM.to_string()]
+    );
 
     let before =
         in_tx!(world.store, [], |tx| tx.revision(tenant(1)).await.map_err(Error::from)).expect("read");

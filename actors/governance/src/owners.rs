@@ -83,8 +83,7 @@ pub(crate) async fn exists(
 ) -> Result<(), Error> {
     match entitlement {
         Entitlement::Tool(name) => {
-            let known = aesp_catalog::list_contracts(tx, tenant, None).await?;
-            let found = known.iter().any(|(_, row)| row.name() == name);
+            let found = aesp_catalog::has_name(tx, tenant, name).await?;
             if found { Ok(()) } else { Err(aesp_catalog::Error::NotFound.into()) }
         }
         Entitlement::Role(name) => {

@@ -44,6 +44,11 @@ pub trait Directory: Send + Sync + 'static {
     /// Returns the active contracts that `tenant` is offered.
     fn contracts(&self, tenant: TenantId) -> Vec<ContractReference>;
 
+    /// Returns for which names [`contract`](Self::contract) may answer differently than at the position `since`. By default, for all.
+    fn contract_changes(&self, _tenant: TenantId, _since: Option<u64>) -> ContractChanges {
+        ContractChanges::default()
+    }
+
     /// Tells whether the tenant asked for DEVELOPMENT mode by name.
     fn development(&self, tenant: TenantId) -> bool;
 
@@ -52,6 +57,15 @@ pub trait Directory: Send + Sync + 'static {
     /// # Errors
     /// The reason for the Runtime's operator.
     fn check_draft(&self, draft: &ContractDraft) -> Result<(), String>;
+}
+
+/// Which of a tenant's contracts have changed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ContractChanges {
+    /// The position to ask from next time, if there is one.
+    pub position: Option<u64>,
+    /// Their names; none if any contract may have changed.
+    pub names: Option<Vec<String>>,
 }
 
 /// Held by a connection as long as it counts against its tenants' quotas.

@@ -20,6 +20,7 @@ use crate::{
     actor::{Arguments, ConnectionActor},
     cluster::{self, Wanted, Whither},
     link::{Backlog, Link},
+    offers::Offer,
     shared::{Found, Shared},
     table::Route,
 };
@@ -212,6 +213,16 @@ impl Runtimes {
         tools.sort();
         tools.dedup();
         tools
+    }
+
+    /// Tells whether a Runtime at any node fulfils a contract of the catalogue for a session.
+    #[must_use]
+    pub fn fulfils(&self, tenant: TenantId, session: SessionId, name: &str, version: &str) -> bool {
+        [None, Some(session)].into_iter().any(|session| {
+            let offer =
+                Offer { tenant, name: name.into(), version: version.into(), session, development: false };
+            self.shared.table.has(&offer) || self.shared.cluster.elsewhere.has(&offer)
+        })
     }
 
     /// Returns the Runtimes connected to this node that serve `tenant`, or all; of each, what concerns the tenant.

@@ -51,7 +51,7 @@ mod terms;
 mod testing;
 
 pub use attempt::Attempt;
-pub use directory::{Admission, Directory, RuntimeSlot};
+pub use directory::{Admission, ContractChanges, Directory, RuntimeSlot};
 pub use dispatch::{
     Dispatch, Enclosed, Failure, Holder, Lost, LostReason, Priority, RunningDispatch, Update,
 };

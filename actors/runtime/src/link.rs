@@ -19,7 +19,7 @@ use tokio::{
 };
 use tonic::Status;
 
-use crate::{PeerIdentity, actor::Message, offers::Offer, state::Phase, terms::Terms};
+use crate::{PeerIdentity, actor::Message, offers::Granted, state::Phase, terms::Terms};
 
 /// With so many bytes unsent a connection takes no further call.
 pub(crate) const HIGH_WATER_BYTES: usize = 8 << 20;
@@ -68,7 +68,7 @@ pub(crate) struct Link {
     /// Empty until the announcement was borne out.
     pub(crate) identity: OnceLock<Arc<str>>,
     pub(crate) terms: ArcSwap<Option<Terms>>,
-    pub(crate) offers: ArcSwap<Vec<Offer>>,
+    pub(crate) offers: ArcSwap<Granted>,
 }
 
 impl Link {
@@ -111,7 +111,8 @@ impl Link {
     /// Returns what it fulfils for `tenant`, or for all its tenants.
     pub(crate) fn tools(&self, tenant: Option<TenantId>) -> Vec<String> {
         let offers = self.offers.load();
-        let shown = offers.iter().filter(|offer| tenant.is_none_or(|tenant| tenant == offer.tenant));
+        let shown =
+            offers.values().flatten().filter(|offer| tenant.is_none_or(|tenant| tenant == offer.tenant));
         let mut tools: Vec<_> = shown.map(ToString::to_string).collect();
         tools.sort();
         tools.dedup();

@@ -1,14 +1,21 @@
-use std::{collections::HashSet, fmt, sync::Arc};
+use std::{
+    collections::{HashMap, HashSet},
+    fmt,
+    sync::Arc,
+};
 
 use aesp_proto::{
     SessionId, TenantId,
     v1::{ContractDraft, ContractReference, RejectedTool},
 };
+use rpds::HashTrieMapSync;
 
-use crate::{Directory, Dispatch, terms::Terms};
+use crate::{Directory, Dispatch, Registration, terms::Terms};
 
 /// The most tools that one connection may offer.
-pub(crate) const MAX_OFFERS: usize = 4096;
+pub(crate) const MAX_OFFERS: usize = 50_000;
+/// Of these, the most that the Runtime may register itself, and the most versions and sessions of one name.
+pub(crate) const MAX_LISTED: usize = 4096;
 const MAX_TOOL_TEXT_BYTES: usize = 160;
 
 /// A contract that a connection fulfils for a tenant.
@@ -72,13 +79,31 @@ pub(crate) struct Change {
     pub(crate) removed: Vec<Offer>,
 }
 
+/// What a connection may fulfil, by the contracts' names. A copy shares everything with the original.
+pub(crate) type Granted = HashTrieMapSync<Arc<str>, HashSet<Offer>>;
+
 /// What one connection offers, and what of it the Host lets it fulfil.
 #[derive(Debug, Default)]
 pub(crate) struct Offers {
-    wishes: Vec<Wish>,
+    /// By the contracts' names.
+    wishes: HashMap<String, Vec<Wish>>,
+    wish_count: usize,
     tools: Vec<DevelopmentTool>,
-    granted: HashSet<Offer>,
+    granted: Granted,
+    /// The names whose wishes or tools changed since `granted` was worked out.
+    unsettled: HashSet<String>,
+    settled: Option<Basis>,
 }
+
+/// What the grants were worked out from.
+#[derive(Debug)]
+struct Basis {
+    registration: Arc<Registration>,
+    positions: Positions,
+}
+
+/// Each tenant that is served, with the position in its catalogue.
+type Positions = Vec<(TenantId, Option<u64>)>;
 
 impl Offers {
     /// Tells whether a dispatch is still covered.
@@ -100,17 +125,18 @@ impl Offers {
         version: &Arc<str>,
         development: bool,
     ) -> bool {
+        let Some(granted) = self.granted.get(name) else { return false };
         let (name, version) = (Arc::clone(name), Arc::clone(version));
         let mut offer = Offer { tenant, name, version, session: None, development };
-        if self.granted.contains(&offer) {
+        if granted.contains(&offer) {
             return true;
         }
         offer.session = Some(session);
-        self.granted.contains(&offer)
+        granted.contains(&offer)
     }
 
-    pub(crate) fn granted(&self) -> Vec<Offer> {
-        self.granted.iter().cloned().collect()
+    pub(crate) fn granted(&self) -> Granted {
+        self.granted.clone()
     }
 
     pub(crate) fn development_tools(&self) -> &[DevelopmentTool] {
@@ -131,8 +157,8 @@ impl Offers {
     ) -> Result<(), String> {
         let wish = Wish { source, ..Wish::parse(text, session)? };
         // A tool that comes back as another one is served as neither, unless it may.
-        self.wishes.retain(|own| !own.is_for(&wish) || *own == wish);
-        if !terms.registration.allows_contract(&wish.name) {
+        self.drop_wishes(&wish.name, |own| own.is_for(&wish) && *own != wish);
+        if !terms.allows_contract(&wish.name) {
             return Err("the Runtime is not registered for this contract".to_owned());
         }
         let mut refused = String::new();
@@ -149,11 +175,31 @@ impl Offers {
         if !fulfilled {
             return Err(refused);
         }
-        if !self.wishes.contains(&wish) {
-            if self.wishes.len() + self.tools.len() >= MAX_OFFERS {
-                return Err(format!("a connection offers at most {MAX_OFFERS} tools"));
-            }
-            self.wishes.push(wish);
+        let same_name = self.wishes.get(&wish.name).map(Vec::as_slice).unwrap_or_default();
+        if !same_name.contains(&wish) {
+            self.check_room(same_name.len())?;
+            self.wish_count += 1;
+            self.unsettled.insert(wish.name.clone());
+            self.wishes.entry(wish.name.clone()).or_default().push(wish);
+        }
+        Ok(())
+    }
+
+    fn drop_wishes(&mut self, name: &str, meant: impl Fn(&Wish) -> bool) {
+        let Some(wishes) = self.wishes.get_mut(name) else { return };
+        self.wish_count -= wishes.extract_if(.., |wish| meant(wish)).count();
+        if wishes.is_empty() {
+            self.wishes.remove(name);
+        }
+        self.unsettled.insert(name.to_owned());
+    }
+
+    /// Checks that one more offer fits, into a list that has `listed` already.
+    fn check_room(&self, listed: usize) -> Result<(), String> {
+        if self.wish_count + self.tools.len() >= MAX_OFFERS || listed >= MAX_LISTED {
+            return Err(format!(
+                "a connection offers at most {MAX_OFFERS} tools; at most {MAX_LISTED} of them under one name, or registered by itself"
+            ));
         }
         Ok(())
     }
@@ -164,8 +210,13 @@ impl Offers {
         let meant = |own: &str, own_version: Option<&str>| {
             own == name && (version.is_none() || version == own_version)
         };
-        self.wishes.retain(|wish| !meant(&wish.name, wish.version.as_deref()));
-        self.tools.retain(|tool| !meant(&tool.draft.name, Some(&tool.draft.version)));
+        self.drop_wishes(name, |wish| meant(&wish.name, wish.version.as_deref()));
+        self.drop_tools(|tool| meant(&tool.draft.name, Some(&tool.draft.version)));
+    }
+
+    fn drop_tools(&mut self, meant: impl Fn(&DevelopmentTool) -> bool) {
+        let dropped = self.tools.extract_if(.., |tool| meant(tool));
+        self.unsettled.extend(dropped.map(|tool| tool.draft.name.clone()));
     }
 
     /// Takes a tool that the Runtime declares itself, for one session or for all of its tenant.
@@ -187,66 +238,110 @@ impl Offers {
                 "the tenant is in STRICT mode: an administrator creates and activates contracts".to_owned()
             );
         }
-        if !terms.registration.allows_contract(&draft.name) {
+        if !terms.allows_contract(&draft.name) {
             return Err("the Runtime is not registered for this contract".to_owned());
         }
         directory.check_draft(&draft)?;
         let same = |tool: &DevelopmentTool| {
             tool.session == session && tool.draft.name == draft.name && tool.draft.version == draft.version
         };
-        self.tools.retain(|tool| !same(tool));
-        if self.wishes.len() + self.tools.len() >= MAX_OFFERS {
-            return Err(format!("a connection offers at most {MAX_OFFERS} tools"));
-        }
+        self.drop_tools(same);
+        self.check_room(self.tools.len())?;
+        self.unsettled.insert(draft.name.clone());
         self.tools.push(DevelopmentTool { tenant, session, draft: Arc::new(draft) });
         Ok(())
     }
 
-    /// Works out again what may be fulfilled, and returns what changed.
+    /// Works out again what may be fulfilled, and returns what changed. Looks only at the names that something has changed for.
     pub(crate) fn settle(&mut self, terms: &Terms, directory: &dyn Directory) -> Change {
-        self.tools.retain(|tool| {
-            terms.tenants == [tool.tenant]
-                && terms.registration.allows_contract(&tool.draft.name)
-                && directory.development(tool.tenant)
+        self.drop_tools(|tool| {
+            terms.tenants != [tool.tenant]
+                || !terms.allows_contract(&tool.draft.name)
+                || !directory.development(tool.tenant)
         });
-        let mut granted = HashSet::new();
-        for wish in self.wishes.iter().filter(|wish| terms.registration.allows_contract(&wish.name)) {
+        let (mut positions, changed) = self.changed_contracts(terms, directory);
+        let mut names = std::mem::take(&mut self.unsettled);
+        match changed {
+            Some(changed) => names.extend(changed.into_iter().filter(|name| self.wishes.contains_key(name))),
+            None => names
+                .extend(self.wishes.keys().chain(self.tools.iter().map(|tool| &tool.draft.name)).cloned()),
+        }
+        let mut offers: HashMap<&str, HashSet<Offer>> =
+            names.iter().map(|name| (name.as_str(), self.wished(name, terms, directory))).collect();
+        for DevelopmentTool { tenant, session, draft } in &self.tools {
+            if let Some(offers) = offers.get_mut(draft.name.as_str()) {
+                let (name, version) = (draft.name.as_str().into(), draft.version.as_str().into());
+                offers.insert(Offer { tenant: *tenant, name, version, session: *session, development: true });
+            }
+        }
+        let mut change = Change::default();
+        for (name, mut offers) in offers {
+            offers.retain(|offer| !terms.registration.is_quarantined(offer.tenant, name));
+            self.replace(name, offers, &mut change);
+        }
+        // A tenant that was suspended meanwhile has lost offers that no change of a contract would bring back.
+        for (tenant, position) in &mut positions {
+            if directory.contract_changes(*tenant, *position).names.is_none() {
+                *position = None;
+            }
+        }
+        self.settled = Some(Basis { registration: Arc::clone(&terms.registration), positions });
+        change
+    }
+
+    /// Returns the tenants' positions, and the names of the contracts that changed since the last time; none if any may have.
+    fn changed_contracts(
+        &self,
+        terms: &Terms,
+        directory: &dyn Directory,
+    ) -> (Positions, Option<Vec<String>>) {
+        let settled = self.settled.as_ref().filter(|basis| {
+            basis.registration == terms.registration
+                && basis.positions.iter().map(|(tenant, _)| tenant).eq(&terms.tenants)
+        });
+        let (mut positions, mut changed) = (Vec::new(), settled.map(|_| Vec::new()));
+        for (number, &tenant) in terms.tenants.iter().enumerate() {
+            let changes =
+                directory.contract_changes(tenant, settled.and_then(|basis| basis.positions[number].1));
+            positions.push((tenant, changes.position));
+            match (&mut changed, changes.names) {
+                (Some(changed), Some(names)) => changed.extend(names),
+                _ => changed = None,
+            }
+        }
+        (positions, changed)
+    }
+
+    /// Returns what the wishes for one name come to.
+    fn wished(&self, name: &str, terms: &Terms, directory: &dyn Directory) -> HashSet<Offer> {
+        let mut offers = HashSet::new();
+        for wish in self.wishes.get(name).filter(|_| terms.allows_contract(name)).into_iter().flatten() {
             for &tenant in &terms.tenants {
                 if let Ok(contract) = wish.contract(tenant, directory) {
                     let (name, version) = (contract.name.into(), contract.version.into());
-                    granted.insert(Offer {
-                        tenant,
-                        name,
-                        version,
-                        session: wish.session,
-                        development: false,
-                    });
+                    offers.insert(Offer { tenant, name, version, session: wish.session, development: false });
                 }
             }
         }
-        granted.extend(self.tools.iter().map(|tool| Offer {
-            tenant: tool.tenant,
-            name: tool.draft.name.as_str().into(),
-            version: tool.draft.version.as_str().into(),
-            session: tool.session,
-            development: true,
-        }));
-        granted.retain(|offer| !terms.registration.is_quarantined(offer.tenant, &offer.name));
-        self.replace(granted)
+        offers
     }
 
     /// Lets go of everything.
     pub(crate) fn clear(&mut self) -> Change {
-        self.wishes.clear();
-        self.tools.clear();
-        self.replace(HashSet::new())
+        let granted = std::mem::take(self).granted;
+        Change { added: Vec::new(), removed: granted.values().flatten().cloned().collect() }
     }
 
-    fn replace(&mut self, granted: HashSet<Offer>) -> Change {
-        let added = granted.difference(&self.granted).cloned().collect();
-        let removed = self.granted.difference(&granted).cloned().collect();
-        self.granted = granted;
-        Change { added, removed }
+    fn replace(&mut self, name: &str, offers: HashSet<Offer>, change: &mut Change) {
+        let none = HashSet::new();
+        let before = self.granted.get(name).unwrap_or(&none);
+        change.added.extend(offers.difference(before).cloned());
+        change.removed.extend(before.difference(&offers).cloned());
+        if offers.is_empty() {
+            self.granted.remove_mut(name);
+        } else if offers != *before {
+            self.granted.insert_mut(name.into(), offers);
+        }
     }
 }
 

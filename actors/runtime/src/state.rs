@@ -13,6 +13,7 @@ use aesp_proto::{
         host_frame::Frame as HostFrame, runtime_frame::Frame,
     },
 };
+use prost::Message as _;
 use tokio::time::Instant;
 
 use self::calls::Calls;
@@ -30,6 +31,10 @@ use crate::{
 const SILENT_HEARTBEATS: u32 = 3;
 /// So many heartbeats a Runtime sends within a lease, so that one which is late raises no doubt.
 const BEATS_IN_LEASE: u32 = 4;
+/// The most bytes of contracts in the answer to an announcement. gRPC clients read 4 MiB by default.
+const MAX_AVAILABLE_BYTES: usize = 2 << 20;
+/// What a list adds to the size of each of its messages, at most.
+const FRAMING_BYTES: usize = 3;
 /// Marks the heartbeats that the Host starts, so that their answers are not answered.
 const PROBE: u64 = 1 << 63;
 
@@ -222,9 +227,16 @@ impl<R> State<R> {
         };
         let mut available: Vec<ContractReference> =
             terms.tenants.iter().flat_map(|tenant| self.directory.contracts(*tenant)).collect();
-        available.retain(|contract| terms.registration.allows_contract(&contract.name));
+        available.retain(|contract| terms.allows_contract(&contract.name));
         available.sort_by(|a, b| (&a.name, &a.version, &a.digest).cmp(&(&b.name, &b.version, &b.digest)));
         available.dedup();
+        let mut bytes = 0;
+        let fitting = available.iter().take_while(|contract| {
+            bytes += contract.encoded_len() + FRAMING_BYTES;
+            bytes <= MAX_AVAILABLE_BYTES
+        });
+        let fitting = fitting.count();
+        let omitted = available.split_off(fitting).len();
         let develops = matches!(terms.tenants[..], [tenant] if self.directory.development(tenant));
         let mode = develops.then(|| ("runtime.mode".to_owned(), "DEVELOPMENT".to_owned()));
         let response = AnnounceRuntimeResponse {
@@ -239,7 +251,7 @@ impl<R> State<R> {
             lease_ms: millis(self.limits.lease),
             heartbeat_ms: millis(self.limits.heartbeat.min(self.limits.lease / BEATS_IN_LEASE)),
             max_message_bytes: u32::try_from(self.limits.answer_bytes).unwrap_or(u32::MAX),
-            omitted_contracts: 0,
+            omitted_contracts: u32::try_from(omitted).unwrap_or(u32::MAX),
         };
         self.calls.credits = terms.credits;
         self.terms = Some(terms);
@@ -401,6 +413,8 @@ impl<R> State<R> {
     }
 }
 
+#[cfg(test)]
+mod large_tests;
 #[cfg(test)]
 mod model_tests;
 #[cfg(test)]

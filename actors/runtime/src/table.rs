@@ -1,9 +1,9 @@
 use std::{
-    collections::HashMap,
-    sync::{Arc, atomic::Ordering},
+    collections::{HashMap, HashSet},
+    sync::{Arc, Mutex, PoisonError, atomic::Ordering},
 };
 
-use aesp_proto::{Entropy, SessionId, TenantId, v1::ContractDraft};
+use aesp_proto::{ConnectionId, Entropy, SessionId, TenantId, v1::ContractDraft};
 use dashmap::DashMap;
 
 use crate::{
@@ -19,7 +19,15 @@ pub(crate) struct Table {
     tenants: DashMap<TenantId, Contracts>,
     /// What Runtimes registered themselves: for one session, or for all of a tenant.
     development: DashMap<(TenantId, Option<SessionId>), DevelopmentTools>,
+    /// The offers that changed since [`Table::take_changed`]; none if any may have.
+    changed: Mutex<Option<HashSet<Offer>>>,
 }
+
+/// What each connection adds to the rows of its offers.
+pub(crate) type Loads = HashMap<ConnectionId, Figures>;
+
+/// With more changed offers than this, all rows are made again.
+const MAX_CHANGED: usize = 4_096;
 
 type DevelopmentTools = Vec<(Arc<Link>, Arc<ContractDraft>)>;
 type Contracts = HashMap<Arc<str>, HashMap<Arc<str>, Vec<Seat>>>;
@@ -43,13 +51,46 @@ impl Table {
         for offer in &change.removed {
             self.remove(link, offer);
         }
-        for offer in change.added {
+        for offer in change.added.iter().cloned() {
             let seat =
                 Seat { link: Arc::clone(link), session: offer.session, development: offer.development };
             let mut contracts = self.tenants.entry(offer.tenant).or_default();
             contracts.entry(offer.name).or_default().entry(offer.version).or_default().push(seat);
         }
         self.replace_tools(link, tools, &change.removed);
+        let mut changed = self.changed.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(offers) = changed.as_mut() {
+            offers.extend(change.added.into_iter().chain(change.removed));
+        }
+        // The contracts of development tools may change while their offers stay.
+        changed.take_if(|offers| offers.len() > MAX_CHANGED || !tools.is_empty());
+    }
+
+    /// Returns the offers that changed since the last call; none if any may have.
+    pub(crate) fn take_changed(&self) -> Option<HashSet<Offer>> {
+        self.changed.lock().unwrap_or_else(PoisonError::into_inner).replace(HashSet::new())
+    }
+
+    /// Tells whether a connection makes this offer.
+    pub(crate) fn has(&self, offer: &Offer) -> bool {
+        self.row(offer, &Loads::new()).runtimes > 0
+    }
+
+    /// Returns one of the [`rows`](Self::rows); it has no Runtimes if nobody makes the offer.
+    pub(crate) fn row(&self, offer: &Offer, loads: &Loads) -> Figures {
+        let mut figures = Figures::default();
+        if let Some(contracts) = self.tenants.get(&offer.tenant) {
+            let seats = contracts.get(&offer.name).and_then(|versions| versions.get(&offer.version));
+            for seat in seats.into_iter().flatten() {
+                if (seat.session, seat.development) == (offer.session, offer.development) {
+                    add(&mut figures, &seat.link, loads);
+                }
+            }
+        }
+        if offer.development {
+            figures.draft = self.draft(offer);
+        }
+        figures
     }
 
     fn remove(&self, link: &Arc<Link>, offer: &Offer) {
@@ -90,6 +131,7 @@ impl Table {
             tools.retain(|(owner, _)| !Arc::ptr_eq(owner, link));
             !tools.is_empty()
         });
+        *self.changed.lock().unwrap_or_else(PoisonError::into_inner) = None;
     }
 
     fn replace_tools(&self, link: &Arc<Link>, tools: &[DevelopmentTool], removed: &[Offer]) {
@@ -116,7 +158,7 @@ impl Table {
     }
 
     /// Returns what the connections come to, as other nodes hear of it, and whether there was too much of it.
-    pub(crate) fn rows(&self) -> (Rows, bool) {
+    pub(crate) fn rows(&self, loads: &Loads) -> (Rows, bool) {
         let (mut rows, mut left_out) = (Rows::new(), false);
         for entry in &self.tenants {
             for (name, versions) in entry.value() {
@@ -130,7 +172,7 @@ impl Table {
                             development: seat.development,
                         };
                         if rows.len() < MAX_ROWS || rows.contains_key(&offer) {
-                            add(rows.entry(offer).or_default(), &seat.link);
+                            add(rows.entry(offer).or_default(), &seat.link, loads);
                         } else {
                             left_out = true;
                         }
@@ -185,12 +227,25 @@ impl Table {
     }
 }
 
-fn add(figures: &mut Figures, link: &Link) {
-    figures.runtimes += 1;
-    figures.streaming += u32::from(link.streaming.load(Ordering::Relaxed));
-    figures.leaving += u32::from(link.leaving.load(Ordering::Relaxed));
-    figures.credits = figures.credits.saturating_add(link.credits.load(Ordering::Relaxed));
-    figures.load = figures.load.saturating_add(link.load.load(Ordering::Relaxed));
+/// Returns what a connection adds to the rows of its offers now.
+pub(crate) fn load_of(link: &Link) -> Figures {
+    Figures {
+        runtimes: 1,
+        streaming: link.streaming.load(Ordering::Relaxed).into(),
+        leaving: link.leaving.load(Ordering::Relaxed).into(),
+        credits: link.credits.load(Ordering::Relaxed),
+        load: link.load.load(Ordering::Relaxed),
+        draft: None,
+    }
+}
+
+fn add(figures: &mut Figures, link: &Link, loads: &Loads) {
+    let one = loads.get(&link.id).cloned().unwrap_or_else(|| load_of(link));
+    figures.runtimes += one.runtimes;
+    figures.streaming += one.streaming;
+    figures.leaving += one.leaving;
+    figures.credits = figures.credits.saturating_add(one.credits);
+    figures.load = figures.load.saturating_add(one.load);
 }
 
 fn index(n: u64) -> usize {

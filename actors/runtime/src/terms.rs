@@ -1,4 +1,4 @@
-use std::sync::Arc;
+use std::{collections::HashSet, sync::Arc};
 
 use aesp_proto::{
     Error, ErrorCode, TenantId,
@@ -20,6 +20,8 @@ const INSTANCE: &str = "instance";
 #[derive(Clone, Debug)]
 pub(crate) struct Terms {
     pub(crate) registration: Arc<Registration>,
+    /// The registration's contracts, of which there may be thousands, for lookups.
+    contracts: Arc<HashSet<String>>,
     /// Of the certificate that the connection was made with.
     key_pin: String,
     /// The tenants served: all registered, or the one that was claimed.
@@ -75,6 +77,7 @@ impl Terms {
             features: features.map(ToString::to_string).collect(),
             credits: announce.initial_credits,
             key_pin: peer.key_pin.clone(),
+            contracts: contracts(&registration),
             registration,
         })
     }
@@ -94,8 +97,21 @@ impl Terms {
             Error::new(ErrorCode::TenantAccessDenied, "the Runtime's tenant was taken from it")
         })?;
         zone(&registration, self.zone.clone())?;
-        Ok(Self { registration, tenants, ..self.clone() })
+        let same = registration == self.registration;
+        let contracts = if same { Arc::clone(&self.contracts) } else { contracts(&registration) };
+        Ok(Self { registration, contracts, tenants, ..self.clone() })
     }
+
+    /// As [`Registration::allows_contract`], in constant time.
+    pub(crate) fn allows_contract(&self, name: &str) -> bool {
+        self.contracts.contains(name)
+            || (self.contracts.contains("*") && !self.registration.quarantined.iter().any(|one| one == name))
+    }
+}
+
+fn contracts(registration: &Registration) -> Arc<HashSet<String>> {
+    let allowed = registration.contracts.iter().filter(|name| !registration.quarantined.contains(name));
+    Arc::new(allowed.cloned().collect())
 }
 
 fn pinned(registration: &Registration, key_pin: &str) -> Result<(), Error> {

@@ -1,14 +1,15 @@
 use aesp_proto::v1;
-use serde::Deserialize;
-use serde_json::Value;
+use serde::{Deserialize, de::IgnoredAny};
+use serde_json::{Map, Value};
 
 use super::failure::Failure;
 
-/// A contract as an administrator writes it in a file.
+/// A contract as an administrator writes it in a file, or as `aesp -o json tool show` prints it.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ContractFile {
     name: String,
+    #[serde(alias = "contract_version")]
     version: String,
     #[serde(default)]
     description: String,
@@ -22,13 +23,14 @@ pub(crate) struct ContractFile {
     #[serde(default)]
     chunk_schema: Option<Value>,
     effects: Effects,
+    #[serde(alias = "risk_assessment")]
     risk: Risk,
     timeout_ms: u32,
-    #[serde(default)]
+    #[serde(default, alias = "security_classification")]
     classification: String,
     #[serde(default)]
     required_roles: Vec<String>,
-    #[serde(default)]
+    #[serde(default, alias = "compliance_tags")]
     tags: Vec<String>,
     #[serde(default)]
     offered_to: Vec<String>,
@@ -36,6 +38,30 @@ pub(crate) struct ContractFile {
     policy_visible: Vec<Visible>,
     traits: Option<Traits>,
     cost_micros: Option<u64>,
+    // `tool show` prints these two empty. The Host does not use them.
+    #[serde(default)]
+    required_permissions: Vec<Value>,
+    #[serde(default)]
+    governance_metadata: Map<String, Value>,
+    // What `tool show` prints of the stored version, which a new draft does not take over.
+    #[serde(default, rename = "approval_status")]
+    _approval_status: IgnoredAny,
+    #[serde(default, rename = "approved_by")]
+    _approved_by: IgnoredAny,
+    #[serde(default, rename = "approved_at")]
+    _approved_at: IgnoredAny,
+    #[serde(default, rename = "digest")]
+    _digest: IgnoredAny,
+    #[serde(default, rename = "origin")]
+    _origin: IgnoredAny,
+    #[serde(default, rename = "owner_tenant_id")]
+    _owner_tenant_id: IgnoredAny,
+    #[serde(default, rename = "retire_at_ms")]
+    _retire_at_ms: IgnoredAny,
+    #[serde(default, rename = "successor")]
+    _successor: IgnoredAny,
+    #[serde(default, rename = "share_percent")]
+    _share_percent: IgnoredAny,
 }
 
 /// What it is besides a tool.
@@ -49,21 +75,30 @@ struct Traits {
     completed_by: String,
     may_ask: Vec<String>,
     credential: String,
-    mcp_json: String,
+    /// A JSON object, or its text.
+    mcp_json: Value,
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Kind {
     #[default]
+    #[serde(alias = "CONTRACT_KIND_TOOL")]
     Tool,
+    #[serde(alias = "CONTRACT_KIND_RESOURCE")]
     Resource,
+    #[serde(alias = "CONTRACT_KIND_PROMPT")]
     Prompt,
 }
 
 impl From<Traits> for v1::ContractTraits {
     fn from(traits: Traits) -> Self {
         let Traits { kind, uri, mime_type, title, completed_by, may_ask, credential, mcp_json } = traits;
+        let mcp_json = match mcp_json {
+            Value::Null => String::new(),
+            Value::String(text) => text,
+            other => other.to_string(),
+        };
         let kind = match kind {
             Kind::Tool => v1::ContractKind::Tool,
             Kind::Resource => v1::ContractKind::Resource,
@@ -76,16 +111,22 @@ impl From<Traits> for v1::ContractTraits {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Effects {
+    #[serde(alias = "READ_ONLY")]
     ReadOnly,
+    #[serde(alias = "IDEMPOTENT")]
     Idempotent,
+    #[serde(alias = "NON_IDEMPOTENT")]
     NonIdempotent,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Risk {
+    #[serde(alias = "LOW")]
     Low,
+    #[serde(alias = "MEDIUM")]
     Medium,
+    #[serde(alias = "HIGH")]
     High,
 }
 
@@ -102,10 +143,18 @@ struct Visible {
 impl ContractFile {
     /// Reads the JSON of a file.
     pub(crate) fn parse(text: &str) -> Result<Self, Failure> {
-        serde_json::from_str(text).map_err(|error| {
-            let next = "docs/cli.md shows a contract file; the line is where the text stops being one";
-            Failure::usage(format!("the contract can't be read: {error}"), next)
-        })
+        let file: Self =
+            serde_json::from_str(text.strip_prefix('\u{feff}').unwrap_or(text)).map_err(|error| {
+                let next = "give a contract file as in docs/cli.md, or what aesp -o json tool show prints";
+                Failure::usage(format!("the contract can't be read: {error}"), next)
+            })?;
+        if !file.required_permissions.is_empty() || !file.governance_metadata.is_empty() {
+            return Err(Failure::usage(
+                "required_permissions and governance_metadata would have no effect",
+                "leave them empty; use required_roles and tags",
+            ));
+        }
+        Ok(file)
     }
 
     /// Returns the draft to send.
@@ -147,7 +196,34 @@ impl ContractFile {
 
 #[cfg(test)]
 mod tests {
+    use aesp_catalog::Contract;
+
     use super::*;
+    use crate::cli::render::to_json;
+
+    #[test]
+    fn what_is_shown_is_read_back_as_the_same_contract() {
+        let full = r#"{"name": "page", "version": "1.2.3-rc.1", "description": "Reads\r\n\u00e9", "timeout_ms": 5,
+            "parameters": {"type": "object", "properties": {"uri": {"type": "string"}, "digest": {"const": "AAAA"}}},
+            "return_type": false, "supports_streaming": true, "chunk_schema": {"maximum": 0.1},
+            "effects": "read_only", "risk": "medium", "classification": "RESTRICTED", "required_roles": ["r"], "tags": ["b", "a"],
+            "policy_visible": [{"path": "/uri", "cedar_type": "String", "redacted": true}], "cost_micros": 0,
+            "traits": {"kind": "resource", "uri": "x://{a}", "mime_type": "text/plain", "title": "T", "completed_by": "c",
+                "may_ask": ["roots"], "credential": "k", "mcp_json": "{\"size\": 1.50, \"name\":\"n\"}"}}"#;
+        let plain = r#"{"name": "a", "version": "1.0.0", "parameters": {"type": "object"}, "return_type": true,
+            "effects": "non_idempotent", "risk": "high", "timeout_ms": 1, "classification": "PUBLIC"}"#;
+        let titled = plain.replace(r#""risk""#, r#""traits": {"title": "T"}, "risk""#);
+        let read = |text: &str| {
+            Contract::from_draft(&ContractFile::parse(text).unwrap().into_draft(), [].into()).unwrap()
+        };
+        for text in [full, plain, &titled] {
+            let shown = format!("{:#}", to_json("EnterpriseToolContract", &read(text).to_wire()).unwrap());
+            assert_eq!(read(&shown), read(text));
+            assert_eq!(read(&format!("\u{feff}{}", shown.replace('\n', "\r\n"))), read(text));
+            let unused = shown.replace(r#""required_permissions": []"#, r#""required_permissions": ["x"]"#);
+            assert!(format!("{:?}", ContractFile::parse(&unused).unwrap_err()).contains("no effect"));
+        }
+    }
 
     #[test]
     fn a_contract_file_becomes_a_draft_and_a_slip_is_refused() {

@@ -2,6 +2,7 @@
 
 mod access;
 mod account;
+mod activate;
 mod alert;
 mod approval;
 mod audit;

@@ -1,6 +1,6 @@
 use std::io::{IsTerminal, stderr};
 
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 
 use crate::backup::Step;
 
@@ -15,6 +15,18 @@ pub(crate) fn bytes(doing: &'static str, total: Option<u64>) -> ProgressBar {
     };
     let style = ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
     bar.with_style(style).with_message(doing)
+}
+
+/// Returns a bar that counts things on a terminal, and shows nothing elsewhere.
+pub(crate) fn items(doing: &'static str, total: usize) -> ProgressBar {
+    if !stderr().is_terminal() {
+        return ProgressBar::hidden();
+    }
+    let style = ProgressStyle::with_template("{msg} {human_pos}/{human_len} {bar:40} {eta}");
+    ProgressBar::new(total as u64)
+        .with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
+        .with_message(doing)
+        .with_finish(ProgressFinish::AndClear)
 }
 
 /// Shows how far a restore has come.

@@ -1,16 +1,21 @@
 use std::path::PathBuf;
 
 use aesp_proto::v1;
-use clap::Subcommand;
-use data_encoding::HEXLOWER_PERMISSIVE;
+use clap::{Subcommand, ValueEnum};
+use serde_json::{Value, json};
 
 use super::{
-    audit::moment, call, context::Context, contract::ContractFile, failure::Failure, file, import::Import,
-    page::Page, tool_page::markdown,
+    activate::Activate, audit::moment, call, context::Context, contract::ContractFile, failure::Failure,
+    file, import::Import, page::Page, tool_page::markdown,
 };
 
 pub(super) const COLUMNS: &[&str] =
     &["name", "contract_version", "approval_status", "effects", "risk_assessment", "offered_to", "origin"];
+
+/// What a reviewer of drafts sees.
+const REVIEW: &[&str] = &["name", "version", "effects", "risk", "classification", "tags", "description"];
+/// How many characters of a description that shows.
+const DESCRIPTION_CHARS: usize = 60;
 
 const USAGE: &[&str] = &["tool", "state", "succeeded", "failed", "denied", "callers", "versions"];
 
@@ -18,6 +23,12 @@ const USAGE: &[&str] = &["tool", "state", "succeeded", "failed", "denied", "call
 pub(crate) enum Tool {
     /// List contracts.
     List {
+        /// Only those in this state. Drafts are shown with what a reviewer needs.
+        #[arg(long, ignore_case = true)]
+        status: Option<Status>,
+        /// Only those whose name starts with this.
+        #[arg(long, default_value = "", hide_default_value = true)]
+        prefix: String,
         /// Only those whose name or description has this text.
         #[arg(long, default_value = "")]
         text: String,
@@ -50,7 +61,7 @@ pub(crate) enum Tool {
         #[arg(long, value_parser = moment)]
         until: Option<i64>,
     },
-    /// Show one: the active version unless one is given.
+    /// Show one: the active version, or else the highest draft. With `-o json`, as `tool create` reads it.
     Show {
         name: String,
         #[arg(long = "contract", default_value = "")]
@@ -61,18 +72,12 @@ pub(crate) enum Tool {
         /// The contract as JSON; `-` for standard input.
         #[arg(long, short)]
         file: PathBuf,
-    },
-    /// Make a draft the active version of its name.
-    Activate {
-        name: String,
-        version: String,
-        /// Only if the stored contract has this digest: what was reviewed is what is activated.
+        /// Replace the draft of this name and version. Approvals of its old content don't count for the new.
         #[arg(long)]
-        digest: Option<String>,
-        /// Only for this part of the sessions, in percent; the others keep the version that they have.
-        #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..=99))]
-        share: u32,
+        replace: bool,
     },
+    /// Put drafts into service: one, several, or all that match.
+    Activate(Activate),
     /// Activate the next patch version of one, with its scalar arguments and lists of strings visible to policies.
     Expose(super::expose::Expose),
     /// Run the security tests of a version, in another tenant where the tool can do no harm.
@@ -121,12 +126,40 @@ pub(crate) enum Tool {
     Import(Import),
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Status {
+    Draft,
+    /// In service, deprecated or not.
+    Active,
+    Deprecated,
+    Retired,
+}
+
+impl From<Status> for v1::ContractStatus {
+    fn from(status: Status) -> Self {
+        match status {
+            Status::Draft => Self::Draft,
+            Status::Active => Self::Active,
+            Status::Deprecated => Self::Deprecated,
+            Status::Retired => Self::Retired,
+        }
+    }
+}
+
 impl Tool {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let tenant_id = ctx.tenant();
         let mut catalog = ctx.client()?.catalog();
         let contract = match self {
-            Self::List { text, tag, classification: security_classification, owner, page } => {
+            Self::List {
+                status,
+                prefix: name_prefix,
+                text,
+                tag,
+                classification: security_classification,
+                owner,
+                page,
+            } => {
                 let page = page.into();
                 let request = v1::ListContractsRequest {
                     tenant_id,
@@ -135,13 +168,18 @@ impl Tool {
                     tag,
                     security_classification,
                     owner,
+                    name_prefix,
+                    status: status.map(v1::ContractStatus::from).unwrap_or_default().into(),
                     ..Default::default()
                 };
                 let answer = catalog.list_contracts(request).await?;
+                if status == Some(Status::Draft) {
+                    return show_drafts(ctx, answer.get_ref());
+                }
                 return ctx.show_list("ListContractsResponse", answer, "contracts", COLUMNS);
             }
             Self::Docs { name, version } => {
-                let request = v1::GetContractRequest { tenant_id, name, version, allow_draft: false };
+                let request = v1::GetContractRequest { tenant_id, name, version, allow_draft: true };
                 let contract = catalog.get_contract(request).await?.into_inner();
                 return ctx.console.value(&markdown(&contract).into());
             }
@@ -156,24 +194,14 @@ impl Tool {
             Self::Try { name, args, version } => return call::try_once(ctx, name, &args, version).await,
             Self::Show { name, version } => {
                 catalog
-                    .get_contract(v1::GetContractRequest { tenant_id, name, version, allow_draft: false })
+                    .get_contract(v1::GetContractRequest { tenant_id, name, version, allow_draft: true })
                     .await?
             }
-            Self::Create { file } => {
+            Self::Create { file, replace: replace_draft } => {
                 let draft = Some(ContractFile::parse(&file::text(&file)?)?.into_draft());
-                catalog
-                    .create_contract(v1::CreateContractRequest { tenant_id, draft, replace_draft: false })
-                    .await?
+                catalog.create_contract(v1::CreateContractRequest { tenant_id, draft, replace_draft }).await?
             }
-            Self::Activate { name, version, digest, share: share_percent } => {
-                let digest = digest.unwrap_or_default();
-                let expected_digest = HEXLOWER_PERMISSIVE.decode(digest.as_bytes()).map_err(|_| {
-                    Failure::usage("--digest is not hexadecimal", "take it from aesp tool show")
-                })?;
-                let request =
-                    v1::ActivateContractRequest { tenant_id, name, version, expected_digest, share_percent };
-                catalog.activate_contract(request).await?
-            }
+            Self::Activate(activate) => return activate.run(ctx).await,
             Self::Check { name, version, sandbox_key: api_key, example } => {
                 let login = v1::AuthenticateServiceAccountRequest { api_key };
                 let login = ctx.client()?.authentication().authenticate_service_account(login).await?;
@@ -215,4 +243,32 @@ impl Tool {
         };
         ctx.show("EnterpriseToolContract", contract)
     }
+}
+
+fn show_drafts(ctx: &Context, page: &v1::ListContractsResponse) -> Result<(), Failure> {
+    let rows = |_: &Value| page.contracts.iter().map(review).collect();
+    ctx.console.rows("ListContractsResponse", page, rows, REVIEW)?;
+    if page.next_cursor.is_empty() {
+        return Ok(());
+    }
+    ctx.console.note(&format!("more follow: --cursor {}", page.next_cursor))
+}
+
+fn review(draft: &v1::EnterpriseToolContract) -> Value {
+    // Fingerprints of an MCP server's tool tell a reader nothing.
+    let is_fingerprint = |tag: &str| tag.starts_with("mcp-tool:") || tag.starts_with("mcp-shape:");
+    let tags: Vec<_> = draft.compliance_tags.iter().filter(|tag| !is_fingerprint(tag)).collect();
+    let mut description = draft.description.split_whitespace().collect::<Vec<_>>().join(" ");
+    if let Some((end, _)) = description.char_indices().nth(DESCRIPTION_CHARS) {
+        description.replace_range(end.., "…");
+    }
+    json!({
+        "name": draft.name,
+        "version": draft.contract_version,
+        "effects": draft.effects().as_str_name(),
+        "risk": draft.risk_assessment().as_str_name(),
+        "classification": draft.security_classification,
+        "tags": tags,
+        "description": description,
+    })
 }

@@ -1,7 +1,6 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use aesp_call::{Granted, View};
-use aesp_catalog::Status as Stage;
 use aesp_governance::{
     AccessRequest as Wanted, Approval, Approver, Entitlement, Holder, Owners, Sort, Status as Standing, Who,
     Wish,
@@ -223,15 +222,14 @@ impl access_service_server::AccessService for Access {
         };
         let read = self.0.read(&granted, "owners".into(), move |tx| {
             Box::pin(async move {
-                let contracts = aesp_catalog::list_contracts(tx, tenant, Some(Stage::Active)).await?;
-                let tools = contracts.iter().map(|(_, row)| Entitlement::Tool(row.name().to_owned()));
                 let roles = aesp_policy::list_roles(tx, tenant).await?;
                 let roles = roles.into_iter().map(|role| Entitlement::Role(role.name));
-                let all: BTreeSet<_> = tools.chain(roles).collect();
+                let all: BTreeSet<_> = roles.collect();
                 Ok((all, aesp_governance::list_owners(tx, tenant).await?))
             })
         });
-        let (all, known) = read.await?;
+        let (mut all, known) = read.await?;
+        all.extend(view.catalog.all().map(|tool| Entitlement::Tool(tool.contract().name().to_owned())));
         let page = asked.page.unwrap_or_default();
         let limit = super::limit(&page);
         let mut found = Vec::new();

@@ -205,16 +205,10 @@ impl agent_service_server::AgentService for Agent {
         let entry = enter(request)?;
         let (granted, info) = self.session(&entry, &entry.message.session_id).await?;
         let page = entry.message.page.clone().unwrap_or_default();
-        let limit = if page.limit == 0 { 100 } else { page.limit.min(1000) } as usize;
         let kind = Kind::parse(entry.message.kind).map_err(Error::from)?;
-        let mut tools = self.0.calls.tools(&granted, info.id, kind).await?;
-        tools.sort_by(|a, b| a.name.cmp(&b.name));
-        let mut rest = tools.into_iter().filter(|tool| tool.name > page.cursor);
-        let tools: Vec<_> = rest.by_ref().take(limit).collect();
-        let more = rest.next().is_some();
-        let next_cursor = tools.last().filter(|_| more).map(|tool| tool.name.clone()).unwrap_or_default();
+        let listed = self.0.calls.tools(&granted, info.id, kind, &page.cursor, super::limit(&page)).await?;
         self.read(&granted, "tools".into()).await?;
-        Ok(Response::new(ListToolsResponse { tools, next_cursor }))
+        Ok(Response::new(listed))
     }
 
     async fn invoke(&self, request: Request<InvokeRequest>) -> Result<Response<InvokeResponse>, Status> {

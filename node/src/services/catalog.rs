@@ -1,21 +1,25 @@
+mod activation;
+mod batch;
+mod import;
+
 use std::collections::BTreeSet;
 
 use aesp_call::{Granted, tenant_access_denied};
-use aesp_catalog::{Contract, Deprecation, Import, Origin, StoredContract};
+use aesp_catalog::{Contract, Deprecation, Filter, Origin};
 use aesp_governance::Entitlement;
 use aesp_proto::{
     Error, TenantId, Timestamp,
     v1::{
-        ActivateContractRequest, CheckContractRequest, ContractDraft, ContractReport, ContractStatus,
-        CreateContractRequest, DeprecateContractRequest, EnterpriseToolContract, EventType,
-        GetContractRequest, GetToolUsageRequest, GetToolUsageResponse, ImportAdmRequest, ImportMcpRequest,
-        ImportRefusal, ImportResponse, ListContractsRequest, ListContractsResponse, RetireContractRequest,
-        catalog_service_server,
+        ActivateContractRequest, ActivateContractsRequest, ActivateContractsResponse, CheckContractRequest,
+        ContractDraft, ContractReport, ContractStatus, ContractToActivate, CreateContractRequest,
+        DeprecateContractRequest, EnterpriseToolContract, GetContractRequest, GetToolUsageRequest,
+        GetToolUsageResponse, ImportAdmRequest, ImportMcpRequest, ImportResponse, ListContractsRequest,
+        ListContractsResponse, RetireContractRequest, catalog_service_server,
     },
 };
 use tonic::{Request, Response, Status};
 
-use super::{Context, access::owner_of, enter};
+use super::{Context, access::owner_of, aside, enter};
 
 /// Tool contracts: drafts, activation, retirement.
 pub(crate) struct Catalog(pub(crate) Context);
@@ -39,8 +43,8 @@ impl Catalog {
         Ok(offered)
     }
 
-    /// Returns what somebody answers for, to those who may know of owners.
-    async fn owned_by(&self, granted: &Granted, named: &str) -> Result<BTreeSet<Entitlement>, Error> {
+    /// Returns the tools that somebody answers for, to those who may know of owners.
+    async fn owned_by(&self, granted: &Granted, named: &str) -> Result<BTreeSet<String>, Error> {
         let tenant = granted.tenant();
         let granted = self.0.access.permit_tenant(granted.caller(), "access.list", tenant).await?;
         let view = self.0.views.get(tenant).await?;
@@ -49,61 +53,13 @@ impl Catalog {
         });
         let known = read.await?;
         let who = owner_of(&view, named, self.0.clock.now())?;
-        Ok(known.into_iter().filter(|row| !row.owners.is_disjoint(&who)).map(|row| row.entitlement).collect())
+        let owned = known.into_iter().filter(|row| !row.owners.is_disjoint(&who));
+        let tools = owned.filter_map(|row| match row.entitlement {
+            Entitlement::Tool(name) => Some(name),
+            Entitlement::Role(_) => None,
+        });
+        Ok(tools.collect())
     }
-
-    async fn import(
-        &self,
-        granted: Granted,
-        imported: Import,
-        offered_to: &[String],
-        origin: Origin,
-    ) -> Result<ImportResponse, Error> {
-        let owner = granted.tenant();
-        let offered = self.offered(&granted, offered_to).await?;
-        let mut answer = ImportResponse { drafts: Vec::new(), refused: imported.refused, abridged: false };
-        for draft in imported.drafts {
-            let resource = format!("contract:{}@{}", draft.name, draft.version);
-            let contract = match Contract::from_draft(&draft, offered.clone()) {
-                Ok(contract) => contract,
-                Err(error) => {
-                    let reason = error.to_string();
-                    answer.refused.push(ImportRefusal { name: draft.name, reason });
-                    let kind = EventType::ConfigurationChange;
-                    let events = granted.failed(kind, resource, &error.into());
-                    self.0.recorder.append(events).await.map_err(Error::from)?;
-                    continue;
-                }
-            };
-            let stored = self.0.change(&granted, resource, move |tx| {
-                let contract = contract.clone();
-                Box::pin(async move { Ok(aesp_catalog::create_draft(tx, owner, &contract, origin).await?) })
-            });
-            match stored.await {
-                Ok(stored) => answer.drafts.push(stored.to_wire(owner)),
-                Err(error) if error.is_retryable() => return Err(error),
-                Err(error) => {
-                    answer
-                        .refused
-                        .push(ImportRefusal { name: draft.name, reason: error.message().to_owned() });
-                }
-            }
-        }
-        Ok(answer)
-    }
-}
-
-/// Tells whether a search asks for the contract.
-fn wanted(asked: &ListContractsRequest, owner: TenantId, stored: &StoredContract) -> bool {
-    let contract = stored.contract();
-    let text = asked.text.to_lowercase();
-    let has = |place: &str| place.to_lowercase().contains(&text);
-    let (class, of) = (&asked.security_classification, &asked.owner_tenant_id);
-    (text.is_empty() || has(contract.name()) || has(contract.description()))
-        && (asked.tag.is_empty() || contract.tags().contains(&asked.tag))
-        && (class.is_empty() || contract.classification().as_str() == class)
-        && (of.is_empty() || owner.to_string() == *of)
-        && (asked.status() != ContractStatus::Deprecated || stored.deprecated.is_some())
 }
 
 impl catalog_service_server::CatalogService for Catalog {
@@ -120,10 +76,18 @@ impl catalog_service_server::CatalogService for Catalog {
         let named = format!("contract:{}@{}", draft.name, draft.version);
         let contract = self.0.checked(&granted, &named, Contract::from_draft(&draft, offered)).await?;
         let resource = format!("contract:{}@{}", contract.name(), contract.version());
-        let stored = self.0.change(&granted, resource, move |tx| {
-            let contract = contract.clone();
+        let replace = entry.message.replace_draft;
+        // A draft decides nothing, so no node has to be waited for.
+        let stored = self.0.commit_noting(&granted, &resource, move |tx| {
+            let (contract, origin) = (contract.clone(), Origin::Administrator);
             Box::pin(async move {
-                Ok(aesp_catalog::create_draft(tx, owner, &contract, Origin::Administrator).await?)
+                let (stored, replaced) = if replace {
+                    aesp_catalog::replace_draft(tx, owner, &contract, origin).await?
+                } else {
+                    (aesp_catalog::create_draft(tx, owner, &contract, origin).await?, None)
+                };
+                let fields = replaced.map(|digest| ("replaced_digest".to_owned(), digest.to_string()));
+                Ok((fields.into_iter().collect(), stored))
             })
         });
         Ok(Response::new(stored.await?.to_wire(owner)))
@@ -135,45 +99,20 @@ impl catalog_service_server::CatalogService for Catalog {
     ) -> Result<Response<EnterpriseToolContract>, Status> {
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (owner, by, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
-        let asked = entry.message;
-        let resource = format!("contract:{}@{}", asked.name, asked.version);
-        let visible =
-            super::visibility::check_activation(&self.0, owner, (&asked.name, &asked.version)).await;
-        self.0.checked(&granted, &resource, visible).await?;
-        let named = (asked.name.clone(), asked.version.clone());
-        let stored = self.0.governed(
-            &granted,
-            resource,
-            move |tx| {
-                let (name, version) = named.clone();
-                Box::pin(async move { super::governed::contract(tx, owner, (&name, &version)).await })
-            },
-            move |tx| {
-                let asked = asked.clone();
-                Box::pin(async move {
-                    let expected =
-                        (!asked.expected_digest.is_empty()).then_some(asked.expected_digest.as_slice());
-                    let which = (asked.name.as_str(), asked.version.as_str());
-                    if asked.share_percent > 0 {
-                        let percent = u8::try_from(asked.share_percent).unwrap_or(u8::MAX);
-                        let said = (by, now);
-                        return Ok(aesp_catalog::introduce(tx, owner, which, expected, percent, said).await?);
-                    }
-                    Ok(aesp_catalog::activate(tx, owner, which, expected, by, now).await?)
-                })
-            },
-        );
-        Ok(Response::new(stored.await?.to_wire(owner)))
+        let ActivateContractRequest { name, version, expected_digest, share_percent, .. } = entry.message;
+        let wanted = ContractToActivate { name, version, expected_digest };
+        let stored = self.activate(&granted, wanted, share_percent).await?;
+        self.0.apply(granted.tenant()).await?;
+        Ok(Response::new(stored.to_wire(granted.tenant())))
     }
 
     async fn activate_contracts(
         &self,
-        request: Request<aesp_proto::v1::ActivateContractsRequest>,
-    ) -> Result<Response<aesp_proto::v1::ActivateContractsResponse>, Status> {
+        request: Request<ActivateContractsRequest>,
+    ) -> Result<Response<ActivateContractsResponse>, Status> {
         let entry = enter(request)?;
-        self.0.grant(&entry, &entry.message.tenant_id).await?;
-        Err(Status::unimplemented("activate one contract at a time"))
+        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        Ok(Response::new(self.activate_all(&granted, entry.message.contracts).await?))
     }
 
     async fn get_tool_usage(
@@ -248,7 +187,12 @@ impl catalog_service_server::CatalogService for Catalog {
             let asked = asked.clone();
             Box::pin(async move {
                 let version = (!asked.version.is_empty()).then_some(asked.version.as_str());
-                Ok(aesp_catalog::get_contract(tx, tenant, &asked.name, version).await?)
+                match aesp_catalog::get_contract(tx, tenant, &asked.name, version).await {
+                    Err(aesp_catalog::Error::NotFound) if asked.allow_draft && version.is_none() => {
+                        Ok((tenant, aesp_catalog::highest_draft(tx, tenant, &asked.name).await?))
+                    }
+                    found => Ok(found?),
+                }
             })
         });
         let (owner, stored) = read.await?;
@@ -259,36 +203,30 @@ impl catalog_service_server::CatalogService for Catalog {
         &self,
         request: Request<ListContractsRequest>,
     ) -> Result<Response<ListContractsResponse>, Status> {
-        use aesp_proto::v1::ContractStatus as Wire;
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let tenant = granted.tenant();
-        let status = match entry.message.status() {
-            Wire::Unspecified => None,
-            Wire::Draft => Some(aesp_catalog::Status::Draft),
-            Wire::Active => Some(aesp_catalog::Status::Active),
-            Wire::Deprecated => Some(aesp_catalog::Status::Active),
-            Wire::Retired => Some(aesp_catalog::Status::Retired),
-        };
         let asked = entry.message;
-        let page = asked.page.clone().unwrap_or_default();
-        let skip: usize = if page.cursor.is_empty() { 0 } else { super::parse(&page.cursor)? };
-        let limit = super::limit(&page);
-        let read = self.0.read(&granted, "contracts".into(), move |tx| {
-            Box::pin(async move { Ok(aesp_catalog::list_contracts(tx, tenant, status).await?) })
-        });
-        let mut all = read.await?;
-        all.retain(|(owner, stored)| wanted(&asked, *owner, stored));
-        if !asked.owner.is_empty() {
-            let owned = self.owned_by(&granted, &asked.owner).await?;
-            all.retain(|(_, stored)| owned.contains(&Entitlement::Tool(stored.name().to_owned())));
-        }
-        let more = all.len() > skip.saturating_add(limit);
-        let shown = all.iter().skip(skip).take(limit).map(|(owner, stored)| stored.to_wire(*owner));
-        Ok(Response::new(ListContractsResponse {
-            contracts: shown.collect(),
-            next_cursor: if more { (skip + limit).to_string() } else { String::new() },
-        }))
+        let page = asked.page.unwrap_or_default();
+        let after = super::optional(&page.cursor)?;
+        let filter = Filter {
+            status: ContractStatus::try_from(asked.status)
+                .map_err(|_| Error::invalid("status is not known"))?,
+            name_prefix: asked.name_prefix,
+            text: asked.text,
+            tag: asked.tag,
+            classification: asked.security_classification,
+            owner: asked.owner_tenant_id,
+            names: if asked.owner.is_empty() {
+                None
+            } else {
+                Some(self.owned_by(&granted, &asked.owner).await?)
+            },
+        };
+        let listed =
+            self.0.listings.page(&self.0.store, granted.tenant(), filter, after, super::limit(&page));
+        let listed = Box::pin(listed).await.map_err(Error::from);
+        self.0.was_read(&granted, "contracts".into(), listed.as_ref().err().map(Error::code)).await?;
+        Ok(Response::new(listed?))
     }
 
     async fn import_adm(
@@ -298,9 +236,12 @@ impl catalog_service_server::CatalogService for Catalog {
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
-        let imported = aesp_catalog::import_adm(&asked.manifest_json, &asked.version);
+        let offered_to = asked.offered_to.clone();
+        let imported =
+            aside::compute(move || Ok(aesp_catalog::import_adm(&asked.manifest_json, &asked.version)))
+                .await?;
         let imported = self.0.checked(&granted, "contracts", imported).await?;
-        Ok(Response::new(self.import(granted, imported, &asked.offered_to, Origin::Adm).await?))
+        Ok(Response::new(self.import(granted, imported, &offered_to, Origin::Adm).await?))
     }
 
     async fn import_mcp(
@@ -310,8 +251,9 @@ impl catalog_service_server::CatalogService for Catalog {
         let entry = enter(request)?;
         let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
-        let imported = aesp_catalog::import_mcp_with(&asked);
+        let offered_to = asked.offered_to.clone();
+        let imported = aside::compute(move || Ok(aesp_catalog::import_mcp_with(&asked))).await?;
         let imported = self.0.checked(&granted, "contracts", imported).await?;
-        Ok(Response::new(self.import(granted, imported, &asked.offered_to, Origin::Mcp).await?))
+        Ok(Response::new(self.import(granted, imported, &offered_to, Origin::Mcp).await?))
     }
 }

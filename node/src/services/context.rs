@@ -35,6 +35,7 @@ pub(crate) struct Context {
     pub(crate) followers: Places,
     pub(crate) damage: super::Damage,
     pub(crate) views: Views,
+    pub(crate) listings: aesp_catalog::Listings,
     pub(crate) authenticator: Authenticator,
     pub(crate) access: Access,
     pub(crate) recorder: Recorder,
@@ -352,7 +353,7 @@ impl Context {
         value
     }
 
-    async fn was_read(
+    pub(super) async fn was_read(
         &self,
         granted: &Granted,
         resource: String,

@@ -30,6 +30,24 @@ impl Context {
         W: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<Wanted, Error>> + Send + Sync + 'static,
         F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync + 'static,
     {
+        let value = self.commit_governed(granted, resource, wanted, body).await?;
+        self.apply(granted.tenant()).await?;
+        Ok(value)
+    }
+
+    /// As [`Context::governed`], and leaves [`Context::apply`] to the caller.
+    pub(super) async fn commit_governed<T, W, F>(
+        &self,
+        granted: &Granted,
+        resource: String,
+        wanted: W,
+        body: F,
+    ) -> Result<T, Error>
+    where
+        T: Send + 'static,
+        W: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<Wanted, Error>> + Send + Sync + 'static,
+        F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync + 'static,
+    {
         let (tenant, now) = (granted.tenant(), self.clock.now());
         let (wanted, body) = (Arc::new(wanted), Arc::new(body));
         let within = Arc::clone(&wanted);
@@ -50,14 +68,10 @@ impl Context {
             })
         });
         match changed.boxed().await {
-            Ok(value) => {
-                self.apply(tenant).await?;
-                Ok(value)
-            }
             Err(error) if error.code() == ErrorCode::ApprovalRequired => {
                 Err(self.ask(granted, wanted).await?)
             }
-            Err(error) => Err(error),
+            changed => changed,
         }
     }
 

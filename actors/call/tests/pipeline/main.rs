@@ -2,6 +2,7 @@
 
 mod callers;
 mod captured;
+mod catalog_budget;
 mod harness;
 mod last_hop;
 mod local_permits;

@@ -28,10 +28,12 @@ struct Counting {
 }
 
 #[derive(Default)]
-struct Counts {
+pub(crate) struct Counts {
     reading: AtomicUsize,
     rounds: AtomicUsize,
     commits: AtomicUsize,
+    /// Keys that were asked for, and rows that ranges returned.
+    pub(crate) rows: AtomicUsize,
 }
 
 impl Counts {
@@ -85,15 +87,18 @@ impl Snapshot for CountingSnapshot {
     }
 
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, Error> {
+        self.counts.rows.fetch_add(1, SeqCst);
         self.counts.read(self.inner.get(key)).await
     }
 
     async fn range(&self, range: &Range) -> Result<Vec<(Bytes, Bytes)>, Error> {
-        self.counts.read(self.inner.range(range)).await
+        let rows = self.counts.read(self.inner.range(range)).await?;
+        self.counts.rows.fetch_add(rows.len(), SeqCst);
+        Ok(rows)
     }
 }
 
-async fn counted() -> (Pipeline, Arc<Counts>, tempfile::TempDir) {
+pub(crate) async fn counted() -> (Pipeline, Arc<Counts>, tempfile::TempDir) {
     let folder = tempfile::tempdir().expect("a folder");
     let key = FileKeyProvider::create(&folder.path().join("master.key")).expect("a key");
     let counts = Arc::new(Counts::default());

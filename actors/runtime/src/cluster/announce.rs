@@ -18,7 +18,11 @@ use tokio::{
 use tracing::{debug, warn};
 
 use super::{Cluster, Joined, encode, fulfilment::Announced, newest, passed};
-use crate::{Peers, shared::Shared};
+use crate::{
+    Peers,
+    shared::Shared,
+    table::{Loads, load_of},
+};
 
 /// Changes of who fulfils what wait so long for others.
 const GATHER: Duration = Duration::from_millis(5);
@@ -122,8 +126,19 @@ impl Cluster {
         let connected = std::mem::take(&mut *self.connected.lock().unwrap_or_else(PoisonError::into_inner));
         let Some(peers) = self.peers().filter(|_| !self.elsewhere.is_empty()) else { return false };
         let mut announced = self.announced();
-        let (rows, left_out) = shared.table.rows();
-        let changes = announced.advance(rows);
+        let changed = shared.table.take_changed();
+        let loads: Loads = shared.links.iter().map(|link| (link.id, load_of(&link))).collect();
+        // While the connections' loads are the same, so are the rows of all offers that did not change.
+        let few = changed
+            .filter(|offers| announced.loads.as_ref() == Some(&loads) && announced.has_room(offers.len()));
+        let (changes, left_out) = if let Some(offers) = few {
+            let rows = offers.iter().map(|offer| (offer.clone(), shared.table.row(offer, &loads)));
+            (announced.advance_some(rows.collect()), false)
+        } else {
+            let (rows, left_out) = shared.table.rows(&loads);
+            (announced.advance(rows), left_out)
+        };
+        announced.loads = (!left_out).then_some(loads);
         let told = !changes.is_empty() || !connected.is_empty();
         for change in changes {
             peers.tell_all(encode(Tell::Change(change)));

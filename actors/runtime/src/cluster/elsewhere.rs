@@ -189,6 +189,11 @@ impl Elsewhere {
             .collect()
     }
 
+    /// Tells whether a Runtime of another node makes this offer.
+    pub(crate) fn has(&self, offer: &Offer) -> bool {
+        self.read().values().any(|node| node.followed.rows().contains_key(offer))
+    }
+
     /// Returns what Runtimes of other nodes fulfil for a tenant.
     pub(crate) fn tools(&self, tenant: TenantId) -> Vec<String> {
         let nodes = self.read();

@@ -8,7 +8,7 @@ use aesp_proto::{
 };
 use prost::Message as _;
 
-use crate::offers::Offer;
+use crate::{offers::Offer, table::Loads};
 
 /// The most rows that a node announces, and that it believes of another.
 pub(crate) const MAX_ROWS: usize = 65_536;
@@ -47,6 +47,8 @@ impl Figures {
 pub(crate) struct Announced {
     version: u64,
     rows: Rows,
+    /// The connections that the rows were last made from, if the rows are complete.
+    pub(crate) loads: Option<Loads>,
 }
 
 impl Announced {
@@ -55,16 +57,25 @@ impl Announced {
     }
 
     /// Takes over the current table, and returns what is to be told of it, in order.
-    pub(crate) fn advance(&mut self, current: Rows) -> Vec<FulfilmentChange> {
-        let mut news: Vec<_> = current
-            .iter()
-            .filter(|(offer, figures)| {
-                self.rows.get(*offer).is_none_or(|announced| figures.is_news_after(announced))
-            })
-            .map(|(offer, figures)| (offer.clone(), figures.clone()))
-            .collect();
-        let gone = self.rows.keys().filter(|offer| !current.contains_key(*offer));
-        news.extend(gone.map(|offer| (offer.clone(), Figures::default())));
+    pub(crate) fn advance(&mut self, mut current: Rows) -> Vec<FulfilmentChange> {
+        for offer in self.rows.keys() {
+            if !current.contains_key(offer) {
+                current.insert(offer.clone(), Figures::default());
+            }
+        }
+        self.advance_some(current)
+    }
+
+    /// Tells whether so many more rows would fit.
+    pub(crate) fn has_room(&self, rows: usize) -> bool {
+        self.rows.len() + rows <= MAX_ROWS
+    }
+
+    /// As [`advance`](Self::advance), for these rows only. One without Runtimes is gone.
+    pub(crate) fn advance_some(&mut self, mut news: Rows) -> Vec<FulfilmentChange> {
+        news.retain(|offer, figures| {
+            self.rows.get(offer).map_or(figures.runtimes > 0, |announced| figures.is_news_after(announced))
+        });
         let mut changes = Vec::new();
         for rows in split(news.iter().map(|(offer, figures)| to_wire(offer, figures))) {
             self.version += 1;

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use super::{Effect, Note, Phase, State};
 use crate::{
-    offers::{CHANGED, MAX_OFFERS, Source, rejected, split},
+    offers::{CHANGED, MAX_LISTED, MAX_OFFERS, Source, rejected, split},
     penalty::LOOKUP,
     terms::FEATURES,
 };
@@ -18,6 +18,8 @@ use crate::{
 const MAX_PLANNED: usize = 64;
 /// How much of a refusal is recorded: enough for the differences of a changed tool.
 const MAX_REASON_CHARACTERS: usize = 600;
+/// The most bytes of reasons in one answer, so that it fits a message.
+const MAX_REASONS_BYTES: usize = 512 << 10;
 
 impl<R> State<R> {
     pub(super) fn fulfil(&mut self, now: Instant, mut wishes: FulfillTools) {
@@ -56,6 +58,7 @@ impl<R> State<R> {
             self.settle_offers();
         }
         self.note_refused(&refused);
+        shorten(&mut refused);
         let response = FulfillToolsResponse {
             status: status(fulfilled.len(), refused.len()).into(),
             fulfilled,
@@ -70,7 +73,7 @@ impl<R> State<R> {
     pub(super) fn register(&mut self, now: Instant, tools: RegisterTools) {
         let session = self.scope(&tools.runtime_id, &tools.session_id);
         let (mut registered, mut refused) = (Vec::new(), Vec::new());
-        for draft in tools.tools.into_iter().take(MAX_OFFERS) {
+        for draft in tools.tools.into_iter().take(MAX_LISTED) {
             let name = draft.name.clone();
             match session.clone().and_then(|session| self.register_one(draft, session)) {
                 Ok(()) => registered.push(name),
@@ -181,6 +184,17 @@ impl<R> State<R> {
                 .iter()
                 .map(|tool| (tool.name.clone(), format!("{:.MAX_REASON_CHARACTERS$}", tool.reason)));
             self.effects.push(Effect::Note(Note::FulfilmentRefused(names.collect())));
+        }
+    }
+}
+
+/// Gives the reasons of the first refusals only.
+fn shorten(refused: &mut [RejectedTool]) {
+    let mut bytes = 0;
+    for tool in refused {
+        bytes += tool.reason.len();
+        if bytes > MAX_REASONS_BYTES {
+            "refused".clone_into(&mut tool.reason);
         }
     }
 }

@@ -4,9 +4,10 @@ use std::{
     time::Duration,
 };
 
+use aesp_call::View;
 use aesp_mcp::{Filter, Id, List, Listening, Revision, acknowledged, answer, list_changed, resource_updated};
 use aesp_proto::{Error, ErrorCode, Revision as Rights, v1::ToolSummary};
-use aws_lc_rs::digest::{Context as Digest, SHA256};
+use aws_lc_rs::digest::{SHA256, digest};
 use axum::{
     extract::{Request, State},
     http::StatusCode,
@@ -38,6 +39,8 @@ const GATHER: Duration = Duration::from_millis(100);
 /// The lists whose changes are told.
 const LISTS: [List; 3] = [List::Tools, List::Prompts, List::Resources];
 
+type Fingerprint = [u8; 32];
+
 /// A client that is told when what it may use changes.
 struct Listener {
     door: Arc<Door>,
@@ -49,7 +52,10 @@ struct Listener {
     /// The resources that a session's client wants to hear of.
     subscribed: Option<watch::Receiver<BTreeSet<String>>>,
     updates: Updates,
-    lists: [Option<Vec<u8>>; 3],
+    /// What the client was last told of each list: the XOR of its entries' digests, so that one entry can be added or taken out.
+    lists: [Fingerprint; 3],
+    /// The view that `lists` are of, if that is known.
+    view: Option<Arc<View>>,
     waiting: VecDeque<Event>,
     over: bool,
     _place: Place,
@@ -141,7 +147,8 @@ impl Listener {
             rights,
             subscribed,
             updates,
-            lists: [None, None, None],
+            lists: Default::default(),
+            view: None,
             waiting,
             over: false,
             _place: place,
@@ -219,21 +226,44 @@ impl Listener {
             self.wanted.prompts_list_changed,
             self.wanted.resources_list_changed,
         ];
-        for (number, (of, _)) in LISTS.into_iter().zip(wanted).enumerate().filter(|(_, (_, wanted))| *wanted)
-        {
-            let mut digest = Digest::new(&SHA256);
-            for one in self.door.all(&self.visitor, None, kind(of)).await? {
-                // Runtimes come and go; the contract stays.
-                digest.update(&ToolSummary { available: false, ..one }.encode_to_vec());
+        if !wanted.contains(&true) {
+            return Ok(());
+        }
+        let door = Arc::clone(&self.door);
+        let (context, caller) = (&door.front.context, &self.visitor.caller);
+        let view = context.views.get(caller.tenant()).await?;
+        let changes = self.view.take().and_then(|before| context.calls.list_changes(caller, &before, &view));
+        for (number, of) in LISTS.into_iter().enumerate() {
+            if !wanted[number] {
+                continue;
             }
-            let before = self.lists[number].replace(digest.finish().as_ref().to_vec());
-            if before.is_some() && before != self.lists[number] {
+            let list = match &changes {
+                Some(changes) => {
+                    let of_kind = |one: &&ToolSummary| {
+                        one.traits.as_ref().map(|traits| traits.kind()).unwrap_or_default() == kind(of)
+                    };
+                    changes.iter().filter(of_kind).cloned().fold(self.lists[number], toggle)
+                }
+                None => door.all(&self.visitor, None, kind(of)).await?.into_iter().fold([0; 32], toggle),
+            };
+            if std::mem::replace(&mut self.lists[number], list) != list {
                 let notice = list_changed(of, self.subscription.as_ref());
                 self.waiting.push_back(event(notice.to_json().as_bytes()));
             }
         }
+        // A list that was read during a change is of no one view.
+        let steady = changes.is_some() || context.views.get(caller.tenant()).await?.same_rights(&view);
+        self.view = steady.then_some(view);
         Ok(())
     }
+}
+
+/// Adds an entry to a list's fingerprint, or takes it out again.
+fn toggle(mut list: Fingerprint, entry: ToolSummary) -> Fingerprint {
+    // Runtimes come and go; the contract stays.
+    let entry = digest(&SHA256, &ToolSummary { available: false, ..entry }.encode_to_vec());
+    list.iter_mut().zip(entry.as_ref()).for_each(|(byte, other)| *byte ^= other);
+    list
 }
 
 /// Waits until a session's client wants to hear of other resources.

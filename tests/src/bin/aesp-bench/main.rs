@@ -1,6 +1,7 @@
 //! The bench: the governed path and a bare relay in one run, with the same agent and the same Runtime.
 
 mod backup;
+mod catalog;
 mod cluster;
 mod governed;
 mod load;
@@ -42,6 +43,12 @@ struct Arguments {
 enum Command {
     /// Measure a tenant with 10,000 roles, 10,000 policies and 100,000 principals, and write rights.json.
     Rights,
+    /// Measure import, activation and listing in catalogues of several sizes, and write catalog.json.
+    Catalog {
+        /// How many tools each has.
+        #[arg(default_values_t = [1_000, 10_000])]
+        sizes: Vec<usize>,
+    },
     /// Measure the RPO, what snapshots cost running calls, and a restore, and write backup.json.
     Backup {
         /// On a FoundationDB server of its own, from the programs in `AESP_TEST_FDB_BIN`; writes backup-fdb.json.
@@ -82,6 +89,14 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
         rights.show();
         std::fs::create_dir_all(&arguments.out)?;
         return Ok(std::fs::write(arguments.out.join("rights.json"), serde_json::to_vec_pretty(&rights)?)?);
+    }
+    if let Some(Command::Catalog { sizes }) = &arguments.command {
+        let mut figures = Vec::new();
+        for size in sizes {
+            figures.push(Box::pin(catalog::measure((size / scale).max(1))).await?);
+        }
+        std::fs::create_dir_all(&arguments.out)?;
+        return Ok(std::fs::write(arguments.out.join("catalog.json"), serde_json::to_vec_pretty(&figures)?)?);
     }
     if let Some(Command::Backup { fdb }) = arguments.command {
         let figures = Box::pin(backup::measure(fdb, arguments.quick)).await?;

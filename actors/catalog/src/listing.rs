@@ -1,0 +1,258 @@
+//! Lists a catalogue page by page.
+//!
+//! The store orders contracts by blind indexes, and a listing is ordered by name. So each node keeps an index of the catalogues that were
+//! listed lately, which follows their changed rows. A page reads no more contracts than it shows.
+
+use std::{collections::BTreeSet, fmt, ops::Bound, str::FromStr, sync::Arc, time::Duration};
+
+use aesp_proto::{TenantId, v1};
+use aesp_storage::{Mark, Store, Transaction};
+use prost::Message as _;
+use quick_cache::sync::Cache;
+use rpds::RedBlackTreeMapSync;
+use semver::Version;
+use tokio::{sync::Mutex, time::Instant};
+
+use crate::{Classification, Error, Status, changes::key_of, pages::Pages, rows::StoredContract};
+
+/// A page ends before it has more bytes than this, unless it has one contract only. gRPC clients read 4 MiB by default.
+pub const MAX_PAGE_BYTES: usize = 2 << 20;
+/// How many contracts of a page one transaction reads.
+const READ_ROWS: usize = 100;
+/// How many owners' indexes are kept.
+const INDEXES: usize = 256;
+/// After this time an index is built again: during a rolling upgrade, an older node stores drafts without noting the change.
+const INDEX_LIFE: Duration = Duration::from_secs(600);
+
+/// Which versions a listing shows. Empty fields allow all.
+#[derive(Clone, Debug, Default)]
+pub struct Filter {
+    /// Deprecated versions count as active, too.
+    pub status: v1::ContractStatus,
+    /// What the name starts with.
+    pub name_prefix: String,
+    /// What the name or the description contains, in any case.
+    pub text: String,
+    /// One of its tags.
+    pub tag: String,
+    /// Its classification.
+    pub classification: String,
+    /// The id of the tenant that owns it.
+    pub owner: String,
+    /// The names that are allowed.
+    pub names: Option<BTreeSet<String>>,
+}
+
+/// A version's place in a listing, which is also the cursor of the page after it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Cursor {
+    name: String,
+    version: Version,
+    /// Whether the platform offers it. The tenant may have a draft of the same name and version.
+    offered: bool,
+}
+
+/// The node's indexes of catalogues. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Listings(Arc<Cache<TenantId, Arc<Mutex<Option<Index>>>>>);
+
+#[derive(Clone, Debug)]
+struct Index {
+    versions: RedBlackTreeMapSync<(String, Version), Summary>,
+    mark: Mark,
+    built: Instant,
+}
+
+/// What filters ask of a version.
+#[derive(Debug)]
+struct Summary {
+    status: Status,
+    deprecated: bool,
+    /// Name and description, in lower case.
+    texts: [String; 2],
+    tags: Vec<String>,
+    classification: Classification,
+    offered_to: BTreeSet<TenantId>,
+}
+
+impl Default for Listings {
+    fn default() -> Self {
+        Self(Arc::new(Cache::new(INDEXES)))
+    }
+}
+
+impl Listings {
+    /// Returns a page of what a tenant may see, by name and version: its own contracts, and the active ones that the platform offers it.
+    ///
+    /// # Errors
+    /// [`Error::Store`].
+    pub async fn page(
+        &self,
+        store: &Store,
+        tenant: TenantId,
+        mut filter: Filter,
+        after: Option<Cursor>,
+        limit: usize,
+    ) -> Result<v1::ListContractsResponse, Error> {
+        filter.text = filter.text.to_lowercase();
+        let mut found = Vec::new();
+        for owner in BTreeSet::from([tenant, TenantId::PLATFORM]) {
+            if filter.owner.is_empty() || filter.owner == owner.to_string() {
+                let index = self.current(store, owner).await?;
+                found.extend(index.find(tenant, owner != tenant, &filter, after.as_ref(), limit + 1));
+            }
+        }
+        found.sort();
+        let mut page = v1::ListContractsResponse::default();
+        let (mut bytes, mut shown) = (0, 0);
+        'page: for some in found[..found.len().min(limit)].chunks(READ_ROWS) {
+            let rows = store.run_borrowing(|tx| Box::pin(read(tx, tenant, some))).await?;
+            for (place, row) in some.iter().zip(rows) {
+                // It may have changed since the index was brought up to date.
+                if let Some(row) =
+                    row.filter(|row| filter.allows(tenant, place.offered, row.name(), &Summary::of(row)))
+                {
+                    let contract = row.to_wire(place.owner(tenant));
+                    bytes += contract.encoded_len();
+                    if bytes > MAX_PAGE_BYTES && !page.contracts.is_empty() {
+                        break 'page;
+                    }
+                    page.contracts.push(contract);
+                }
+                shown += 1;
+            }
+            tokio::task::yield_now().await;
+        }
+        if shown < found.len() {
+            page.next_cursor = found[..shown].last().map(ToString::to_string).unwrap_or_default();
+        }
+        Ok(page)
+    }
+
+    /// Returns an owner's index with all that is committed.
+    async fn current(&self, store: &Store, owner: TenantId) -> Result<Index, Error> {
+        let slot = self.0.get_or_insert_with(&owner, || Ok::<_, Error>(Arc::default()))?;
+        let mut slot = slot.lock().await;
+        let last = slot.clone().filter(|index| index.built.elapsed() < INDEX_LIFE);
+        let mark = last.as_ref().map(|index| index.mark);
+        let changes = store.run(move |tx| Box::pin(tx.changes_since(owner, mark))).await?;
+        let mut index = match last.filter(|_| !changes.is_everything()) {
+            Some(last) => Index { mark: changes.mark(), ..last },
+            None => Index {
+                versions: RedBlackTreeMapSync::new_sync(),
+                mark: changes.mark(),
+                built: Instant::now(),
+            },
+        };
+        let mut pages = Pages::<StoredContract>::new(store, &changes)?;
+        while let Some(rows) = pages.next().await? {
+            for row in rows {
+                let summary = Summary::of(&row);
+                index.versions.insert_mut((row.content.name, row.content.version), summary);
+            }
+            tokio::task::yield_now().await;
+        }
+        *slot = Some(index.clone());
+        Ok(index)
+    }
+}
+
+async fn read(
+    tx: &Transaction,
+    tenant: TenantId,
+    places: &[Cursor],
+) -> Result<Vec<Option<StoredContract>>, Error> {
+    let mut reads = Vec::new();
+    for place in places {
+        let owner = place.owner(tenant);
+        let key = key_of(tx, owner, &place.name, &place.version.to_string()).await?;
+        reads.push(async move { tx.get::<StoredContract>(owner, &key).await });
+    }
+    Ok(futures::future::try_join_all(reads).await?)
+}
+
+impl Index {
+    /// Returns the first `limit` versions after the cursor that the filter allows.
+    fn find(
+        &self,
+        tenant: TenantId,
+        offered: bool,
+        filter: &Filter,
+        after: Option<&Cursor>,
+        limit: usize,
+    ) -> Vec<Cursor> {
+        let lowest =
+            Version { pre: semver::Prerelease::new("0").expect("is a pre-release"), ..Version::new(0, 0, 0) };
+        let start = match after.filter(|after| after.name >= filter.name_prefix) {
+            Some(after) if offered && !after.offered => {
+                Bound::Included((after.name.clone(), after.version.clone()))
+            }
+            Some(after) => Bound::Excluded((after.name.clone(), after.version.clone())),
+            None => Bound::Included((filter.name_prefix.clone(), lowest)),
+        };
+        let named = self.versions.range((start, Bound::Unbounded));
+        let named = named.take_while(|((name, _), _)| name.starts_with(&filter.name_prefix));
+        let allowed = named.filter(|((name, _), summary)| filter.allows(tenant, offered, name, summary));
+        let places = allowed.map(|((name, version), _)| Cursor {
+            name: name.clone(),
+            version: version.clone(),
+            offered,
+        });
+        places.take(limit).collect()
+    }
+}
+
+impl Summary {
+    fn of(row: &StoredContract) -> Self {
+        let content = &row.content;
+        Self {
+            status: row.status,
+            deprecated: row.deprecated.is_some(),
+            texts: [content.name.to_lowercase(), content.description.to_lowercase()],
+            tags: content.tags.clone(),
+            classification: content.classification,
+            offered_to: content.offered_to.clone(),
+        }
+    }
+}
+
+impl Filter {
+    fn allows(&self, tenant: TenantId, offered: bool, name: &str, summary: &Summary) -> bool {
+        let active = summary.status == Status::Active;
+        let of_status = match self.status {
+            v1::ContractStatus::Unspecified => true,
+            v1::ContractStatus::Deprecated => active && summary.deprecated,
+            status => summary.status.to_wire() == status,
+        };
+        of_status
+            && (!offered || (active && summary.offered_to.contains(&tenant)))
+            && (self.tag.is_empty() || summary.tags.contains(&self.tag))
+            && (self.classification.is_empty() || summary.classification.as_str() == self.classification)
+            && self.names.as_ref().is_none_or(|names| names.contains(name))
+            && summary.texts.iter().any(|text| text.contains(&self.text))
+    }
+}
+
+impl Cursor {
+    fn owner(&self, tenant: TenantId) -> TenantId {
+        if self.offered { TenantId::PLATFORM } else { tenant }
+    }
+}
+
+const OFFERED: &str = "@platform";
+
+impl fmt::Display for Cursor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}@{}{}", self.name, self.version, if self.offered { OFFERED } else { "" })
+    }
+}
+
+impl FromStr for Cursor {
+    type Err = semver::Error;
+
+    fn from_str(text: &str) -> Result<Self, semver::Error> {
+        let own = text.strip_suffix(OFFERED);
+        let (name, version) = own.unwrap_or(text).split_once('@').unwrap_or_default();
+        Ok(Self { name: name.to_owned(), version: version.parse()?, offered: own.is_some() })
+    }
+}
