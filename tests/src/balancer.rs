@@ -1,16 +1,11 @@
 //! Load balancers of others before the nodes of a cluster. `scripts/install-peers` installs them.
 
-use std::{
-    fmt::Write,
-    fs,
-    net::{Ipv4Addr, TcpListener, TcpStream},
-};
+use std::{fmt::Write, fs};
 
 use aesp_sdk::Endpoint;
-use anyhow::Context;
 use tokio::process::Command;
 
-use crate::{Process, Trio, peers, until};
+use crate::{Process, Trio, peers, reserve_port};
 
 /// A load balancer in a process of its own, which clients reach as `localhost`.
 pub struct Balancer {
@@ -34,7 +29,7 @@ impl Balancer {
     /// Starts haproxy: it ends the client's TLS, and each request goes over HTTP/2 to the node with the fewest of those whose
     /// `/readyz` says yes.
     async fn haproxy(trio: &Trio) -> anyhow::Result<Self> {
-        let port = free_port()?;
+        let port = reserve_port()?;
         let issued = trio.site.issue(&["node", "balancer", "--host", "localhost"]).await?;
         let (bundle, ca) = (trio.site.folder().join("haproxy.pem"), trio.site.ca());
         fs::write(&bundle, [fs::read(&issued.certificate)?, fs::read(&issued.key)?].concat())?;
@@ -73,7 +68,7 @@ backend nodes
     /// Starts envoy: it ends the client's TLS, and each request goes over HTTP/2 to the node with the fewest of those whose
     /// gRPC health service says that it serves.
     async fn envoy(trio: &Trio) -> anyhow::Result<Self> {
-        let port = free_port()?;
+        let port = reserve_port()?;
         let certificate = trio.site.issue(&["node", "balancer", "--host", "localhost"]).await?;
         let mut endpoints = String::new();
         for node in &trio.nodes {
@@ -100,14 +95,8 @@ backend nodes
     }
 
     async fn start(trio: &Trio, command: Command, name: &str, port: u16) -> anyhow::Result<Self> {
-        let mut process = Process::start(command, &trio.site.folder().join(format!("{name}.log")))?;
-        let listens = until("the load balancer listens", async || {
-            Ok(TcpStream::connect((Ipv4Addr::LOCALHOST, port)).map(drop)?)
-        });
-        if let Err(error) = listens.await {
-            let ended = process.has_ended();
-            return Err(error.context(format!("{name} (ended: {ended}) said: {}", process.log().join("\n"))));
-        }
+        let process = Process::start(command, &trio.site.folder().join(format!("{name}.log")))?;
+        process.listening(port).await?;
         Ok(Self { port, _process: process })
     }
 
@@ -116,11 +105,6 @@ backend nodes
     pub fn endpoint(&self) -> Endpoint {
         format!("https://localhost:{}", self.port).parse().expect("is an address")
     }
-}
-
-fn free_port() -> anyhow::Result<u16> {
-    let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("no port is free")?;
-    Ok(taken.local_addr()?.port())
 }
 
 const ENVOY: &str = r#"

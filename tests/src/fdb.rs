@@ -1,7 +1,6 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
-    net::TcpListener,
     path::{Path, PathBuf},
     process::Stdio,
     time::Duration,
@@ -15,7 +14,7 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use crate::Process;
+use crate::{Process, reserve_port};
 
 /// How long a cluster may take to become available, on a machine that has other things to do.
 const AVAILABLE_WITHIN: Duration = Duration::from_secs(120);
@@ -79,14 +78,7 @@ impl FdbCluster {
     ) -> anyhow::Result<Self> {
         let programs = std::env::var_os("AESP_TEST_FDB_BIN").context("AESP_TEST_FDB_BIN names no folder")?;
         let folder = tempfile::Builder::new().prefix("aesp-fdb-").tempdir()?;
-        // All at once, so that no two are the same.
-        let listeners: Vec<_> =
-            machines.iter().map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<_, _>>()?;
-        let ports: Vec<u16> = listeners
-            .iter()
-            .map(|listener| Ok(listener.local_addr()?.port()))
-            .collect::<std::io::Result<_>>()?;
-        drop(listeners);
+        let ports = machines.iter().map(|_| reserve_port()).collect::<anyhow::Result<Vec<_>>>()?;
         let mut cluster = Self { programs: programs.into(), folder, tls, servers: Vec::new() };
         let addresses: Vec<_> = ports.iter().take(coordinators).map(|port| cluster.address(*port)).collect();
         fs::write(cluster.file(), format!("test:{}@{}\n", std::process::id(), addresses.join(",")))?;
@@ -192,6 +184,10 @@ impl FdbCluster {
     pub async fn configured(&self, line: &str) -> anyhow::Result<()> {
         let until = Instant::now() + AVAILABLE_WITHIN;
         loop {
+            self.servers
+                .iter()
+                .filter_map(|server| server.process.as_ref())
+                .try_for_each(Process::check_running)?;
             match self.cli(line).await {
                 Ok(_) => break,
                 Err(error) if Instant::now() > until => return Err(error),

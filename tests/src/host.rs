@@ -7,7 +7,7 @@ use aesp_sdk::{Client, Credentials, Endpoint, Tls};
 use serde_json::Value;
 use tokio::process::Command;
 
-use crate::{Process, Site};
+use crate::{Process, Site, reserve_address};
 
 /// How a [`Host`] is to be started.
 #[derive(Clone, Debug, Default)]
@@ -71,8 +71,8 @@ impl Host {
         name: Option<String>,
         settings: Vec<String>,
     ) -> anyhow::Result<Self> {
-        let any = Addresses::any(name.is_some());
-        let (process, addresses) = node(&site, &config, name.as_deref(), &settings, any).await?;
+        let reserved = Addresses::reserve(name.is_some())?;
+        let (process, addresses) = node(&site, &config, name.as_deref(), &settings, reserved).await?;
         Ok(Self { site, config, name, settings, addresses, process })
     }
 
@@ -214,9 +214,10 @@ struct Addresses {
 }
 
 impl Addresses {
-    fn any(member: bool) -> Self {
-        let any = SocketAddr::from(([127, 0, 0, 1], 0));
-        Self { grpc: any, https: any, metrics: any, peers: member.then_some(any) }
+    /// Reserves them, so that they are still free when the node restarts.
+    fn reserve(member: bool) -> anyhow::Result<Self> {
+        let peers = member.then(reserve_address).transpose()?;
+        Ok(Self { grpc: reserve_address()?, https: reserve_address()?, metrics: reserve_address()?, peers })
     }
 }
 

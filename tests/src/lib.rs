@@ -3,7 +3,6 @@
 
 mod admin;
 mod balancer;
-pub mod bao;
 mod binary;
 pub mod command;
 mod contracts;
@@ -12,44 +11,39 @@ pub mod descriptors;
 mod door;
 mod fdb;
 mod host;
-pub mod ldap;
 pub mod load;
 pub mod mcp;
-pub mod oidc;
-pub mod pebble;
 pub mod peers;
-mod process;
 pub mod procfs;
 pub mod relay;
 mod rest;
 mod runtime;
-pub mod saml;
 mod scrape;
-mod seaweed;
 mod site;
 mod socket;
 mod tenant;
 mod trio;
-mod wait;
 mod world;
 
 pub use admin::platform;
+pub use aesp_counterpart::{
+    DEADLINE, Process, Seaweed,
+    bao::{self, Bao},
+    ldap, oidc,
+    pebble::{self, Pebble},
+    reserve_address, reserve_port, saml, soon, until,
+};
 pub use balancer::Balancer;
-pub use bao::Bao;
 pub use binary::{aesp_binary, program_beside};
 pub use contracts::{Contract, echo, object};
 pub use door::{Door, Guest, Made};
 pub use fdb::{FdbCluster, FdbFiles, localities};
 pub use host::{Certificate, Host, HostOptions};
 pub use mcp::McpClient;
-pub use pebble::Pebble;
-pub use process::Process;
 pub use rest::{Answer, Rest};
 pub use runtime::Worker;
 pub use scrape::scrape;
-pub use seaweed::Seaweed;
 pub use site::{SHARDS, Site, balanced, nodes, on_foundationdb, store_flags};
 pub use tenant::{Account, Tenant};
 pub use trio::Trio;
-pub use wait::{DEADLINE, soon, until};
 pub use world::{HOUR, World};

@@ -6,6 +6,7 @@ use std::{
 };
 
 use aesp_bridge::McpCommand;
+pub use aesp_counterpart::skip;
 use anyhow::{Context, ensure};
 use tokio::process::Command;
 
@@ -186,20 +187,6 @@ pub fn alertmanager() -> anyhow::Result<PathBuf> {
     Ok(path)
 }
 
-/// Says that a test shows nothing here, and why: for want of a right or a program. A developer sees it as skipped.
-///
-/// # Panics
-/// In CI (`CI=true`), which has everything that a test needs: a test that shows nothing there has failed.
-pub fn skip(reason: &str) {
-    skip_where(env::var("CI").ok().as_deref(), reason);
-}
-
-#[expect(clippy::print_stdout, reason = "a skipped test must be seen")]
-fn skip_where(ci: Option<&str>, reason: &str) {
-    assert!(ci != Some("true"), "skipped in CI: {reason}");
-    println!("SKIPPED: {reason}");
-}
-
 fn find(variable: &str, folder: &str, binary: &str) -> anyhow::Result<PathBuf> {
     let bin = match env::var_os(variable) {
         Some(bin) => PathBuf::from(bin),
@@ -211,21 +198,4 @@ fn find(variable: &str, folder: &str, binary: &str) -> anyhow::Result<PathBuf> {
     let path = bin.join(binary);
     ensure!(path.is_file(), "{} is not there: run scripts/install-peers, or set {variable}", path.display());
     Ok(path)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_developer_may_skip() {
-        skip_where(None, "no such right");
-        skip_where(Some(""), "no such right");
-    }
-
-    #[test]
-    #[should_panic(expected = "skipped in CI: no such right")]
-    fn nothing_is_skipped_in_ci() {
-        skip_where(Some("true"), "no such right");
-    }
 }

@@ -1,24 +1,18 @@
 //! The configuration files of the nodes, made from what `aesp init` wrote.
 
 use std::{
-    collections::BTreeSet,
     fs,
-    net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, UdpSocket},
-    ops::Range,
+    net::{IpAddr, SocketAddr},
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     time::Duration,
 };
 
 use aesp_proto::Entropy;
+use aesp_tests::reserve_address;
 use anyhow::Context;
 use data_encoding::HEXLOWER;
 use toml::{Table, Value};
-
-/// Below the range from which Linux gives ports to connections, unless it is told otherwise.
-const PORTS: Range<u16> = 12_000..32_000;
-/// For the ports of one node.
-const TRIES: usize = 1_000;
 
 /// Where a node listens.
 #[derive(Clone, Copy, Debug)]
@@ -30,25 +24,10 @@ pub(super) struct Listens {
 }
 
 impl Listens {
-    /// Takes free ports of this machine's loopback, from below those that connections are given: a node that is down must find
-    /// its ports free when it comes back. For all nodes at once, since nobody holds a port until its node starts.
-    pub(super) fn on_loopback(nodes: usize) -> anyhow::Result<Vec<Self>> {
-        let random = Entropy::from_system();
-        let mut ports = BTreeSet::new();
-        for _ in 0..TRIES * nodes {
-            let port = PORTS.start + u16::try_from(random.below(PORTS.len() as u64))?;
-            let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-            // Gossip takes the number of the peers' port in UDP.
-            if TcpListener::bind(address).is_ok() && UdpSocket::bind(address).is_ok() {
-                ports.insert(address);
-            }
-            if ports.len() == 4 * nodes {
-                let ports = Vec::from_iter(ports);
-                let of_node = |&[grpc, https, metrics, peers]: &[_; 4]| Self { grpc, https, metrics, peers };
-                return Ok(ports.as_chunks().0.iter().map(of_node).collect());
-            }
-        }
-        anyhow::bail!("no port is free")
+    /// Reserves loopback ports, so that a node that is down finds them free when it comes back.
+    pub(super) fn on_loopback() -> anyhow::Result<Self> {
+        let (grpc, https) = (reserve_address()?, reserve_address()?);
+        Ok(Self { grpc, https, metrics: reserve_address()?, peers: reserve_address()? })
     }
 
     /// Takes the usual ports of an address that the node has for itself.
@@ -163,14 +142,9 @@ fn section_of<'a>(table: &'a mut Table, name: &str) -> &'a mut Table {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use std::net::Ipv4Addr;
 
-    #[test]
-    fn no_two_nodes_get_one_port() {
-        let nodes = Listens::on_loopback(200).unwrap();
-        let ports = nodes.iter().flat_map(|node| [node.grpc, node.https, node.metrics, node.peers]);
-        assert_eq!(ports.collect::<BTreeSet<_>>().len(), 800);
-    }
+    use super::*;
 
     #[test]
     fn a_member_is_the_base_with_its_own_name_addresses_and_seeds() {

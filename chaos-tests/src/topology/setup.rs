@@ -125,7 +125,7 @@ async fn configurations(
         Some(network) => {
             (0..shape.nodes).map(|node| Listens::alone_on(network.address(Some(node)))).collect()
         }
-        None => Listens::on_loopback(shape.nodes)?,
+        None => (0..shape.nodes).map(|_| Listens::on_loopback()).collect::<anyhow::Result<Vec<_>>>()?,
     };
     if let [Listens { grpc, https, metrics, .. }] = listens[..] {
         return Ok(vec![(base.lone()?, [grpc, https, metrics])]);

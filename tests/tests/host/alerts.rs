@@ -4,12 +4,11 @@ use std::{
     collections::BTreeSet,
     fs,
     io::Write,
-    net::TcpListener as StdListener,
     sync::{Arc, Mutex},
 };
 
 use aesp_sdk::v1;
-use aesp_tests::{Host, Process, Trio, balanced, command::json_of, peers, until};
+use aesp_tests::{Host, Process, Trio, balanced, command::json_of, peers, reserve_port, until};
 use anyhow::{Context, ensure};
 use axum::{
     Json, Router,
@@ -68,11 +67,12 @@ async fn receivers() -> anyhow::Result<Receivers> {
     );
     fs::write(at("am.yml"), config)?;
     fs::write(at("secret"), "canary-of-the-hook")?;
-    let port = StdListener::bind("127.0.0.1:0")?.local_addr()?.port();
+    let port = reserve_port()?;
     let mut command = Command::new(program);
     command.arg(format!("--config.file={}", at("am.yml"))).arg(format!("--storage.path={}", at("am")));
     command.arg(format!("--web.listen-address=127.0.0.1:{port}")).arg("--cluster.listen-address=");
     let alertmanager = Process::start(command, &folder.path().join("am.log"))?;
+    alertmanager.listening(port).await?;
     let webhook = |name: &str| {
         format!(
             "\n[[alerts.receivers]]\nname = \"{name}\"\nkind = \"webhook\"\ntarget = \"{hook}/{name}\"\nsecret = \"file:{}\"\n\

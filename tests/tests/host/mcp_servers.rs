@@ -63,13 +63,11 @@ async fn a_server_over_http_and_one_over_stdio_serve_side_by_side() {
         return peers::skip("the MCP servers are not there: run scripts/install-peers");
     };
     let world = World::new().await.unwrap();
-    let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let free = aesp_tests::reserve_port().unwrap();
     everything.arg("streamableHttp").env("PORT", free.to_string());
-    let _process = Process::start(everything, &world.host.folder().join("everything.log")).unwrap();
+    let process = Process::start(everything, &world.host.folder().join("everything.log")).unwrap();
     let remote = Upstream::from(McpEndpoint::new(&format!("http://localhost:{free}/mcp")).unwrap());
-    until("the server listens", async || Ok(tokio::net::TcpStream::connect(("127.0.0.1", free)).await?))
-        .await
-        .unwrap();
+    process.listening(free).await.unwrap();
     let local = Upstream::from(McpCommand::new([time.to_str().unwrap()]).unwrap());
     let names = adopt(&world, &remote, "1.0.0", "all_").await;
     assert!(names.contains(&"all_echo".to_owned()), "{names:?}");

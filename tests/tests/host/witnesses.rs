@@ -37,7 +37,8 @@ impl Witness {
         let made: Value = serde_json::from_slice(&made.stdout).unwrap();
         site.issue(&["node", name]).await.unwrap();
         let key = made["key"].as_str().unwrap().to_owned();
-        Self { name: name.to_owned(), dir, key, address: "127.0.0.1:0".into(), process: None }
+        let address = aesp_tests::reserve_address().unwrap().to_string();
+        Self { name: name.to_owned(), dir, key, address, process: None }
     }
 
     /// Serves, at the address that it had before.
@@ -165,12 +166,17 @@ async fn two_witnesses_see_one_history_though_the_home_is_killed_and_one_of_them
     let first = cosigned_beyond(&trio.administrator, 0).await;
 
     // The home dies; the next one goes on in the same log, and the witnesses cosign on.
-    let mut home = None;
-    for node in &trio.nodes {
-        if scrape(node, "aesp_platform_log_size").await.unwrap() > 0.0 {
-            home = node.name().map(str::to_owned);
+    // A node that has just become the home shows the size with its first step.
+    let home = until("a node is the home", async || {
+        report(&trio.administrator).await;
+        for node in &trio.nodes {
+            if scrape(node, "aesp_platform_log_size").await? > 0.0 {
+                return Ok(node.name().map(str::to_owned));
+            }
         }
-    }
+        anyhow::bail!("none shows the size of the log")
+    });
+    let home = home.await.unwrap();
     let node =
         trio.nodes.iter_mut().find(|node| node.name() == home.as_deref()).expect("somebody is the home");
     node.process().kill().await.unwrap();

@@ -1,12 +1,11 @@
-use std::{fs, process::Command};
+use std::fs;
 
 use aesp_alerts::{Receiver, ReceiverKind};
+use aesp_counterpart::{Process, program, reserve_port};
 use serde_json::Value;
+use tokio::process::Command;
 
-use crate::{
-    fixture::{World, config, receiver, until},
-    peers::{Peer, free_ports, program},
-};
+use crate::fixture::{World, config, receiver, until};
 
 /// Alertmanager itself, which tells a webhook at once.
 #[tokio::test(flavor = "multi_thread")]
@@ -22,14 +21,15 @@ async fn alertmanager_takes_an_alert_and_its_end_and_tells_its_own_receivers() {
          receivers:\n- name: hook\n  webhook_configs:\n  - url: {target}/told\n    send_resolved: true\n"
     );
     fs::write(folder.join("am.yml"), text).unwrap();
-    let [port] = free_ports();
+    let port = reserve_port().unwrap();
     let mut command = Command::new(alertmanager);
     command
         .arg(format!("--config.file={}", folder.join("am.yml").display()))
         .arg(format!("--storage.path={}", folder.join("am").display()))
         .arg(format!("--web.listen-address=127.0.0.1:{port}"))
         .arg("--cluster.listen-address=");
-    let _peer = Peer::start(&mut command, &folder.join("am.log"));
+    let server = Process::start(command, &folder.join("am.log")).unwrap();
+    server.listening(port).await.unwrap();
     let receiver = Receiver {
         name: "ops".into(),
         kind: ReceiverKind::Alertmanager,

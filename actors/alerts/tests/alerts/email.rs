@@ -1,16 +1,14 @@
 use std::{
     fs,
     path::{Path, PathBuf},
-    process::Command,
 };
 
 use aesp_alerts::{Letter, Outcome, Receiver, ReceiverKind};
+use aesp_counterpart::{Process, program, reserve_port, skip};
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
+use tokio::process::Command;
 
-use crate::{
-    fixture::{World, config, until},
-    peers::{Peer, free_ports, program},
-};
+use crate::fixture::{World, config, until};
 
 /// aiosmtpd with TLS and a user, which writes each mail into a file of its own.
 const SERVER: &str = r#"
@@ -61,14 +59,12 @@ fn certify(folder: &Path) -> PathBuf {
 async fn mailed(scheme: &str) {
     let Some(python) = program("AESP_SMTP_BIN", "smtp", "python3") else { return };
     if !python.with_file_name("aiosmtpd").exists() {
-        assert!(std::env::var("CI").as_deref() != Ok("true"), "skipped in CI: aiosmtpd is not installed");
-        println!("SKIPPED: aiosmtpd is not installed; run scripts/install-peers");
-        return;
+        return skip("aiosmtpd is not installed: run scripts/install-peers");
     }
     let world = World::new().await;
     let folder = world.folder.path().to_owned();
     let ca = certify(&folder);
-    let [port] = free_ports();
+    let port = reserve_port().unwrap();
     let mut command = Command::new(python);
     command.args(["-c", SERVER]).arg(&folder).args([&port.to_string(), scheme]);
     let mail = Receiver {
@@ -92,7 +88,8 @@ async fn mailed(scheme: &str) {
         failed().await.iter().any(|one| one.cause == "unreachable")
     })
     .await;
-    let _peer = Peer::start(&mut command, &folder.join("smtp.log"));
+    let server = Process::start(command, &folder.join("smtp.log")).unwrap();
+    server.listening(port).await.unwrap();
     until("it is told that the password is wrong", async || {
         failed().await.iter().any(|one| one.cause == "refused")
     })

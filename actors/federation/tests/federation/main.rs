@@ -1,20 +1,14 @@
 //! The component against a real OpenID provider (oidc-provider on Node.js) and a real SAML provider (samlp), started by the tests.
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
-#![expect(clippy::print_stdout, reason = "a skipped test must be seen")]
 
 mod faults;
 mod forged;
 mod logins;
-#[path = "../../../../tests/src/oidc.rs"]
-#[expect(dead_code, unreachable_pub, reason = "other tests use other parts")]
-mod oidc;
 mod saml;
-#[path = "../../../../tests/src/saml.rs"]
-#[expect(unreachable_pub, reason = "the tests of the node take it too")]
-mod saml_idp;
 
 use std::sync::Arc;
 
+use aesp_counterpart::{oidc, saml as saml_idp};
 use aesp_federation::{Error, Federation, Metrics, Provider, Refusal, Wiring, put_provider};
 use aesp_identity::SourceName;
 use aesp_keys::Secrets;
@@ -39,8 +33,7 @@ impl World {
     /// Makes one, unless the provider is not installed.
     async fn with(change: fn(&mut Provider)) -> Option<Self> {
         if let Err(error) = oidc::package() {
-            assert!(std::env::var("CI").as_deref() != Ok("true"), "skipped in CI: {error}");
-            println!("SKIPPED: {error}");
+            aesp_counterpart::skip(&error.to_string());
             return None;
         }
         let idp = OidcProvider::start().await.unwrap();

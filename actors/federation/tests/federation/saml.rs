@@ -42,8 +42,7 @@ impl World {
     /// Makes one, unless the provider is not installed.
     pub(crate) async fn new(change: impl FnOnce(&SamlIdp, &mut v1::SamlProvider)) -> Option<Self> {
         if let Err(error) = saml_idp::packages() {
-            assert!(std::env::var("CI").as_deref() != Ok("true"), "skipped in CI: {error}");
-            println!("SKIPPED: {error}");
+            aesp_counterpart::skip(&error.to_string());
             return None;
         }
         let idp = SamlIdp::start().await.unwrap();

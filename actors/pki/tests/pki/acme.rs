@@ -8,8 +8,7 @@ use crate::pebble::{self, Pebble};
 /// Starts a real ACME server. Without one the test shows nothing; in CI that is a failure.
 async fn pebble() -> Option<Pebble> {
     if let Err(error) = pebble::binary() {
-        assert!(std::env::var("CI").as_deref() != Ok("true"), "skipped in CI: {error}");
-        println!("SKIPPED: {error}");
+        aesp_counterpart::skip(&error.to_string());
         return None;
     }
     Some(Pebble::start().await.unwrap())

@@ -1,13 +1,14 @@
 //! Against oteltap, a receiver of OpenTelemetry.
 
-use std::{fs, process::Command};
+use std::fs;
 
+use aesp_counterpart::{Process, program, reserve_port};
 use aesp_sinks::Kind;
 use serde_json::Value;
+use tokio::process::Command;
 
 use crate::{
     fixture::{TENANT, World, sink, until, until_cause},
-    peers::{Peer, free_ports, program},
     raw::{Deed, Raw},
 };
 
@@ -15,11 +16,12 @@ use crate::{
 async fn a_collector_understands_the_records() {
     let Some(program) = program("AESP_OTELTAP_BIN", "oteltap", "oteltap") else { return };
     let world = World::new().await;
-    let [port] = free_ports();
+    let port = reserve_port().unwrap();
     let log = world.folder.path().join("log");
     let mut command = Command::new(program);
     command.arg("--port").arg(port.to_string()).env("PYTHONUNBUFFERED", "1");
-    let _peer = Peer::start(&mut command, &log);
+    let server = Process::start(command, &log).unwrap();
+    server.listening(port).await.unwrap();
     let running = world.start(&[sink(Kind::Otlp, format!("http://127.0.0.1:{port}"))], &[TENANT]).await;
     let sent = world.grow(&running, TENANT, 3).await;
     until("all have come", async || {

@@ -4,11 +4,11 @@ use std::{
     collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
-    process::Command,
     sync::{Arc, Mutex},
     time::Duration,
 };
 
+use aesp_counterpart::{Process, program, reserve_port};
 use aesp_sinks::{Config, Kind};
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
 use rustls::{
@@ -16,13 +16,10 @@ use rustls::{
     pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject},
 };
 use serde_json::Value;
-use tokio::{io::AsyncReadExt, net::TcpListener};
+use tokio::{io::AsyncReadExt, net::TcpListener, process::Command};
 use tokio_rustls::TlsAcceptor;
 
-use crate::{
-    fixture::{TENANT, World, sink, until, until_cause},
-    peers::{Peer, free_ports, program},
-};
+use crate::fixture::{TENANT, World, sink, until, until_cause};
 
 /// An authority of the test's own, with files.
 struct Pki {
@@ -72,11 +69,11 @@ impl Rsyslog {
         let pki = Pki::new(&folder.join("pki"));
         pki.issue("srv");
         pki.issue("client");
-        let [port] = free_ports();
+        let port = reserve_port().unwrap();
         Some(Self { program, folder, port, pki })
     }
 
-    fn start(&self) -> Peer {
+    async fn start(&self) -> Process {
         let file = |name: &str| self.pki.path(name).display().to_string();
         let folder = self.folder.display();
         let (ca, certificate, key) = (file("ca.crt"), file("srv.crt"), file("srv.key"));
@@ -114,7 +111,9 @@ ruleset(name="r") {{ action(type="omfile" file="{folder}/out.jsonl" template="j"
         command.arg("-n").arg("-f").arg(path).arg("-i").arg(self.folder.join("pid"));
         // It refuses to start beside the file of one that was killed.
         fs::remove_file(self.folder.join("pid")).ok();
-        Peer::start(&mut command, &self.folder.join("log"))
+        let server = Process::start(command, &self.folder.join("log")).unwrap();
+        server.listening(self.port).await.unwrap();
+        server
     }
 
     fn config(&self) -> Config {
@@ -144,7 +143,7 @@ ruleset(name="r") {{ action(type="omfile" file="{folder}/out.jsonl" template="j"
 async fn a_receiver_that_asks_for_a_certificate_gets_every_event_in_order() {
     let world = World::new().await;
     let Some(rsyslog) = Rsyslog::new(&world) else { return };
-    let _peer = rsyslog.start();
+    let _peer = rsyslog.start().await;
     let running = world.start(&[rsyslog.config()], &[TENANT]).await;
     let sent = world.grow(&running, TENANT, 1_200).await;
     until("all have come", async || rsyslog.ids().len() >= 1_200).await;
@@ -169,7 +168,7 @@ async fn a_receiver_that_asks_for_a_certificate_gets_every_event_in_order() {
 async fn without_a_certificate_or_with_another_authority_nothing_is_sent() {
     let world = World::new().await;
     let Some(rsyslog) = Rsyslog::new(&world) else { return };
-    let _peer = rsyslog.start();
+    let _peer = rsyslog.start().await;
     until("it listens", async || tokio::net::TcpStream::connect(("127.0.0.1", rsyslog.port)).await.is_ok())
         .await;
     let mut config = rsyslog.config();
@@ -197,12 +196,12 @@ async fn a_receiver_that_is_restarted_again_and_again_loses_nothing() {
     let mut sent = BTreeSet::new();
     for _ in 0..3 {
         let before = rsyslog.ids().len();
-        let peer = rsyslog.start();
+        let mut peer = rsyslog.start().await;
         sent.extend(world.grow(&running, TENANT, 400).await);
         until("some have come", async || rsyslog.ids().len() > before).await;
-        peer.terminate();
+        peer.stop().await.unwrap();
     }
-    let _peer = rsyslog.start();
+    let _peer = rsyslog.start().await;
     until("all have come", async || sent.is_subset(&rsyslog.ids().into_iter().collect())).await;
 }
 

@@ -81,10 +81,7 @@ async fn an_endless_answer_is_not_read_to_its_end() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sink_that_is_away_is_waited_for() {
     let world = World::new().await;
-    let port = {
-        let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        free.local_addr().unwrap().port()
-    };
+    let port = aesp_counterpart::reserve_port().unwrap();
     let running = world.start(&[hook(&world, port)], &[TENANT]).await;
     world.grow(&running, TENANT, 3).await;
     let why = until_cause(&running, "unreachable").await;

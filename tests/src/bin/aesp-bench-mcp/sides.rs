@@ -1,9 +1,6 @@
-use std::{
-    net::TcpListener,
-    sync::{
-        Arc,
-        atomic::{AtomicI64, Ordering},
-    },
+use std::sync::{
+    Arc,
+    atomic::{AtomicI64, Ordering},
 };
 
 use aesp_bridge::{Bridge, BridgeOptions, list_tools_json};
@@ -11,10 +8,12 @@ use aesp_sdk::{
     Session,
     v1::{ActivateContractRequest, ImportMcpRequest},
 };
-use aesp_tests::{Contract, McpClient, Process, World, load::Call, object, peers, platform, until};
+use aesp_tests::{
+    Contract, McpClient, Process, World, load::Call, object, peers, platform, reserve_port, until,
+};
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
-use tokio::{net::TcpStream, process::Command, task::JoinHandle};
+use tokio::{process::Command, task::JoinHandle};
 
 /// The Host's names of `echo`: that of the MCP server, of a Runtime in Rust, and of one in Python.
 const BRIDGED: &str = "all_echo";
@@ -52,9 +51,9 @@ async fn listening(
     name: &str,
     command: impl FnOnce(u16) -> Command,
 ) -> anyhow::Result<(Process, McpClient)> {
-    let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
+    let port = reserve_port()?;
     let process = Process::start(command(port), &world.host.folder().join(format!("{name}.log")))?;
-    until(name, async || Ok(TcpStream::connect(("127.0.0.1", port)).await?)).await?;
+    process.listening(port).await?;
     Ok((process, McpClient::plain(&format!("http://127.0.0.1:{port}/mcp")).shake_hands().await?))
 }
 

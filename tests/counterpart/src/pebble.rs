@@ -1,25 +1,19 @@
-//! Pebble, an ACME server for tests. Stands alone, so that the tests of `aesp-pki` can take it without the node.
+//! Pebble, an ACME server for tests.
 
 use std::{
     fs,
-    net::{Ipv4Addr, SocketAddr},
+    net::SocketAddr,
     path::{Path, PathBuf},
-    process::Stdio,
     time::Duration,
 };
 
-use anyhow::{Context, ensure};
+use anyhow::ensure;
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use serde_json::json;
 use tempfile::TempDir;
-use tokio::{
-    net::{TcpSocket, TcpStream},
-    process::{Child, Command},
-    time::{Instant, sleep},
-};
+use tokio::process::Command;
 
-const DEADLINE: Duration = Duration::from_secs(30);
-const PAUSE: Duration = Duration::from_millis(20);
+use crate::{Process, reserve_address, reserve_port};
 
 /// A real ACME server on loopback, which asks over HTTP at a free port. It dies with this value.
 pub struct Pebble {
@@ -27,8 +21,7 @@ pub struct Pebble {
     at: SocketAddr,
     management: SocketAddr,
     asks_at: SocketAddr,
-    _server: Child,
-    _ports: [TcpSocket; 4],
+    _server: Process,
 }
 
 /// Returns where `pebble` is.
@@ -39,14 +32,6 @@ pub fn binary() -> anyhow::Result<PathBuf> {
     let path = PathBuf::from("/usr/bin/pebble");
     ensure!(path.is_file(), "{} is not there: run scripts/install-peers", path.display());
     Ok(path)
-}
-
-/// Keeps a port from whoever asks for any. Who names it can listen there, for this socket does not.
-fn reserve() -> anyhow::Result<TcpSocket> {
-    let socket = TcpSocket::new_v4()?;
-    socket.set_reuseaddr(true)?;
-    socket.bind((Ipv4Addr::LOCALHOST, 0).into()).context("no port is free")?;
-    Ok(socket)
 }
 
 impl Pebble {
@@ -74,32 +59,22 @@ impl Pebble {
         fs::write(place("own.pem"), own.signed_by(&key, &Issuer::new(root, root_key))?.pem())?;
         fs::write(place("own.key"), key.serialize_pem())?;
 
-        let ports = [reserve()?, reserve()?, reserve()?, reserve()?];
-        let (at, management, asks_at) =
-            (ports[0].local_addr()?, ports[1].local_addr()?, ports[2].local_addr()?);
+        let (at, management, asks_at) = (reserve_address()?, reserve_address()?, reserve_address()?);
         let config = json!({ "pebble": {
             "listenAddress": at, "managementListenAddress": management,
             "certificate": place("own.pem"), "privateKey": place("own.key"),
-            "httpPort": asks_at.port(), "tlsPort": ports[3].local_addr()?.port(),
+            "httpPort": asks_at.port(), "tlsPort": reserve_port()?,
             "certificateValidityPeriod": life.as_secs(),
         }});
         fs::write(place("pebble.json"), config.to_string())?;
         let mut server = Command::new(binary()?);
-        server.arg("-config").arg(place("pebble.json")).kill_on_drop(true);
+        server.arg("-config").arg(place("pebble.json"));
         // Per cent. Three refused nonces in a row fail an order.
         server.env("PEBBLE_VA_NOSLEEP", "1").env("PEBBLE_WFE_NONCEREJECT", "1");
-        let log = fs::File::create(place("pebble.log"))?;
-        let server = server.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).spawn()?;
-        let end = Instant::now() + DEADLINE;
-        while TcpStream::connect(at).await.is_err() || TcpStream::connect(management).await.is_err() {
-            ensure!(
-                Instant::now() < end,
-                "pebble does not come up: {}",
-                fs::read_to_string(place("pebble.log"))?
-            );
-            sleep(PAUSE).await;
-        }
-        Ok(Self { folder, at, management, asks_at, _server: server, _ports: ports })
+        let server = Process::start(server, &place("pebble.log"))?;
+        server.listening(at.port()).await?;
+        server.listening(management.port()).await?;
+        Ok(Self { folder, at, management, asks_at, _server: server })
     }
 
     /// Returns the address of its directory.

@@ -1,30 +1,22 @@
-//! OpenLDAP and Samba as a domain controller of Active Directory, for tests of directories. Stands alone, so that the tests of
-//! `aesp-directory` can take it without the node.
+//! OpenLDAP and Samba as a domain controller of Active Directory, for tests of directories.
 
 use std::{
     env,
-    fs::{self, File, Permissions},
+    fs::{self, Permissions},
     net::{IpAddr, Ipv4Addr, TcpListener},
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     process::Stdio,
     sync::atomic::{AtomicU8, Ordering},
-    time::Duration,
 };
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
 use data_encoding::BASE64;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, SanType};
-use rustix::process::{Pid, Signal, kill_process_group};
 use tempfile::TempDir;
-use tokio::{
-    io::AsyncWriteExt,
-    process::{Child, Command},
-    time::{Instant, sleep, timeout},
-};
+use tokio::{io::AsyncWriteExt, process::Command, time::timeout};
 
-const DEADLINE: Duration = Duration::from_secs(30);
-const PAUSE: Duration = Duration::from_millis(50);
+use crate::{DEADLINE, Process, reserve_port};
 
 /// A real directory server on loopback, in a folder and a process group of its own. It dies with this value.
 pub struct Ldap {
@@ -32,7 +24,7 @@ pub struct Ldap {
     kind: Kind,
     address: IpAddr,
     ports: [u16; 2],
-    server: Option<Child>,
+    server: Option<Process>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -136,9 +128,7 @@ impl Ldap {
         let folder = tempfile::Builder::new().prefix("aesp-slapd-").tempdir()?;
         fs::create_dir(folder.path().join("db"))?;
         let address = IpAddr::V4(Ipv4Addr::LOCALHOST);
-        let taken = [TcpListener::bind((address, 0))?, TcpListener::bind((address, 0))?];
-        let ports = [taken[0].local_addr()?.port(), taken[1].local_addr()?.port()];
-        drop(taken);
+        let ports = [reserve_port()?, reserve_port()?];
         let mut ldap = Self { folder, kind: Kind::OpenLdap, address, ports, server: None };
         ldap.write("slapd.conf", SLAPD)?;
         ldap.write("seed.ldif", &format!("{SEED}\n{entries}"))?;
@@ -184,8 +174,7 @@ impl Ldap {
     /// # Errors
     /// When it does not come up.
     pub async fn start(&mut self) -> anyhow::Result<()> {
-        let log = File::options().create(true).append(true).open(self.file("log"))?;
-        let mut command = match self.kind {
+        let command = match self.kind {
             Kind::OpenLdap => {
                 let mut command = Command::new("/usr/sbin/slapd");
                 command.arg("-h").arg(format!("{} {}", self.starttls(), self.url()));
@@ -200,20 +189,10 @@ impl Ldap {
                 command
             }
         };
-        command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0).kill_on_drop(true);
-        self.server = Some(command.spawn()?);
-        let end = Instant::now() + DEADLINE;
-        while let Err(error) = self.run("ldapsearch", &["-s", "base", "-b", "", "supportedControl"], "").await
-        {
-            if Instant::now() >= end {
-                let log = fs::read_to_string(self.file("log")).unwrap_or_default();
-                bail!(
-                    "it does not come up: {error:#}: {}",
-                    &log[log.floor_char_boundary(log.len().saturating_sub(2_000))..]
-                );
-            }
-            sleep(PAUSE).await;
-        }
+        let server = Process::start(command, &self.file("log"))?;
+        let search = async || self.run("ldapsearch", &["-s", "base", "-b", "", "supportedControl"], "").await;
+        server.ready("the directory answers", search).await?;
+        self.server = Some(server);
         Ok(())
     }
 
@@ -222,29 +201,20 @@ impl Ldap {
     /// # Errors
     /// When it does not end.
     pub async fn kill(&mut self) -> anyhow::Result<()> {
-        self.signal(Signal::KILL);
         if let Some(mut server) = self.server.take() {
-            timeout(DEADLINE, server.wait()).await??;
+            server.kill().await?;
         }
         Ok(())
     }
 
     /// Stops it where it is: connections stay open, and nothing is answered.
     pub fn freeze(&self) {
-        self.signal(Signal::STOP);
+        self.server.iter().for_each(Process::freeze);
     }
 
     /// Lets it go on.
     pub fn thaw(&self) {
-        self.signal(Signal::CONT);
-    }
-
-    fn signal(&self, signal: Signal) {
-        let id = self.server.as_ref().and_then(Child::id).and_then(|id| Pid::from_raw(id.try_into().ok()?));
-        if let Some(id) = id {
-            // Gone already is fine.
-            let _ = kill_process_group(id, signal);
-        }
+        self.server.iter().for_each(Process::thaw);
     }
 
     /// Returns where it speaks TLS at once.
@@ -354,12 +324,6 @@ impl Ldap {
             self.write(&format!("{file}.key"), &key.serialize_pem())?;
         }
         Ok(())
-    }
-}
-
-impl Drop for Ldap {
-    fn drop(&mut self) {
-        self.signal(Signal::KILL);
     }
 }
 

@@ -1,11 +1,9 @@
-//! A SAML identity provider, for tests of identity. Stands alone, so that the tests of `aesp-federation` can take it without the node.
+//! A SAML identity provider, for tests of identity.
 
 use std::{
     collections::HashMap,
     env, fs,
-    net::{Ipv4Addr, TcpListener},
     path::{Path, PathBuf},
-    process::Stdio,
     time::Duration,
 };
 
@@ -14,20 +12,16 @@ use rcgen::{CertificateParams, KeyPair, PKCS_RSA_SHA256, RsaKeySize};
 use reqwest::{Client, StatusCode, Url, redirect::Policy};
 use serde::Deserialize;
 use tempfile::TempDir;
-use tokio::{
-    process::{Child, Command},
-    time::{Instant, sleep},
-};
+use tokio::process::Command;
 
-const DEADLINE: Duration = Duration::from_secs(30);
-const PAUSE: Duration = Duration::from_millis(50);
+use crate::{DEADLINE, Process, reserve_port};
 
 /// A real SAML identity provider on loopback (`tests/peers/saml-idp.cjs` says what it has). It dies with this value.
 pub struct SamlIdp {
     folder: TempDir,
     port: u16,
     http: Client,
-    _server: Child,
+    _server: Process,
 }
 
 /// What a browser brings from it.
@@ -72,25 +66,18 @@ impl SamlIdp {
         drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
         let folder = tempfile::Builder::new().prefix("aesp-saml-").tempdir()?;
         credential(folder.path(), "idp")?;
-        let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?.port();
+        let port = reserve_port()?;
         let http = Client::builder().redirect(Policy::none()).no_proxy().timeout(DEADLINE).build()?;
         let script = concat!(env!("AESP_REPOSITORY"), "/tests/peers/saml-idp.cjs");
-        let log = fs::File::create(folder.path().join("log"))?;
         let mut command = Command::new("node");
         command
             .arg(script)
             .env("SAMLP", packages()?)
             .env("PORT", port.to_string())
             .env("FOLDER", folder.path());
-        command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).kill_on_drop(true);
-        let server = command.spawn().context("Node.js does not start")?;
-        let idp = Self { folder, port, http, _server: server };
-        let until = Instant::now() + DEADLINE;
-        while idp.http.get(idp.metadata()).send().await.is_err() {
-            ensure!(Instant::now() < until, "the provider does not answer: {}", idp.log());
-            sleep(PAUSE).await;
-        }
-        Ok(idp)
+        let server = Process::start(command, &folder.path().join("log"))?;
+        server.listening(port).await?;
+        Ok(Self { folder, port, http, _server: server })
     }
 
     /// Returns what it printed.

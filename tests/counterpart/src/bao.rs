@@ -1,24 +1,17 @@
-//! OpenBao, for tests of keys and secrets. Stands alone, so that the tests of `aesp-keys` can take it without the node.
+//! OpenBao, for tests of keys and secrets.
 
 use std::{
     env, fs,
-    net::{Ipv4Addr, TcpListener},
     path::{Path, PathBuf},
     process::Stdio,
-    time::Duration,
 };
 
-use anyhow::{Context, bail, ensure};
-use rustix::process::{Pid, Signal, kill_process};
+use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use tokio::{
-    process::{Child, Command},
-    time::{Instant, sleep, timeout},
-};
+use tokio::{process::Command, time::timeout};
 
-const DEADLINE: Duration = Duration::from_secs(30);
-const PAUSE: Duration = Duration::from_millis(50);
+use crate::{DEADLINE, Process, reserve_port};
 
 /// A real OpenBao on loopback with a store on disk, unsealed, with a transit engine at `transit` that has a key `aesp`, and a
 /// key-value store at `secret`. It dies with this value.
@@ -28,7 +21,7 @@ pub struct Bao {
     port: u16,
     unseal: String,
     root: String,
-    server: Option<Child>,
+    server: Option<Process>,
 }
 
 /// Returns where `bao` is.
@@ -76,7 +69,7 @@ impl Bao {
         binary()?;
         let folder = tempfile::Builder::new().prefix("aesp-bao-").tempdir()?;
         fs::create_dir(folder.path().join("data"))?;
-        let (port, cluster_port) = (free_port()?, free_port()?);
+        let (port, cluster_port) = (reserve_port()?, reserve_port()?);
         let (scheme, tls) = match &pki {
             None => ("http", "tls_disable = true".to_owned()),
             Some(Pki { certificate, key }) => (
@@ -109,11 +102,9 @@ impl Bao {
     }
 
     fn spawn(&mut self) -> anyhow::Result<()> {
-        let log = fs::File::options().create(true).append(true).open(self.folder.path().join("bao.log"))?;
         let mut command = Command::new(binary()?);
         command.arg("server").arg("-config").arg(self.folder.path().join("bao.hcl"));
-        command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).kill_on_drop(true);
-        self.server = Some(command.spawn()?);
+        self.server = Some(Process::start(command, &self.folder.path().join("bao.log"))?);
         Ok(())
     }
 
@@ -130,7 +121,7 @@ impl Bao {
     /// When it does not end.
     pub async fn kill(&mut self) -> anyhow::Result<()> {
         if let Some(mut server) = self.server.take() {
-            timeout(DEADLINE, server.kill()).await.context("it does not end")??;
+            server.kill().await?;
         }
         Ok(())
     }
@@ -140,7 +131,7 @@ impl Bao {
     /// # Errors
     /// When it does not run.
     pub fn freeze(&self) -> anyhow::Result<()> {
-        self.signal(Signal::STOP)
+        self.server().map(Process::freeze)
     }
 
     /// Lets it go on.
@@ -148,13 +139,11 @@ impl Bao {
     /// # Errors
     /// When it does not run.
     pub fn thaw(&self) -> anyhow::Result<()> {
-        self.signal(Signal::CONT)
+        self.server().map(Process::thaw)
     }
 
-    fn signal(&self, signal: Signal) -> anyhow::Result<()> {
-        let id = self.server.as_ref().and_then(Child::id).context("it does not run")?;
-        let id = Pid::from_raw(i32::try_from(id)?).context("it has no process")?;
-        Ok(kill_process(id, signal)?)
+    fn server(&self) -> anyhow::Result<&Process> {
+        self.server.as_ref().context("it does not run")
     }
 
     /// Starts it again on its data, sealed.
@@ -217,14 +206,7 @@ impl Bao {
     }
 
     async fn until(&self, arguments: &[&str]) -> anyhow::Result<Value> {
-        let end = Instant::now() + DEADLINE;
-        loop {
-            match self.run(arguments).await {
-                Ok(answer) => return Ok(answer),
-                Err(error) if Instant::now() >= end => bail!("bao does not come up: {error:#}"),
-                Err(_) => sleep(PAUSE).await,
-            }
-        }
+        self.server()?.ready("OpenBao answers", async || self.run(arguments).await).await
     }
 
     /// Writes the policy `aesp`: what a node needs, and no more.
@@ -302,9 +284,4 @@ path "pki/sign/aesp-runtime" { capabilities = ["update"] }
             format!("keys.vault.token=file:{}", token.display()),
         ]
     }
-}
-
-fn free_port() -> anyhow::Result<u16> {
-    let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("no port is free")?;
-    Ok(taken.local_addr()?.port())
 }

@@ -1,13 +1,10 @@
-//! An OpenID provider, for tests of identity. Stands alone, so that the tests of `aesp-federation` can take it without the node.
+//! An OpenID provider, for tests of identity.
 
 use std::{
     collections::{BTreeMap, HashMap},
     env, fs,
-    net::{Ipv4Addr, TcpListener},
     path::PathBuf,
-    process::Stdio,
     sync::Mutex,
-    time::Duration,
 };
 
 use anyhow::{Context, bail, ensure};
@@ -18,13 +15,10 @@ use reqwest::{
 };
 use serde_json::Value;
 use tempfile::TempDir;
-use tokio::{
-    process::{Child, Command},
-    time::{Instant, sleep, timeout},
-};
+use tokio::process::Command;
 
-const DEADLINE: Duration = Duration::from_secs(30);
-const PAUSE: Duration = Duration::from_millis(50);
+use crate::{DEADLINE, Process, reserve_port};
+
 const FORM: &str = "application/x-www-form-urlencoded";
 
 /// A real OpenID provider on loopback (`tests/peers/oidc-provider.mjs` says what it has). It dies with this value.
@@ -33,7 +27,7 @@ pub struct OidcProvider {
     port: u16,
     settings: Vec<(String, String)>,
     http: Client,
-    server: Option<Child>,
+    server: Option<Process>,
     /// What the browser of each person remembers.
     cookies: Mutex<HashMap<String, BTreeMap<String, String>>>,
 }
@@ -69,7 +63,7 @@ impl OidcProvider {
         // Fails only when one is installed, which is then this one.
         drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
         let folder = tempfile::Builder::new().prefix("aesp-oidc-").tempdir()?;
-        let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?.port();
+        let port = reserve_port()?;
         let http = Client::builder().redirect(Policy::none()).no_proxy().timeout(DEADLINE).build()?;
         let mut provider = Self { folder, port, settings, http, server: None, cookies: Mutex::default() };
         provider.restart().await?;
@@ -83,17 +77,12 @@ impl OidcProvider {
     pub async fn restart(&mut self) -> anyhow::Result<()> {
         self.kill().await?;
         let script = concat!(env!("AESP_REPOSITORY"), "/tests/peers/oidc-provider.mjs");
-        let log = fs::File::options().create(true).append(true).open(self.folder.path().join("log"))?;
         let mut command = Command::new("node");
         command.arg(script).env("OIDC_PROVIDER", package()?).env("PORT", self.port.to_string());
         command.envs(self.settings.clone());
-        command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).kill_on_drop(true);
-        self.server = Some(command.spawn().context("Node.js does not start")?);
-        let until = Instant::now() + DEADLINE;
-        while self.http.get(format!("{}/jwks", self.issuer())).send().await.is_err() {
-            ensure!(Instant::now() < until, "the provider does not answer: {}", self.log());
-            sleep(PAUSE).await;
-        }
+        let server = Process::start(command, &self.folder.path().join("log"))?;
+        server.listening(self.port).await?;
+        self.server = Some(server);
         Ok(())
     }
 
@@ -103,7 +92,7 @@ impl OidcProvider {
     /// When it does not end.
     pub async fn kill(&mut self) -> anyhow::Result<()> {
         if let Some(mut server) = self.server.take() {
-            timeout(DEADLINE, server.kill()).await.context("it does not end")??;
+            server.kill().await?;
         }
         Ok(())
     }
