@@ -25,7 +25,7 @@ NODES ?= 1,3
 # How many seeds `make simulate` runs.
 SEEDS ?= 300
 
-.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks
+.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks compatible
 
 help: ## Lists the commands.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -62,9 +62,9 @@ test: ## Lint, unit, integration and real-counterpart tests and three minutes of
 	@scripts/setup test
 	@scripts/beside debug counterparts style
 	$(MAKE) unit
-	@scripts/beside sdks chaos-short
+	@scripts/beside sdks compatible chaos-short
 
-check: lint unit sdks chaos-short ## All that CI checks, without the installation and with an incremental build.
+check: lint unit sdks compatible chaos-short ## All that CI checks, without the installation and with an incremental build.
 
 style:
 	cargo fmt --all --check
@@ -84,6 +84,9 @@ unit: debug
 
 sdks: debug ## Lints and tests the SDKs of Python and TypeScript; the conformance of all is part of `unit`.
 	AESP_BINARY=$(CARGO_TARGET_DIR)/debug/aesp scripts/check-sdks
+
+compatible: debug ## Checks that no released RPC, field, route, command, flag, configuration key or metric is gone.
+	scripts/check-compatible $(CARGO_TARGET_DIR)/debug/aesp
 
 bench: setup ## Measures a bare relay and the governed path in one run.
 	$(BENCH_BUILD)

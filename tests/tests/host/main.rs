@@ -63,6 +63,7 @@ mod policies;
 mod policy_arguments;
 mod raw_runtime;
 mod receipts;
+mod released;
 mod repeats;
 mod rest;
 mod rest_conformance;
