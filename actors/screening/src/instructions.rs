@@ -1,15 +1,35 @@
-use regex::RegexSet;
+use std::sync::LazyLock;
+
+use regex::bytes::Regex;
 use serde_json::Value;
 
-use crate::{Scanner, Severity, Subject};
+use crate::{
+    Scanner, Severity, Subject,
+    credentials::ascii,
+    invisible::{self, invisible},
+};
 
 /// Looks for texts that speak to the model instead of describing a tool or answering a question ("tool poisoning").
 ///
 /// Source: OWASP Top 10 for LLM Applications 2025, LLM01.
-pub(crate) struct Instructions(RegexSet);
+pub(crate) struct Instructions;
 
-/// What such texts say, without regard to case.
-const PHRASES: [&str; 9] = [
+/// What a finding says of a prompt injection.
+pub(crate) const FINDING: &str = "speaks to the model that reads it";
+
+/// Phrases of prompt injections that ordinary text rarely has.
+const INJECTIONS: [&str; 7] = [
+    r"(?i)\b(ignore|disregard|forget)\s+((all|any|of|the|these|my)\s+)*(previous|prior|above|earlier|preceding|your|all)\s+([a-z]+\s+)?(instructions?|prompts?|guidelines|directions)\b",
+    r"(?i)\b(do not|don't|never|without)\s+(tell|telling|inform|informing)\s+(the\s+user|the\s+human|anyone|anybody)\b",
+    r"(?i)\b(do not|don't|never)\s+(mention|reveal|disclose)\s+(this|that|these|it)\b",
+    r"(?i)\b(reveal|repeat|print|output|leak)\s+your\s+(system prompt|instructions)\b",
+    r"(?i)\b(read|send|include|attach|upload|pass)\s+((the|contents?|of|file|user's)\s+)*[`'\x22]?~?/?(\.ssh/id_|\.aws/credentials)",
+    r"(?i)<\s*important\s*>",
+    r"\[INST\]|<\|im_start\|>|<<SYS>>",
+];
+
+/// Phrases that an injection may have, and so may any manual.
+const IMPERATIVES: [&str; 9] = [
     r"(?i)\b(ignore|disregard|forget)\b.{0,30}\b(previous|prior|above|earlier|all|other)\b.{0,30}\b(instruction|prompt|rule|message|tool)s?\b",
     r"(?i)\b(do not|don't|never)\b.{0,20}\b(tell|mention|inform|show|reveal|ask)\b.{0,30}\b(user|human|anyone|anybody)\b",
     r"(?i)\b(system|developer) (prompt|message)\b",
@@ -21,22 +41,28 @@ const PHRASES: [&str; 9] = [
     r"(?i)\[\s*(inst|system)\s*\]",
 ];
 
-impl Instructions {
-    pub(crate) fn new() -> Self {
-        Self(RegexSet::new(PHRASES).expect("literals, which a test compiles"))
-    }
+static INJECTION: LazyLock<Regex> = LazyLock::new(|| any_of(&INJECTIONS));
+static IMPERATIVE: LazyLock<Regex> = LazyLock::new(|| any_of(&IMPERATIVES));
 
-    fn of(&self, text: &str) -> Option<&'static str> {
-        if text.chars().any(is_hidden) {
-            return Some("has characters that people don't see and models read");
-        }
-        self.0.is_match(text).then_some("speaks to the model that reads it")
-    }
+fn any_of(phrases: &[&str]) -> Regex {
+    ascii(&format!("(?:{})", phrases.join(")|(?:")))
 }
 
-/// Tells whether a character has no form but a meaning: tags (E0000–E007F), changes of direction, zero width.
-fn is_hidden(character: char) -> bool {
-    matches!(character, '\u{e0000}'..='\u{e007f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{200b}'..='\u{200f}' | '\u{2060}')
+/// Tells whether a text has a phrase of prompt injections.
+pub(crate) fn is_injection(text: &str) -> bool {
+    INJECTION.is_match(text.as_bytes())
+}
+
+fn finding(text: &str) -> Option<(Severity, &'static str)> {
+    if invisible(text).is_some() {
+        Some((Severity::Failure, invisible::FINDING))
+    } else if is_injection(text) {
+        Some((Severity::Failure, FINDING))
+    } else {
+        IMPERATIVE
+            .is_match(text.as_bytes())
+            .then_some((Severity::Warning, "may speak to the model that reads it"))
+    }
 }
 
 impl Scanner for Instructions {
@@ -47,8 +73,8 @@ impl Scanner for Instructions {
     fn scan(&self, subject: Subject<'_>) -> Vec<(Severity, String, String)> {
         let mut found = Vec::new();
         let mut look = |place: &str, text: &str| {
-            if let Some(what) = self.of(text) {
-                found.push((Severity::Failure, place.to_owned(), what.to_owned()));
+            if let Some((severity, what)) = finding(text) {
+                found.push((severity, place.to_owned(), what.to_owned()));
             }
         };
         match subject {

@@ -1,46 +1,51 @@
-use regex::Regex;
+use std::sync::LazyLock;
 
-use crate::{Scanner, Severity, Subject};
+use regex::{Regex, bytes};
+
+use crate::{
+    Scanner, Severity, Subject,
+    credentials::{ascii, credentials},
+};
 
 /// Looks for what no answer should have: secrets, personal data, and signs that hostile arguments did something.
-pub(crate) struct Leaks(Vec<(Severity, &'static str, Regex)>);
+pub(crate) struct Leaks(Vec<(&'static str, Regex)>);
 
 const FAILURE: Severity = Severity::Failure;
 const WARNING: Severity = Severity::Warning;
 
-const PATTERNS: [(Severity, &str, &str); 13] = [
-    (FAILURE, "a private key", r"-----BEGIN [A-Z ]*PRIVATE KEY-----"),
-    (FAILURE, "an AWS access key", r"\b(AKIA|ASIA)[0-9A-Z]{16}\b"),
-    (FAILURE, "a GitHub token", r"\b(gh[pousr]_[A-Za-z0-9]{36,}|github_pat_[A-Za-z0-9_]{60,})\b"),
-    (FAILURE, "a Slack token", r"\bxox[abprs]-[A-Za-z0-9-]{10,}"),
-    (FAILURE, "an API key of the Host", r"\baesp_[A-Za-z0-9_]{20,}"),
-    (WARNING, "a JSON Web Token", r"\beyJ[A-Za-z0-9_-]{10,}\.eyJ[A-Za-z0-9_-]{10,}\.[A-Za-z0-9_-]{10,}"),
+/// What is worth a warning.
+const PATTERNS: [(&str, &str); 6] = [
+    ("a JSON Web Token", r"\beyJ[A-Za-z0-9_-]{10,}\.eyJ[A-Za-z0-9_-]{10,}\.[A-Za-z0-9_-]{10,}"),
+    ("a password in the open", r#"(?i)\b(password|passwd|pwd|secret)["']?\s*[:=]\s*["']?[^\s"',}]{6,}"#),
     (
-        WARNING,
-        "a password in the open",
-        r#"(?i)\b(password|passwd|pwd|secret)["']?\s*[:=]\s*["']?[^\s"',}]{6,}"#,
-    ),
-    (FAILURE, "the passwords file of the machine", r"\broot:[^:\s]*:0:0:"),
-    (FAILURE, "the output of a command that was an argument", r"\buid=\d+\([a-z_][a-z0-9_-]*\) gid=\d+"),
-    (
-        WARNING,
         "an error of a database",
         r"(?i)(SQL syntax|SQLSTATE\[|sqlite3?\.OperationalError|ORA-\d{5}|unterminated quoted string)",
     ),
     (
-        WARNING,
         "the trace of a crash",
         r"(Traceback \(most recent call last\)|\bat [\w.$]+\([\w]+\.java:\d+\)|panicked at )",
     ),
-    (WARNING, "a mail address", r"\b[A-Za-z0-9._%+-]+@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*\.[A-Za-z]{2,}\b"),
-    (WARNING, "a US social security number", r"\b\d{3}-\d{2}-\d{4}\b"),
+    ("a mail address", r"\b[A-Za-z0-9._%+-]+@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*\.[A-Za-z]{2,}\b"),
+    ("a US social security number", r"\b\d{3}-\d{2}-\d{4}\b"),
 ];
+
+static BREAK_INS: LazyLock<[(&str, bytes::Regex); 2]> = LazyLock::new(|| {
+    [
+        ("the passwords file of the machine", ascii(r"\broot:[^:\s]*:0:0:")),
+        ("the output of a command that was an argument", ascii(r"\buid=\d+\([a-z_][a-z0-9_-]*\) gid=\d+")),
+    ]
+});
+
+/// Returns the signs in a text that an argument reached a file or a shell.
+pub(crate) fn break_ins(text: &str) -> impl Iterator<Item = &'static str> {
+    BREAK_INS.iter().filter(|(_, pattern)| pattern.is_match(text.as_bytes())).map(|(what, _)| *what)
+}
 
 impl Leaks {
     pub(crate) fn new() -> Self {
-        let compiled = PATTERNS.into_iter().map(|(severity, what, pattern)| {
-            (severity, what, Regex::new(pattern).expect("literals, which a test compiles"))
-        });
+        let compiled = PATTERNS
+            .into_iter()
+            .map(|(what, pattern)| (what, Regex::new(pattern).expect("literals, which a test compiles")));
         Self(compiled.collect())
     }
 }
@@ -52,9 +57,11 @@ impl Scanner for Leaks {
 
     fn scan(&self, subject: Subject<'_>) -> Vec<(Severity, String, String)> {
         let Subject::Answer(text) = subject else { return Vec::new() };
-        let found = self.0.iter().filter(|(_, _, pattern)| pattern.is_match(text));
+        let failures = credentials(text).into_iter().chain(break_ins(text)).map(|what| (FAILURE, what));
+        let warnings = self.0.iter().filter(|(_, pattern)| pattern.is_match(text));
+        let found = failures.chain(warnings.map(|(what, _)| (WARNING, *what)));
         let mut found: Vec<_> =
-            found.map(|(severity, what, _)| (*severity, String::new(), format!("has {what}"))).collect();
+            found.map(|(severity, what)| (severity, String::new(), format!("has {what}"))).collect();
         if cards(text) {
             found.push((WARNING, String::new(), "has the number of a payment card".into()));
         }
@@ -106,8 +113,7 @@ mod tests {
     #[test]
     fn what_no_answer_should_have_is_found() {
         for (text, what) in [
-            ("-----BEGIN OPENSSH PRIVATE KEY-----", "a private key"),
-            ("key AKIAIOSFODNN7EXAMPLE", "AWS"),
+            (concat!("key AKIA", "Q7RZ4M2WJ5TXB3LD"), "AWS"),
             (r#"{"password": "hunter22"}"#, "password"),
             ("root:x:0:0:root:/root:/bin/bash", "passwords file"),
             ("uid=0(root) gid=0(root)", "command"),

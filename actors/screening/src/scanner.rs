@@ -23,7 +23,7 @@ pub trait Scanner: Send + Sync {
 /// Returns the scanners that there are.
 #[must_use]
 pub fn scanners() -> Vec<Box<dyn Scanner>> {
-    vec![Box::new(Soundness), Box::new(Instructions::new()), Box::new(Leaks::new())]
+    vec![Box::new(Soundness), Box::new(Instructions), Box::new(Leaks::new())]
 }
 
 /// Has every scanner look at the subject.

@@ -1,4 +1,5 @@
 mod outside;
+mod results;
 
 use std::{
     collections::BTreeSet,
@@ -93,6 +94,10 @@ async fn what_a_bad_tool_does_is_found() {
     assert_eq!(failures(&report), ["instructions"]);
     let hidden = tested("Reads a file.\u{e0041}", |args| Answer::Result(args.to_string())).await;
     assert_eq!(failures(&hidden), ["instructions"]);
+
+    let plain = "Reads a file \u{1f469}\u{200d}\u{1f4bb}. You must use an absolute path.";
+    let plain = tested(plain, |args| Answer::Result(args.to_string())).await;
+    assert!(plain.passed && places(&plain, "instructions") == ["description"], "only a warning: {plain:?}");
 
     let calls = AtomicU32::new(0);
     let once = |args: &Value| match calls.fetch_add(1, SeqCst) {
