@@ -52,6 +52,18 @@ pub enum Error {
         /// The version.
         version: String,
     },
+    /// Import it under a new version: the MCP server's tool is not the one that the stored version was made of.
+    #[error(
+        "{name} {version} is stored, and the server's tool differs from it: {differences}; import it under a new version"
+    )]
+    ToolChanged {
+        /// The contract.
+        name: String,
+        /// The version.
+        version: String,
+        /// The first differences.
+        differences: String,
+    },
     /// Look at it again: what is stored is not what was reviewed.
     #[error("the stored contract is not the one expected")]
     DigestMismatch,
@@ -140,6 +152,7 @@ impl Error {
             }
             Self::NotFound => ErrorCode::ToolNotFound,
             Self::VersionTaken { .. }
+            | Self::ToolChanged { .. }
             | Self::DigestMismatch
             | Self::NameTaken { .. }
             | Self::Breaking { .. }
@@ -172,7 +185,7 @@ impl From<Error> for aesp_proto::Error {
             Error::VersionTaken { .. } => {
                 "choose a new version; a draft that was never activated can also be replaced: aesp tool create --replace"
             }
-            Error::Retired => "choose a new version",
+            Error::Retired | Error::ToolChanged { .. } => "choose a new version",
             Error::Breaking { .. } => {
                 "give the draft the next major version; those who use the last one go on with it"
             }

@@ -18,6 +18,8 @@ pub struct Import {
     pub drafts: Vec<v1::ContractDraft>,
     /// The tools that were refused.
     pub refused: Vec<v1::ImportRefusal>,
+    /// Whether the request named a timeout.
+    pub timeout_given: bool,
     names: HashSet<String>,
 }
 

@@ -65,6 +65,7 @@ pub fn import_mcp_with(request: &v1::ImportMcpRequest) -> Result<Import, Error> 
     let may_ask: Vec<String> =
         list["clientCapabilities"].as_object().map(|all| all.keys().cloned().collect()).unwrap_or_default();
     let (mut import, version) = (Import::default(), request.version.as_str());
+    import.timeout_given = request.timeout_ms > 0;
     for one in &all {
         let draft = match one.feature {
             Feature::Tool => tool(one, version, &may_ask, said(list, "protocolVersion")),

@@ -31,10 +31,11 @@ impl Catalog {
         let owner = granted.tenant();
         let offered = self.offered(&granted, offered_to).await?;
         let (mut drafts, mut refused) = (Vec::new(), imported.refused);
+        let how = (origin, imported.timeout_given);
         let sized = imported.drafts.into_iter().map(|draft| (draft.name.clone(), draft.encoded_len(), draft));
         for batch in batches(sized) {
             self.0.access.still(&granted).await?;
-            for (name, outcome) in self.store_batch(&granted, batch, offered.clone(), origin).boxed().await? {
+            for (name, outcome) in self.store_batch(&granted, batch, offered.clone(), how).boxed().await? {
                 match outcome {
                     Ok(draft) => drafts.push(draft),
                     Err(error) if error.is_retryable() => return Err(error),
@@ -55,7 +56,7 @@ impl Catalog {
         granted: &Granted,
         batch: Vec<ContractDraft>,
         offered: BTreeSet<TenantId>,
-        origin: Origin,
+        how: (Origin, bool),
     ) -> Result<Vec<(String, Result<EnterpriseToolContract, Error>)>, Error> {
         let checked = aside::compute(move || {
             let check = |draft: ContractDraft| {
@@ -68,7 +69,7 @@ impl Catalog {
         for (name, version, contract) in checked.await? {
             stores.push(async move {
                 let stored =
-                    self.store_draft(granted, format!("contract:{name}@{version}"), contract, origin).await;
+                    self.store_draft(granted, format!("contract:{name}@{version}"), contract, how).await;
                 (name, stored)
             });
         }
@@ -80,13 +81,15 @@ impl Catalog {
         granted: &Granted,
         resource: String,
         contract: Result<Contract, aesp_catalog::Error>,
-        origin: Origin,
+        (origin, timeout_given): (Origin, bool),
     ) -> Result<EnterpriseToolContract, Error> {
         let owner = granted.tenant();
         let contract = Arc::new(self.0.checked(granted, &resource, contract).await?);
         let stored = self.0.commit(granted, resource, move |tx| {
             let contract = Arc::clone(&contract);
-            Box::pin(async move { Ok(aesp_catalog::create_draft(tx, owner, &contract, origin).await?) })
+            Box::pin(async move {
+                Ok(aesp_catalog::import_draft(tx, owner, &contract, origin, timeout_given).await?)
+            })
         });
         Ok(stored.await?.to_wire(owner))
     }

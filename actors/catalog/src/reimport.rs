@@ -1,0 +1,59 @@
+//! Imports a tool whose version may be stored already.
+
+use aesp_proto::TenantId;
+use aesp_storage::Transaction;
+use serde_json::json;
+
+use crate::{
+    Contract, Error, Origin, StoredContract, WITHHOLD_TAG,
+    contract::{SHAPE_TAG, SOURCE_TAG},
+    create_draft, difference, get_contract,
+};
+
+/// Stores an imported draft. If its version is stored for the same tool of the server, returns that instead: a reviewer may have edited it, an
+/// earlier release may have made it, or the server's defaults may differ at each start.
+///
+/// # Errors
+/// [`Error::ToolChanged`]; [`Error::VersionTaken`] if the stored contract lacks a tag, tenant, question or given timeout of this one; as
+/// [`create_draft`].
+pub async fn import_draft(
+    tx: &Transaction,
+    owner: TenantId,
+    contract: &Contract,
+    origin: Origin,
+    timeout_given: bool,
+) -> Result<StoredContract, Error> {
+    let (name, version) = match create_draft(tx, owner, contract, origin).await {
+        Err(Error::VersionTaken { name, version }) if contract.source().is_some() => (name, version),
+        stored => return stored,
+    };
+    let (_, row) = get_contract(tx, owner, &name, Some(&version)).await?;
+    let stored = row.contract();
+    if stored.source() != contract.source()
+        && stored.shape().is_none_or(|shape| Some(shape) != contract.shape())
+    {
+        let output = &contract.result()["properties"]["structuredContent"];
+        let entry = json!({
+            "description": contract.description(),
+            "inputSchema": contract.parameters(),
+            "outputSchema": contract.result()["required"].get(1).map(|_| output),
+        });
+        return Err(match difference(&stored, &entry.to_string()).filter(|_| contract.shape().is_some()) {
+            Some(differences) => Error::ToolChanged { name, version, differences },
+            None => Error::VersionTaken { name, version },
+        });
+    }
+    let proposed = |tag: &&String| {
+        ["mcp", WITHHOLD_TAG].contains(&tag.as_str())
+            || tag.starts_with(SOURCE_TAG)
+            || tag.starts_with(SHAPE_TAG)
+    };
+    let may_ask =
+        |contract: &Contract| contract.traits().map(|traits| traits.may_ask.clone()).unwrap_or_default();
+    let has_all_asked_for =
+        contract.tags().iter().filter(|tag| !proposed(tag)).all(|tag| stored.tags().contains(tag))
+            && stored.offered_to() == contract.offered_to()
+            && may_ask(&stored) == may_ask(contract)
+            && (!timeout_given || stored.timeout() == contract.timeout());
+    if has_all_asked_for { Ok(row) } else { Err(Error::VersionTaken { name, version }) }
+}
