@@ -25,7 +25,7 @@ NODES ?= 1,3
 # How many seeds `make simulate` runs.
 SEEDS ?= 300
 
-.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks compatible
+.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks compatible test-mcp-servers
 
 help: ## Lists the commands.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -87,6 +87,15 @@ sdks: debug ## Lints and tests the SDKs of Python and TypeScript; the conformanc
 
 compatible: debug ## Checks that no released RPC, field, route, command, flag, configuration key or metric is gone.
 	scripts/check-compatible $(CARGO_TARGET_DIR)/debug/aesp
+
+test-mcp-servers: ## Imports a dozen popular MCP servers, and compares their tools with what the Host lists. They get no network.
+	@scripts/setup test
+	@scripts/install-peers demo
+	@scripts/install-mcp-servers
+	@scripts/install-fault-tools
+	$(MAKE) debug
+	unshare --map-root-user --net sh -c 'PATH=$$PATH:/usr/sbin && ip link set lo up && \
+		cargo nextest run --workspace --tests --locked --offline --no-capture --run-ignored only mcp_popular::'
 
 bench: setup ## Measures a bare relay and the governed path in one run.
 	$(BENCH_BUILD)

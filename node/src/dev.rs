@@ -12,7 +12,7 @@ use aesp_proto::{
 use aesp_sdk::Client;
 use anyhow::Context as _;
 
-use crate::init::{Authority, Issued, Subject};
+use crate::init::{Authority, Issued, Subject, TRUST_DOMAIN};
 
 /// The tenant, by its name.
 pub(crate) const TENANT: &str = "dev";
@@ -66,18 +66,42 @@ pub(crate) async fn prepare(administrator: &Client, pki: &Path) -> anyhow::Resul
     };
     let account = administrator.identity().create_service_account(account).await.map_err(refused)?;
 
+    let runtime = runtime(administrator, pki, RUNTIME, "runtime").await?;
+    Ok(Ground { api_key: account.into_inner().api_key, runtime })
+}
+
+/// Registers a Runtime for the tenant, and makes its certificate in the files called `file`.
+///
+/// # Errors
+/// As [`prepare`].
+pub(crate) async fn runtime(
+    administrator: &Client,
+    pki: &Path,
+    id: &str,
+    file: &str,
+) -> anyhow::Result<Issued> {
     let authority = Authority::open(pki, &Entropy::from_system())?;
-    let subject = Subject::Runtime { id: RUNTIME.into(), zone: None };
-    let runtime = authority.issue(&subject, "runtime", pki, SystemClock.now(), LIFE)?;
-    let registration = RegisterRuntimeRequest {
-        runtime_id: RUNTIME.into(),
-        certificate_identity: runtime.identity.clone(),
-        tenant_ids: vec![tenant_id],
+    let issued = authority.issue(
+        &Subject::Runtime { id: id.into(), zone: None },
+        file,
+        pki,
+        SystemClock.now(),
+        LIFE,
+    )?;
+    let registered = administrator.runtimes().register_runtime(registration(id, TENANT)).await;
+    registered.map_err(|status| Error::from_status(&status))?;
+    Ok(issued)
+}
+
+/// Returns the registration of a Runtime that may fulfil every contract of a tenant, under the identity that `aesp pki issue` gives it.
+pub(crate) fn registration(id: &str, tenant: &str) -> RegisterRuntimeRequest {
+    RegisterRuntimeRequest {
+        runtime_id: id.into(),
+        certificate_identity: format!("spiffe://{TRUST_DOMAIN}/runtime/{id}"),
+        tenant_ids: vec![tenant.into()],
         contracts: vec!["*".into()],
         ..Default::default()
-    };
-    administrator.runtimes().register_runtime(registration).await.map_err(refused)?;
-    Ok(Ground { api_key: account.into_inner().api_key, runtime })
+    }
 }
 
 /// Writes a file that only its owner may read, so that whoever waits for it finds it whole.

@@ -18,6 +18,14 @@ pub fn server(binary: &str) -> anyhow::Result<PathBuf> {
     find("AESP_MCP_BIN", "mcp", binary)
 }
 
+/// Returns one of the servers that `scripts/install-mcp-servers` installs.
+///
+/// # Errors
+/// When it is not installed.
+pub fn popular(binary: &str) -> anyhow::Result<PathBuf> {
+    find("AESP_MCP_SERVERS_BIN", "mcp-servers", binary)
+}
+
 /// Returns the SQLite server, which needs libraries of its own.
 ///
 /// # Errors

@@ -9,7 +9,7 @@ use aesp_proto::{Error, ErrorCode};
 use clap::ValueEnum;
 use serde::Deserialize;
 
-use super::failure::Failure;
+use super::{failure::Failure, servers};
 
 /// The MCP servers of a bridge, as a TOML file names them: docs/bridge.md.
 #[derive(Debug, Deserialize)]
@@ -21,6 +21,7 @@ pub(crate) struct BridgeFile {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Server {
+    name: Option<String>,
     #[serde(default)]
     command: Vec<String>,
     url: Option<String>,
@@ -100,8 +101,8 @@ impl TokenEndpoint {
     fn into_exchange(self) -> Result<Exchange, Error> {
         let mut endpoint = McpEndpoint::new(&self.url)?;
         endpoint.ca = self.ca;
-        endpoint.headers = late(self.headers);
-        Ok(Exchange { endpoint, parameters: self.parameters, secrets: late(self.secrets) })
+        endpoint.headers = late(self.headers, BTreeMap::new());
+        Ok(Exchange { endpoint, parameters: self.parameters, secrets: late(self.secrets, BTreeMap::new()) })
     }
 }
 
@@ -123,8 +124,15 @@ impl BridgeFile {
         Ok(parsed)
     }
 
-    pub(crate) fn into_options(self) -> Result<Vec<BridgeOptions>, Failure> {
-        self.servers.into_iter().map(Server::into_options).collect()
+    pub(crate) fn into_servers(self) -> Result<Vec<servers::Server>, Failure> {
+        let named = |mut server: Server| {
+            Ok(servers::Server {
+                name: server.name.take(),
+                options: server.into_options()?,
+                exclude: Vec::new(),
+            })
+        };
+        self.servers.into_iter().map(named).collect()
     }
 }
 
@@ -135,7 +143,7 @@ impl Server {
             (Some(url), true) => {
                 let mut endpoint = McpEndpoint::new(url).map_err(Error::from)?;
                 endpoint.ca = self.ca;
-                endpoint.headers = late(self.headers);
+                endpoint.headers = late(self.headers, BTreeMap::new());
                 endpoint.may_ask = may_ask;
                 Upstream::from(endpoint)
             }
@@ -143,7 +151,7 @@ impl Server {
                 let mut command = McpCommand::new(self.command).map_err(Error::from)?;
                 command.inherit = self.inherit;
                 command.env = self.env;
-                command.secrets = late(self.secrets);
+                command.secrets = late(self.secrets, BTreeMap::new());
                 command.folder = self.folder;
                 command.may_ask = may_ask;
                 command.limits = Limits {
@@ -172,15 +180,17 @@ impl Server {
     }
 }
 
-/// Reads secrets of this machine when a server is started.
-fn late(references: BTreeMap<String, SecretRef>) -> Late {
-    if references.is_empty() {
+/// Reads secrets of this machine when a server is started, and adds those that are `known`.
+pub(super) fn late(references: BTreeMap<String, SecretRef>, known: BTreeMap<String, String>) -> Late {
+    if references.is_empty() && known.is_empty() {
         return Late::default();
     }
     Late::new(move || {
         let references = references.clone();
+        let mut values: BTreeMap<_, _> =
+            known.iter().map(|(name, value)| (name.clone(), value.as_str().into())).collect();
         async move {
-            let (places, mut values) = (Secrets::new(Vec::new()), BTreeMap::new());
+            let places = Secrets::new(Vec::new());
             for (name, reference) in references {
                 let read = places.read(&reference).await;
                 let read =
@@ -196,8 +206,18 @@ fn late(references: BTreeMap<String, SecretRef>) -> Late {
 mod tests {
     use super::*;
 
+    fn options(text: &str) -> Vec<BridgeOptions> {
+        BridgeFile::parse(text)
+            .unwrap()
+            .into_servers()
+            .unwrap()
+            .into_iter()
+            .map(|server| server.options)
+            .collect()
+    }
+
     fn refused(text: &str) -> bool {
-        BridgeFile::parse(text).and_then(BridgeFile::into_options).is_err()
+        BridgeFile::parse(text).and_then(BridgeFile::into_servers).is_err()
     }
 
     #[test]
@@ -213,7 +233,7 @@ mod tests {
             url = "https://tools.example/mcp"
             headers = { authorization = "file:/run/secrets/tools" }
         "#;
-        let options = BridgeFile::parse(text).unwrap().into_options().unwrap();
+        let options = options(text);
         assert!(
             matches!(&options[0].upstream, Upstream::Command(git) if git.limits.memory_bytes == Some(512 << 20))
         );
@@ -236,7 +256,7 @@ mod tests {
     fn the_documented_file_says_all_that_it_seems_to() {
         let documented = include_str!("../../../docs/bridge.md");
         let (_, file) = documented.split_once("```toml\n").unwrap();
-        let options = BridgeFile::parse(file.split_once("```").unwrap().0).unwrap().into_options().unwrap();
+        let options = options(file.split_once("```").unwrap().0);
         let [git, tools] = options.as_slice() else { panic!("{options:?}") };
         let Upstream::Command(command) = &git.upstream else { panic!("{git:?}") };
         assert_eq!(command.limits.processor_seconds, Some(3_600));

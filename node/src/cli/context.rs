@@ -88,8 +88,12 @@ impl Context {
         Ok(text.split(',').map(|one| one.trim().parse()).collect::<Result<_, _>>()?)
     }
 
+    /// Returns the file of the nodes' authority.
+    pub(crate) fn ca(&self) -> PathBuf {
+        self.profile.ca.clone().unwrap_or_else(|| USUAL_CA.into())
+    }
+
     pub(crate) fn tls(&self) -> Result<Tls, Failure> {
-        let ca = self.profile.ca.clone().unwrap_or_else(|| USUAL_CA.into());
         let identity = match (&self.profile.client_cert, &self.profile.client_key) {
             (Some(certificate), Some(key)) => Some((certificate.clone(), key.clone())),
             (None, None) => None,
@@ -100,7 +104,7 @@ impl Context {
                 ));
             }
         };
-        Ok(Tls::from_files(ca, identity)?)
+        Ok(Tls::from_files(self.ca(), identity)?)
     }
 
     /// Returns a client; nothing is sent yet.

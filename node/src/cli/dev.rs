@@ -2,21 +2,39 @@ use std::{
     fs,
     net::TcpListener,
     path::{Path, PathBuf},
+    time::Duration,
 };
 
-use aesp_proto::{Entropy, SystemClock};
-use aesp_sdk::{Client, Credentials, Tls};
+use aesp_bridge::Bridge;
+use aesp_proto::{Entropy, Error, SystemClock};
+use aesp_sdk::{Client, Credentials, Runtime, RuntimeHandle, Tls};
 use clap::Args;
 use serde_json::json;
-use tokio::signal::unix::{Signal, SignalKind, signal};
-use tokio_util::sync::CancellationToken;
+use tokio::{
+    signal::unix::{Signal, SignalKind, signal},
+    time::timeout,
+};
+use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
-use super::{console::Format, context::Context, failure::Failure, listeners::Listeners};
+use super::{
+    console::Format,
+    context::Context,
+    failure::Failure,
+    import,
+    listeners::Listeners,
+    servers::Servers,
+    setup::{self, Onboarded},
+};
 use crate::{
     Addresses, Node, config,
     dev::{self, Ground},
     init, logs, wiring,
 };
+
+/// The Runtime that runs the MCP servers of `--servers`.
+const BRIDGE: &str = "dev-mcp";
+/// How long it may take to connect, and to let its servers end.
+const BRIDGE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Serve a Host for development until Ctrl-C: everything is temporary, a tenant in DEVELOPMENT mode is ready.
 ///
@@ -25,12 +43,54 @@ use crate::{
 pub(crate) struct Dev {
     #[command(flatten)]
     listen: Listeners,
+    /// A client's mcpServers file: its servers are imported, activated and run, and the configuration for the client is printed.
+    #[arg(long, value_name = "FILE")]
+    servers: Option<PathBuf>,
     /// Write the environment into this file too, when all is ready: `source FILE`. It goes with the Host.
     #[arg(long, value_name = "FILE")]
     env: Option<PathBuf>,
     /// What the node tells of itself, on standard error: warn, info, or info,aesp_runtime=debug.
     #[arg(long, default_value = "warn", value_name = "FILTER")]
     log: String,
+}
+
+/// The MCP servers of `--servers`, running.
+struct Bridged {
+    onboarded: Onboarded,
+    handle: RuntimeHandle,
+    task: AbortOnDropHandle<Result<(), aesp_bridge::Error>>,
+}
+
+impl Bridged {
+    /// Puts the servers' tools into service, and waits until the Host has answered the offer of each.
+    async fn start(
+        ctx: &Context,
+        administrator: &Client,
+        pki: &Path,
+        endpoint: &str,
+        servers: Servers,
+    ) -> Result<Self, Failure> {
+        let onboarded = setup::onboard(ctx, administrator, dev::TENANT, &servers, setup::AGENT).await?;
+        let issued = dev::runtime(administrator, pki, BRIDGE, BRIDGE).await?;
+        let tls = Tls::from_files(pki.join("ca.pem"), Some((issued.certificate, issued.key)))?;
+        let runtime = Runtime::builder(BRIDGE, tls).endpoint(endpoint.parse()?);
+        let options = servers.usable.into_iter().map(|server| server.options);
+        let bridge = Bridge::start(options, runtime).await.map_err(Error::from)?;
+        let handle = bridge.handle();
+        let (offered, mut status) = (handle.offered().len(), handle.status());
+        let task = AbortOnDropHandle::new(tokio::spawn(Box::pin(bridge.run())));
+        let answered = status.wait_for(|status| status.fulfilled.len() + status.rejected.len() >= offered);
+        if !timeout(BRIDGE_TIMEOUT, answered).await.is_ok_and(|answered| answered.is_ok()) {
+            return Err(Failure::local("the bridge did not connect to the Host", "see why with --log info"));
+        }
+        Ok(Self { onboarded, handle, task })
+    }
+
+    async fn stop(self) {
+        self.handle.drain("the Host stops");
+        // What is left of the servers then is killed with the task.
+        drop(timeout(BRIDGE_TIMEOUT, self.task).await);
+    }
 }
 
 impl Dev {
@@ -60,6 +120,7 @@ impl Dev {
     }
 
     async fn serve(&self, ctx: &Context, folder: &Path, stop: &CancellationToken) -> Result<(), Failure> {
+        let servers = self.servers.as_deref().map(Servers::read).transpose()?;
         let set = [
             ("limits.drain_seconds", "2"),
             ("store.map_size_gib", "4"),
@@ -95,23 +156,45 @@ impl Dev {
         let host = Box::pin(wiring::build(&config, &ctx.build)).await?;
         let node = Node::bind(config, host).await?;
         let addresses = node.addresses()?;
-        let mut running = Box::pin(node.run(stop.clone()));
+        // The node stops after the bridge, which needs it to leave in order.
+        let stop_node = CancellationToken::new();
+        let mut running = Box::pin(node.run(stop_node.clone()));
 
         let administrator = Client::builder(Tls::from_files(&made.ca, None)?)
             .endpoint(url(addresses.grpc.port()).parse()?)
             .credentials(Credentials::ApiKey(made.api_key.as_str().into()))
             .build()?;
         let pki = wanted.data_dir.join("pki");
-        let ready = tokio::select! {
+        let serving = Box::pin(async {
+            let _stops = stop_node.drop_guard();
+            let preparing = async {
+                let (ground, endpoint) =
+                    (dev::prepare(&administrator, &pki).await?, url(addresses.grpc.port()));
+                let bridged = match servers {
+                    Some(servers) => {
+                        Some(Box::pin(Bridged::start(ctx, &administrator, &pki, &endpoint, servers)).await?)
+                    }
+                    None => None,
+                };
+                Ok::<_, Failure>((ground, bridged))
+            };
+            let Some((ground, bridged)) = stop.run_until_cancelled(preparing).await.transpose()? else {
+                return Ok(());
+            };
+            let onboarded = bridged.as_ref().map(|bridged| &bridged.onboarded);
+            self.tell(ctx, &addresses, &made.ca, &made.api_key, &ground, onboarded)?;
+            stop.cancelled().await;
+            if let Some(bridged) = bridged {
+                bridged.stop().await;
+            }
+            Ok::<_, Failure>(())
+        });
+        let served = tokio::select! {
             ended = &mut running => return Ok(ended?),
-            ground = dev::prepare(&administrator, &pki) => ground.map_err(Failure::from),
+            served = serving => served,
         };
-        let told = ready.and_then(|ground| self.tell(ctx, &addresses, &made.ca, &made.api_key, &ground));
-        if told.is_err() {
-            stop.cancel();
-        }
         let ended = running.await;
-        told?;
+        served?;
         Ok(ended?)
     }
 
@@ -123,10 +206,13 @@ impl Dev {
         ca: &Path,
         administrator: &str,
         ground: &Ground,
+        onboarded: Option<&Onboarded>,
     ) -> Result<(), Failure> {
         let (endpoint, rest) = (url(addresses.grpc.port()), url(addresses.https.port()));
         let (certificate, key) = (&ground.runtime.certificate, &ground.runtime.key);
-        let environment = [
+        let agent_key = onboarded.and_then(|onboarded| onboarded.api_key.as_deref());
+        let snippet = agent_key.map(|key| setup::snippet(&rest, ca, key)).transpose()?;
+        let mut environment = vec![
             ("AESP_ENDPOINT", endpoint),
             ("AESP_REST", rest),
             ("AESP_CA", ca.display().to_string()),
@@ -136,6 +222,7 @@ impl Dev {
             ("AESP_RUNTIME_ID", dev::RUNTIME.to_owned()),
             ("AESP_ADMINISTRATOR_API_KEY", administrator.to_owned()),
         ];
+        environment.extend(agent_key.map(|key| ("AESP_AGENT_API_KEY", key.to_owned())));
         let exports = environment.iter().map(|(name, value)| format!("export {name}='{value}'\n"));
         let exports: String = exports.collect();
         if let Some(file) = &self.env {
@@ -144,6 +231,11 @@ impl Dev {
         if ctx.console.format == Format::Json {
             let mut shown = json!({ "mode": "DEVELOPMENT", "tenant": dev::TENANT });
             shown["environment"] = environment.iter().map(|(name, value)| (*name, value.as_str())).collect();
+            if let Some(Onboarded { imported, .. }) = onboarded {
+                shown["tools"] = setup::active(imported).collect();
+                shown["refused"] = setup::refusals(imported);
+                shown["client"] = snippet.into();
+            }
             return ctx.console.line(&shown.to_string());
         }
         ctx.console.note(&format!(
@@ -151,6 +243,16 @@ impl Dev {
             dev::TENANT
         ))?;
         ctx.console.line(&exports)?;
+        if let (Some(Onboarded { imported, .. }), Some(snippet)) = (onboarded, snippet) {
+            // What was refused is named, and the rest is served.
+            drop(import::report(ctx, imported));
+            ctx.console.note(&format!(
+                "\n{} contracts are active. For the MCP client:\n",
+                setup::active(imported).count()
+            ))?;
+            ctx.console.line(&format!("{snippet:#}"))?;
+            return ctx.console.note("\nNext:  aesp tool list\n       aesp audit search");
+        }
         ctx.console.note(
             "Next:  start a Runtime that registers its tools: docs/tutorial.md\n       \
              aesp tool try TOOL --args '{}'\n       \

@@ -19,8 +19,22 @@ pub(crate) fn bytes(path: &Path) -> Result<Vec<u8>, Failure> {
     })
 }
 
-/// Reads text in UTF-8.
+/// Reads text in UTF-8, or in UTF-16 behind a byte order mark, as Windows PowerShell writes it.
 pub(crate) fn text(path: &Path) -> Result<String, Failure> {
-    String::from_utf8(bytes(path)?)
-        .map_err(|_| Failure::usage(format!("{} is not UTF-8", path.display()), "convert it to UTF-8"))
+    decoded(&bytes(path)?)
+        .ok_or_else(|| Failure::usage(format!("{} is not UTF-8", path.display()), "convert it to UTF-8"))
+}
+
+pub(crate) fn decoded(bytes: &[u8]) -> Option<String> {
+    let wide = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
+        let (units, odd) = rest.as_chunks();
+        String::from_utf16(&units.iter().copied().map(unit).collect::<Vec<_>>())
+            .ok()
+            .filter(|_| odd.is_empty())
+    };
+    match bytes {
+        [0xFF, 0xFE, rest @ ..] => wide(rest, u16::from_le_bytes),
+        [0xFE, 0xFF, rest @ ..] => wide(rest, u16::from_be_bytes),
+        [0xEF, 0xBB, 0xBF, rest @ ..] | rest => str::from_utf8(rest).ok().map(str::to_owned),
+    }
 }

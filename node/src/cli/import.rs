@@ -1,10 +1,29 @@
-use std::path::PathBuf;
+//! `aesp import`: makes drafts of contracts from what others declare.
 
-use aesp_bridge::{McpCommand, McpEndpoint, Upstream, list_tools_json};
-use aesp_proto::v1;
+use std::{collections::HashSet, path::PathBuf};
+
+use aesp_bridge::list_tools_json;
+use aesp_mcp::{Listed, listed, split, upstream::well_formed};
+use aesp_proto::{Error, v1};
+use aesp_sdk::Client;
 use clap::{Args, Subcommand};
+use futures::{StreamExt as _, stream};
+use serde_json::{Value, json};
 
-use super::{bridge::Asking, context::Context, failure::Failure, file, tool::COLUMNS};
+use super::{
+    activate::activate,
+    cluster::seconds,
+    context::Context,
+    failure::Failure,
+    file,
+    servers::{Server, ServerFlags, Servers},
+    tool::COLUMNS,
+};
+
+/// The most entries and bytes of one request.
+const PART: (usize, usize) = (500, 512 << 10);
+/// How many servers are started at once.
+const STARTING: usize = 4;
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Import {
@@ -16,27 +35,24 @@ pub(crate) enum Import {
         #[command(flatten)]
         drafts: Drafts,
     },
-    /// From an MCP server's tools.
+    /// From the tools, prompts and resources of MCP servers. Exits with 1 if anything was refused.
     Mcp {
-        /// A tools/list result; `-` for standard input.
-        #[arg(long, short, conflicts_with = "from_server", required_unless_present_any = ["from_server", "url"])]
+        /// A client's mcpServers file or the bridge's TOML file, whose servers are started and asked; or a saved tools/list result. `-` for standard input.
+        #[arg(long, short, conflicts_with = "from_server", required_unless_present_any = ["from_server", "url", "command"])]
         file: Option<PathBuf>,
-        /// Ask the server at this address.
-        #[arg(long, conflicts_with_all = ["file", "from_server"])]
-        url: Option<String>,
         /// Start the server after `--` and ask it.
         #[arg(long, requires = "command")]
         from_server: bool,
-        /// Put before every tool's name, for example `git_`.
-        #[arg(long, default_value = "")]
-        prefix: String,
-        /// Tell the server that it may ask this of its callers: it may then have more tools. May be repeated.
-        #[arg(long, conflicts_with = "file")]
-        may_ask: Vec<Asking>,
+        /// How long a call may take, up to 10m [default: 5m].
+        #[arg(long, value_parser = timeout_ms)]
+        timeout: Option<u32>,
+        /// A tag for every draft, by which roles can grant them; may be repeated.
+        #[arg(long = "tag", value_name = "TAG")]
+        tags: Vec<String>,
         #[command(flatten)]
         drafts: Drafts,
-        #[arg(last = true)]
-        command: Vec<String>,
+        #[command(flatten)]
+        server: Box<ServerFlags>,
     },
 }
 
@@ -48,63 +64,210 @@ pub(crate) struct Drafts {
     /// A tenant that they are offered to; may be repeated.
     #[arg(long = "offer-to", value_name = "TENANT")]
     offered_to: Vec<String>,
+    /// Activate the drafts without a review. Approval workflows still apply.
+    #[arg(long)]
+    activate: bool,
+}
+
+fn timeout_ms(text: &str) -> Result<u32, String> {
+    let within = seconds(text).ok().filter(|seconds| *seconds <= 600);
+    within.map(|seconds| seconds * 1_000).ok_or_else(|| "use a time such as 90s or 5m, up to 10m".to_owned())
 }
 
 impl Import {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let tenant_id = ctx.tenant();
-        let mut catalog = ctx.client()?.catalog();
-        let answer = match self {
-            Self::Adm { file, drafts: Drafts { version, offered_to } } => {
+        let (tenant_id, client) = (ctx.tenant(), ctx.client()?);
+        let (mut answer, activates) = match self {
+            Self::Adm { file, drafts: Drafts { version, offered_to, activate } } => {
                 let manifest_json = file::bytes(&file)?;
-                let request = v1::ImportAdmRequest { tenant_id, manifest_json, version, offered_to };
-                catalog.import_adm(request).await?
+                let request =
+                    v1::ImportAdmRequest { tenant_id: tenant_id.clone(), manifest_json, version, offered_to };
+                (client.catalog().import_adm(request).await?.into_inner(), activate)
             }
             Self::Mcp {
                 file,
-                url,
-                prefix: name_prefix,
-                may_ask,
-                drafts: Drafts { version, offered_to },
-                command,
+                timeout,
+                tags,
+                drafts: Drafts { version, offered_to, activate },
+                server,
                 ..
             } => {
-                let may_ask = Asking::abilities(&may_ask);
-                let tools_json = match (file, url) {
-                    (Some(file), _) => file::bytes(&file)?,
-                    (None, Some(url)) => {
-                        let endpoint = McpEndpoint::new(&url);
-                        ask(endpoint.map(|mut endpoint| {
-                            endpoint.may_ask = may_ask;
-                            endpoint.into()
-                        }))
-                        .await?
-                    }
-                    (None, None) => {
-                        let command = McpCommand::new(command);
-                        ask(command.map(|command| McpCommand { may_ask, ..command }.into())).await?
-                    }
-                };
+                let (tenant_id, timeout_ms) = (tenant_id.clone(), timeout.unwrap_or_default());
                 let request = v1::ImportMcpRequest {
                     tenant_id,
-                    tools_json,
                     version,
                     offered_to,
-                    name_prefix,
+                    timeout_ms,
+                    tags,
                     ..Default::default()
                 };
-                catalog.import_mcp(request).await?
+                (Box::pin(from_mcp(ctx, &client, request, file, *server)).await?, activate)
             }
         };
-        for refusal in &answer.get_ref().refused {
-            ctx.console.note(&format!("refused: {:?}: {:?}", refusal.name, refusal.reason))?;
+        if activates {
+            activate_all(ctx, &client, &tenant_id, &mut answer).await?;
         }
-        ctx.show_list("ImportResponse", answer, "drafts", COLUMNS)
+        ctx.console.list("ImportResponse", &answer, "drafts", COLUMNS)?;
+        if answer.drafts.iter().any(|draft| draft.approval_status() == v1::ContractStatus::Draft) {
+            ctx.console.note("\nNext:  review with aesp tool show NAME, then aesp tool activate --all")?;
+        }
+        report(ctx, &answer)
     }
 }
 
-async fn ask(upstream: Result<Upstream, aesp_bridge::Error>) -> Result<Vec<u8>, Failure> {
-    let upstream = upstream.map_err(aesp_proto::Error::from)?;
-    let tools = list_tools_json(&upstream).await.map_err(aesp_proto::Error::from)?;
-    Ok(tools.to_string().into_bytes())
+async fn from_mcp(
+    ctx: &Context,
+    client: &Client,
+    request: v1::ImportMcpRequest,
+    file: Option<PathBuf>,
+    flags: ServerFlags,
+) -> Result<v1::ImportResponse, Failure> {
+    let mut answer = v1::ImportResponse::default();
+    let Some(path) = file else {
+        // With one server, its failure is the command's.
+        for server in flags.apply(None)?.usable {
+            let list = list_tools_json(&server.options.upstream).await.map_err(Error::from)?;
+            store_server(client, &request, &server, &list, &mut answer).await?;
+        }
+        return Ok(answer);
+    };
+    let text = file::text(&path)?;
+    let Some(list) = saved_list(&text) else {
+        return import(ctx, client, &request, &flags.apply(Some(Servers::parse(&text, &path)?))?).await;
+    };
+    if flags.has_environment() {
+        return Err(Failure::usage(
+            "the file is a saved list, so no server is started",
+            "leave out --env and --inherit",
+        ));
+    }
+    let request = v1::ImportMcpRequest { name_prefix: flags.prefix, ..request };
+    store(client, &request, &list, (&flags.include, &[]), &mut answer).await?;
+    Ok(answer)
+}
+
+/// Reads the result of `tools/list`, the whole JSON-RPC response, or the array of tools.
+fn saved_list(text: &str) -> Option<Value> {
+    let mut list: Value = serde_json::from_str(&well_formed(text.as_bytes())).ok()?;
+    if let Some(result) = list.get_mut("result") {
+        list = result.take();
+    }
+    if list.is_array() {
+        list = json!({ "tools": list });
+    }
+    list["tools"].is_array().then_some(list)
+}
+
+/// Asks every server and stores its drafts. A server that fails loses only itself.
+pub(super) async fn import(
+    ctx: &Context,
+    client: &Client,
+    request: &v1::ImportMcpRequest,
+    servers: &Servers,
+) -> Result<v1::ImportResponse, Failure> {
+    servers.notes.iter().try_for_each(|note| ctx.console.note(note))?;
+    let mut answer = v1::ImportResponse { refused: servers.refused.clone(), ..Default::default() };
+    let asked = servers.usable.iter().map(|server| Box::pin(list_tools_json(&server.options.upstream)));
+    ctx.console.note(&format!("asking {} MCP servers for their tools …", servers.usable.len()))?;
+    let lists: Vec<_> = stream::iter(asked).buffered(STARTING).collect().await;
+    for (number, (server, list)) in (1..).zip(servers.usable.iter().zip(lists)) {
+        match list {
+            Ok(list) => store_server(client, request, server, &list, &mut answer).await?,
+            Err(error) => {
+                let name = server.name.clone().unwrap_or_else(|| format!("server {number}"));
+                answer
+                    .refused
+                    .push(v1::ImportRefusal { name, reason: Error::from(error).message().to_owned() });
+            }
+        }
+    }
+    Ok(answer)
+}
+
+async fn store_server(
+    client: &Client,
+    request: &v1::ImportMcpRequest,
+    server: &Server,
+    list: &Value,
+    answer: &mut v1::ImportResponse,
+) -> Result<(), Failure> {
+    let selection = &server.options.selection;
+    let mut request = v1::ImportMcpRequest { name_prefix: selection.prefix.clone(), ..request.clone() };
+    request.tags.extend(
+        server
+            .name
+            .iter()
+            .map(|name| format!("server:{name}"))
+            .filter(|tag| !request.tags.contains(tag))
+            .collect::<Vec<_>>(),
+    );
+    let before = answer.refused.len();
+    store(client, &request, list, (&selection.include, &server.exclude), answer).await?;
+    if let Some(name) = &server.name {
+        answer.refused[before..]
+            .iter_mut()
+            .for_each(|refusal| refusal.name = format!("{name}: {}", refusal.name));
+    }
+    Ok(())
+}
+
+/// Sends one server's list to the Host, in parts that fit into a message.
+async fn store(
+    client: &Client,
+    request: &v1::ImportMcpRequest,
+    list: &Value,
+    (include, exclude): (&[String], &[String]),
+    answer: &mut v1::ImportResponse,
+) -> Result<(), Failure> {
+    let refusal =
+        |name: &str, reason: &str| v1::ImportRefusal { name: name.to_owned(), reason: reason.to_owned() };
+    let failed = list["failed"].as_object().into_iter().flatten();
+    answer.refused.extend(failed.map(|(method, cause)| refusal(method, cause.as_str().unwrap_or_default())));
+    let known: HashSet<_> = listed(list, "").iter().map(|one| one.original).collect();
+    let unknown = include.iter().filter(|name| !known.contains(name.as_str()));
+    answer.refused.extend(unknown.map(|name| refusal(name, "the server has no such tool")));
+    let wanted = |one: &Listed<'_>| {
+        let among = |names: &[String]| names.iter().any(|name| name == one.original);
+        (include.is_empty() || among(include)) && !among(exclude)
+    };
+    // Every part has the contract that completes arguments.
+    let mut seen = HashSet::new();
+    for part in split(list, &request.name_prefix, wanted, PART) {
+        let request = v1::ImportMcpRequest { tools_json: part.to_string().into_bytes(), ..request.clone() };
+        let stored = client.catalog().import_mcp(request).await?.into_inner();
+        answer.drafts.extend(stored.drafts.into_iter().filter(|draft| seen.insert(draft.name.clone())));
+        answer.refused.extend(stored.refused);
+        answer.abridged |= stored.abridged;
+    }
+    Ok(())
+}
+
+/// Activates an import's drafts, and puts what became of them into it.
+pub(super) async fn activate_all(
+    ctx: &Context,
+    client: &Client,
+    tenant_id: &str,
+    imported: &mut v1::ImportResponse,
+) -> Result<(), Failure> {
+    let activated = activate(ctx, client, tenant_id, &imported.drafts).await?;
+    let left: HashSet<_> = activated.refused.iter().map(|refusal| refusal.name.as_str()).collect();
+    imported.drafts.retain(|draft| left.contains(draft.name.as_str()));
+    imported.drafts.extend(activated.active);
+    imported.refused.extend(activated.refused);
+    Ok(())
+}
+
+/// Names what was refused, and fails if anything was.
+pub(super) fn report(ctx: &Context, imported: &v1::ImportResponse) -> Result<(), Failure> {
+    for v1::ImportRefusal { name, reason } in &imported.refused {
+        let reason = reason.replace(|c: char| c.is_control() && c != '\n', " ");
+        ctx.console.note(&format!("refused: {name:?}: {reason}"))?;
+    }
+    if imported.refused.is_empty() {
+        return Ok(());
+    }
+    Err(Failure::local(
+        format!("{} imported, {} refused", imported.drafts.len(), imported.refused.len()),
+        "do what each refusal says, and repeat the command; a new version is given with --contract",
+    ))
 }

@@ -56,7 +56,8 @@ impl Init {
         ctx.console.note(&format!(
             "\nThe administrator's key is not shown again: store it now.\n\
              Next:  aesp node --config {config}\n       \
-             AESP_API_KEY=… aesp login --ca {ca}",
+             AESP_API_KEY=… aesp login --ca {ca}\n       \
+             aesp setup --servers mcp.json",
             config = made.config.display(),
             ca = made.ca.display(),
         ))

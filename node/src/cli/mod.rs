@@ -10,6 +10,7 @@ mod audit_sink;
 mod backup;
 mod bridge;
 mod call;
+mod client_file;
 mod cluster;
 mod config;
 mod console;
@@ -49,7 +50,9 @@ mod render;
 mod restore;
 mod role;
 mod runtime;
+mod servers;
 mod session;
+mod setup;
 mod store;
 mod tenant;
 mod tenant_config;
@@ -90,6 +93,8 @@ enum Command {
     Init(init::Init),
     /// Serve a Host for development until Ctrl-C: everything is temporary, a tenant in DEVELOPMENT mode is ready.
     Dev(dev::Dev),
+    /// Put the MCP servers of a file behind the Host, and print the configuration for an MCP client.
+    Setup(setup::Setup),
     /// Customers or units that share the Host and never meet.
     #[command(subcommand)]
     Tenant(tenant::Tenant),
@@ -215,6 +220,7 @@ async fn run(cli: Cli, build: Build) -> Result<(), Failure> {
         Command::Node(command) => command.run(&ctx).await,
         Command::Init(command) => command.run(&ctx).await,
         Command::Dev(command) => Box::pin(command.run(&ctx)).await,
+        Command::Setup(command) => Box::pin(command.run(&ctx)).await,
         Command::Tenant(command) => command.run(&ctx).await,
         Command::Tool(command) => command.run(&ctx).await,
         Command::Import(command) => command.run(&ctx).await,

@@ -1,14 +1,19 @@
 use std::path::PathBuf;
 
-use aesp_bridge::{Bridge, BridgeOptions, McpCommand, Selection};
+use aesp_bridge::Bridge;
 use aesp_proto::v1;
 use aesp_sdk::Enrolment;
 use clap::{Args, Subcommand};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::{
-    audit, bridge::BridgeFile, cluster::seconds, context::Context, enrol::Enrol, failure::Failure, file,
+    audit,
+    cluster::seconds,
+    context::Context,
+    enrol::Enrol,
+    failure::Failure,
     page::Page,
+    servers::{ServerFlags, Servers},
 };
 use crate::{
     config::{Log, LogFormat},
@@ -29,7 +34,7 @@ const SEEN: &[&str] = &["runtime.connect", "runtime.register_tools", "runtime.fu
 #[derive(Subcommand, Debug)]
 pub(crate) enum Runtime {
     /// Run MCP servers as a Runtime: their tools are offered, the Host governs every call.
-    Mcp(Mcp),
+    Mcp(Box<Mcp>),
     /// Say which certificate may serve which tenants and contracts. Lifts a quarantine, too.
     Register {
         runtime_id: String,
@@ -98,24 +103,14 @@ pub(crate) struct Mcp {
     /// The security zone that it claims.
     #[arg(long)]
     zone: Option<String>,
-    /// Put before each tool's name, for example `git_`.
-    #[arg(long, default_value = "")]
-    prefix: String,
-    /// Offer only this tool of the server; may be repeated.
-    #[arg(long)]
-    include: Vec<String>,
     /// Calls at once.
     #[arg(long, default_value_t = 64)]
     concurrency: u32,
-    /// A variable of ours that the server may see; may be repeated.
-    #[arg(long)]
-    inherit: Vec<String>,
-    /// Several servers, or one that is reached over HTTPS: a TOML file, see docs/bridge.md.
-    #[arg(long, short, conflicts_with_all = ["command", "prefix", "include", "inherit"])]
+    /// Several servers: a client's mcpServers file, or a TOML file. See docs/bridge.md.
+    #[arg(long, short, required_unless_present_any = ["command", "url"])]
     file: Option<PathBuf>,
-    /// The server's command line.
-    #[arg(last = true, required_unless_present = "file")]
-    command: Vec<String>,
+    #[command(flatten)]
+    server: ServerFlags,
 }
 
 impl Runtime {
@@ -217,16 +212,21 @@ async fn logs(ctx: &Context, runtime_id: Option<String>, follow: bool) -> Result
 impl Mcp {
     async fn run(self, ctx: &Context) -> Result<(), Failure> {
         logs::start(&Log { level: "info".into(), format: LogFormat::Text });
-        let servers = match self.file {
-            Some(path) => BridgeFile::parse(&file::text(&path)?)?.into_options()?,
-            None => {
-                let mut command = McpCommand::new(self.command).map_err(aesp_proto::Error::from)?;
-                command.inherit = self.inherit;
-                let mut options = BridgeOptions::new(command);
-                options.selection = Selection { prefix: self.prefix, include: self.include };
-                vec![options]
+        let servers = self.server.apply(self.file.as_deref().map(Servers::read).transpose()?)?;
+        servers
+            .notes
+            .iter()
+            .for_each(|note| tracing::info!(note, "the file of servers has more than the bridge uses"));
+        for v1::ImportRefusal { name, reason } in &servers.refused {
+            if servers.usable.is_empty() {
+                return Err(Failure::usage(
+                    format!("the server {name:?} can't be used: {reason}"),
+                    "correct the file",
+                ));
             }
-        };
+            tracing::warn!(name, reason, "an mcp server of the file can't be used");
+        }
+        let servers = servers.usable.into_iter().map(|server| server.options);
         let runtime = match self.enrolled {
             Some(folder) => Enrolment::open(folder)?.runtime()?,
             None => aesp_sdk::Runtime::builder(self.runtime_id, ctx.tls()?),

@@ -18,7 +18,7 @@ use super::{
 };
 
 /// Of everybody whom the development authority names by itself.
-const TRUST_DOMAIN: &str = "aesp.local";
+pub(crate) const TRUST_DOMAIN: &str = "aesp.local";
 /// The longest request that is looked at.
 const LONGEST_REQUEST_BYTES: usize = 16 << 10;
 /// The names by which a client on the same machine reaches the node.

@@ -10,5 +10,5 @@ mod revoked;
 
 pub(crate) use authority::{Authority, Error};
 pub(crate) use directory::{Wanted, ensure_free, make};
-pub(crate) use issue::{Issued, Signed, SigningRequest, Subject};
+pub(crate) use issue::{Issued, Signed, SigningRequest, Subject, TRUST_DOMAIN};
 pub(crate) use joined::{Draft, NewNode, NodeKey};

@@ -1,4 +1,4 @@
-//! Runs `docs/tutorial.md` as it stands there.
+//! Runs `docs/tutorial.md` and the quick start of the README as they stand.
 
 use std::{env, fs, path::Path, process::Stdio};
 
@@ -6,6 +6,7 @@ use aesp_tests::{aesp_binary, peers};
 use tokio::process::Command;
 
 const TUTORIAL: &str = include_str!("../../../docs/tutorial.md");
+const README: &str = include_str!("../../../README.md");
 /// Separates what the blocks print.
 const MARK: &str = "==== next block ====";
 
@@ -24,7 +25,7 @@ fn blocks(page: &str) -> Vec<Block<'_>> {
 /// Returns the commands of a page as one script, and for each block of them the lines that it must print.
 fn script(page: &str, folder: &Path) -> (String, Vec<Vec<String>>) {
     // What it leaves running when a command fails ends with it.
-    let head = "exec 2>&1\nset -euo pipefail\ntrap 'kill $(jobs -p) 2>/dev/null || true' EXIT\n";
+    let head = "exec 2>&1\nset -euo pipefail\ntrap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n";
     let (mut script, mut expected) = (head.to_owned(), Vec::new());
     for Block { info, text } in blocks(page) {
         match info.split_once(' ') {
@@ -44,11 +45,18 @@ fn script(page: &str, folder: &Path) -> (String, Vec<Vec<String>>) {
     (script, expected)
 }
 
+/// One after the other: both take the usual ports if these are free.
 #[tokio::test]
-async fn the_tutorial_does_what_it_says() {
+async fn the_readme_and_the_tutorial_do_what_they_say() {
+    let (_, quick_start) = README.split_once("## Put your MCP servers behind it").unwrap();
+    run(quick_start.split_once("\n## ").unwrap().0, 2).await;
+    run(TUTORIAL, 9).await;
+}
+
+async fn run(page: &str, least_blocks: usize) {
     let folder = tempfile::tempdir().unwrap();
-    let (script, expected) = script(TUTORIAL, folder.path());
-    assert!(expected.len() > 8, "the tutorial lost its commands");
+    let (script, expected) = script(page, folder.path());
+    assert!(expected.len() >= least_blocks, "the page lost its commands");
     let sdk = tempfile::tempdir().unwrap();
     peers::install_python_sdk(sdk.path()).await.unwrap();
     let programs =

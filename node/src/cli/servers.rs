@@ -1,0 +1,143 @@
+//! The MCP servers that a command is about: from a file, or one from flags. The import and the bridge share this, so both name tools alike.
+
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
+
+use aesp_bridge::{BridgeOptions, McpCommand, McpEndpoint, Selection, Upstream};
+use aesp_keys::SecretRef;
+use aesp_proto::{Error, v1};
+use clap::Args;
+
+use super::{
+    bridge::{Asking, BridgeFile, late},
+    client_file,
+    failure::Failure,
+    file,
+};
+
+#[derive(Clone, Debug)]
+pub(crate) struct Server {
+    /// Its contracts get the tag `server:NAME`.
+    pub(crate) name: Option<String>,
+    pub(crate) options: BridgeOptions,
+    /// Tools that are not imported.
+    pub(crate) exclude: Vec<String>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Servers {
+    pub(crate) usable: Vec<Server>,
+    /// Entries of a client's file that can't be used. Each loses only itself.
+    pub(crate) refused: Vec<v1::ImportRefusal>,
+    /// What the file says that has no effect here.
+    pub(crate) notes: Vec<String>,
+}
+
+impl Servers {
+    pub(crate) fn read(path: &Path) -> Result<Self, Failure> {
+        Self::parse(&file::text(path)?, path)
+    }
+
+    /// Reads a client's JSON file, or the bridge's own TOML.
+    pub(crate) fn parse(text: &str, path: &Path) -> Result<Self, Failure> {
+        if text.trim_start().starts_with(['{', '/']) {
+            return client_file::parse(text, path, &|name| std::env::var(name).ok());
+        }
+        Ok(Self { usable: BridgeFile::parse(text)?.into_servers()?, ..Self::default() })
+    }
+}
+
+/// How a server is started or reached.
+#[derive(Args, Debug, Default)]
+pub(crate) struct ServerFlags {
+    /// The server's address: streamable HTTP, or the older HTTP+SSE.
+    #[arg(long, conflicts_with_all = ["file", "command", "inherit", "env"])]
+    pub(crate) url: Option<String>,
+    /// A header for --url, as "Name: value". A value of the form env:NAME or file:PATH is read from there. May be repeated.
+    #[arg(long, value_name = "HEADER", requires = "url", value_parser = header)]
+    header: Vec<(String, String)>,
+    /// The authority of the certificate at --url, PEM [default: the system's].
+    #[arg(long, value_name = "FILE", requires = "url")]
+    server_ca: Option<PathBuf>,
+    /// A variable of ours that the server may see; may be repeated.
+    #[arg(long, value_name = "NAME")]
+    inherit: Vec<String>,
+    /// A variable for the server; may be repeated.
+    #[arg(long, value_name = "NAME=VALUE", value_parser = variable)]
+    env: Vec<(String, String)>,
+    /// Put before each tool's name, for example `git_`.
+    #[arg(long, default_value = "")]
+    pub(crate) prefix: String,
+    /// Only this tool of the server; may be repeated.
+    #[arg(long, value_name = "TOOL")]
+    pub(crate) include: Vec<String>,
+    /// Tell the server that it may ask this of its callers: it may then have more tools. May be repeated.
+    #[arg(long, conflicts_with = "file")]
+    may_ask: Vec<Asking>,
+    /// The server's command line.
+    #[arg(last = true, conflicts_with = "file")]
+    command: Vec<String>,
+}
+
+impl ServerFlags {
+    /// Returns whether a flag is given that only a running server has use for.
+    pub(crate) fn has_environment(&self) -> bool {
+        !self.inherit.is_empty() || !self.env.is_empty()
+    }
+
+    /// Returns the servers of a file, or else the one that the flags name. `--inherit` and `--env` hold for every program.
+    pub(crate) fn apply(self, of_file: Option<Servers>) -> Result<Servers, Failure> {
+        let mut servers = match of_file {
+            Some(_) if !self.prefix.is_empty() || !self.include.is_empty() => {
+                let next = "set `prefix` and `include` for each server in the file";
+                return Err(Failure::usage("--prefix and --include are for a single server", next));
+            }
+            Some(servers) => servers,
+            None => Servers { usable: vec![self.single()?], ..Servers::default() },
+        };
+        for server in &mut servers.usable {
+            if let Upstream::Command(command) = &mut server.options.upstream {
+                command.inherit.extend(self.inherit.iter().cloned());
+                command.env.extend(self.env.iter().cloned());
+            }
+        }
+        Ok(servers)
+    }
+
+    fn single(&self) -> Result<Server, Failure> {
+        let may_ask = Asking::abilities(&self.may_ask);
+        let mut options = match &self.url {
+            Some(url) => {
+                let (mut references, mut known) = (BTreeMap::new(), BTreeMap::new());
+                for (name, value) in self.header.iter().cloned() {
+                    match value.parse::<SecretRef>() {
+                        Ok(reference) => drop(references.insert(name, reference)),
+                        Err(_) => drop(known.insert(name, value)),
+                    }
+                }
+                let mut endpoint = McpEndpoint::new(url).map_err(Error::from)?;
+                (endpoint.ca, endpoint.headers, endpoint.may_ask) =
+                    (self.server_ca.clone(), late(references, known), may_ask);
+                BridgeOptions::new(endpoint)
+            }
+            None => BridgeOptions::new(McpCommand {
+                may_ask,
+                ..McpCommand::new(&self.command).map_err(Error::from)?
+            }),
+        };
+        options.selection = Selection { prefix: self.prefix.clone(), include: self.include.clone() };
+        Ok(Server { name: None, options, exclude: Vec::new() })
+    }
+}
+
+fn header(text: &str) -> Result<(String, String), String> {
+    let (name, value) = text.split_once([':', '=']).ok_or("write it as \"Name: value\"")?;
+    Ok((name.trim().to_owned(), value.trim().to_owned()))
+}
+
+fn variable(text: &str) -> Result<(String, String), String> {
+    let (name, value) = text.split_once('=').ok_or("write it as NAME=VALUE, or use --inherit NAME")?;
+    Ok((name.to_owned(), value.to_owned()))
+}
