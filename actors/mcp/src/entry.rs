@@ -3,10 +3,7 @@
 use aesp_proto::v1::{ContractTraits, ToolSummary};
 use serde_json::value::RawValue;
 
-use crate::{
-    Revision, content, extension,
-    json::{Object, well_formed},
-};
+use crate::{Revision, content, extension, json::Object, upstream::well_formed};
 
 /// Returns the other members of the entry as its MCP server listed them; nothing for a contract that keeps none.
 pub(crate) fn imported(traits: &ContractTraits) -> Option<Object> {

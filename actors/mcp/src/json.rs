@@ -1,6 +1,6 @@
 //! JSON that passes through as it was written: `serde_json::Value` would round long numbers.
 
-use std::{borrow::Cow, fmt};
+use std::fmt;
 
 use serde::{
     Deserialize, Deserializer, Serialize, Serializer,
@@ -126,38 +126,12 @@ where
     Option::deserialize(deserializer).map(Option::unwrap_or_default)
 }
 
-/// Replaces invalid UTF-8 and escapes of lone surrogates with U+FFFD. Some clients drop a message that has either, and wait for ever.
-///
-/// Source: RFC 8259 §8.2.
-pub(crate) fn well_formed(json: &[u8]) -> Cow<'_, str> {
-    const ESCAPE: usize = r"\u0000".len();
-    let mut text = String::from_utf8_lossy(json);
-    let unit = |text: &str, at: usize| {
-        let digits = text.get(at..at + ESCAPE)?.strip_prefix(r"\u")?;
-        u16::from_str_radix(digits, 16).ok()
-    };
-    let mut at = 0;
-    while let Some(found) =
-        text.as_bytes().get(at..).unwrap_or_default().iter().position(|byte| *byte == b'\\')
-    {
-        at += found;
-        at += match unit(&text, at) {
-            Some(0xD800..=0xDBFF) if matches!(unit(&text, at + ESCAPE), Some(0xDC00..=0xDFFF)) => 2 * ESCAPE,
-            Some(0xD800..=0xDFFF) => {
-                text.to_mut().replace_range(at..at + ESCAPE, r"\ufffd");
-                ESCAPE
-            }
-            _ => 2,
-        };
-    }
-    text
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::upstream::well_formed;
 
     #[test]
     fn members_keep_their_order_and_digits() {

@@ -1,7 +1,7 @@
 use serde::{Deserialize, Deserializer, de::IgnoredAny};
 use serde_json::value::RawValue;
 
-use crate::{Id, Refusal, json::well_formed};
+use crate::{Id, Refusal, upstream::well_formed};
 
 /// The most messages in one batch.
 const BATCH_MESSAGES: usize = 100;

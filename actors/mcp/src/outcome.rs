@@ -2,11 +2,7 @@ use aesp_proto::{Error, v1::InvokeResponse};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json, value::RawValue};
 
-use crate::{
-    Revision, content, extension,
-    json::{raw, well_formed},
-    refusal::described,
-};
+use crate::{Revision, content, extension, json::raw, refusal::described, upstream::well_formed};
 
 /// What a call came to, as clients read it.
 #[derive(Debug, Serialize)]

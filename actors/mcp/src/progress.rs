@@ -1,6 +1,7 @@
 use crate::{
     Id, Level, Notice, Revision,
-    json::{Object, is_number, well_formed},
+    json::{Object, is_number},
+    upstream::well_formed,
 };
 
 /// What the parts of a tool's stream say of its progress, on the way to the client.

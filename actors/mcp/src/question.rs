@@ -2,7 +2,7 @@ use aesp_proto::v1::FunctionResult;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::{Refusal, Revision, extension, json::well_formed};
+use crate::{Refusal, Revision, extension, upstream::well_formed};
 
 /// What a client can be asked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

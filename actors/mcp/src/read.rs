@@ -3,9 +3,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json, value::RawValue};
 
 use crate::{
-    Refusal, Revision, Sought, Written, content, extension,
-    json::{raw, well_formed},
-    lists::Freshness,
+    Refusal, Revision, Sought, Written, content, extension, json::raw, lists::Freshness,
+    upstream::well_formed,
 };
 
 /// How many values are proposed at once. Source: MCP, "Completion".

@@ -154,10 +154,7 @@ fn configuration(wanted: &Wanted) -> Config {
     }
     for name in &wanted.names {
         let host = if name.contains(':') { format!("[{name}]") } else { name.clone() };
-        // A certificate may have a wildcard; clients connect by one name.
-        if config::Mcp::origin(&host).is_some() && !config.mcp.hosts.contains(&host) {
-            config.mcp.hosts.push(host);
-        }
+        config.mcp.add_host(&host);
     }
     config.listen.grpc = wanted.grpc.unwrap_or(config.listen.grpc);
     config.listen.https = wanted.https.unwrap_or(config.listen.https);

@@ -147,6 +147,11 @@ impl Draft {
         config.listen.metrics = wanted.metrics.unwrap_or(config.listen.metrics);
         config.listen.peers = wanted.peers.unwrap_or(config.listen.peers);
         config.tokens.issuer.clone_from(&settings.token_issuer);
+        // Clients connect by the name that they log in at, whichever node they reach.
+        let issuer = aesp_outbound::url(&settings.token_issuer);
+        if let Some(host) = issuer.as_ref().and_then(|issuer| issuer.host_str()) {
+            config.mcp.add_host(host);
+        }
         config.tokens.audience.clone_from(&settings.token_audience);
         config.tokens.access_ttl_seconds = settings.access_ttl_seconds;
         config.tokens.refresh_ttl_seconds = settings.refresh_ttl_seconds;
@@ -271,7 +276,7 @@ mod tests {
                 store_path: "lmdb:/nowhere/store".into(),
                 map_size_gib: 1,
                 master_key_file: "/nowhere/master.key".into(),
-                token_issuer: "https://localhost:8443".into(),
+                token_issuer: "https://aesp.example:8443".into(),
                 token_audience: "aesp".into(),
                 access_ttl_seconds: 600,
                 refresh_ttl_seconds: 86_400,
@@ -309,6 +314,7 @@ mod tests {
         assert_eq!(cluster.seeds, ["127.0.0.1:9444"]);
         assert_eq!(config.tls.certificate, place.join("pki/node.pem"));
         assert_eq!(config.limits.message_bytes, 1 << 20);
+        assert_eq!(config.mcp.hosts, ["localhost", "127.0.0.1", "[::1]", "aesp.example"]);
         assert_eq!(config.store.fdb.prefix, "acme-aesp");
     }
 

@@ -182,3 +182,30 @@ async fn a_call_that_would_stream_learns_by_its_status_that_its_session_has_ende
     assert_eq!(response.status(), 404);
     assert_eq!(response.json::<Value>().await.unwrap()["error"]["data"]["started"], false);
 }
+
+#[tokio::test]
+async fn a_result_up_to_the_message_limit_reaches_a_client_at_any_node() {
+    // Above what gRPC and the links between nodes take by default.
+    const LIMIT: usize = 9 << 20;
+    let trio = Trio::with(vec![format!("limits.message_bytes={LIMIT}")]).await.unwrap();
+    trio.offer(Contract::new("shot")).await.unwrap();
+    let certificate = aesp_tests::platform::register(&trio.nodes[1], "camera", &[&trio.acme]).await.unwrap();
+    let runtime =
+        Worker::builder(&trio.nodes[1], "camera", &certificate).unwrap().tool("shot", async |_, args| {
+            let data = "A".repeat(serde_json::from_value(args["bytes"].clone()).unwrap());
+            Ok(json!({"content": [{"type": "image", "mimeType": "image/png", "data": data}]}))
+        });
+    let _worker = Worker::start(runtime).await.unwrap();
+    let at = |node: usize| McpClient::new(&trio.nodes[node], Some(&trio.agent.api_key), None).unwrap();
+    // The session's owner, the Runtime and the client are each at another node.
+    let client = at(2).within(trio.session(0).await.unwrap().id());
+    crate::mcp_servers::calls(&client, "shot", json!({"bytes": 4})).await;
+    for meta in [json!({}), json!({"progressToken": 1})] {
+        let bytes = LIMIT - 4_096;
+        let result = client.call("shot", json!({"bytes": bytes}), meta.clone()).await.unwrap();
+        assert_eq!(result["content"][0]["data"].as_str().map(str::len), Some(bytes), "{}", result["_meta"]);
+        let result = client.call("shot", json!({"bytes": LIMIT}), meta).await.unwrap();
+        let text = result["content"][0]["text"].as_str().unwrap();
+        assert!(result["isError"] == true && text.contains("bytes"), "{text}");
+    }
+}

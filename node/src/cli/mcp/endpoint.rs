@@ -6,13 +6,16 @@ use std::{
     time::Duration,
 };
 
+use aesp_mcp::upstream::EventStream;
 use aesp_outbound::{Material, credential};
 use aesp_proto::{Error, ErrorCode, chain};
 use aesp_sdk::{Credentials, TokenSource};
+use bytes::Bytes;
 use futures::{
     StreamExt,
     stream::{self, BoxStream},
 };
+use http_body_util::BodyDataStream;
 use reqwest::{
     Client, Method, RequestBuilder, Response, StatusCode, Url,
     header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE},
@@ -20,7 +23,6 @@ use reqwest::{
 };
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::Value;
-use sse_stream::SseStream;
 use tokio::{
     sync::Mutex,
     time::{Instant, sleep},
@@ -97,7 +99,7 @@ impl Endpoint {
 
     /// Sends a request with the credentials, and with what `complete` adds.
     ///
-    /// While a node restarts, it is sent again if it never left this machine, or if it is `repeatable`.
+    /// While a node restarts, it is sent again if the node did not take it, or if it is `repeatable`.
     pub(super) async fn send(
         &self,
         method: Method,
@@ -109,6 +111,10 @@ impl Endpoint {
             let request = self.http.request(method.clone(), self.url.clone());
             let request = request.header(ACCEPT, "application/json, text/event-stream");
             let error = match complete(self.authorized(request).await?).send().await {
+                Ok(response) if is_starting(&response) && Instant::now() < until => {
+                    sleep(RETRY).await;
+                    continue;
+                }
                 Ok(response) => {
                     self.reached.store(true, Ordering::Relaxed);
                     return Ok(response);
@@ -141,6 +147,13 @@ impl Endpoint {
     }
 }
 
+/// Tells whether the node itself, not a proxy, says that it can't serve yet. It has then done nothing.
+fn is_starting(response: &Response) -> bool {
+    let media = response.headers().get(CONTENT_TYPE);
+    response.status() == StatusCode::SERVICE_UNAVAILABLE
+        && media.is_some_and(|media| media == "application/problem+json")
+}
+
 /// Reports a connection that broke after a request may have arrived.
 pub(super) fn broken(cause: &str) -> Error {
     Error::new(ErrorCode::TransportError, format!("the connection to the Host broke: {cause}"))
@@ -151,9 +164,14 @@ pub(super) fn broken(cause: &str) -> Error {
 pub(super) fn messages(response: Response) -> BoxStream<'static, Result<Vec<u8>, Error>> {
     let media = response.headers().get(CONTENT_TYPE).and_then(|media| media.to_str().ok());
     let bodies = if media.is_some_and(|media| media.to_ascii_lowercase().starts_with("text/event-stream")) {
-        let events = SseStream::new(reqwest::Body::from(response));
-        let data = events.map(|event| event.map(|event| event.data.unwrap_or_default().into_bytes()));
-        data.map(|data| data.map_err(|error| broken(&chain(&error)))).boxed()
+        // The Host bounds what it sends.
+        let mut events = EventStream::new(usize::MAX);
+        let chunks = BodyDataStream::new(reqwest::Body::from(response));
+        let read = move |chunk: reqwest::Result<Bytes>| match chunk {
+            Ok(chunk) => events.push(&chunk).iter().map(|(_, data)| Ok(data.text().trim().into())).collect(),
+            Err(error) => vec![Err(broken(&chain(&error)))],
+        };
+        chunks.map(read).flat_map(stream::iter).boxed()
     } else {
         let whole = stream::once(response.bytes());
         whole.map(|body| body.map(Vec::from).map_err(|error| broken(&chain(&error.without_url())))).boxed()
