@@ -54,6 +54,12 @@ impl Answer {
     fn account(&mut self, part: &Bytes) {
         self.taken += part_cost(part.len(), self.window);
         if self.taken >= self.window.div_ceil(2) {
+            self.return_credit();
+        }
+    }
+
+    fn return_credit(&mut self) {
+        if self.taken > 0 {
             self.link.credit(self.id, self.taken);
             self.taken = 0;
         }
@@ -67,7 +73,11 @@ impl Stream for Answer {
         if self.ended {
             return Poll::Ready(None);
         }
-        let Poll::Ready(event) = self.events.poll_recv(context) else { return Poll::Pending };
+        let Poll::Ready(event) = self.events.poll_recv(context) else {
+            // INVARIANT: a caller that waits holds no credit back. The next part may need the whole window.
+            self.return_credit();
+            return Poll::Pending;
+        };
         match event {
             Some(Event::Part(part)) => {
                 self.account(&part);
