@@ -147,13 +147,17 @@ impl Calls {
         let (tenant, requester) = (admitted.caller.tenant(), admitted.caller.principal_id());
         let now = self.access().clock.now();
         let id = ApprovalId::timed(now, &self.access().entropy);
-        let content = json!({
+        let mut content = json!({
             "tool": contract.name(),
             "version": contract.version(),
             "arguments": validated.arguments,
             "caller": requester,
             "on_behalf_of": admitted.behalf.as_ref().map(Caller::principal_id).or(admitted.caller.on_behalf_of()),
         });
+        // Approvers must see the digits that the tool gets.
+        if aesp_catalog::has_wide_number(&admitted.request.arguments) {
+            content["arguments_as_written"] = String::from_utf8_lossy(&admitted.request.arguments).into();
+        }
         let mut event =
             self.event_of(admitted, EventType::Authorization, "approval.request", Outcome::Success);
         event.details.fields.push(("tool".into(), format!("{}@{}", contract.name(), contract.version())));

@@ -20,16 +20,24 @@ const NAME_BYTES: usize = 48;
 /// Reads a variable of the environment.
 type Environment<'a> = &'a dyn Fn(&str) -> Option<String>;
 
-/// Reads the file's text, which may have comments and trailing commas.
+/// Reads JSON that may have comments and trailing commas.
+pub(super) fn lenient_json(text: &str) -> Result<Value, String> {
+    // With these, `C:\Users` would lose its backslash and `NaN` would become `null`, without a word.
+    let options = ParseOptions {
+        allow_extended_string_escapes: false,
+        allow_non_finite_numbers: false,
+        ..ParseOptions::default()
+    };
+    jsonc_parser::parse_to_serde_value(text, &options).map_err(|error| error.to_string())
+}
+
+/// Reads the file's text.
 pub(super) fn parse(text: &str, path: &Path, environment: Environment<'_>) -> Result<Servers, Failure> {
     let wrong = |what: String| {
         let next = r#"write {"mcpServers": {"NAME": {"command": "…", "args": […]}}}; see docs/bridge.md"#;
         Failure::usage(format!("{} {what}", path.display()), next)
     };
-    // With extended escapes, `C:\Users` would lose its backslash without a word.
-    let options = ParseOptions { allow_extended_string_escapes: false, ..ParseOptions::default() };
-    let file: Value = jsonc_parser::parse_to_serde_value(text, &options)
-        .map_err(|error| wrong(format!("is not JSON: {error}")))?;
+    let file = lenient_json(text).map_err(|error| wrong(format!("is not JSON: {error}")))?;
     let sections = [&file["mcpServers"], &file["servers"], &file["mcp"]["servers"]];
     let entries = sections.into_iter().filter_map(Value::as_object).flatten();
     let folder = std::path::absolute(path)?.parent().map(Path::to_owned).unwrap_or_default();

@@ -12,7 +12,9 @@ use serde_json::{Value, json};
 
 use super::{
     activate::activate,
+    client_file::lenient_json,
     cluster::seconds,
+    console::Format,
     context::Context,
     failure::Failure,
     file,
@@ -107,7 +109,9 @@ impl Import {
         if activates {
             activate_all(ctx, &client, &tenant_id, &mut answer).await?;
         }
-        ctx.console.list("ImportResponse", &answer, "drafts", COLUMNS)?;
+        if !answer.drafts.is_empty() || ctx.console.format == Format::Json {
+            ctx.console.list("ImportResponse", &answer, "drafts", COLUMNS)?;
+        }
         if answer.drafts.iter().any(|draft| draft.approval_status() == v1::ContractStatus::Draft) {
             ctx.console.note("\nNext:  review with aesp tool show NAME, then aesp tool activate --all")?;
         }
@@ -148,7 +152,8 @@ async fn from_mcp(
 
 /// Reads the result of `tools/list`, the whole JSON-RPC response, or the array of tools.
 fn saved_list(text: &str) -> Option<Value> {
-    let mut list: Value = serde_json::from_str(&well_formed(text.as_bytes())).ok()?;
+    let mut list: Value =
+        serde_json::from_str(&well_formed(text.as_bytes())).or_else(|_| lenient_json(text)).ok()?;
     if let Some(result) = list.get_mut("result") {
         list = result.take();
     }
@@ -168,7 +173,7 @@ pub(super) async fn import(
     servers.notes.iter().try_for_each(|note| ctx.console.note(note))?;
     let mut answer = v1::ImportResponse { refused: servers.refused.clone(), ..Default::default() };
     let asked = servers.usable.iter().map(|server| Box::pin(list_tools_json(&server.options.upstream)));
-    ctx.console.note(&format!("asking {} MCP servers for their tools …", servers.usable.len()))?;
+    ctx.console.note(&format!("asking the MCP servers ({}) for their tools …", servers.usable.len()))?;
     let lists: Vec<_> = stream::iter(asked).buffered(STARTING).collect().await;
     for (number, (server, list)) in (1..).zip(servers.usable.iter().zip(lists)) {
         match list {
@@ -268,6 +273,6 @@ pub(super) fn report(ctx: &Context, imported: &v1::ImportResponse) -> Result<(),
     }
     Err(Failure::local(
         format!("{} imported, {} refused", imported.drafts.len(), imported.refused.len()),
-        "do what each refusal says, and repeat the command; a new version is given with --contract",
+        "mend what each refusal names and repeat the command; `aesp import mcp --contract 1.1.0` makes a new version",
     ))
 }

@@ -42,7 +42,11 @@ impl Servers {
 
     /// Reads a client's JSON file, or the bridge's own TOML.
     pub(crate) fn parse(text: &str, path: &Path) -> Result<Self, Failure> {
-        if text.trim_start().starts_with(['{', '/']) {
+        let start = text.trim_start();
+        if start.starts_with(['{', '/'])
+            || start.starts_with("[{")
+            || path.extension().is_some_and(|one| one == "json") && !start.contains("[[servers]]")
+        {
             return client_file::parse(text, path, &|name| std::env::var(name).ok());
         }
         Ok(Self { usable: BridgeFile::parse(text)?.into_servers()?, ..Self::default() })

@@ -1,17 +1,23 @@
 //! `aesp setup`: from a client's file of MCP servers to an agent that may call their tools through the Host.
 
-use std::path::{Path, PathBuf};
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use aesp_proto::{Error, ErrorCode, v1};
 use aesp_sdk::{Client, Enrolment};
 use clap::Args;
 use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
 use tonic::{Response, Status};
 
 use super::{console::Format, context::Context, failure::Failure, import, servers::Servers};
 
 /// The account that `aesp setup` and `aesp dev` make for the client.
 pub(super) const AGENT: &str = "assistant";
+/// How long a node may take to start.
+const NODE_START: Duration = Duration::from_secs(15);
 
 /// Put the MCP servers of a file behind the Host, and print the configuration for an MCP client.
 ///
@@ -44,7 +50,7 @@ impl Setup {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let (servers, client) = (Servers::read(&self.servers)?, ctx.client()?);
         let tenant = ctx.profile.tenant.clone().unwrap_or_else(|| "default".to_owned());
-        if client.tenants().get_tenant(v1::GetTenantRequest { tenant_id: tenant.clone() }).await.is_err() {
+        if !has_tenant(&client, &tenant).await? {
             client
                 .tenants()
                 .create_tenant(v1::CreateTenantRequest { name: tenant.clone(), ..Default::default() })
@@ -100,6 +106,22 @@ impl Setup {
         let token = client.pki().create_runtime_token(request).await?.into_inner().join_token;
         Enrolment::begin(&self.dir, ctx.tls()?, ctx.endpoints()?, &token.into()).await?;
         Ok(runtime_id)
+    }
+}
+
+/// Returns whether the tenant is there. Waits for a node that was started by the command before.
+async fn has_tenant(client: &Client, tenant: &str) -> Result<bool, Failure> {
+    let deadline = Instant::now() + NODE_START;
+    loop {
+        let found = client.tenants().get_tenant(v1::GetTenantRequest { tenant_id: tenant.to_owned() }).await;
+        match found.map_err(|status| Error::from_status(&status)) {
+            Err(error) if error.is_retryable() && Instant::now() < deadline => {
+                sleep(Duration::from_millis(200)).await
+            }
+            Err(error) if error.is_retryable() => return Err(error.into()),
+            // Whoever may not read it hears why from the attempt to create it.
+            found => return Ok(found.is_ok()),
+        }
     }
 }
 

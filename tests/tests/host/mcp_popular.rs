@@ -79,7 +79,7 @@ async fn on_request_every_tool_of_popular_servers_is_listed_as_its_server_lists_
         "playwright": popular("playwright-mcp", &["--headless"], json!({})),
         "chrome": popular("chrome-devtools-mcp", &["--no-usage-statistics"], json!({ "CHROME_DEVTOOLS_MCP_NO_UPDATE_CHECKS": "1" })),
         "notion": popular("notion-mcp-server", &[], json!({ "NOTION_TOKEN": "dummy" })),
-        "kubernetes": popular("mcp-server-kubernetes", &[], json!({ "KUBECONFIG": "/dev/null" })),
+        "kubernetes": popular("mcp-server-kubernetes", &[], json!({ "K8S_SERVER": "https://localhost:1", "K8S_TOKEN": "dummy" })),
         "firecrawl": popular("firecrawl-mcp", &[], json!({ "FIRECRAWL_API_KEY": "dummy" })),
         "context7": popular("context7-mcp", &[], json!({})),
         "atlassian": popular("mcp-atlassian", &[], atlassian),

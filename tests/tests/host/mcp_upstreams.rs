@@ -137,9 +137,9 @@ async fn a_server_over_either_http_transport_reports_progress_and_is_used_again_
     if peers::everything().is_err() {
         return peers::skip("the MCP servers are not there: run scripts/install-peers");
     }
-    let world = World::new().await.unwrap();
-    let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
     for (transport, path) in [("streamableHttp", "mcp"), ("sse", "sse")] {
+        let world = World::new().await.unwrap();
+        let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
         let port = reserve_port().unwrap();
         let start = async || {
             let mut everything = peers::mcp_js("mcp-server-everything", None).unwrap();
