@@ -2,7 +2,6 @@
 //! written.
 
 #![expect(clippy::unwrap_used, reason = "a test that can not go on fails")]
-#![expect(clippy::print_stdout, reason = "seeds are printed")]
 
 mod azure;
 mod bad_input;
