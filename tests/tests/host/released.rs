@@ -214,6 +214,23 @@ async fn rows_that_change_with_time_are_read_and_interrupted_work_is_finished() 
 }
 
 #[tokio::test]
+async fn a_policy_on_a_hidden_argument_is_named_by_lint_and_by_an_alert() {
+    let released = Released::unpack().await;
+    let nodes = released.start(&["a"]).await;
+    let lint = released.aesp(&nodes[0], "-t acme policy lint").await.unwrap();
+    let findings = lint["findings"].as_array().unwrap().iter().map(Value::to_string);
+    let hidden: Vec<_> = findings.filter(|finding| finding.contains("hidden-argument")).collect();
+    let is_named = |finding: &str| ["no-etc", "s_read", "/path"].iter().all(|part| finding.contains(part));
+    assert!(hidden.len() == 1 && is_named(&hidden[0]), "{lint}");
+    let fired = until("the alert fires", async || {
+        let alerts = released.aesp(&nodes[0], "-t acme alert list").await?.to_string();
+        ensure!(alerts.contains("policy-hidden-argument"), "{alerts}");
+        Ok(())
+    });
+    fired.await.unwrap();
+}
+
+#[tokio::test]
 async fn the_backup_archive_is_restored_and_serves_calls() {
     let released = Released::unpack().await;
     fs::remove_dir_all(released.file("store")).unwrap();
