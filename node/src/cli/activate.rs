@@ -21,16 +21,16 @@ type Contract = v1::EnterpriseToolContract;
        aesp tool activate [OPTIONS] <--all|--tag <TAG>|--prefix <PREFIX>>")]
 #[command(group(ArgGroup::new("drafts").required(true).multiple(true).args(["names", "all", "tag", "prefix"])))]
 pub(crate) struct Activate {
-    /// NAME for its highest draft, or NAME@VERSION. One contract may also be given as NAME VERSION.
+    /// NAME for its highest version, or NAME@VERSION. One contract may also be given as NAME VERSION.
     #[arg(value_name = "NAME", conflicts_with_all = ["all", "tag", "prefix"])]
     names: Vec<String>,
-    /// The highest draft of every name, unless a higher version is in service.
+    /// Every draft that is the highest version of its name.
     #[arg(long, conflicts_with_all = ["tag", "prefix"])]
     all: bool,
-    /// Of these, the drafts that have this tag.
+    /// As --all, but only the drafts that have this tag.
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     tag: Option<String>,
-    /// Of these, the drafts whose name starts with this.
+    /// As --all, but only the drafts whose name starts with this.
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     prefix: Option<String>,
     /// For one version: only if the stored contract has this digest, so that what was reviewed is what is activated.
@@ -151,6 +151,16 @@ impl Activate {
         } else {
             self.named(&client, &tenant_id).await?
         };
+        // The second word may be a mistyped version, and then the first one's highest draft is not what was meant.
+        if let [first, second] = self.names.as_slice()
+            && !first.contains('@')
+            && selection.unknown.iter().any(|unknown| unknown.name == *second)
+        {
+            return Err(Failure::local(
+                format!("{second:?} is neither a version nor the name of a contract; nothing was activated"),
+                "aesp tool list --status draft shows the drafts",
+            ));
+        }
         let mut activated = activate(ctx, &client, &tenant_id, &selection.drafts).await?;
         activated.refused.extend(selection.unknown);
         report(ctx, activated, &selection.skipped)

@@ -105,7 +105,9 @@ async fn drafts_are_activated_by_name_tag_prefix_or_all() {
     ] {
         assert_eq!(activate(&world, wrong).await.0, 64, "{wrong:?}");
     }
-    assert_eq!(activate(&world, &["--tag", "ofice"]).await.0, 1);
+    for mistyped in [["--tag", "ofice"], ["news", "latest"], ["news", ""]] {
+        assert_eq!(activate(&world, &mistyped).await, (1, Value::Null), "{mistyped:?}");
+    }
     let (code, done) = activate(&world, &["--prefix", "git_"]).await;
     assert_eq!((code, names(&done["active"])), (0, vec!["git_log", "git_show"]));
     let (code, done) = activate(&world, &["--tag", "office"]).await;

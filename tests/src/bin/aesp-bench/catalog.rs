@@ -1,7 +1,7 @@
 //! A tenant with very many tools, which one Runtime fulfils.
 
 use aesp_sdk::{Client, v1};
-use aesp_tests::{Contract, Worker, World, procfs, until};
+use aesp_tests::{Contract, Worker, World, procfs};
 use anyhow::ensure;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -103,7 +103,8 @@ pub(crate) async fn measure(tools: usize) -> anyhow::Result<Catalog> {
     world.host.process().stop().await?;
     world.host.restart().await?;
     let node = world.host.process().id();
-    let served = Box::pin(until("the node serves the tenant", async || world.session().await));
+    // The request waits while the node loads the tenant.
+    let served = Box::pin(world.session());
     figures.step(("the first session after a restart", 1), node, served).await?;
     Ok(figures)
 }
