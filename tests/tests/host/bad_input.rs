@@ -18,14 +18,13 @@ async fn a_runtime_that_answers_nonsense_fails_that_call_and_no_other() {
     let mut raw = Raw::connect(&world).await;
     let session = world.session().await.unwrap();
     let deep = format!("{}{}", "[".repeat(10_000), "]".repeat(10_000)).into_bytes();
-    let answers: [(&str, i32, Vec<u8>); 7] = [
+    let answers: [(&str, i32, Vec<u8>); 6] = [
         ("an unknown status", 99, b"{}".to_vec()),
         ("no status", 0, b"{}".to_vec()),
         ("no JSON", SUCCESS, b"{".to_vec()),
         ("no UTF-8", SUCCESS, b"{\"text\":\"\xff\xfe\"}".to_vec()),
         ("off schema", SUCCESS, b"[1]".to_vec()),
         ("too deep", SUCCESS, deep),
-        ("too large", SUCCESS, format!("{{\"text\":\"{}\"}}", "x".repeat(2 << 20)).into_bytes()),
     ];
     for (what, status, content) in answers {
         let running = calling(&session, what);
@@ -37,6 +36,13 @@ async fn a_runtime_that_answers_nonsense_fails_that_call_and_no_other() {
         assert_ne!(error.code(), ErrorCode::InternalError, "{what}: {error:?}");
         goes_on(&mut raw, &session).await;
     }
+    // A frame above the message limit can't be read, and so ends its connection too. The SDKs send none.
+    let running = calling(&session, "too large");
+    let call = raw.call().await;
+    raw.answer(&call, SUCCESS, format!("{{\"text\":\"{}\"}}", "x".repeat(4 << 20)).into_bytes());
+    let error = soon("the call ends", running).await.unwrap().unwrap().expect_err("is too large");
+    assert_ne!(error.code(), ErrorCode::InternalError, "{error:?}");
+    goes_on(&mut Raw::connect(&world).await, &session).await;
 }
 
 #[tokio::test]
