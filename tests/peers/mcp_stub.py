@@ -1,7 +1,7 @@
 """A stub of an MCP server on standard input and output, for answers that no well-behaved server gives.
 
-Its argument is a JSON file. `lists` has the result of each list method; a method without one fails. `results` has the result of each tool as JSON
-text, sent as it stands; other tools return the request that they received. `@PID@` in the file becomes the process id.
+Its argument is a JSON file. `lists` has the result of each list method; a method without one fails. `results` has the result
+of each tool as JSON text, sent as it stands; other tools return the request that they received. `@PID@` becomes the process id.
 """
 
 import json
