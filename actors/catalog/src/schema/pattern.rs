@@ -164,7 +164,7 @@ pub(super) fn keywords(
 }
 
 /// Writes a pattern of ECMA-262, with its Annex B, in the syntax of the two engines. What servers in Python, Go and Rust add to it keeps their
-/// meaning: `(?i)`, `\A`, `\Z`, `\z` and `[[:alpha:]]`.
+/// meaning: `(?i)`, `\A`, `\Z`, `\z`, `\U0001F600` and `[[:alpha:]]`.
 pub(super) fn translated(pattern: &str) -> String {
     let (mut out, mut rest) = (String::new(), pattern);
     // Within a class: whether a hyphen here would make a range.
@@ -257,6 +257,7 @@ fn escape(rest: &mut &str, in_class: bool, out: &mut String) -> bool {
             }
             code => code.unwrap_or(first.into()),
         },
+        'U' => number(rest, 8).unwrap_or(first.into()),
         'c' if let Some(letter) = rest.bytes().next().filter(u8::is_ascii_alphabetic) => {
             *rest = &rest[1..];
             u32::from(letter % 32)

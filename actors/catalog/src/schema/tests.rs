@@ -173,6 +173,7 @@ fn patterns_mean_what_they_do_in_ecma_262() {
         (r"^[\u0041-\u005A\x61]\uD83D\uDE00\u{1F600}\cJ$", "a😀😀\n", "b😀😀\n"),
         (r"^[^\uD800-\uDFFF\0]+$", "abc", "a\0"),
         (r"^[\p{L}\p{N}-]{1,255}$", "Åsa-7", "a b"),
+        (r"^[\U0001F600-\U0001F64F]$", "😀", "A"),
         (r"(?i)\A[[:alpha:]]+\Z", "Ab", "a1"),
         (r"^(a+)+$", "aaa", "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa!"),
     ] {
