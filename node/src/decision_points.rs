@@ -46,7 +46,7 @@ pub(crate) fn prepare(
         let DecisionPoint { name, target, tenants, secret, ca, certificate, certificate_key, timeout_ms } =
             point.clone();
         let timeout = Duration::from_millis(timeout_ms.into());
-        let endpoint = Endpoint { name: name.clone(), target, ca, certificate, certificate_key, timeout };
+        let endpoint = Endpoint { ca, certificate, certificate_key, ..Endpoint::new(&name, target, timeout) };
         let http = Http::new(&endpoint).map_err(|why| anyhow!("decision point {name}: {why}"))?;
         let (http, secret) = (http.bounded(ANSWER_BYTES), LateSecret::new(secrets.clone(), secret));
         points.insert(name, Arc::new(Point { endpoint, tenants, http, secret, seconds: seconds.clone() }));

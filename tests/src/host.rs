@@ -24,6 +24,7 @@ pub struct Host {
     config: PathBuf,
     name: Option<String>,
     settings: Vec<String>,
+    variables: Vec<(&'static str, String)>,
     addresses: Addresses,
     process: Process,
 }
@@ -72,13 +73,18 @@ impl Host {
         settings: Vec<String>,
     ) -> anyhow::Result<Self> {
         let reserved = Addresses::reserve(name.is_some())?;
-        let (process, addresses) = node(&site, &config, name.as_deref(), &settings, reserved).await?;
-        Ok(Self { site, config, name, settings, addresses, process })
+        let (process, addresses) = node(&site, &config, name.as_deref(), (&settings, &[]), reserved).await?;
+        Ok(Self { site, config, name, settings, variables: Vec::new(), addresses, process })
     }
 
     /// Gives the node a setting, as `SECTION.KEY=VALUE`, which holds from its next start.
     pub fn set(&mut self, setting: impl Into<String>) {
         self.settings.push(setting.into());
+    }
+
+    /// Gives the node a variable of its environment, from its next start.
+    pub fn set_variable(&mut self, name: &'static str, value: impl Into<String>) {
+        self.variables.push((name, value.into()));
     }
 
     /// Starts the node again, on the same data and addresses, after [`Process::kill`] or [`Process::stop`].
@@ -88,7 +94,7 @@ impl Host {
     pub async fn restart(&mut self) -> anyhow::Result<()> {
         let (name, addresses) = (self.name.as_deref(), self.addresses);
         (self.process, self.addresses) =
-            node(&self.site, &self.config, name, &self.settings, addresses).await?;
+            node(&self.site, &self.config, name, (&self.settings, &self.variables), addresses).await?;
         Ok(())
     }
 
@@ -226,11 +232,11 @@ async fn node(
     site: &Site,
     config: &Path,
     name: Option<&str>,
-    settings: &[String],
+    (settings, variables): (&[String], &[(&str, String)]),
     addresses: Addresses,
 ) -> anyhow::Result<(Process, Addresses)> {
     let mut command = Command::new(site.binary());
-    command.args(["node", "--config"]).arg(config);
+    command.args(["node", "--config"]).arg(config).envs(variables.iter().cloned());
     let flags = [
         ("--listen-grpc", Some(addresses.grpc)),
         ("--listen-https", Some(addresses.https)),

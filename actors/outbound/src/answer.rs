@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use reqwest::{
     StatusCode,
-    header::{HeaderMap, RETRY_AFTER},
+    header::{HeaderMap, HeaderValue, RETRY_AFTER, SET_COOKIE},
 };
 
 use crate::{Cause, Failure};
@@ -18,6 +18,8 @@ pub struct Answer {
     pub retry_after: Option<Duration>,
     /// What the body is said to be; empty if nothing is said.
     pub content_type: String,
+    /// The cookies that it set, as the `cookie` header that returns them.
+    pub cookies: Option<HeaderValue>,
     /// The body, bounded.
     pub body: Vec<u8>,
 }
@@ -63,6 +65,15 @@ fn cause(status: StatusCode) -> Cause {
 pub(crate) fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     let text = headers.get(RETRY_AFTER)?.to_str().ok()?;
     text.trim().parse().ok().map(Duration::from_secs)
+}
+
+/// Source: RFC 6265 §5.2, §5.4.
+pub(crate) fn cookies(headers: &HeaderMap) -> Option<HeaderValue> {
+    let set = headers.get_all(SET_COOKIE).iter().filter_map(|value| value.to_str().ok()?.split(';').next());
+    let pairs: Vec<&str> = set.map(str::trim).filter(|pair| pair.contains('=')).collect();
+    let mut value = HeaderValue::from_str(&pairs.join("; ")).ok().filter(|value| !value.is_empty())?;
+    value.set_sensitive(true);
+    Some(value)
 }
 
 #[cfg(test)]

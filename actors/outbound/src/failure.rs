@@ -80,6 +80,8 @@ impl fmt::Display for Failure {
     }
 }
 
+impl std::error::Error for Failure {}
+
 /// Bytes of others' own words that are kept.
 const WORDS_BYTES: usize = 512;
 

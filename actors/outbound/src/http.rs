@@ -1,21 +1,23 @@
-//! Bounded HTTP: TLS 1.3, no redirects, no proxies of the environment, bounded times and answers.
+//! HTTP with bounded times and answers, which follows changes of its certificates.
 
 use std::{
     sync::{Mutex, PoisonError},
     time::Duration,
 };
 
-use aesp_proto::chain;
 use bytes::Bytes;
 use reqwest::{
     Client, RequestBuilder, Url,
     header::{CONTENT_TYPE, HeaderMap, HeaderValue},
-    redirect::Policy,
 };
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
-use crate::{Answer, Cause, Endpoint, Failure, Material, answer::retry_after, endpoint::url};
+use crate::{
+    Answer, Cause, Endpoint, Failure, Material,
+    answer::{cookies, retry_after},
+    url,
+};
 
 /// The most bytes of an answer that are read, unless [less is wanted](Http::bounded).
 const ANSWER_BYTES: usize = 4 << 20;
@@ -129,8 +131,9 @@ impl Http {
         let retry_after = retry_after(answer.headers());
         let content_type = answer.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let content_type = content_type.unwrap_or_default().to_owned();
+        let cookies = cookies(answer.headers());
         let body = self.body(&mut answer).await?;
-        Ok(Answer { status, retry_after, content_type, body })
+        Ok(Answer { status, retry_after, content_type, cookies, body })
     }
 
     async fn body(&self, answer: &mut reqwest::Response) -> Result<Vec<u8>, Failure> {
@@ -149,19 +152,8 @@ impl Http {
 }
 
 fn client(endpoint: &Endpoint, material: &Material) -> Result<Client, String> {
-    let mut tls = material.client()?;
-    tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-    let encrypted = url(&endpoint.target).is_some_and(|url| url.scheme() == "https");
-    Client::builder()
-        .no_proxy()
-        .redirect(Policy::none())
-        .https_only(encrypted)
-        .connect_timeout(endpoint.timeout)
-        .timeout(endpoint.timeout)
-        .user_agent(concat!("aesp/", env!("CARGO_PKG_VERSION")))
-        .tls_backend_preconfigured(tls)
-        .build()
-        .map_err(|error| format!("no HTTPS client can be made: {error}"))
+    let built = aesp_http::client(endpoint, material)?.build();
+    built.map_err(|error| format!("no HTTPS client can be made: {error}"))
 }
 
 fn failed(endpoint: &Endpoint, error: reqwest::Error) -> Failure {
@@ -171,8 +163,7 @@ fn failed(endpoint: &Endpoint, error: reqwest::Error) -> Failure {
             format!("no whole answer within {} ms", endpoint.timeout.as_millis()),
         );
     }
-    // Without the address, whose query may hold a secret.
-    Failure::new(Cause::Unreachable, chain(&error.without_url()))
+    Failure::new(Cause::Unreachable, aesp_http::describe(error))
 }
 
 /// Returns what stands in an `authorization` header.

@@ -45,14 +45,8 @@ impl AcmeIssuer {
     /// # Errors
     /// What of the configuration can't be used.
     pub fn new(settings: Acme, folder: &Path) -> Result<Self, String> {
-        let endpoint = Endpoint {
-            name: "ACME".into(),
-            target: settings.directory.clone(),
-            ca: settings.ca.clone(),
-            certificate: None,
-            certificate_key: None,
-            timeout: TIMEOUT,
-        };
+        let endpoint =
+            Endpoint { ca: settings.ca.clone(), ..Endpoint::new("ACME", &settings.directory, TIMEOUT) };
         let (http, file) = (Arc::new(Http::new(&endpoint)?), folder.join(ACCOUNT));
         Ok(Self { settings, file, http, account: OnceCell::new() })
     }

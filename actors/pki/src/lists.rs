@@ -98,14 +98,8 @@ impl Lists {
 impl Source {
     fn new(config: &Config, url: &str, folder: &Path) -> Result<Self, String> {
         let parsed = Url::parse(url).map_err(|error| format!("{url} is no address: {error}"))?;
-        let endpoint = Endpoint {
-            name: "revocation list".into(),
-            target: url.into(),
-            ca: config.crl_ca.clone(),
-            certificate: None,
-            certificate_key: None,
-            timeout: TIMEOUT,
-        };
+        let endpoint =
+            Endpoint { ca: config.crl_ca.clone(), ..Endpoint::new("revocation list", url, TIMEOUT) };
         let file = Lists::file(folder, url);
         let list = std::fs::read(&file).ok().and_then(|bytes| List::read(&bytes));
         Ok(Self {

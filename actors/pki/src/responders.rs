@@ -47,14 +47,7 @@ impl Responders {
     /// # Errors
     /// What of the configuration can't be used.
     pub fn new(config: &Config, authorities: &Path, clock: Arc<dyn Clock>) -> Result<Self, String> {
-        let endpoint = Endpoint {
-            name: "OCSP".into(),
-            target: String::new(),
-            ca: config.crl_ca.clone(),
-            certificate: None,
-            certificate_key: None,
-            timeout: TIMEOUT,
-        };
+        let endpoint = Endpoint { ca: config.crl_ca.clone(), ..Endpoint::new("OCSP", "", TIMEOUT) };
         Ok(Self {
             http: Http::new(&endpoint)?.bounded(ANSWER_BYTES),
             authorities: authorities.to_owned(),

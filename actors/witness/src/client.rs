@@ -56,14 +56,8 @@ impl Client {
     /// What can't be used, and why.
     pub(crate) fn new(config: &Config) -> Result<Self, String> {
         let url = config.add_checkpoint().ok_or("url is no address that may be used")?;
-        let endpoint = Endpoint {
-            name: config.name.clone(),
-            target: url.to_string(),
-            ca: config.ca.clone(),
-            certificate: None,
-            certificate_key: None,
-            timeout: config.timeout(),
-        };
+        let endpoint =
+            Endpoint { ca: config.ca.clone(), ..Endpoint::new(&config.name, url.as_str(), config.timeout()) };
         Ok(Self { url, http: Http::new(&endpoint)?.bounded(ANSWER_BYTES) })
     }
 

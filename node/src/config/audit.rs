@@ -49,6 +49,8 @@ impl Check<'_> {
                     "index" => sink.index.clone(),
                     "types" => sink.types.join(", "),
                     "tenants" => sink.tenants.join(", "),
+                    "tls12" => sink.tls12.to_string(),
+                    "require_ack" => sink.require_ack.to_string(),
                     "lanes" => sink.lanes.to_string(),
                     "timeout_ms" => sink.timeout_ms.to_string(),
                     "batch_events" => sink.batch_events.to_string(),

@@ -91,7 +91,13 @@ impl Keys {
             KeysProvider::File => vec![("keys.master_key_file", Some(self.master_key_file.clone()))],
             KeysProvider::Vault => vault.map(files_of_vault).unwrap_or_default(),
             KeysProvider::Azure => azure
-                .map(|azure| vec![("keys.azure.client_secret", named(azure.client_secret.as_ref()))])
+                .map(|azure| {
+                    vec![
+                        ("keys.azure.client_secret", named(azure.client_secret.as_ref())),
+                        ("keys.azure.token_file", azure.token_file.clone()),
+                        ("keys.azure.ca", azure.ca.clone()),
+                    ]
+                })
                 .unwrap_or_default(),
             KeysProvider::Pkcs11 => pkcs11
                 .map(|token| {
@@ -114,7 +120,10 @@ impl Keys {
             );
             paths.extend([&mut vault.token, &mut vault.secret_id].into_iter().filter_map(file));
         }
-        paths.extend(self.azure.as_mut().and_then(|azure| file(&mut azure.client_secret)));
+        if let Some(azure) = &mut self.azure {
+            paths.extend([&mut azure.ca, &mut azure.token_file].into_iter().flatten());
+            paths.extend(file(&mut azure.client_secret));
+        }
         if let Some(token) = &mut self.pkcs11 {
             paths.push(&mut token.module);
             paths.extend(file(&mut token.pin));

@@ -64,12 +64,15 @@ impl Check<'_> {
                 "client_id" => azure.client_id,
                 "directory_id" => azure.directory_id,
                 "metadata" => azure.metadata,
+                "token_file" => azure.token_file.unwrap_or_default().display().to_string(),
                 _ => azure.client_secret.map(|secret| secret.to_string()).unwrap_or_default(),
             };
             return self.invalid(&format!("keys.azure.{key}"), found, expected);
         }
         azure.client_secret =
             azure.client_secret.map(|secret| self.reference("keys.azure.client_secret", secret));
+        azure.ca = azure.ca.map(|ca| self.beside("keys.azure.ca", ca));
+        azure.token_file = azure.token_file.map(|file| self.beside("keys.azure.token_file", file));
         Ok(azure)
     }
 

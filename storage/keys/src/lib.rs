@@ -2,6 +2,10 @@
 //!
 //! A master key never leaves its key manager: it wraps and unwraps there. Every question is bounded in time, and its failure
 //! says what is wrong: the key manager is away, refuses, has lost the version, or the key is another.
+//!
+//! Vault is not reached through `vaultrs`. That crate keeps the token and unwrapped keys in plain strings, which this one zeroes or marks as
+//! sensitive, and builds an HTTP client of its own. It would replace only `vault::client::send`: logging in again, renewing and telling
+//! failures apart would stay here.
 
 mod azure;
 mod http;

@@ -57,6 +57,7 @@ mod mcp_upstreams;
 mod nested;
 mod oauth;
 mod operations;
+mod outbound;
 mod own_credentials;
 mod owner;
 mod people;

@@ -73,6 +73,7 @@ impl Endpoint {
             ca: profile.ca.clone().or_else(|| Path::new(USUAL_CA).exists().then(|| USUAL_CA.into())),
             certificate: profile.client_cert.clone(),
             certificate_key: profile.client_key.clone(),
+            tls12: false,
             timeout: CONNECT_TIMEOUT,
         };
         let mut tls = Material::read(&files).and_then(|material| material.client()).map_err(unusable)?;

@@ -5,7 +5,7 @@ use reqwest::{Method, RequestBuilder, header::HeaderValue};
 use serde_json::Value;
 use tokio::time::{Instant, timeout};
 
-use super::{AzureConfig, failure::Failure, login::Token};
+use super::{AzureConfig, AzureLogin, failure::Failure, login::Token};
 use crate::http;
 
 /// How long a question may take, logging in included. Below the time of a transaction.
@@ -25,10 +25,16 @@ pub(super) struct Client {
 
 impl Client {
     pub(super) fn new(config: AzureConfig) -> Result<Self, Error> {
-        let http = http::client(&config.address, None, None)?;
+        let config = config.with_workload_identity(|name| std::env::var(name).ok())?;
+        let client = |address: &str| {
+            let mut endpoint = http::endpoint(address);
+            (endpoint.ca, endpoint.tls12) = (config.ca.clone(), config.tls12);
+            http::client(&endpoint)
+        };
+        let http = client(&config.address)?;
         let logins = match config.login {
-            super::AzureLogin::ManagedIdentity => http::link_local(&config.metadata)?,
-            super::AzureLogin::ClientCredentials => http::client(&config.authority, None, None)?,
+            AzureLogin::ManagedIdentity => http::link_local(&config.metadata)?,
+            AzureLogin::ClientCredentials | AzureLogin::WorkloadIdentity => client(&config.authority)?,
         };
         Ok(Self { config, http, logins, token: tokio::sync::Mutex::default() })
     }
@@ -93,7 +99,7 @@ impl Client {
 
 /// Sends a request and reads its answer.
 pub(super) async fn read(request: RequestBuilder) -> Result<Value, Failure> {
-    let away = |error| Failure::Away(http::chain_of(error));
+    let away = |error| Failure::Away(aesp_http::describe(error));
     let answer = request.send().await.map_err(away)?;
     let status = answer.status();
     let bytes = zeroize::Zeroizing::new(Vec::from(answer.bytes().await.map_err(away)?));

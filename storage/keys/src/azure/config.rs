@@ -1,3 +1,6 @@
+use std::path::PathBuf;
+
+use aesp_storage::Error;
 use serde::{Deserialize, Serialize};
 
 use crate::{SecretRef, http};
@@ -13,13 +16,21 @@ pub struct AzureConfig {
     /// How the node logs in.
     pub login: AzureLogin,
     /// `login = "managed-identity"`: empty for the machine's own, otherwise the client id of a user-assigned one.
-    /// `login = "client-credentials"`: the application's client id.
+    /// Other logins: the application's client id; `workload-identity` takes `AZURE_CLIENT_ID` if this is empty.
     pub client_id: String,
-    /// `login = "client-credentials"`: the directory (tenant) id.
+    /// The application's directory (tenant) id; `workload-identity` takes `AZURE_TENANT_ID` if this is empty.
     pub directory_id: String,
     /// `login = "client-credentials"`: the client secret, as a reference (`file:…` or `env:…`); read again at each login.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_secret: Option<SecretRef>,
+    /// `login = "workload-identity"`: the file with the pod's token, read again at each login; absent for `AZURE_FEDERATED_TOKEN_FILE`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub token_file: Option<PathBuf>,
+    /// The authorities that the certificates of the vault and of `authority` must come from, PEM; absent for those of the system.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ca: Option<PathBuf>,
+    /// Whether both may speak TLS 1.2 as well as 1.3.
+    pub tls12: bool,
     /// Where tokens of applications come from; another one for national clouds.
     pub authority: String,
     /// Where tokens of managed identities come from.
@@ -37,7 +48,11 @@ pub enum AzureLogin {
     ManagedIdentity,
     /// As an application with a client secret.
     ClientCredentials,
+    /// As an application that trusts the token of a Kubernetes service account (a federated credential).
+    WorkloadIdentity,
 }
+
+const PUBLIC_CLOUD: &str = "https://login.microsoftonline.com";
 
 impl Default for AzureConfig {
     fn default() -> Self {
@@ -48,7 +63,10 @@ impl Default for AzureConfig {
             client_id: String::new(),
             directory_id: String::new(),
             client_secret: None,
-            authority: "https://login.microsoftonline.com".into(),
+            token_file: None,
+            ca: None,
+            tls12: false,
+            authority: PUBLIC_CLOUD.into(),
             metadata: "http://169.254.169.254".into(),
             resource: "https://vault.azure.net".into(),
         }
@@ -78,6 +96,9 @@ impl AzureConfig {
         if !self.client_id.is_empty() && !word(&self.client_id) {
             return Err(("client_id", "a client id"));
         }
+        if self.token_file.is_some() && self.login != AzureLogin::WorkloadIdentity {
+            return Err(("token_file", "left out, unless login is \"workload-identity\""));
+        }
         if self.login == AzureLogin::ClientCredentials {
             if self.client_id.is_empty() {
                 return Err(("client_id", "the application's client id"));
@@ -95,5 +116,53 @@ impl AzureConfig {
             ));
         }
         Ok(())
+    }
+
+    /// Fills in what a workload identity's settings leave out, from the variables that Azure's webhook gives a pod.
+    ///
+    /// Source: Azure Workload Identity, "Mutating Admission Webhook".
+    pub(super) fn with_workload_identity(
+        mut self,
+        variable: impl Fn(&str) -> Option<String>,
+    ) -> Result<Self, Error> {
+        if self.login != AzureLogin::WorkloadIdentity {
+            return Ok(self);
+        }
+        let needed = |key: &str, name: &str| {
+            variable(name).filter(|value| !value.is_empty()).ok_or_else(|| {
+                let remedy = "label the pod azure.workload.identity/use=true";
+                Error::KeyProvider(format!("neither keys.azure.{key} nor {name} is set; {remedy}"))
+            })
+        };
+        if self.client_id.is_empty() {
+            self.client_id = needed("client_id", "AZURE_CLIENT_ID")?;
+        }
+        if self.directory_id.is_empty() {
+            self.directory_id = needed("directory_id", "AZURE_TENANT_ID")?;
+        }
+        if self.token_file.is_none() {
+            self.token_file = Some(needed("token_file", "AZURE_FEDERATED_TOKEN_FILE")?.into());
+        }
+        if self.authority == PUBLIC_CLOUD {
+            self.authority = needed("authority", "AZURE_AUTHORITY_HOST").unwrap_or(self.authority);
+        }
+        Ok(self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pods_variables_fill_in_what_the_settings_leave_out() {
+        let login = AzureLogin::WorkloadIdentity;
+        let config = AzureConfig { login, client_id: "own".into(), ..AzureConfig::default() };
+        let filled = config.clone().with_workload_identity(|name| Some(name.into())).unwrap();
+        assert_eq!((filled.client_id.as_str(), filled.directory_id.as_str()), ("own", "AZURE_TENANT_ID"));
+        assert_eq!(filled.token_file, Some("AZURE_FEDERATED_TOKEN_FILE".into()));
+        assert_eq!(filled.authority, "AZURE_AUTHORITY_HOST");
+        let missing = config.with_workload_identity(|_| None).unwrap_err().to_string();
+        assert!(missing.contains("keys.azure.directory_id nor AZURE_TENANT_ID"), "{missing}");
     }
 }

@@ -9,6 +9,7 @@ use super::{
     client::{Client, read},
     failure::Failure,
 };
+use crate::SecretRef;
 
 /// What a login brought: a bearer token.
 pub(super) struct Token {
@@ -35,24 +36,11 @@ impl Client {
                 read(self.logins.get(url).header("Metadata", "true")).await
             }
             AzureLogin::ClientCredentials => {
-                let Some(reference) = &config.client_secret else {
-                    return Err(Failure::Denied("the login has no client secret".into()));
-                };
-                let secret = reference.read_here().map_err(|error| Failure::Denied(error.to_string()))?;
-                let scope = format!("{}/.default", config.resource.trim_end_matches('/'));
-                let form = zeroize::Zeroizing::new(format!(
-                    "grant_type=client_credentials&client_id={}&client_secret={}&scope={}",
-                    encoded(&config.client_id),
-                    encoded(secret.expose()),
-                    encoded(&scope),
-                ));
-                let url = format!(
-                    "{}/{}/oauth2/v2.0/token",
-                    config.authority.trim_end_matches('/'),
-                    config.directory_id,
-                );
-                let request = self.logins.post(url).header(CONTENT_TYPE, "application/x-www-form-urlencoded");
-                read(request.body(form.to_string())).await
+                self.log_in_application("client_secret", config.client_secret.clone()).await
+            }
+            AzureLogin::WorkloadIdentity => {
+                let field = "client_assertion_type=urn%3Aietf%3Aparams%3Aoauth%3Aclient-assertion-type%3Ajwt-bearer&client_assertion";
+                self.log_in_application(field, config.token_file.clone().map(SecretRef::File)).await
             }
         };
         let answer = answer.map_err(|failure| match failure {
@@ -62,6 +50,23 @@ impl Client {
             away @ Failure::Away(_) => away,
         })?;
         token(&answer, asked)
+    }
+
+    /// Logs in with a proof, which is read now and sent as the value of `field`.
+    async fn log_in_application(&self, field: &str, proof: Option<SecretRef>) -> Result<Value, Failure> {
+        let config = &self.config;
+        let proof = proof.ok_or_else(|| Failure::Denied("the login has no client secret".into()))?;
+        let proof = proof.read_here().map_err(|error| Failure::Denied(error.to_string()))?;
+        let scope = format!("{}/.default", config.resource.trim_end_matches('/'));
+        let form = zeroize::Zeroizing::new(format!(
+            "grant_type=client_credentials&client_id={}&{field}={}&scope={}",
+            encoded(&config.client_id),
+            encoded(proof.expose()),
+            encoded(&scope),
+        ));
+        let (authority, directory) = (config.authority.trim_end_matches('/'), encoded(&config.directory_id));
+        let request = self.logins.post(format!("{authority}/{directory}/oauth2/v2.0/token"));
+        read(request.header(CONTENT_TYPE, "application/x-www-form-urlencoded").body(form.to_string())).await
     }
 }
 

@@ -53,13 +53,13 @@ impl Client {
     }
 
     fn connect(config: &VaultConfig) -> Result<reqwest::Client, Error> {
-        let identity = match (config.login, &config.certificate, &config.certificate_key) {
-            (Login::Certificate, Some(certificate), Some(key)) => {
-                Some((certificate.as_path(), key.as_path()))
-            }
-            _ => None,
-        };
-        http::client(&config.address, config.ca.as_deref(), identity)
+        let mut endpoint = http::endpoint(&config.address);
+        (endpoint.ca, endpoint.tls12) = (config.ca.clone(), config.tls12);
+        if config.login == Login::Certificate {
+            endpoint.certificate = config.certificate.clone();
+            endpoint.certificate_key = config.certificate_key.clone();
+        }
+        http::client(&endpoint)
     }
 
     /// Reads the client certificate again: it may have been replaced.
@@ -147,7 +147,7 @@ impl Client {
         if let Some(body) = body {
             request = request.json(body);
         }
-        let away = |error| Failure::Away(http::chain_of(error));
+        let away = |error| Failure::Away(aesp_http::describe(error));
         let answer = request.send().await.map_err(away)?;
         let status = answer.status();
         let bytes = zeroize::Zeroizing::new(Vec::from(answer.bytes().await.map_err(away)?));

@@ -22,6 +22,8 @@ pub struct VaultConfig {
     /// The authorities that its certificate must come from, PEM; absent for those of the system.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca: Option<PathBuf>,
+    /// Whether it may speak TLS 1.2 as well as 1.3.
+    pub tls12: bool,
     /// How the node logs in.
     pub login: Login,
     /// Where the login method is mounted; empty for its usual place.
@@ -68,6 +70,7 @@ impl Default for VaultConfig {
             key: "aesp".into(),
             log_key: None,
             ca: None,
+            tls12: false,
             login: Login::Token,
             login_mount: String::new(),
             token: None,

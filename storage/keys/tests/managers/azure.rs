@@ -53,6 +53,28 @@ async fn a_token_is_kept_and_replaced_when_it_is_refused() {
 }
 
 #[tokio::test]
+async fn a_pod_logs_in_with_its_federated_token() {
+    let stub = Stub::start().await;
+    stub.vault.lock().unwrap().assertion = Some("head.claims.signature".into());
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let by_token = AzureConfig {
+        login: AzureLogin::WorkloadIdentity,
+        // As the webhook writes it.
+        authority: format!("{}/", stub.url()),
+        client_id: "client-1".into(),
+        directory_id: "directory-1".into(),
+        token_file: Some(file.path().into()),
+        ..config(&stub)
+    };
+    assert_eq!(by_token.check(), Ok(()));
+    fs::write(&file, "another").unwrap();
+    let refused = AzureKeyVault::open(by_token.clone()).await;
+    assert!(matches!(refused, Err(Error::KeyProviderDenied(_))), "{refused:?}");
+    fs::write(&file, "head.claims.signature").unwrap();
+    AzureKeyVault::open(by_token).await.unwrap().current().await.unwrap();
+}
+
+#[tokio::test]
 async fn an_application_logs_in_with_its_secret() {
     let stub = Stub::start().await;
     stub.vault.lock().unwrap().client_secret = "s%2Fcr%2Bt%26".into();

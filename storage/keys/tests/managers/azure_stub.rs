@@ -37,6 +37,8 @@ pub(crate) struct Vault {
     pub(crate) tokens: Vec<String>,
     pub(crate) logins: usize,
     pub(crate) client_secret: String,
+    /// The federated token that is taken in place of a secret.
+    pub(crate) assertion: Option<String>,
     /// Answers with this status, whatever is asked.
     pub(crate) broken: Option<u16>,
 }
@@ -201,9 +203,14 @@ async fn client_credentials(
     let mut vault = vault.lock().unwrap();
     assert_eq!(directory, "directory-1");
     let body = String::from_utf8(body.to_vec()).unwrap();
+    let proof = match &vault.assertion {
+        Some(token) => format!(
+            "client_assertion_type=urn%3Aietf%3Aparams%3Aoauth%3Aclient-assertion-type%3Ajwt-bearer&client_assertion={token}"
+        ),
+        None => format!("client_secret={}", vault.client_secret),
+    };
     let wanted = format!(
-        "grant_type=client_credentials&client_id=client-1&client_secret={}&scope=https%3A%2F%2Fvault.azure.net%2F.default",
-        vault.client_secret,
+        "grant_type=client_credentials&client_id=client-1&{proof}&scope=https%3A%2F%2Fvault.azure.net%2F.default"
     );
     if body != wanted {
         let refusal = json!({ "error": "invalid_client", "error_description": "AADSTS7000215: Invalid client secret provided." });

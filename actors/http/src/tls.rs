@@ -1,4 +1,4 @@
-//! TLS 1.3 to others: the authorities that the operator names, and this node's client certificate where one is asked for. The files are
+//! TLS to outside services: the authorities that the operator names, and this node's client certificate where one is asked for. The files are
 //! read again for every use that is told that they changed, so that a rotation needs no restart.
 
 use std::{fs, path::Path, sync::Arc};
@@ -20,6 +20,9 @@ pub struct Material {
     ca: Option<Vec<u8>>,
     certificate: Option<Vec<u8>>,
     key: Option<Zeroizing<Vec<u8>>>,
+    tls12: bool,
+    /// Whether the endpoint is plain HTTP, which needs no authorities.
+    plain: bool,
 }
 
 impl Material {
@@ -30,7 +33,8 @@ impl Material {
     pub fn read(endpoint: &Endpoint) -> Result<Self, String> {
         let read = |path: &Option<std::path::PathBuf>| path.as_deref().map(read).transpose();
         let key = read(&endpoint.certificate_key)?.map(Zeroizing::new);
-        Ok(Self { ca: read(&endpoint.ca)?, certificate: read(&endpoint.certificate)?, key })
+        let (ca, certificate) = (read(&endpoint.ca)?, read(&endpoint.certificate)?);
+        Ok(Self { ca, certificate, key, tls12: endpoint.tls12, plain: endpoint.has_scheme("http") })
     }
 
     /// Trusts these authorities instead, PEM, if there are any: those that stand in a configuration itself.
@@ -57,26 +61,20 @@ impl Material {
     /// # Errors
     /// What can't be used, and why.
     pub fn client(&self) -> Result<ClientConfig, String> {
-        self.speaking(&[&TLS13])
-    }
-
-    /// As [`client`](Self::client), for directories whose servers can't speak TLS 1.3, where an operator has chosen that. For nothing else.
-    ///
-    /// # Errors
-    /// As [`client`](Self::client).
-    pub fn client_from_tls12(&self) -> Result<ClientConfig, String> {
-        self.speaking(&[&TLS13, &TLS12])
-    }
-
-    fn speaking(&self, versions: &[&'static SupportedProtocolVersion]) -> Result<ClientConfig, String> {
+        let versions: &[&SupportedProtocolVersion] = if self.tls12 { &[&TLS13, &TLS12] } else { &[&TLS13] };
         let builder = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
             .with_protocol_versions(versions)
             .map_err(|error| format!("TLS can't be used: {error}"))?;
         let builder = match &self.ca {
             Some(pem) => builder.with_root_certificates(roots(pem)?),
-            None => builder
-                .with_platform_verifier()
-                .map_err(|error| format!("the system's authorities can't be used: {error}"))?,
+            None => match builder.clone().with_platform_verifier() {
+                Ok(builder) => builder,
+                Err(_) if self.plain => builder.with_root_certificates(RootCertStore::empty()),
+                Err(error) => {
+                    let remedy = "install the package ca-certificates, or set ca or SSL_CERT_FILE";
+                    return Err(format!("the system's authorities can't be used: {error}; {remedy}"));
+                }
+            },
         };
         let (Some(certificate), Some(key)) = (&self.certificate, &self.key) else {
             return Ok(builder.with_no_client_auth());
@@ -98,6 +96,8 @@ fn roots(pem: &[u8]) -> Result<RootCertStore, String> {
 }
 
 fn chain(pem: &[u8], what: &str) -> Result<Vec<CertificateDer<'static>>, String> {
+    // Editors on Windows put a byte order mark before the first certificate, which would hide it.
+    let pem = pem.strip_prefix("\u{feff}".as_bytes()).unwrap_or(pem);
     let chain = CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>();
     let chain = chain.map_err(|error| format!("{what} is not PEM: {error}"))?;
     if chain.is_empty() { Err(format!("{what} holds no certificate")) } else { Ok(chain) }
