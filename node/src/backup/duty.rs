@@ -183,7 +183,7 @@ impl Duty {
     async fn retain(&self, archive: &Archive) -> Result<(), Error> {
         let policy = Retention { keep: self.live.watched.section.keep(), least_snapshots: LEAST_SNAPSHOTS };
         let removed = archive.retain(&policy, self.lead.context.clock.now()).await?;
-        if removed.objects == 0 {
+        if removed.objects == 0 && removed.locked == 0 {
             return Ok(());
         }
         let fields = [

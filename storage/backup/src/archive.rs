@@ -1,17 +1,20 @@
 mod frame;
+mod history;
 mod keys;
+mod locks;
 pub(crate) mod name;
 mod objects;
 mod pace;
 mod plan;
 mod rows;
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use aesp_proto::{Clock, SystemClock, Timestamp};
 use aesp_storage::KeyProvider;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use time::OffsetDateTime;
 
 use self::keys::Keys;
 pub(crate) use self::{
@@ -34,6 +37,8 @@ pub(crate) struct Shared {
     pub(crate) objects: Objects,
     pub(crate) cluster: ClusterId,
     pub(crate) keys: Keys,
+    /// The end of new objects' locks when those of the older ones were last extended.
+    locks_extended: Mutex<Option<OffsetDateTime>>,
     shown: String,
 }
 
@@ -61,7 +66,7 @@ impl Archive {
     /// [`Error::OtherCluster`] if the archive is another's, [`Error::BackupKey`] if the key provider can't unwrap its key.
     pub async fn open(target: &Target, cluster: &ClusterId, key: ArchiveKey) -> Result<Self, Error> {
         let objects = Objects::open(target, true)?;
-        if objects.find(name::ARCHIVE).await?.is_none() {
+        if objects.find_first(name::ARCHIVE).await?.is_none() {
             let began = SystemClock.now();
             let object = ArchiveObject { format: FORMAT, cluster: cluster.clone(), began };
             let object = serde_json::to_vec(&object).map_err(|error| Error::Target(error.to_string()))?;
@@ -95,7 +100,9 @@ impl Archive {
         key: ArchiveKey,
     ) -> Result<Self, Error> {
         let shown = target.to_string();
-        let Some(object) = objects.find(name::ARCHIVE).await? else { return Err(Error::NoArchive(shown)) };
+        let Some(object) = objects.find_first(name::ARCHIVE).await? else {
+            return Err(Error::NoArchive(shown));
+        };
         let object: ArchiveObject = serde_json::from_slice(&object)
             .map_err(|error| Error::damaged(name::ARCHIVE, format!("it makes no sense: {error}")))?;
         if object.format > FORMAT {
@@ -106,7 +113,13 @@ impl Archive {
             return Err(Error::OtherCluster { expected: expected.clone(), found: object.cluster });
         }
         let keys = Keys::new(object.cluster.clone(), key);
-        Ok(Self(Arc::new(Shared { objects, cluster: object.cluster, keys, shown })))
+        Ok(Self(Arc::new(Shared {
+            objects,
+            cluster: object.cluster,
+            keys,
+            locks_extended: Mutex::default(),
+            shown,
+        })))
     }
 
     /// Returns the cluster that the archive belongs to.
@@ -134,6 +147,7 @@ impl Shared {
         clear: impl Serialize + Send + 'static,
         body: Vec<u8>,
     ) -> Result<(Put, u64), Error> {
+        self.keep_locked(line).await?;
         let (number, key) = self.keys.current()?;
         let (cluster, owned) = (self.cluster.clone(), name.to_owned());
         let encode = move || {

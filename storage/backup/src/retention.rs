@@ -30,18 +30,24 @@ pub struct Removed {
 }
 
 impl Archive {
-    /// Removes what the policy doesn't keep: snapshots, and the segments that no kept snapshot needs. Beneath an object lock the
-    /// object store keeps what was removed until the lock ends.
+    /// Removes what the policy doesn't keep: snapshots, and the segments that no kept snapshot needs. What is still locked stays
+    /// whole, and is removed by a later run.
     ///
     /// # Errors
     /// That of the object store; what was removed by then is gone.
     pub async fn retain(&self, policy: &Retention, now: Timestamp) -> Result<Removed, Error> {
         let overview = self.0.overview().await?;
-        let kept = kept(&overview.snapshots, policy, now);
+        let mut kept = kept(&overview.snapshots, policy, now);
         let mut out = Removed::default();
-        for snapshot in overview.snapshots.iter().filter(|snapshot| !kept.contains(&snapshot.id)) {
+        for snapshot in &overview.snapshots {
+            if kept.contains(&snapshot.id) {
+                continue;
+            }
             // The manifest first: half a snapshot must not look like a whole one.
-            self.remove(&name::manifest(snapshot.id), &mut out).await?;
+            if !self.remove(&name::manifest(snapshot.id), &mut out).await? {
+                kept.insert(snapshot.id);
+                continue;
+            }
             for (chunk, _) in self.0.objects.list(&name::chunks(snapshot.id)).await? {
                 self.remove(&chunk, &mut out).await?;
             }
@@ -55,19 +61,23 @@ impl Archive {
             out.snapshots += 1;
         }
         for object in segments_to_remove(&overview, &kept) {
-            self.remove(&object, &mut out).await?;
+            // Later ones are locked for longer.
+            if !self.remove(&object, &mut out).await? {
+                break;
+            }
             out.segments += 1;
+        }
+        if let Some(newest) = overview.lines.last() {
+            self.0.extend_locks(newest.line).await?;
         }
         Ok(out)
     }
 
-    async fn remove(&self, object: &str, out: &mut Removed) -> Result<(), Error> {
-        if self.0.objects.delete(object).await? {
-            out.objects += 1;
-        } else {
-            out.locked += 1;
-        }
-        Ok(())
+    /// Tells whether the object is gone.
+    async fn remove(&self, object: &str, out: &mut Removed) -> Result<bool, Error> {
+        let gone = self.0.objects.delete(object).await?;
+        *if gone { &mut out.objects } else { &mut out.locked } += 1;
+        Ok(gone)
     }
 }
 

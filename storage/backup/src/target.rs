@@ -1,5 +1,7 @@
 mod connect;
 mod http;
+mod identity;
+mod versions;
 
 use std::{fmt, path::PathBuf, sync::Arc, time::Duration};
 
@@ -7,7 +9,7 @@ use futures::future::BoxFuture;
 use reqwest::Url;
 use zeroize::Zeroizing;
 
-pub(crate) use self::connect::Connection;
+pub(crate) use self::{connect::Connection, versions::ObjectVersion};
 use crate::Error;
 
 /// An object store and the place in it. TLS only, but for an endpoint on this machine.
@@ -16,17 +18,23 @@ use crate::Error;
 /// - `s3://bucket/prefix?region=eu-central-1&endpoint=https://host:port` (the endpoint for what is not AWS)
 /// - `az://account/container/prefix?endpoint=…`
 /// - `gs://bucket/prefix?endpoint=…`
+///
+/// The option `tls12=true` lets the endpoint speak TLS 1.2 as well as 1.3.
 #[derive(Clone)]
 pub struct Target {
     place: Place,
     prefix: String,
     credentials: Credentials,
     newest: Option<Arc<Newest>>,
+    environment: Arc<Environment>,
+    tls12: bool,
     lock_days: Option<u32>,
     patience: Duration,
 }
 
 type Newest = dyn Fn() -> BoxFuture<'static, Result<Credentials, Error>> + Send + Sync;
+
+type Environment = dyn Fn(&str) -> Option<String> + Send + Sync;
 
 #[derive(Clone)]
 enum Place {
@@ -36,8 +44,7 @@ enum Place {
     Gcs { bucket: String, endpoint: Option<Url> },
 }
 
-/// What the object store asks for. Without a secret, the identity that the cloud gives to the machine is used. Nothing is read
-/// from the environment.
+/// What the object store asks for. Without a secret, the identity that the cloud gives to the pod or machine is used.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Credentials {
     /// S3: the access key id.
@@ -66,11 +73,14 @@ impl Target {
         if parsed.password().is_some() || !parsed.username().is_empty() {
             return Err(Error::Target("credentials don't belong into the URL".into()));
         }
-        let (mut region, mut endpoint) = (None, None);
+        let (mut region, mut endpoint, mut tls12) = (None, None, false);
         for (name, value) in parsed.query_pairs() {
             match name.as_ref() {
                 "region" if parsed.scheme() == "s3" => region = Some(value.into_owned()),
                 "endpoint" if parsed.scheme() != "file" => endpoint = Some(read_endpoint(&value)?),
+                "tls12" if parsed.scheme() != "file" => {
+                    tls12 = value.parse().map_err(|_| wrong("tls12 is true or false"))?;
+                }
                 other => return Err(wrong(&format!("it can't have the option {other}"))),
             }
         }
@@ -102,6 +112,8 @@ impl Target {
             prefix: prefix.into(),
             credentials,
             newest: None,
+            environment: Arc::new(|name| std::env::var(name).ok()),
+            tls12,
             lock_days: None,
             patience: PATIENCE,
         })
@@ -134,6 +146,16 @@ impl Target {
         self
     }
 
+    /// Looks up the variables that name a cloud identity here, and not in the process's environment.
+    #[must_use]
+    pub fn with_environment(
+        mut self,
+        variable: impl Fn(&str) -> Option<String> + Send + Sync + 'static,
+    ) -> Self {
+        self.environment = Arc::new(variable);
+        self
+    }
+
     /// Gives up on a request after so long a silence, and on the retries of a request after six times as long.
     #[must_use]
     pub fn with_patience(mut self, patience: Duration) -> Self {
@@ -146,13 +168,8 @@ impl Target {
 const MAX_LOCK_DAYS: u32 = 36_500;
 
 fn read_endpoint(text: &str) -> Result<Url, Error> {
-    let url = Url::parse(text).map_err(|error| Error::Target(format!("endpoint {text}: {error}")))?;
-    let local = matches!(url.host_str(), Some("localhost" | "127.0.0.1" | "[::1]"));
-    match url.scheme() {
-        "https" => Ok(url),
-        "http" if local => Ok(url),
-        _ => Err(Error::Target(format!("endpoint {text}: must be https, or http on this machine itself"))),
-    }
+    let expected = "must be https, or http on this machine itself, without user and password";
+    aesp_http::url(text).ok_or_else(|| Error::Target(format!("endpoint: {expected}")))
 }
 
 // Without the credentials.
@@ -196,7 +213,7 @@ mod tests {
             ("s3://bucket/a/b/?region=eu-central-1", "s3://bucket/a/b"),
             ("s3://bucket?endpoint=http://127.0.0.1:8333", "s3://bucket/"),
             ("az://account/container/a", "az://account/container/a"),
-            ("gs://bucket", "gs://bucket/"),
+            ("gs://bucket?tls12=true", "gs://bucket/"),
         ] {
             let target = parse(url).unwrap();
             assert_eq!(target.to_string(), shown);
@@ -213,6 +230,7 @@ mod tests {
             ("az://account", "no container"),
             ("s3://bucket?endpoint=http://example.org", "must be https"),
             ("s3://key:secret@bucket", "don't belong"),
+            ("s3://bucket?tls12=yes", "true or false"),
             ("gs://bucket?region=x", "can't have the option region"),
             ("file://host/a", "not a folder"),
         ] {

@@ -1,17 +1,24 @@
-use std::{fmt, io};
+use std::{
+    fmt, io,
+    sync::{Mutex, MutexGuard, PoisonError},
+};
 
 use aesp_proto::chain;
 use aws_lc_rs::digest::{Context, SHA256};
 use bytes::Bytes;
 use futures::TryStreamExt;
-use object_store::{ObjectStore, ObjectStoreExt, PutMode, PutOptions, PutPayload, path::Path};
+use object_store::{GetOptions, ObjectStore, ObjectStoreExt, PutMode, PutOptions, PutPayload, path::Path};
+use time::OffsetDateTime;
 use tokio::time::timeout;
 
-use super::{Pace, aside};
+use super::{Pace, aside, history::History};
 use crate::{Error, Target, target::Connection};
 
 /// The objects of an archive, by their names within it.
-pub(crate) struct Objects(Connection);
+pub(crate) struct Objects {
+    connection: Connection,
+    history: Mutex<History>,
+}
 
 /// The SHA-256 of an object, as it lies in the archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -56,11 +63,19 @@ pub(crate) enum Put {
 
 impl Objects {
     pub(crate) fn open(target: &Target, write: bool) -> Result<Self, Error> {
-        Connection::open(target, write).map(Self)
+        Ok(Self { connection: Connection::open(target, write)?, history: Mutex::default() })
+    }
+
+    fn history(&self) -> MutexGuard<'_, History> {
+        self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn path(&self, name: &str) -> Path {
-        let parts = self.0.prefix.parts().chain(name.split('/').map(Into::into));
+        let parts = self
+            .connection
+            .prefix
+            .parts()
+            .chain(name.split('/').filter(|part| !part.is_empty()).map(Into::into));
         parts.collect()
     }
 
@@ -72,7 +87,7 @@ impl Objects {
     /// Does as [`create`](Self::create), at this pace.
     pub(crate) async fn create_paced(&self, name: &str, object: Bytes, pace: Pace) -> Result<Put, Error> {
         let path = self.path(name);
-        let store = self.0.writer().await?;
+        let store = self.connection.writer().await?;
         let options = PutOptions { mode: PutMode::Create, ..PutOptions::default() };
         let put = store.put_opts(&path, PutPayload::from_bytes(object.clone()), options);
         let put = self.in_time(name, put).await;
@@ -98,11 +113,33 @@ impl Objects {
         self.find(name).await?.ok_or_else(|| Error::Missing { object: name.into() })
     }
 
-    /// Reads a whole object that may not be there.
+    /// Reads a whole object that may not be there; also one that a delete marker hides.
     pub(crate) async fn find(&self, name: &str) -> Result<Option<Bytes>, Error> {
+        if let Some(object) = self.read(name).await? {
+            return Ok(Some(object));
+        }
+        let Some(bucket) = self.connection.versioned().await? else { return Ok(None) };
+        let versions = bucket.history(self.path(name).as_ref()).await?.versions;
+        if self.history().choose(&versions).is_none() {
+            return Ok(None);
+        }
+        self.read(name).await
+    }
+
+    /// Reads the object that begins an archive, before any other.
+    pub(crate) async fn find_first(&self, name: &str) -> Result<Option<Bytes>, Error> {
+        if let Some(bucket) = self.connection.versioned().await? {
+            let versions = bucket.history(self.path(name).as_ref()).await?.versions;
+            self.history().begin(&versions);
+        }
+        self.read(name).await
+    }
+
+    async fn read(&self, name: &str) -> Result<Option<Bytes>, Error> {
         let path = self.path(name);
-        let store = self.0.reader().await?;
-        let get = async { store.get(&path).await?.bytes().await };
+        let store = self.connection.reader().await?;
+        let options = GetOptions { version: self.history().version(path.as_ref()), ..GetOptions::default() };
+        let get = async { store.get_opts(&path, options).await?.bytes().await };
         match self.in_time(name, get).await {
             Ok(object) => Ok(Some(object)),
             Err(Failure::Store(object_store::Error::NotFound { .. })) => Ok(None),
@@ -110,20 +147,51 @@ impl Objects {
         }
     }
 
-    /// Returns the names below `folder` with their sizes, in the order of the names.
+    /// Returns the names below `folder` with their sizes, in the order of the names; also those that delete markers hide.
     pub(crate) async fn list(&self, folder: &str) -> Result<Vec<(String, u64)>, Error> {
         let path = self.path(folder);
-        let store = self.0.reader().await?;
-        let list = store.list(Some(&path)).try_collect::<Vec<_>>();
-        let found = self.in_time(folder, list).await.map_err(|error| error.into_error(folder))?;
-        let names = found.into_iter().filter_map(|meta| {
+        let found: Vec<(Path, u64)> = if let Some(bucket) = self.connection.versioned().await? {
+            let prefix = if path.is_root() { String::new() } else { format!("{path}/") };
+            let versions = bucket.list(&prefix).await?.versions;
+            let mut history = self.history();
+            let chosen =
+                versions.chunk_by(|a, b| a.key == b.key).filter_map(|versions| history.choose(versions));
+            // Keys that end in a slash stand for folders.
+            let objects = chosen.filter(|version| !version.key.ends_with('/'));
+            objects.filter_map(|version| Some((Path::parse(&version.key).ok()?, version.size))).collect()
+        } else {
+            let store = self.connection.reader().await?;
+            let list = store.list(Some(&path)).map_ok(|meta| (meta.location, meta.size)).try_collect();
+            self.in_time(folder, list).await.map_err(|error| error.into_error(folder))?
+        };
+        let names = found.into_iter().filter_map(|(path, size)| {
             let rest: Vec<_> =
-                meta.location.prefix_match(&self.0.prefix)?.map(|part| part.as_ref().to_owned()).collect();
-            Some((rest.join("/"), meta.size))
+                path.prefix_match(&self.connection.prefix)?.map(|part| part.as_ref().to_owned()).collect();
+            Some((rest.join("/"), size))
         });
         let mut names: Vec<_> = names.collect();
         names.sort();
         Ok(names)
+    }
+
+    /// Returns until when an object is locked that is written now, if the target locks.
+    pub(crate) fn locks_until(&self) -> Option<OffsetDateTime> {
+        self.connection.locks_until()
+    }
+
+    /// Locks an object until then at least, if it is there.
+    pub(crate) async fn lock(&self, name: &str, until: OffsetDateTime) -> Result<(), Error> {
+        let Some(bucket) = self.connection.versioned().await? else {
+            return Err(Error::Refused(
+                "an object lock needs s3:ListBucketVersions on a bucket with versions".into(),
+            ));
+        };
+        let path = self.path(name);
+        let versions = bucket.history(path.as_ref()).await?.versions;
+        for version in &versions {
+            bucket.lock(version, until).await?;
+        }
+        Ok(())
     }
 
     async fn in_time<T>(
@@ -131,7 +199,7 @@ impl Objects {
         name: &str,
         work: impl Future<Output = Result<T, object_store::Error>>,
     ) -> Result<T, Failure> {
-        match timeout(self.0.request_time(), work).await {
+        match timeout(self.connection.request_time(), work).await {
             Ok(done) => done.map_err(Failure::Store),
             Err(_) => {
                 tracing::warn!(name, "the object store does not answer");
@@ -140,10 +208,21 @@ impl Objects {
         }
     }
 
-    /// Removes an object; tells whether the object store let it.
+    /// Removes an object with all its versions; tells whether the object store let it.
     pub(crate) async fn delete(&self, name: &str) -> Result<bool, Error> {
         let path = self.path(name);
-        let store = self.0.reader().await?;
+        if let Some(bucket) = self.connection.versioned().await? {
+            let history = bucket.history(path.as_ref()).await?;
+            // Without a version, S3 would only add a delete marker.
+            for version in history.versions.iter().chain(&history.markers) {
+                if !bucket.delete(version).await? {
+                    return Ok(false);
+                }
+            }
+            self.history().forget(path.as_ref());
+            return Ok(true);
+        }
+        let store = self.connection.reader().await?;
         match self.in_time(name, store.delete(&path)).await {
             Ok(()) | Err(Failure::Store(object_store::Error::NotFound { .. })) => Ok(true),
             // An object lock says it like this.

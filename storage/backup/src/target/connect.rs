@@ -3,7 +3,7 @@ use std::{
     time::Duration,
 };
 
-use aesp_proto::{Clock, SystemClock, Timestamp};
+use aesp_proto::{Clock, SystemClock};
 use http::{HeaderMap, HeaderValue};
 use object_store::{
     BackoffConfig, ClientOptions, ObjectStore, RetryConfig,
@@ -13,9 +13,11 @@ use object_store::{
     local::LocalFileSystem,
     path::Path,
 };
+use reqwest::Url;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
+use tokio::sync::OnceCell;
 
-use super::{Credentials, Place, Target, http::Connector};
+use super::{Credentials, Place, Target, http::Connector, identity, versions::Bucket};
 use crate::Error;
 
 /// An object store that can be asked.
@@ -29,8 +31,11 @@ pub(crate) struct Connection {
 struct Clients {
     credentials: Credentials,
     reader: Arc<dyn ObjectStore>,
-    /// What writes with an object lock, and the day for which it was made.
-    locking: Mutex<Option<(i64, Arc<dyn ObjectStore>)>>,
+    /// What writes with an object lock, and until when it locks.
+    locking: Mutex<Option<(OffsetDateTime, Arc<dyn ObjectStore>)>>,
+    /// There for S3.
+    bucket: Option<Arc<Bucket>>,
+    keeps_versions: OnceCell<bool>,
 }
 
 const RETRIES: usize = 3;
@@ -74,30 +79,41 @@ impl Connection {
         Ok(Arc::clone(&clients.reader))
     }
 
+    /// Returns the bucket, if it is one of S3 whose objects have versions.
+    pub(crate) async fn versioned(&self) -> Result<Option<Arc<Bucket>>, Error> {
+        let clients = self.clients().await?;
+        let Some(bucket) = &clients.bucket else { return Ok(None) };
+        let prefix = if self.prefix.is_root() { String::new() } else { format!("{}/", self.prefix) };
+        let keeps_versions =
+            clients.keeps_versions.get_or_try_init(|| bucket.keeps_versions(&prefix)).await?;
+        Ok(keeps_versions.then(|| Arc::clone(bucket)))
+    }
+
+    /// Returns until when an object is locked that is written now: to the end of a day, so that one client serves for all of it.
+    pub(crate) fn locks_until(&self) -> Option<OffsetDateTime> {
+        let today = u32::try_from(SystemClock.now().0 / DAY.as_millis() as i64).unwrap_or_default();
+        Some(OffsetDateTime::UNIX_EPOCH + DAY * (today + 1 + self.target.lock_days?))
+    }
+
     /// Returns what to write with.
     pub(crate) async fn writer(&self) -> Result<Arc<dyn ObjectStore>, Error> {
         let clients = self.clients().await?;
-        let Some(days) = self.target.lock_days else { return Ok(Arc::clone(&clients.reader)) };
-        let now = SystemClock.now();
-        let today = now.0.div_euclid(DAY.as_millis() as i64);
+        let Some(until) = self.locks_until() else { return Ok(Arc::clone(&clients.reader)) };
         let mut locking = clients.locking.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((day, store)) = &*locking
-            && *day == today
+        if let Some((held, store)) = &*locking
+            && *held == until
         {
             return Ok(Arc::clone(store));
         }
-        // To the end of the day, so that one client serves for all of it.
-        let until = Timestamp((today + 1) * DAY.as_millis() as i64).plus(DAY * days);
-        let store = self.target.build(&clients.credentials, lock_headers(until)?)?;
-        *locking = Some((today, Arc::clone(&store)));
+        let (store, _) = self.target.build(&clients.credentials, lock_headers(until)?)?;
+        *locking = Some((until, Arc::clone(&store)));
         Ok(store)
     }
 }
 
 /// Source: Amazon S3 API reference, PutObject, `x-amz-object-lock-*`.
-fn lock_headers(until: Timestamp) -> Result<HeaderMap, Error> {
+fn lock_headers(until: OffsetDateTime) -> Result<HeaderMap, Error> {
     let wrong = || Error::Target("the object lock ends at a time that can't be written".into());
-    let until = OffsetDateTime::from_unix_timestamp(until.0.div_euclid(1000)).map_err(|_| wrong())?;
     let until = until.format(&Rfc3339).map_err(|_| wrong())?;
     let mut headers = HeaderMap::new();
     headers.insert("x-amz-object-lock-mode", HeaderValue::from_static("COMPLIANCE"));
@@ -108,11 +124,16 @@ fn lock_headers(until: Timestamp) -> Result<HeaderMap, Error> {
 
 impl Target {
     fn clients(&self, credentials: Credentials) -> Result<Arc<Clients>, Error> {
-        let reader = self.build(&credentials, HeaderMap::new())?;
-        Ok(Arc::new(Clients { credentials, reader, locking: Mutex::default() }))
+        let (reader, bucket) = self.build(&credentials, HeaderMap::new())?;
+        let (bucket, keeps_versions) = (bucket.map(Arc::new), OnceCell::new());
+        Ok(Arc::new(Clients { credentials, reader, locking: Mutex::default(), bucket, keeps_versions }))
     }
 
-    fn build(&self, credentials: &Credentials, headers: HeaderMap) -> Result<Arc<dyn ObjectStore>, Error> {
+    fn build(
+        &self,
+        credentials: &Credentials,
+        headers: HeaderMap,
+    ) -> Result<(Arc<dyn ObjectStore>, Option<Bucket>), Error> {
         let wrong = |error: object_store::Error| Error::Target(error.to_string());
         let options = || ClientOptions::new().with_allow_http(true).with_default_headers(headers.clone());
         let retry = RetryConfig {
@@ -120,9 +141,18 @@ impl Target {
             max_retries: RETRIES,
             retry_timeout: self.patience * 2,
         };
-        let connector = || Connector::new(self.credentials.roots_pem.as_deref(), self.patience);
+        let address = |endpoint: &Option<Url>| {
+            endpoint.as_ref().map(|url| url.as_str().trim_end_matches('/').to_owned())
+        };
+        let connector = |endpoint: &Option<Url>| {
+            // The library reaches GCP's metadata service, in plain HTTP, by the same client.
+            let plain = address(endpoint).filter(|address| address.starts_with("http:")).unwrap_or_default();
+            Connector::new(&plain, self.credentials.roots_pem.as_deref(), self.tls12, self.patience)
+        };
+        // What gives credentials is another counterpart than the object store, with its own authorities.
+        let issuer = || Connector::new("", None, false, self.patience);
         let secret = credentials.secret.as_ref().map(|secret| secret.as_str().to_owned());
-        Ok(match &self.place {
+        let store: Arc<dyn ObjectStore> = match &self.place {
             Place::File(folder) => {
                 std::fs::create_dir_all(folder)
                     .map_err(|error| Error::Target(format!("{}: {error}", folder.display())))?;
@@ -130,41 +160,51 @@ impl Target {
                 Arc::new(store.with_fsync(true).with_automatic_cleanup(true))
             }
             Place::S3 { bucket, region, endpoint } => {
-                let mut builder = AmazonS3Builder::new()
-                    .with_bucket_name(bucket)
-                    .with_region(region)
-                    .with_checksum_algorithm(Checksum::SHA256)
-                    .with_retry(retry)
-                    .with_client_options(options())
-                    .with_http_connector(connector()?);
-                if let Some(endpoint) = endpoint {
-                    builder = builder.with_endpoint(endpoint.as_str().trim_end_matches('/'));
-                }
-                match (&credentials.id, secret) {
-                    (Some(id), Some(secret)) => {
-                        builder = builder.with_access_key_id(id).with_secret_access_key(secret);
+                let mut builder =
+                    AmazonS3Builder::new().with_bucket_name(bucket).with_region(region).with_retry(retry);
+                builder = match (&credentials.id, secret) {
+                    (Some(id), Some(secret)) => builder.with_access_key_id(id).with_secret_access_key(secret),
+                    (None, None) => {
+                        let identified = identity::aws(builder.clone(), &*self.environment)?;
+                        let identified = identified.with_http_connector(issuer()?).build().map_err(wrong)?;
+                        builder.with_credentials(Arc::clone(identified.credentials()))
                     }
-                    (None, None) => {}
                     _ => return Err(Error::Target("S3 takes an access key id with its secret".into())),
-                }
+                };
                 if let Some(token) = &credentials.session_token {
                     builder = builder.with_token(token.as_str());
                 }
-                Arc::new(builder.build().map_err(wrong)?)
+                let connector = connector(endpoint)?;
+                let server =
+                    address(endpoint).unwrap_or_else(|| format!("https://s3.{region}.amazonaws.com"));
+                let builder = builder.with_endpoint(&server).with_checksum_algorithm(Checksum::SHA256);
+                let builder = builder.with_client_options(options()).with_http_connector(connector.clone());
+                let store = builder.build().map_err(wrong)?;
+                let bucket = Bucket {
+                    http: connector.0,
+                    address: format!("{server}/{bucket}"),
+                    region: region.clone(),
+                    credentials: Arc::clone(store.credentials()),
+                };
+                return Ok((Arc::new(store), Some(bucket)));
             }
             Place::Azure { account, container, endpoint } => {
                 let mut builder = MicrosoftAzureBuilder::new()
                     .with_account(account)
                     .with_container_name(container)
-                    .with_retry(retry)
-                    .with_client_options(options())
-                    .with_http_connector(connector()?);
-                if let Some(endpoint) = endpoint {
-                    builder = builder.with_endpoint(endpoint.as_str().trim_end_matches('/').to_owned());
+                    .with_retry(retry);
+                builder = if let Some(key) = secret {
+                    builder.with_access_key(key)
+                } else {
+                    let identified = identity::azure(builder.clone(), &*self.environment)?;
+                    let identified = identified.with_http_connector(issuer()?).build().map_err(wrong)?;
+                    builder.with_credentials(Arc::clone(identified.credentials()))
+                };
+                if let Some(address) = address(endpoint) {
+                    builder = builder.with_endpoint(address);
                 }
-                if let Some(key) = secret {
-                    builder = builder.with_access_key(key);
-                }
+                let builder =
+                    builder.with_client_options(options()).with_http_connector(connector(endpoint)?);
                 Arc::new(builder.build().map_err(wrong)?)
             }
             Place::Gcs { bucket, endpoint } => {
@@ -172,15 +212,16 @@ impl Target {
                     .with_bucket_name(bucket)
                     .with_retry(retry)
                     .with_client_options(options())
-                    .with_http_connector(connector()?);
-                if let Some(endpoint) = endpoint {
-                    builder = builder.with_base_url(endpoint.as_str().trim_end_matches('/'));
+                    .with_http_connector(connector(endpoint)?);
+                if let Some(address) = address(endpoint) {
+                    builder = builder.with_base_url(&address);
                 }
                 if let Some(account) = secret {
                     builder = builder.with_service_account_key(account);
                 }
                 Arc::new(builder.build().map_err(wrong)?)
             }
-        })
+        };
+        Ok((store, None))
     }
 }

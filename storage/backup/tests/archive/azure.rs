@@ -37,8 +37,8 @@ impl Azurite {
         command.env("AZURITE_ACCOUNTS", format!("{ACCOUNT}:{ACCOUNT_KEY}"));
         let process = Process::start(command, &data.path().join("log")).unwrap();
         let server = Self { process, port, _folder: data };
-        // Whichever test comes first.
-        rustls::crypto::aws_lc_rs::default_provider().install_default().ok();
+        // Fails only if another test came first.
+        drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
         let client = HttpClient::new(reqwest::Client::new());
         let made = server.process.ready("Azurite makes the container", async || {
             let status = client.execute(server.new_container()).await?.status();

@@ -10,7 +10,7 @@ use crate::{
     fixture::{Fixture, LIMIT_BYTES, back_up, cluster, restored, rows},
 };
 
-async fn start() -> Option<Seaweed> {
+pub(crate) async fn start() -> Option<Seaweed> {
     let weed = program("AESP_SEAWEED_BIN", "seaweed", "weed")?;
     Some(Seaweed::with_object_lock(weed).await.unwrap())
 }
@@ -23,7 +23,7 @@ fn credentials(secret: &str) -> Credentials {
     }
 }
 
-fn target(server: &Seaweed, prefix: &str, secret: &str) -> Target {
+pub(crate) fn target(server: &Seaweed, prefix: &str, secret: &str) -> Target {
     Target::parse(&server.target(prefix), credentials(secret)).unwrap()
 }
 
