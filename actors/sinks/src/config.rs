@@ -33,6 +33,8 @@ pub struct Config {
     /// Its private key, PEM.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate_key: Option<PathBuf>,
+    /// Whether it may speak TLS 1.2 as well as 1.3.
+    pub tls12: bool,
     /// A reference to its secret. Webhook: what signs (needed). Splunk: the HEC token (needed). Elasticsearch: the API key, or the
     /// password of `user`. OpenTelemetry: a bearer token. Objects: the secret access key, account key or service account.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -41,6 +43,9 @@ pub struct Config {
     pub user: String,
     /// Splunk: the index, if not the token's own. Elasticsearch: the index or data stream.
     pub index: String,
+    /// Splunk: whether a batch counts only once the indexer has acknowledged it. `false` also takes tokens without acknowledgement, as those of
+    /// Splunk Cloud are.
+    pub require_ack: bool,
     /// Objects on S3: for how many days each is locked against deletion; 0 for not at all.
     pub object_lock_days: u32,
     /// Only these event types, such as `TOOL_INVOCATION`; all if there are none.
@@ -70,7 +75,7 @@ pub enum Kind {
     Syslog,
     /// A signed POST of JSON.
     Webhook,
-    /// Splunk's HTTP Event Collector with acknowledgement.
+    /// Splunk's HTTP Event Collector.
     Splunk,
     /// Elasticsearch's or OpenSearch's bulk API.
     Elasticsearch,
@@ -116,9 +121,11 @@ impl Default for Config {
             ca: None,
             certificate: None,
             certificate_key: None,
+            tls12: false,
             secret: None,
             user: String::new(),
             index: String::new(),
+            require_ack: true,
             object_lock_days: 0,
             types: Vec::new(),
             tenants: Vec::new(),
@@ -152,6 +159,12 @@ impl Config {
         }
         if self.certificate.is_some() && self.kind == Kind::Objects {
             return Err(("certificate", "left out: object stores ask for no client certificate"));
+        }
+        if self.tls12 && self.kind == Kind::Objects {
+            return Err(("tls12", "left out: give an object store's target the option `tls12=true`"));
+        }
+        if !self.require_ack && self.kind != Kind::Splunk {
+            return Err(("require_ack", "left out: only splunk has acknowledgements"));
         }
         if self.object_lock_days > 0 && !self.target.starts_with("s3://") {
             return Err(("object_lock_days", "0 where the target is no `s3://`: only S3 locks objects"));
@@ -245,6 +258,7 @@ impl Config {
             ca: self.ca.clone(),
             certificate: self.certificate.clone(),
             certificate_key: self.certificate_key.clone(),
+            tls12: self.tls12,
             timeout: self.timeout(),
         }
     }
@@ -342,6 +356,8 @@ mod tests {
         assert_eq!(wrong(Kind::Webhook, hook, |config| config.lanes = 0), "lanes");
         assert_eq!(wrong(Kind::Webhook, hook, |config| config.object_lock_days = 1), "object_lock_days");
         assert_eq!(wrong(Kind::Webhook, hook, |config| config.certificate = Some("c".into())), "certificate");
+        assert_eq!(wrong(Kind::Webhook, hook, |config| config.require_ack = false), "require_ack");
+        assert_eq!(wrong(Kind::Objects, "s3://bucket", |config| config.tls12 = true), "tls12");
         assert_eq!(wrong(Kind::Elasticsearch, hook, |config| config.index.clear()), "index");
         assert_eq!(wrong(Kind::Elasticsearch, hook, |config| config.index = "a/_all".into()), "index");
     }

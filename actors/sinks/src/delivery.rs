@@ -13,6 +13,8 @@ pub(crate) struct Receipt {
     pub(crate) refused: Vec<(usize, String)>,
     /// Why the others are not settled.
     pub(crate) rest: Option<Failure>,
+    /// Whether none of the settled may be sent again, however many were refused in a row.
+    pub(crate) never_again: bool,
 }
 
 impl Receipt {
@@ -99,7 +101,7 @@ impl Delivery {
             }
             Err(failure) if failure.cause == Cause::Content => {
                 let refused = vec![(0, failure.why)];
-                self.received(Receipt { settled: 1, refused, rest: None }, sent, in_a_row)
+                self.received(Receipt { settled: 1, refused, ..Receipt::default() }, sent, in_a_row)
             }
             Err(failure) => Verdict::Trouble(failure),
         }
@@ -122,7 +124,7 @@ impl Delivery {
                 why: why.clone(),
                 about_sinks: parcel.about_sinks,
             });
-            if *in_a_row > REFUSED_IN_A_ROW {
+            if *in_a_row > REFUSED_IN_A_ROW && (!receipt.never_again || at + 1 == receipt.settled) {
                 let why = format!("refused {in_a_row} events in a row, the last with: {why}");
                 return Verdict::Trouble(Failure::new(Cause::Content, why));
             }

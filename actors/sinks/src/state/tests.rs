@@ -176,12 +176,12 @@ impl World {
                 let settled = if self.chance(20) { events.len() / 2 } else { events.len() };
                 self.taken.extend(&events[..settled]);
                 let rest = (settled < events.len()).then(|| Failure::new(Cause::Busy, "full"));
-                Ok(Receipt { settled, refused: Vec::new(), rest })
+                Ok(Receipt { settled, rest, ..Receipt::default() })
             }
             // It says which one; or that there is one.
             Some(at) if self.entropy.below(2) == 0 => {
                 self.taken.extend(&events[..at]);
-                Ok(Receipt { settled: at + 1, refused: vec![(at, "bad".into())], rest: None })
+                Ok(Receipt { settled: at + 1, refused: vec![(at, "bad".into())], ..Receipt::default() })
             }
             Some(_) => Err(Failure::new(Cause::Content, "bad")),
         }

@@ -1,9 +1,15 @@
 use std::sync::Arc;
 
-use aesp_outbound::{Cause, Failure, Http, credential};
+use aesp_outbound::{Cause, Failure, Http, credential, cut};
 use aesp_proto::v1::AuditEvent;
 use async_trait::async_trait;
 use bytes::Bytes;
+use opentelemetry_proto::tonic::{
+    collector::logs::v1::{ExportLogsServiceRequest, ExportLogsServiceResponse},
+    common::v1::{AnyValue, InstrumentationScope, KeyValue, any_value::Value},
+    logs::v1::{LogRecord, ResourceLogs, ScopeLogs},
+    resource::v1::Resource,
+};
 use prost::Message;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue};
 
@@ -18,105 +24,12 @@ pub(super) struct Otlp {
     means: Means,
 }
 
-/// The messages of opentelemetry-proto, as far as they are needed.
-mod wire {
-    use prost::{Message, Oneof};
-
-    /// `ExportLogsServiceResponse`.
-    #[derive(Clone, PartialEq, Message)]
-    pub(super) struct Response {
-        #[prost(message, optional, tag = "1")]
-        pub(super) partial_success: Option<PartialSuccess>,
-    }
-
-    #[derive(Clone, PartialEq, Message)]
-    pub(super) struct PartialSuccess {
-        #[prost(int64, tag = "1")]
-        pub(super) rejected_log_records: i64,
-        #[prost(string, tag = "2")]
-        pub(super) error_message: String,
-    }
-
-    /// `ExportLogsServiceRequest`.
-    #[derive(Clone, PartialEq, Message)]
-    pub(super) struct Request {
-        #[prost(message, repeated, tag = "1")]
-        pub(super) resource_logs: Vec<ResourceLogs>,
-    }
-
-    #[derive(Clone, PartialEq, Message)]
-    pub(super) struct ResourceLogs {
-        #[prost(message, optional, tag = "1")]
-        pub(super) resource: Option<Resource>,
-        #[prost(message, repeated, tag = "2")]
-        pub(super) scope_logs: Vec<ScopeLogs>,
-    }
-
-    #[derive(Clone, PartialEq, Message)]
-    pub(super) struct Resource {
-        #[prost(message, repeated, tag = "1")]
-        pub(super) attributes: Vec<KeyValue>,
-    }
-
-    #[derive(Clone, PartialEq, Message)]
-    pub(super) struct ScopeLogs {
-        #[prost(message, optional, tag = "1")]
-        pub(super) scope: Option<Scope>,
-        #[prost(message, repeated, tag = "2")]
-        pub(super) log_records: Vec<LogRecord>,
-    }
-
-    #[derive(Clone, PartialEq, Message)]
-    pub(super) struct Scope {
-        #[prost(string, tag = "1")]
-        pub(super) name: String,
-    }
-
-    #[derive(Clone, PartialEq, Message)]
-    pub(super) struct LogRecord {
-        #[prost(fixed64, tag = "1")]
-        pub(super) time_unix_nano: u64,
-        #[prost(int32, tag = "2")]
-        pub(super) severity_number: i32,
-        #[prost(string, tag = "3")]
-        pub(super) severity_text: String,
-        #[prost(message, optional, tag = "5")]
-        pub(super) body: Option<AnyValue>,
-        #[prost(message, repeated, tag = "6")]
-        pub(super) attributes: Vec<KeyValue>,
-        #[prost(fixed64, tag = "11")]
-        pub(super) observed_time_unix_nano: u64,
-        #[prost(string, tag = "12")]
-        pub(super) event_name: String,
-    }
-
-    #[derive(Clone, PartialEq, Message)]
-    pub(super) struct KeyValue {
-        #[prost(string, tag = "1")]
-        pub(super) key: String,
-        #[prost(message, optional, tag = "2")]
-        pub(super) value: Option<AnyValue>,
-    }
-
-    #[derive(Clone, PartialEq, Message)]
-    pub(super) struct AnyValue {
-        #[prost(oneof = "Value", tags = "1")]
-        pub(super) value: Option<Value>,
-    }
-
-    #[derive(Clone, PartialEq, Oneof)]
-    pub(super) enum Value {
-        #[prost(string, tag = "1")]
-        String(String),
-    }
+fn text(text: impl Into<String>) -> AnyValue {
+    AnyValue { value: Some(Value::StringValue(text.into())) }
 }
 
-fn text(text: impl Into<String>) -> wire::AnyValue {
-    wire::AnyValue { value: Some(wire::Value::String(text.into())) }
-}
-
-fn attribute(key: &str, value: impl Into<String>) -> wire::KeyValue {
-    wire::KeyValue { key: key.to_owned(), value: Some(text(value)) }
+fn attribute(key: &str, value: impl Into<String>) -> KeyValue {
+    KeyValue { key: key.to_owned(), value: Some(text(value)), ..KeyValue::default() }
 }
 
 impl Otlp {
@@ -133,24 +46,26 @@ impl Otlp {
         Ok(headers)
     }
 
-    fn request(&self, parcels: &[Arc<Parcel>]) -> Result<wire::Request, Failure> {
-        let records = parcels.iter().map(|parcel| wire::LogRecord::decode(parcel.bytes.as_ref()));
+    fn request(&self, parcels: &[Arc<Parcel>]) -> Result<ExportLogsServiceRequest, Failure> {
+        let records = parcels.iter().map(|parcel| LogRecord::decode(parcel.bytes.as_ref()));
         let records = records.collect::<Result<Vec<_>, _>>();
         let records = records.map_err(|error| Failure::new(Cause::Content, error.to_string()))?;
-        let resource = wire::Resource {
+        let resource = Resource {
             attributes: vec![
                 attribute("service.name", "aesp"),
                 attribute("service.version", env!("CARGO_PKG_VERSION")),
                 attribute("service.instance.id", self.means.node.as_str()),
             ],
+            ..Resource::default()
         };
-        let scope = wire::Scope { name: "aesp.audit".into() };
-        let scope_logs = vec![wire::ScopeLogs { scope: Some(scope), log_records: records }];
-        Ok(wire::Request { resource_logs: vec![wire::ResourceLogs { resource: Some(resource), scope_logs }] })
+        let scope = InstrumentationScope { name: "aesp.audit".into(), ..InstrumentationScope::default() };
+        let scope_logs = vec![ScopeLogs { scope: Some(scope), log_records: records, ..ScopeLogs::default() }];
+        let logs = ResourceLogs { resource: Some(resource), scope_logs, ..ResourceLogs::default() };
+        Ok(ExportLogsServiceRequest { resource_logs: vec![logs] })
     }
 }
 
-fn record(event: &AuditEvent) -> wire::LogRecord {
+fn record(event: &AuditEvent) -> LogRecord {
     let nanos = u64::try_from(event.timestamp_ms).unwrap_or(0).saturating_mul(1_000_000);
     let severity = Severity::of(event);
     let mut attributes: Vec<_> = format::texts(event)
@@ -158,7 +73,7 @@ fn record(event: &AuditEvent) -> wire::LogRecord {
         .map(|(name, value)| attribute(&format!("aesp.{name}"), value))
         .collect();
     attributes.push(attribute("aesp.event_id", event.event_id.as_str()));
-    wire::LogRecord {
+    LogRecord {
         time_unix_nano: nanos,
         observed_time_unix_nano: nanos,
         severity_number: severity.otel(),
@@ -166,6 +81,7 @@ fn record(event: &AuditEvent) -> wire::LogRecord {
         body: Some(text(format::value(event).to_string())),
         attributes,
         event_name: event.action.clone(),
+        ..LogRecord::default()
     }
 }
 
@@ -179,15 +95,20 @@ impl Transport for Otlp {
         let url = self.http.below("v1/logs").map_err(|why| Failure::new(Cause::Refused, why))?;
         let body = self.request(parcels)?.encode_to_vec();
         let answer = self.http.post(url, self.headers().await?, body.into()).await?.success()?;
-        let answer = wire::Response::decode(answer.as_slice()).map_err(|error| {
+        let answer = ExportLogsServiceResponse::decode(answer.as_slice()).map_err(|error| {
             Failure::new(Cause::Garbled, format!("its answer is not that of an export: {error}"))
         })?;
         match answer.partial_success {
-            // It does not say which: they are looked for by halves.
-            Some(partial) if partial.rejected_log_records > 0 => Err(Failure::new(
-                Cause::Content,
-                format!("{} records rejected: {}", partial.rejected_log_records, partial.error_message),
-            )),
+            // The specification forbids sending it again, and the answer does not say which are missing: all become dead letters.
+            Some(partial) if partial.rejected_log_records > 0 => {
+                let (rejected, sent) = (partial.rejected_log_records, parcels.len());
+                let why = cut(format!(
+                    "{rejected} of {sent} records in its batch were rejected: {}",
+                    partial.error_message
+                ));
+                let refused = (0..sent).map(|at| (at, why.clone())).collect();
+                Ok(Receipt { settled: sent, refused, rest: None, never_again: true })
+            }
             _ => Ok(Receipt::all(parcels.len())),
         }
     }

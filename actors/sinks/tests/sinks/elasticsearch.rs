@@ -5,6 +5,8 @@ use std::{
     sync::{Arc, Mutex},
 };
 
+use aesp_audit::Event;
+use aesp_proto::v1::{EventType, Outcome};
 use aesp_sinks::{Config, Kind};
 use axum::{Router, extract::State, http::HeaderMap, routing::post};
 use serde_json::{Value, json};
@@ -112,7 +114,8 @@ async fn documents_have_the_ids_of_events_so_that_repeats_make_no_doubles() {
     // It has taken the third in the same answer in which it put the second off.
     assert!(inside.asked[&sent[2]] > 1, "{:?}", inside.asked);
     let document = &inside.documents[&sent[0]];
-    assert_eq!((&document["action"], &document["@timestamp"]), (&json!("tool.a"), &document["timestamp_ms"]));
+    assert_eq!(document["action"], "tool.a");
+    assert!(document["@timestamp"].as_str().unwrap().ends_with('Z'), "{document}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -165,4 +168,28 @@ async fn an_answer_that_is_not_of_a_bulk_request_settles_nothing() {
     })
     .await;
     assert_eq!(running.sinks.own_report("soc").unwrap().taken, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_tenants_own_keys_add_no_fields_to_the_mapping() {
+    let world = World::new().await;
+    let stub = Stub::start().await;
+    let mut sent = Vec::new();
+    for external in [true, false] {
+        let mut event =
+            Event::new(&world.entropy, TENANT, EventType::DataAccess, "app.read", Outcome::Success);
+        event.external = external;
+        event.details.fields = vec![("order.7".into(), "2026-01-01".into()), ("a".into(), "b".into())];
+        sent.push(event.id.to_string());
+        world.recorder.append(vec![event]).await.unwrap();
+    }
+    let _running = world.start(&[stub.config(&world)], &[TENANT]).await;
+    until("both are there", async || stub.has(&sent)).await;
+    let documents = &stub.inside.lock().unwrap().documents;
+    let (external, own) = (&documents[&sent[0]], &documents[&sent[1]]);
+    assert_eq!(
+        (external.get("metadata"), &external["external_metadata"]),
+        (None, &json!(["a=b", "order.7=2026-01-01"]))
+    );
+    assert_eq!(own["metadata"]["a"], "b");
 }

@@ -38,25 +38,30 @@ async fn a_collector_understands_the_records() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_collector_that_rejects_a_record_does_not_say_which_and_it_is_found() {
+async fn a_partial_success_is_never_sent_again() {
     let world = World::new().await;
     // ExportLogsServiceResponse { partial_success { rejected_log_records: 1, error_message: "no" } }
     let rejected = "\n\u{6}\u{8}\u{1}\u{12}\u{2}no";
-    let raw = Raw::start(
-        vec![Deed::status("200 OK", "", rejected), Deed::status("200 OK", "", rejected)],
-        Deed::status("200 OK", "", ""),
-    )
-    .await;
+    let raw = Raw::start(vec![Deed::status("200 OK", "", rejected)], Deed::status("200 OK", "", "")).await;
+    // More than are ever put aside in a row without a pause.
+    let sent = world.log(TENANT, &["tool.a"; 30]).await;
     let mut config = sink(Kind::Otlp, format!("http://127.0.0.1:{}/otel", raw.port));
-    config.batch_events = 2;
-    config.batch_ms = 1_000;
+    (config.batch_events, config.batch_ms) = (30, 1_000);
     let running = world.start(&[config], &[TENANT]).await;
-    let sent = world.grow(&running, TENANT, 2).await;
-    until("it is put aside", async || running.sinks.own_report("soc").unwrap().refused == 1).await;
-    until("the other is taken", async || running.sinks.own_report("soc").unwrap().taken >= 1).await;
-    let dead = running.sinks.dead_letters("soc", TENANT, None, 10).await.unwrap();
-    assert_eq!(dead[0].event.to_string(), sent[0]);
-    assert!(dead[0].why.contains("1 records rejected: no"), "{}", dead[0].why);
-    assert!(raw.asked()[0].head.starts_with("POST /otel/v1/logs "));
+    until("they are put aside", async || running.sinks.own_report("soc").unwrap().refused == 30).await;
+    world.grow(&running, TENANT, 1).await;
+    until("the next is taken", async || running.sinks.own_report("soc").unwrap().taken >= 1).await;
+    let dead = running.sinks.dead_letters("soc", TENANT, None, 100).await.unwrap();
+    assert_eq!(dead.iter().map(|dead| dead.event).collect::<Vec<_>>(), sent);
+    assert_eq!(dead[0].why, "1 of 30 records in its batch were rejected: no");
+    let asked = raw.asked();
+    assert!(asked[0].head.starts_with("POST /otel/v1/logs "));
+    for id in sent.iter().map(ToString::to_string) {
+        // A dead letter's own event names it, but not as the id of a record.
+        let copies = asked
+            .iter()
+            .filter(|one| String::from_utf8_lossy(&one.body).contains(&format!("\"event_id\":\"{id}\"")));
+        assert_eq!(copies.count(), 1);
+    }
     until_cause(&running, "").await;
 }

@@ -10,6 +10,7 @@ use axum::{
     Router,
     extract::State,
     http::{HeaderMap, StatusCode},
+    response::{AppendHeaders, IntoResponse},
     routing::post,
 };
 use serde_json::{Value, json};
@@ -28,6 +29,9 @@ struct Inside {
     forgets: bool,
     /// The token has no acknowledgement.
     without_ack: bool,
+    acks_refused: u32,
+    /// The code of a success.
+    code: u32,
 }
 
 type Shared = Arc<Mutex<Inside>>;
@@ -95,7 +99,16 @@ fn check(headers: &HeaderMap) -> Result<String, Told> {
     }
 }
 
-async fn event(State(inside): State<Shared>, headers: HeaderMap, body: String) -> Result<String, Told> {
+/// What a load balancer adds, so that a client comes back to the indexer that has its batch.
+fn sticky(id: u64) -> AppendHeaders<[(&'static str, String); 2]> {
+    AppendHeaders([("set-cookie", format!("AWSALB={id}; Path=/")), ("set-cookie", "other=1; Secure".into())])
+}
+
+async fn event(
+    State(inside): State<Shared>,
+    headers: HeaderMap,
+    body: String,
+) -> Result<impl IntoResponse, Told> {
     let channel = check(&headers)?;
     let mut inside = inside.lock().unwrap();
     inside.channels.push(channel);
@@ -108,19 +121,29 @@ async fn event(State(inside): State<Shared>, headers: HeaderMap, body: String) -
     let id = inside.batches.len() as u64;
     let indexed = !inside.forgets;
     inside.batches.insert(id, (events, indexed));
-    if inside.without_ack {
-        return Ok(json!({ "text": "Success", "code": 0 }).to_string());
+    let mut told = json!({ "text": "Success", "code": inside.code });
+    if !inside.without_ack {
+        told["ackId"] = id.into();
     }
-    Ok(json!({ "text": "Success", "code": 0, "ackId": id }).to_string())
+    Ok((sticky(id), told.to_string()))
 }
 
 async fn ack(State(inside): State<Shared>, headers: HeaderMap, body: String) -> Result<String, Told> {
     check(&headers)?;
-    let inside = inside.lock().unwrap();
+    let mut inside = inside.lock().unwrap();
+    if inside.without_ack {
+        inside.acks_refused += 1;
+        return Err((StatusCode::BAD_REQUEST, json!({ "text": "ACK is disabled", "code": 14 }).to_string()));
+    }
     let asked: Value = serde_json::from_str(&body).unwrap();
     let acks = asked["acks"].as_array().unwrap().iter().map(|id| {
         let id = id.as_u64().unwrap();
-        (id.to_string(), inside.batches.get(&id).is_some_and(|(_, indexed)| *indexed).into())
+        let same_indexer =
+            headers.get("cookie").is_some_and(|cookie| cookie == format!("AWSALB={id}; other=1").as_str());
+        (
+            id.to_string(),
+            (same_indexer && inside.batches.get(&id).is_some_and(|(_, indexed)| *indexed)).into(),
+        )
     });
     Ok(json!({ "acks": Value::Object(acks.collect()) }).to_string())
 }
@@ -167,10 +190,15 @@ async fn a_token_without_acknowledgement_or_another_one_is_refused() {
     world.grow(&running, TENANT, 1).await;
     let why = until_cause(&running, "refused").await;
     assert!(why.contains("enable it for the token"), "{why}");
+    until("it is tried again", async || stub.inside.lock().unwrap().acks_refused > 0).await;
+    assert_eq!(stub.inside.lock().unwrap().batches.len(), 1, "the collector indexes every copy");
+    stub.inside.lock().unwrap().without_ack = false;
+    until_cause(&running, "").await;
     drop(running);
     let mut config = stub.config(&world);
     config.secret = Some(world.secret("another").parse().unwrap());
     let running = world.start(&[config], &[TENANT]).await;
+    world.grow(&running, TENANT, 1).await;
     let why = until_cause(&running, "refused").await;
     assert!(why.contains("Invalid token (code 4)") && !why.contains("another"), "{why}");
 }
@@ -189,4 +217,20 @@ async fn an_event_that_is_refused_is_found_among_the_others() {
     assert_eq!(stub.indexed()[..4], others);
     let dead = running.sinks.dead_letters("soc", TENANT, None, 10).await.unwrap();
     assert_eq!(dead.iter().map(|dead| dead.event.to_string()).collect::<Vec<_>>(), [sent[2].clone()]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn splunk_cloud_gets_each_event_once_also_near_its_capacity() {
+    for (code, without_ack) in [(0, true), (24, true), (25, false)] {
+        let world = World::new().await;
+        let stub = Stub::start().await;
+        *stub.inside.lock().unwrap() = Inside { code, without_ack, ..Inside::default() };
+        let config = Config { require_ack: false, ..stub.config(&world) };
+        let running = world.start(&[config], &[TENANT]).await;
+        world.grow(&running, TENANT, 3).await;
+        until("all are settled", async || running.sinks.own_report("soc").unwrap().taken == 3).await;
+        let received: usize =
+            stub.inside.lock().unwrap().batches.values().map(|(batch, _)| batch.len()).sum();
+        assert_eq!(received, 3, "code {code}");
+    }
 }
