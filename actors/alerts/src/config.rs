@@ -47,6 +47,8 @@ pub struct Receiver {
     /// Its private key, PEM.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate_key: Option<PathBuf>,
+    /// Whether it may speak TLS 1.2 as well as 1.3.
+    pub tls12: bool,
     /// A reference to its secret. PagerDuty: the integration's routing key (needed). Webhook: what signs (needed). Alertmanager: a bearer
     /// token, or the password of `user`. E-mail: the password of `user`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -113,6 +115,7 @@ impl Default for Receiver {
             ca: None,
             certificate: None,
             certificate_key: None,
+            tls12: false,
             secret: None,
             user: String::new(),
             from: String::new(),
@@ -302,6 +305,7 @@ impl Receiver {
             ca: self.ca.clone(),
             certificate: self.certificate.clone(),
             certificate_key: self.certificate_key.clone(),
+            tls12: self.tls12,
             timeout: self.timeout(),
         }
     }

@@ -95,22 +95,22 @@ impl Courier {
         let told = self.transport.deliver(&message).await;
         let took = began.elapsed();
         self.homes.metrics.seconds.with_label_values(&[&self.receiver.name]).observe(took.as_secs_f64());
-        let failure = match told {
-            Ok(()) => None,
-            Err(failure) => {
-                let labels = [self.receiver.name.as_str(), failure.cause.name()];
-                self.homes.metrics.failures.with_label_values(&labels).inc();
-                // What it does not understand it will not understand later.
-                if failure.cause != Cause::Content {
-                    return Ok(Some(failure));
-                }
-                Some(failure)
-            }
+        let (outcome, failure) = match told {
+            Ok(partly) => (Outcome::Delivered, partly),
+            Err(failure) => (Outcome::Dead, Some(failure)),
         };
+        if let Some(failure) = &failure {
+            let labels = [self.receiver.name.as_str(), failure.cause.name()];
+            self.homes.metrics.failures.with_label_values(&labels).inc();
+            // What it does not understand it will not understand later.
+            if outcome == Outcome::Dead && failure.cause != Cause::Content {
+                return Ok(Some(failure.clone()));
+            }
+        }
         let noted = self
             .homes
             .with(tenant, async |held, fence| {
-                self.settle(held, fence, key, &message.alerts, failure.as_ref(), took).await
+                self.settle(held, fence, key, &message.alerts, (outcome, failure.as_ref()), took).await
             })
             .await;
         noted.map(|_| None)
@@ -123,7 +123,7 @@ impl Courier {
         fence: Fence,
         key: &NoteKey,
         told: &[(Alert, Tell)],
-        failure: Option<&Failure>,
+        (outcome, failure): (Outcome, Option<&Failure>),
         took: Duration,
     ) -> Result<(), NotWritten> {
         let now = self.homes.clock.now();
@@ -132,7 +132,6 @@ impl Courier {
         let had_trouble = note.trouble.is_some();
         let tells: Vec<_> = told.iter().map(|(alert, tell)| (alert.id, *tell)).collect();
         note.told(&tells, now);
-        let outcome = if failure.is_some() { Outcome::Dead } else { Outcome::Delivered };
         let routine = tells.iter().all(|(_, tell)| matches!(tell, Tell::Again | Tell::Still));
         let forgets = held.desk.book.manners.get(&key.receiver).is_some_and(|manner| manner.forgets);
         if outcome == Outcome::Delivered && routine && forgets && !had_trouble {

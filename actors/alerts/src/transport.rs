@@ -45,7 +45,9 @@ pub struct Letter {
 #[async_trait]
 pub(crate) trait Transport: Send + Sync + 'static {
     /// Tells the receiver, and waits until it has confirmed that it knows. In bounded time.
-    async fn deliver(&self, message: &Message) -> Result<(), Failure>;
+    ///
+    /// Where a receiver has several recipients and only some were refused, returns which and why.
+    async fn deliver(&self, message: &Message) -> Result<Option<Failure>, Failure>;
 
     /// Tells one person, and waits until that was taken. In bounded time. Not every way leads to people.
     async fn write(&self, _letter: &Letter) -> Result<(), Failure> {

@@ -70,10 +70,10 @@ impl Alertmanager {
 
 #[async_trait]
 impl Transport for Alertmanager {
-    async fn deliver(&self, message: &Message) -> Result<(), Failure> {
+    async fn deliver(&self, message: &Message) -> Result<Option<Failure>, Failure> {
         let url = self.http.below("api/v2/alerts").map_err(|why| Failure::new(Cause::Refused, why))?;
         let body = serde_json::to_vec(&self.alerts(message)).expect("texts");
         self.http.post(url, self.headers().await?, body.into()).await?.success()?;
-        Ok(())
+        Ok(None)
     }
 }

@@ -1,17 +1,18 @@
-use std::{fs, sync::Arc};
+use std::{fs, sync::Arc, time::Duration};
 
 use aesp_outbound::{Cause, Failure, LateSecret, cut};
 use aesp_proto::{Clock, Entropy};
 use async_trait::async_trait;
 use data_encoding::HEXLOWER;
 use lettre::{
-    AsyncSmtpTransport, AsyncTransport, Message as Mail, Tokio1Executor,
+    Message as Mail,
     message::{Mailbox, header::ContentType},
     transport::smtp::{
         Error as SmtpError,
-        authentication::Credentials,
-        client::{Certificate, CertificateStore, Tls, TlsParameters, TlsVersion},
-        extension::ClientId,
+        authentication::{Credentials, DEFAULT_MECHANISMS},
+        client::{AsyncSmtpConnection, Certificate, CertificateStore, TlsParameters, TlsVersion},
+        commands::{Data, Mail as MailFrom, Rcpt},
+        extension::{ClientId, MailBodyParameter, MailParameter},
     },
 };
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
@@ -25,7 +26,7 @@ use crate::{
     note::Tell,
 };
 
-/// Mail by SMTP, over TLS 1.3 from the start or after STARTTLS; never in the clear.
+/// Mail by SMTP, over TLS from the start or after STARTTLS; never in the clear.
 ///
 /// Source: RFC 5321, RFC 3207, RFC 8314.
 pub(super) struct Email {
@@ -41,6 +42,7 @@ pub(super) struct Email {
 
 /// Bytes of a subject.
 const SUBJECT_BYTES: usize = 200;
+const GOODBYE: Duration = Duration::from_secs(1);
 
 impl Email {
     pub(super) fn new(receiver: &Receiver, means: &Means) -> Result<Self, String> {
@@ -64,9 +66,9 @@ impl Email {
         Ok(email)
     }
 
-    fn tls(&self) -> Result<Tls, String> {
-        let mut parameters =
-            TlsParameters::builder(self.server.host.clone()).set_min_tls_version(TlsVersion::Tlsv13);
+    fn tls(&self) -> Result<TlsParameters, String> {
+        let least = if self.receiver.tls12 { TlsVersion::Tlsv12 } else { TlsVersion::Tlsv13 };
+        let mut parameters = TlsParameters::builder(self.server.host.clone()).set_min_tls_version(least);
         if let Some(ca) = &self.receiver.ca {
             let pem = fs::read(ca).map_err(|error| format!("{} can't be read: {error}", ca.display()))?;
             let authorities =
@@ -74,8 +76,7 @@ impl Email {
             parameters =
                 parameters.certificate_store(CertificateStore::None).add_root_certificate(authorities);
         }
-        let parameters = parameters.build().map_err(|error| format!("TLS can't be used: {error}"))?;
-        Ok(if self.server.at_once { Tls::Wrapper(parameters) } else { Tls::Required(parameters) })
+        parameters.build().map_err(|error| format!("TLS can't be used: {error}"))
     }
 
     fn mail(&self, message: &Message) -> Result<Mail, Failure> {
@@ -183,29 +184,33 @@ fn thread(message: &Message) -> String {
 
 #[async_trait]
 impl Transport for Email {
-    async fn deliver(&self, message: &Message) -> Result<(), Failure> {
+    async fn deliver(&self, message: &Message) -> Result<Option<Failure>, Failure> {
         self.send(self.mail(message)?).await
     }
 
     async fn write(&self, letter: &Letter) -> Result<(), Failure> {
-        self.send(self.letter(letter)?).await
+        self.send(self.letter(letter)?).await.map(drop)
     }
 }
 
 impl Email {
-    async fn send(&self, mail: Mail) -> Result<(), Failure> {
-        let refused = |why: String| Failure::new(Cause::Refused, why);
-        let mut builder = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(self.server.host.clone())
-            .port(self.server.port)
-            .tls(self.tls().map_err(refused)?)
-            .hello_name(ClientId::Domain("aesp.invalid".to_owned()))
-            .timeout(Some(self.receiver.timeout()));
-        if let Some(secret) = self.secret.newest().await? {
-            builder =
-                builder.credentials(Credentials::new(self.receiver.user.clone(), secret.expose().to_owned()));
-        }
-        match timeout(self.receiver.timeout(), builder.build().send(mail)).await {
-            Ok(Ok(_)) => Ok(()),
+    /// Sends a mail to the recipients that the server takes. Returns who was refused, if some were; fails if all were.
+    async fn send(&self, mail: Mail) -> Result<Option<Failure>, Failure> {
+        let tls = self.tls().map_err(|why| Failure::new(Cause::Refused, why))?;
+        let secret = self.secret.newest().await?;
+        let credentials =
+            secret.map(|secret| Credentials::new(self.receiver.user.clone(), secret.expose().to_owned()));
+        let sent = async {
+            let mut connection = Box::pin(self.connect(tls, credentials)).await?;
+            let refused = transfer(&mut connection, &mail).await?;
+            Ok((connection, refused))
+        };
+        match timeout(self.receiver.timeout(), Box::pin(sent)).await {
+            Ok(Ok((mut connection, refused))) => {
+                // The mail was taken, however the server says goodbye.
+                drop(timeout(GOODBYE, connection.quit()).await);
+                Ok(refused)
+            }
             Ok(Err(error)) => Err(failure(&error)),
             Err(_) => {
                 let why = format!("the mail was not taken within {} ms", self.receiver.timeout_ms);
@@ -213,6 +218,56 @@ impl Email {
             }
         }
     }
+
+    async fn connect(
+        &self,
+        tls: TlsParameters,
+        credentials: Option<Credentials>,
+    ) -> Result<AsyncSmtpConnection, SmtpError> {
+        let MailServer { host, port, at_once } = &self.server;
+        let (name, wrapper) = (ClientId::Domain("aesp.invalid".to_owned()), at_once.then(|| tls.clone()));
+        let mut connection =
+            AsyncSmtpConnection::connect_tokio1((host.as_str(), *port), None, &name, wrapper, None).await?;
+        if !at_once {
+            connection.starttls(tls, &name).await?;
+        }
+        if let Some(credentials) = &credentials {
+            connection.auth(DEFAULT_MECHANISMS, credentials).await?;
+        }
+        Ok(connection)
+    }
+}
+
+/// Makes one mail transaction. The library's own gives up at the first recipient that is refused.
+///
+/// Source: RFC 5321 §3.3, RFC 6531 §3.4.
+async fn transfer(connection: &mut AsyncSmtpConnection, mail: &Mail) -> Result<Option<Failure>, SmtpError> {
+    let (envelope, content) = (mail.envelope(), mail.formatted());
+    let mut parameters = Vec::new();
+    if !envelope.to().iter().chain(envelope.from()).all(|address| address.to_string().is_ascii()) {
+        parameters.push(MailParameter::SmtpUtfEight);
+    }
+    if !content.is_ascii() {
+        parameters.push(MailParameter::Body(MailBodyParameter::EightBitMime));
+    }
+    connection.command(MailFrom::new(envelope.from().cloned(), parameters)).await?;
+    let mut refused = Vec::new();
+    for to in envelope.to() {
+        match connection.command(Rcpt::new(to.clone(), Vec::new())).await {
+            Ok(_) => {}
+            Err(error) if error.status().is_some() && refused.len() + 1 < envelope.to().len() => {
+                refused.push((to.to_string(), failure(&error)));
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    connection.command(Data).await?;
+    connection.message(&content).await?;
+    let addresses: Vec<&str> = refused.iter().map(|(to, _)| to.as_str()).collect();
+    let describe = |first: &Failure| {
+        Failure::new(first.cause, format!("not sent to {}: {}", addresses.join(", "), first.why))
+    };
+    Ok(refused.first().map(|(_, first)| describe(first)))
 }
 
 /// Tells what an error of SMTP means. Codes: RFC 5321 §4.2.3, RFC 4954 §6.

@@ -73,7 +73,7 @@ fn severity(severity: Severity) -> &'static str {
 
 #[async_trait]
 impl Transport for Pagerduty {
-    async fn deliver(&self, message: &Message) -> Result<(), Failure> {
+    async fn deliver(&self, message: &Message) -> Result<Option<Failure>, Failure> {
         let url = self.http.below("v2/enqueue").map_err(|why| Failure::new(Cause::Refused, why))?;
         let routing_key = self.routing_key.needed().await?;
         for (alert, tell) in &message.alerts {
@@ -82,6 +82,6 @@ impl Transport for Pagerduty {
             let body = serde_json::to_vec(&self.event(routing_key.expose(), alert, *tell)).expect("texts");
             self.http.post(url.clone(), headers, body.into()).await?.success()?;
         }
-        Ok(())
+        Ok(None)
     }
 }

@@ -66,10 +66,10 @@ impl Webhook {
 
 #[async_trait]
 impl Transport for Webhook {
-    async fn deliver(&self, message: &Message) -> Result<(), Failure> {
+    async fn deliver(&self, message: &Message) -> Result<Option<Failure>, Failure> {
         let alerts: Vec<Value> = message.alerts.iter().map(|(alert, tell)| told(alert, *tell)).collect();
         let tenant = message.tenant.to_string();
-        self.post(&json!({ "tenant": tenant, "group": message.group, "alerts": alerts })).await
+        self.post(&json!({ "tenant": tenant, "group": message.group, "alerts": alerts })).await.map(|()| None)
     }
 
     async fn write(&self, letter: &Letter) -> Result<(), Failure> {

@@ -16,10 +16,15 @@ import asyncio, os, ssl, sys
 from aiosmtpd.smtp import SMTP, AuthResult
 folder, port, mode = sys.argv[1], int(sys.argv[2]), sys.argv[3]
 tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-tls.minimum_version = ssl.TLSVersion.TLSv1_3
+tls.minimum_version = tls.maximum_version = ssl.TLSVersion.TLSv1_3 if mode == "smtps" else ssl.TLSVersion.TLSv1_2
 tls.load_cert_chain(f"{folder}/srv.crt", f"{folder}/srv.key")
 count = 0
 class Handler:
+    async def handle_RCPT(self, server, session, envelope, address, options):
+        if address.startswith("gone"):
+            return "550 5.1.1 no such user"
+        envelope.rcpt_tos.append(address)
+        return "250 taken"
     async def handle_DATA(self, server, session, envelope):
         global count
         count += 1
@@ -75,7 +80,10 @@ async fn mailed(scheme: &str) {
         user: "aesp".into(),
         secret: Some(world.secret("a wrong password").parse().unwrap()),
         from: "AESP <aesp@example.com>".into(),
-        to: vec!["soc@example.com".into(), "Duty <duty@example.com>".into()],
+        to: ["gone@example.com", "soc@example.com", "Duty <duty@example.com>", "gone2@example.com"]
+            .map(Into::into)
+            .into(),
+        tls12: scheme == "smtp",
         ..Receiver::default()
     };
     let running = world.start(1, &config(vec![mail])).await;
@@ -109,6 +117,12 @@ async fn mailed(scheme: &str) {
         "{text}"
     );
     assert!(!text.contains("canary"));
+    until("it is on record", async || !world.deliveries(Outcome::Delivered).await.is_empty()).await;
+    let why = world.deliveries(Outcome::Delivered).await.remove(0).why;
+    assert!(
+        why.starts_with("not sent to gone@example.com, gone2@example.com") && why.contains("550"),
+        "{why}"
+    );
 
     // The same way leads to a single person, and to nobody else.
     let letter = Letter {
@@ -125,6 +139,9 @@ async fn mailed(scheme: &str) {
     let texts: Vec<_> = mails.map(|path| fs::read_to_string(path).unwrap()).collect();
     let own = texts.iter().find(|text| text.contains("only you")).expect("it was sent");
     assert!(own.contains("x-to: ada@example.com\r\n") && !own.contains("\nBcc:"), "{own}");
+    let gone =
+        running.alerts.write("mail", &Letter { to: "gone@example.com".into(), ..letter.clone() }).await;
+    assert_eq!(gone.unwrap_err().cause, aesp_outbound::Cause::Refused);
     let astray = running.alerts.write("mail", &Letter { to: "nobody".into(), ..letter }).await;
     assert_eq!(astray.unwrap_err().cause, aesp_outbound::Cause::Content);
 }
@@ -135,6 +152,6 @@ async fn mail_goes_out_over_tls_at_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn mail_goes_out_after_starttls() {
+async fn mail_goes_out_after_starttls_in_version_1_2_where_that_is_allowed() {
     mailed("smtp").await;
 }
