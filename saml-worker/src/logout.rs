@@ -8,7 +8,7 @@ use flate2::read::DeflateDecoder;
 use openssl::{hash::MessageDigest, sign::Verifier, x509::X509};
 
 use crate::{
-    response::{SUCCESS, decoded, name_id, reason, version},
+    response::{SUCCESS, decoded, issuer, name_id, reason, version},
     signature::signed,
     xml::{self, ASSERTION, Element, PROTOCOL},
 };
@@ -36,7 +36,7 @@ pub(crate) fn read(message: &Message, trust: &Trust) -> Result<Answer, Refusal> 
 fn request(request: &Element) -> Result<Logout, Refusal> {
     Ok(Logout {
         id: request.need_attribute("ID")?.to_owned(),
-        issuer: request.need(ASSERTION, "Issuer")?.text()?.to_owned(),
+        issuer: issuer(request.need(ASSERTION, "Issuer")?)?.to_owned(),
         issued_at: request.time("IssueInstant")?.ok_or(Refusal::Malformed)?,
         destination: request.attribute("Destination").map(str::to_owned),
         not_on_or_after: request.time("NotOnOrAfter")?,
@@ -50,7 +50,7 @@ fn answer(answer: &Element) -> Result<LoggedOut, Refusal> {
     let is_done = status.need_attribute("Value")? == SUCCESS && status.children.is_empty();
     Ok(LoggedOut {
         in_response_to: answer.attribute("InResponseTo").map(str::to_owned),
-        issuer: answer.need(ASSERTION, "Issuer")?.text()?.to_owned(),
+        issuer: issuer(answer.need(ASSERTION, "Issuer")?)?.to_owned(),
         issued_at: answer.time("IssueInstant")?.ok_or(Refusal::Malformed)?,
         destination: answer.attribute("Destination").map(str::to_owned),
         problem: if is_done { None } else { Some(reason(status)?) },

@@ -1,4 +1,4 @@
-//! Source: SAML Core §2, §3.3.3; SAML Profiles §4.1.4.
+//! Source: SAML Core §2, §3.3.3; SAML Profiles §4.1.4; SAML Bindings §3.5.5.2.
 
 use aesp_saml_protocol::{Answer, Assertion, Confirmation, Envelope, NameId, Refusal, Response, Trust};
 use data_encoding::BASE64;
@@ -10,6 +10,7 @@ use crate::{
 };
 
 pub(crate) const SUCCESS: &str = "urn:oasis:names:tc:SAML:2.0:status:Success";
+const ENTITY: &str = "urn:oasis:names:tc:SAML:2.0:nameid-format:entity";
 const BEARER: &str = "urn:oasis:names:tc:SAML:2.0:cm:bearer";
 
 /// Returns what the provider has signed of somebody.
@@ -35,7 +36,7 @@ pub(crate) fn read(message: &str, trust: &Trust, keys: &[String]) -> Result<Answ
         } else {
             (&response, believed.expect(ASSERTION, "Assertion")?)
         };
-        return answer(envelope, assertion, false);
+        return answer((envelope, believed.is(PROTOCOL, "Response")), assertion, false);
     }
     // Of an encrypted assertion the signature is around it, or within, or both.
     let around = is_signed(&response).then(|| signed(text, &response, trust)).transpose()?;
@@ -49,7 +50,7 @@ pub(crate) fn read(message: &str, trust: &Trust, keys: &[String]) -> Result<Answ
     }
     let assertion =
         if around.is_none() || is_signed(&within) { signed(text, &within, trust)? } else { within };
-    answer(envelope, assertion.expect(ASSERTION, "Assertion")?, true)
+    answer((envelope, around.is_some()), assertion.expect(ASSERTION, "Assertion")?, true)
 }
 
 /// Returns the text that a form has in base64, in lines or in one.
@@ -70,9 +71,26 @@ pub(crate) fn reason(status: &Element) -> Result<String, Refusal> {
     Ok(reason.chars().filter(char::is_ascii_alphanumeric).take(64).collect())
 }
 
-fn answer(envelope: &Element, assertion: &Element, encrypted: bool) -> Result<Answer, Refusal> {
+/// Returns the entity id in an `Issuer`.
+pub(crate) fn issuer(issuer: &Element) -> Result<&str, Refusal> {
+    if issuer.attribute("Format").is_some_and(|format| format != ENTITY) {
+        return Err(Refusal::Profile);
+    }
+    issuer.text()
+}
+
+fn answer(
+    (envelope, is_signed): (&Element, bool),
+    assertion: &Element,
+    encrypted: bool,
+) -> Result<Answer, Refusal> {
     let owned = |text: Option<&str>| text.map(str::to_owned);
-    let issuer = envelope.one(ASSERTION, "Issuer")?.map(Element::text).transpose()?;
+    let issuer = envelope.one(ASSERTION, "Issuer")?.map(issuer).transpose()?;
+    if (issuer.is_none() && (is_signed || encrypted))
+        || (is_signed && envelope.attribute("Destination").is_none())
+    {
+        return Err(Refusal::Profile);
+    }
     let envelope = Envelope {
         issuer: owned(issuer),
         destination: owned(envelope.attribute("Destination")),
@@ -86,7 +104,7 @@ pub(crate) fn assertion(assertion: &Element) -> Result<Assertion, Refusal> {
     version(assertion)?;
     let mut read = Assertion {
         id: assertion.need_attribute("ID")?.to_owned(),
-        issuer: assertion.need(ASSERTION, "Issuer")?.text()?.to_owned(),
+        issuer: issuer(assertion.need(ASSERTION, "Issuer")?)?.to_owned(),
         issued_at: assertion.time("IssueInstant")?.ok_or(Refusal::Malformed)?,
         ..Assertion::default()
     };
@@ -95,10 +113,12 @@ pub(crate) fn assertion(assertion: &Element) -> Result<Assertion, Refusal> {
     for confirmation in subject.all(ASSERTION, "SubjectConfirmation") {
         let data = confirmation.one(ASSERTION, "SubjectConfirmationData")?;
         if let Some(data) = data.filter(|_| confirmation.attribute("Method") == Some(BEARER)) {
+            if data.attribute("NotBefore").is_some() {
+                return Err(Refusal::Profile);
+            }
             read.confirmations.push(Confirmation {
                 recipient: data.attribute("Recipient").map(str::to_owned),
                 in_response_to: data.attribute("InResponseTo").map(str::to_owned),
-                not_before: data.time("NotBefore")?,
                 not_on_or_after: data.time("NotOnOrAfter")?,
             });
         }
@@ -116,14 +136,16 @@ pub(crate) fn assertion(assertion: &Element) -> Result<Assertion, Refusal> {
             }
         }
     }
-    if let Some(login) = assertion.all(ASSERTION, "AuthnStatement").next() {
-        read.authenticated_at = login.time("AuthnInstant")?;
-        read.session_ends_at = login.time("SessionNotOnOrAfter")?;
-        read.session = login.attribute("SessionIndex").map(str::to_owned);
-        let context = login.one(ASSERTION, "AuthnContext")?;
-        let class =
-            context.map(|context| context.one(ASSERTION, "AuthnContextClassRef")).transpose()?.flatten();
-        read.context = class.map(|class| class.text().map(str::to_owned)).transpose()?;
+    // Without one, the assertion says who somebody is and not that they have logged in.
+    let login = assertion.all(ASSERTION, "AuthnStatement").next().ok_or(Refusal::Profile)?;
+    read.authenticated_at = Some(login.time("AuthnInstant")?.ok_or(Refusal::Profile)?);
+    read.session = login.attribute("SessionIndex").map(str::to_owned);
+    let context = login.one(ASSERTION, "AuthnContext")?;
+    let class = context.map(|context| context.one(ASSERTION, "AuthnContextClassRef")).transpose()?.flatten();
+    read.context = class.map(|class| class.text().map(str::to_owned)).transpose()?;
+    for login in assertion.all(ASSERTION, "AuthnStatement") {
+        read.session_ends_at =
+            read.session_ends_at.into_iter().chain(login.time("SessionNotOnOrAfter")?).min();
     }
     for statement in assertion.all(ASSERTION, "AttributeStatement") {
         for attribute in statement.all(ASSERTION, "Attribute") {

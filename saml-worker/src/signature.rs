@@ -9,10 +9,10 @@ use samael::crypto::{AllowedSignatureAlgorithm, CertificateDer, Crypto, CryptoPr
 use crate::xml::{self, ASSERTION, Element, SIGNATURE};
 
 const ENVELOPED: &str = "http://www.w3.org/2000/09/xmldsig#enveloped-signature";
-/// Ways to write XML before it is digested. Comments, in which they differ, are in no message that comes this far.
-const CANONICAL: [&str; 4] = [
-    "http://www.w3.org/2001/10/xml-exc-c14n#",
-    "http://www.w3.org/2001/10/xml-exc-c14n#WithComments",
+/// Ways to write XML before it is digested or signed. Comments, in which each pair differs, are in no message that comes this far.
+const EXCLUSIVE: [&str; 2] =
+    ["http://www.w3.org/2001/10/xml-exc-c14n#", "http://www.w3.org/2001/10/xml-exc-c14n#WithComments"];
+const INCLUSIVE: [&str; 2] = [
     "http://www.w3.org/TR/2001/REC-xml-c14n-20010315",
     "http://www.w3.org/TR/2001/REC-xml-c14n-20010315#WithComments",
 ];
@@ -71,11 +71,8 @@ fn check(
     let reference = info.need(SIGNATURE, "Reference")?;
     let digest = reference.need(SIGNATURE, "DigestMethod")?.need_attribute("Algorithm")?;
     let transforms = reference.one(SIGNATURE, "Transforms")?.map(|transforms| transforms.children.as_slice());
-    let known_transforms = transforms.unwrap_or_default().iter().all(|transform| {
-        transform.attribute("Algorithm").is_some_and(|name| name == ENVELOPED || CANONICAL.contains(&name))
-    });
-    if !CANONICAL.contains(&canonical)
-        || !known_transforms
+    if !(EXCLUSIVE.contains(&canonical) || INCLUSIVE.contains(&canonical))
+        || !are_of_the_profile(transforms.unwrap_or_default())
         || !algorithms.iter().any(|algorithm| algorithm.signature_uri() == method)
         || !algorithms.iter().any(|algorithm| algorithm.digest_uri() == digest)
     {
@@ -86,6 +83,22 @@ fn check(
         return Err(Refusal::Malformed);
     }
     Ok(())
+}
+
+/// Tells whether the transforms take out the signature, and then at most write the rest in exclusive canonical form.
+///
+/// Source: SAML Core §5.4.1, §5.4.4.
+fn are_of_the_profile(transforms: &[Element]) -> bool {
+    let is = |transform: &Element, algorithms: &[&str]| {
+        transform.is(SIGNATURE, "Transform")
+            && transform.attribute("Algorithm").is_some_and(|name| algorithms.contains(&name))
+            && transform.children.iter().all(|child| child.is(EXCLUSIVE[0], "InclusiveNamespaces"))
+    };
+    match transforms {
+        [first] => is(first, &[ENVELOPED]),
+        [first, second] => is(first, &[ENVELOPED]) && is(second, &EXCLUSIVE),
+        _ => false,
+    }
 }
 
 fn known(algorithm: Algorithm) -> AllowedSignatureAlgorithm {

@@ -69,7 +69,7 @@ pub fn check(response: &Response, expected: &Expected<'_>, now: Timestamp) -> Re
         let in_time = match confirmation.not_on_or_after {
             // It must say until when.
             None => Err(Refusal::Expired),
-            Some(_) => window.check(confirmation.not_before, confirmation.not_on_or_after),
+            Some(_) => window.check(None, confirmation.not_on_or_after),
         };
         match in_time {
             Ok(()) if answers(&confirmation.in_response_to) => return Ok(()),
@@ -180,7 +180,6 @@ mod tests {
         let confirmation = Confirmation {
             recipient: text(EXPECTED.recipient),
             in_response_to: text("_1"),
-            not_before: None,
             not_on_or_after: Some(NOW.0 + 60_000),
         };
         let envelope = Envelope {

@@ -14,6 +14,7 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 use super::{
     Error, NamedBy,
     clock::{TlsClock, unix_time},
+    key_usage::KeyUsageVerifier,
     pem,
     refusal::certificate_reason,
 };
@@ -100,7 +101,8 @@ pub(super) fn verifier(
     if files.ended_crls == WhenUnknown::Refuse {
         builder = builder.enforce_revocation_expiration();
     }
-    builder.allow_unauthenticated().build().map_err(|error| unusable(error.into()))
+    let verifier = builder.allow_unauthenticated().build().map_err(|error| unusable(error.into()))?;
+    Ok(Arc::new(KeyUsageVerifier(verifier)))
 }
 
 /// Tells why a client with this certificate would be refused, if it would. Reads the files.

@@ -5,6 +5,7 @@ mod clock;
 mod connection;
 mod connections;
 mod error;
+mod key_usage;
 mod live;
 mod material;
 mod metrics;

@@ -127,8 +127,6 @@ pub struct Confirmation {
     pub recipient: Option<String>,
     /// The request that it answers.
     pub in_response_to: Option<String>,
-    /// From when.
-    pub not_before: Option<i64>,
     /// Until when.
     pub not_on_or_after: Option<i64>,
 }

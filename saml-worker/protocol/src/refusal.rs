@@ -13,6 +13,11 @@ pub enum Refusal {
     /// None, or several, where one assertion must be.
     #[error("the message has not exactly one assertion")]
     Several,
+    /// It breaks a rule of the Web SSO profile.
+    #[error(
+        "the response lacks an authentication statement, issuer or destination, or has a bearer's NotBefore"
+    )]
+    Profile,
     /// Nobody has signed what matters.
     #[error("the message is not signed")]
     Unsigned,
@@ -35,6 +40,7 @@ impl Refusal {
             Self::Malformed => "malformed",
             Self::Markup => "markup",
             Self::Several => "several",
+            Self::Profile => "profile",
             Self::Unsigned => "unsigned",
             Self::Algorithm => "algorithm",
             Self::Signature => "signature",
