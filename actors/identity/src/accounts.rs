@@ -37,7 +37,7 @@ pub async fn create_principal(
 ) -> Result<Principal, Error> {
     let kind = PrincipalKind::try_from(kind)?;
     let blind = tx.blind(tenant, PrincipalNameRow::KIND, name.as_str()).await?;
-    if tx.get::<PrincipalNameRow>(tenant, &blind).await?.is_some() {
+    if crate::provision::owner(tx, tenant, name).await?.is_some() {
         return Err(Error::NameTaken);
     }
     let id = PrincipalId::random(entropy);
@@ -231,7 +231,7 @@ pub async fn revoke_principal(
     Ok(Principal::from_row(tenant, principal, row))
 }
 
-/// Finds a principal, revoked ones too, by its name or its id.
+/// Finds a principal, revoked ones too, by its id, its name, or the name that its provider gave it. A former name leads to it until another takes that.
 ///
 /// # Errors
 /// [`Error::NotFound`]; the store's.
@@ -239,7 +239,7 @@ pub async fn find(tx: &Transaction, tenant: TenantId, name_or_id: &str) -> Resul
     let id = match name_or_id.parse::<PrincipalId>() {
         Ok(id) => id,
         Err(_) => {
-            let name: PrincipalName = name_or_id.parse().map_err(|_| Error::NotFound)?;
+            let name = PrincipalName::of_person(name_or_id);
             let blind = tx.blind(tenant, PrincipalNameRow::KIND, name.as_str()).await?;
             tx.get::<PrincipalNameRow>(tenant, &blind).await?.ok_or(Error::NotFound)?.principal
         }

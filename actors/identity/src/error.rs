@@ -25,6 +25,9 @@ pub enum Refusal {
     /// The credential, its family, or everything that the principal held was revoked.
     #[error("credential is revoked")]
     Revoked,
+    /// A newer token of the same provider has told other groups or attributes.
+    #[error("a newer token says otherwise")]
+    Superseded,
     /// It was used before, so somebody else has it.
     #[error("refresh token was used before")]
     Reused,

@@ -67,12 +67,14 @@ pub use person::{Group, GroupName, Person, SourceName};
 pub use possession::Possession;
 pub use principal::Principal;
 pub use proof::{Proof, ProviderLogin};
-pub use provision::{Change, OnTakenName, Provisioned, find_person, login_person, provision, provision_from};
+pub use provision::{
+    Change, OnTakenName, Provisioned, find_person, login_person, provision, provision_from, release_name,
+};
 pub use refresh::{Refresh, Reuse, refresh};
 pub use revocation::{revoke_access_token, revoke_all, revoke_refresh_token};
 pub use secret::Secret;
 pub use snapshot::{Snapshot, Update};
-pub use statement::{Statement, void_statements};
+pub use statement::{Statement, TokenKind, void_statements};
 pub use subject::Subject;
 pub use sweep::{Sweep, sweep};
 pub use tokens::{AccessToken, TokenOptions, TokenStyle, Tokens};

@@ -37,6 +37,11 @@ impl PrincipalName {
         let whole = format!("{}.{source}", self.0);
         whole.parse().unwrap_or_else(|_| shortened(&self.0, &whole))
     }
+
+    /// Returns what a principal is called once this name has gone to another.
+    pub(crate) fn retired(&self, principal: PrincipalId) -> Self {
+        shortened(&self.0, &principal.to_string())
+    }
 }
 
 /// Makes a name of the characters of `text` that a name can have, and of a digest of `whole`.

@@ -192,8 +192,8 @@ async fn update(
     }
     let before = row.standing();
     let old = std::mem::replace(&mut row.persons[position], person.clone());
-    // Where a person comes from two systems, the first names it.
-    if position == 0 && old.name != person.name {
+    // Where a person comes from two systems, the first names it; and any that gave it the name that it has.
+    if old.name != person.name && (position == 0 || old.name == row.name) {
         rename(tx, tenant, id, &mut row, person, on_taken).await?;
     }
     let change = row.changed_from(before);
@@ -206,8 +206,7 @@ async fn update(
     Ok(Provisioned { principal: Principal::from_row(tenant, id, row), change })
 }
 
-/// Gives a principal its person's new name, if nobody has it. The old one stays taken, so that no other is mistaken for it in an
-/// old record.
+/// Gives a principal its person's new name, if nobody has it. The old one is free: records name principals by id.
 async fn rename(
     tx: &Transaction,
     tenant: TenantId,
@@ -249,13 +248,41 @@ fn new_row(person: &Person, name: PrincipalName, now: Timestamp) -> PrincipalRow
     }
 }
 
-async fn owner(
+/// Frees the name of a person whom its system has removed, for another to take. Its principal stays, under a name of its own.
+///
+/// # Errors
+/// The store's.
+pub async fn release_name(
+    tx: &Transaction,
+    tenant: TenantId,
+    source: &SourceName,
+    external_id: &str,
+) -> Result<(), Error> {
+    let Some(Principal { id, .. }) = find_person(tx, tenant, source, external_id).await? else {
+        return Ok(());
+    };
+    let mut row = tx.get::<PrincipalRow>(tenant, &id).await?.ok_or(Error::NotFound)?;
+    row.name = row.name.retired(id);
+    if owner(tx, tenant, &row.name).await?.is_some() {
+        return Err(Error::NameOfAnother);
+    }
+    let blind = tx.blind(tenant, PrincipalNameRow::KIND, row.name.as_str()).await?;
+    tx.put(tenant, &blind, &PrincipalNameRow { principal: id }).await?;
+    tx.put(tenant, &id, &row).await?;
+    tx.bump_revision(tenant).await?;
+    Ok(())
+}
+
+/// Returns who has a name now. Its row outlives a rename.
+pub(crate) async fn owner(
     tx: &Transaction,
     tenant: TenantId,
     name: &PrincipalName,
 ) -> Result<Option<PrincipalId>, Error> {
     let blind = tx.blind(tenant, PrincipalNameRow::KIND, name.as_str()).await?;
-    Ok(tx.get::<PrincipalNameRow>(tenant, &blind).await?.map(|row| row.principal))
+    let Some(PrincipalNameRow { principal }) = tx.get(tenant, &blind).await? else { return Ok(None) };
+    let row = tx.get::<PrincipalRow>(tenant, &principal).await?;
+    Ok(row.is_none_or(|row| row.name == *name).then_some(principal))
 }
 
 pub(crate) async fn key_of(

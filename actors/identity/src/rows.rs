@@ -1,6 +1,6 @@
 //! What this component stores. Everything is sealed; names and certificate identities occur in keys only as blind indexes.
 
-use std::marker::PhantomData;
+use std::{collections::BTreeMap, marker::PhantomData};
 
 use aesp_proto::{PrincipalId, TenantId, Timestamp, TokenId, v1};
 use aesp_storage::{Blind, Kind, Row};
@@ -9,7 +9,7 @@ use zeroize::{Zeroize, ZeroizeOnDrop};
 
 use crate::{
     Admits, CertificateIdentity, Change, ClientKey, Error, Invitation, Person, PrincipalName, Proof,
-    ProviderLogin, fingerprint::Fingerprint,
+    ProviderLogin, TokenKind, fingerprint::Fingerprint,
 };
 
 /// A principal, by its id.
@@ -95,6 +95,15 @@ pub(crate) struct PersonRow {
     /// When its provider made the newest statement that was heard, in whole seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) stated_at: Option<Timestamp>,
+    /// The kind of that statement.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) stated_by: Option<TokenKind>,
+    /// When its newest id token was made.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) id_token_at: Option<Timestamp>,
+    /// When each kind of token last had the groups claim.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) groups_at: BTreeMap<TokenKind, Timestamp>,
     /// Statements up to then let nobody in, in whole seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) void_until: Option<Timestamp>,

@@ -5,7 +5,7 @@ use aesp_storage::{Changes, Transaction};
 use rpds::{HashTrieMapSync, HashTrieSetSync};
 
 use crate::{
-    Claims, Error, Principal, Refusal,
+    Claims, Error, Principal, PrincipalName, Refusal,
     rows::{PrincipalRow, RevokedTokenRow},
 };
 
@@ -111,10 +111,12 @@ impl Snapshot {
         self.principal(id).filter(|principal| principal.is_active())
     }
 
-    /// Returns a principal, a revoked one too, by its name or its id.
+    /// Returns a principal, a revoked one too, by its id, its name, or the name that its provider gave it.
     #[must_use]
     pub fn by_name(&self, name_or_id: &str) -> Option<&Arc<Principal>> {
-        let id = name_or_id.parse().ok().or_else(|| self.names.get(name_or_id).copied())?;
+        let named = |name: &str| self.names.get(name).copied();
+        let as_given = || named(PrincipalName::of_person(name_or_id).as_str());
+        let id = name_or_id.parse().ok().or_else(|| named(name_or_id)).or_else(as_given)?;
         self.principal(id)
     }
 

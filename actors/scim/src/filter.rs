@@ -193,10 +193,17 @@ impl Reader<'_> {
                 Reader { names: Names::Values(attribute), tokens: self.tokens, depth: self.depth };
             let node = within.any()?;
             self.tokens = within.tokens;
-            return match self.next() {
-                Some(Token::CloseBracket) => Ok(Node::Has(target, Box::new(node))),
-                _ => Err("a bracket is not closed".into()),
+            if self.next() != Some(&Token::CloseBracket) {
+                return Err("a bracket is not closed".into());
+            }
+            // Entra ID finds people by `emails[type eq "work"].value eq "…"`.
+            let [Token::Dot, Token::Word(part), rest @ ..] = self.tokens else {
+                return Ok(Node::Has(target, Box::new(node)));
             };
+            within.tokens = rest;
+            let both = Node::All(vec![node, within.about(part)?]);
+            self.tokens = within.tokens;
+            return Ok(Node::Has(target, Box::new(both)));
         }
         if self.takes("pr") {
             return Ok(Node::Present(target));
@@ -220,7 +227,8 @@ impl Reader<'_> {
                 "true" => true.into(),
                 "false" => false.into(),
                 "null" => Value::Null,
-                _ => return Err("text stands in quotes".into()),
+                // Some clients write ids and names without quotes.
+                _ => word.clone().into(),
             },
             _ => return Err("the value is missing".into()),
         };
@@ -237,6 +245,7 @@ fn kept(name: &str) -> Option<Target> {
         many: false,
         required: true,
         read_only: true,
+        ignored: false,
         exact: true,
         unique: true,
         usual: &[],
@@ -360,10 +369,15 @@ mod tests {
             r#"emails.type eq "home""#,
             r#"id eq "A1""#,
             r#"active eq "True""#,
+            r#"emails[type eq "work"].value eq "A@corp.example" and active pr"#,
+            "id eq A1 and emails eq a@home.example",
+            r#"department eq "Tools""#,
         ];
         let no = [
             r#"id eq "a1""#,
             "title pr",
+            r#"emails[type eq "work"].value eq "a@home.example""#,
+            r#"addresses[type eq "work"].locality pr or roles eq "admin""#,
             r#"emails[type eq "home" and value co "@corp"]"#,
             r#"userName eq "x" or active eq false"#,
             r#"userName eq 7"#,
@@ -387,7 +401,8 @@ mod tests {
             "",
             "userName",
             "userName eq",
-            "userName eq alice",
+            "userName eq alice ant",
+            "emails[type pr].colour pr",
             r#"userName eq "a" x"#,
             "(userName pr",
             "userName pr)",

@@ -1,3 +1,5 @@
+use std::collections::HashSet;
+
 use serde_json::{Map, Value};
 
 use crate::{Error, Filter, Schema, path::Path, schema::Attribute};
@@ -34,16 +36,10 @@ pub fn patch(schema: &Schema, resource: &Value, request: &Value) -> Result<Value
                 _ => return Err(Error::Syntax("op is add, replace or remove".into())),
             };
         let value = member(operation, "value").unwrap_or(&Value::Null);
-        match (member(operation, "path").and_then(Value::as_str), value) {
+        match (member(operation, "path").and_then(Value::as_str).filter(|path| !path.is_empty()), value) {
             (Some(path), value) => at(schema, &mut changed, change, path, value)?,
             (None, Value::Object(values)) if change != Change::Remove => {
-                for (path, value) in values {
-                    // What the Host does not know of a whole resource is left out, as where it is made.
-                    match at(schema, &mut changed, change, path, value) {
-                        Err(Error::Path(_)) => {}
-                        done => done?,
-                    }
-                }
+                at_each(schema, &mut changed, change, "", values)?;
             }
             (None, _) if change == Change::Remove => return Err(Error::NoTarget),
             (None, _) => return Err(Error::Syntax("value is an object where there is no path".into())),
@@ -57,53 +53,68 @@ fn member<'v>(value: &'v Value, name: &str) -> Option<&'v Value> {
     value.as_object()?.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value)
 }
 
+/// Changes each attribute of an object, whose names stand behind `prefix`. What the Host does not know is left out, as where a resource is made.
+fn at_each(
+    schema: &Schema,
+    resource: &mut Value,
+    change: Change,
+    prefix: &str,
+    values: &Map<String, Value>,
+) -> Result<(), Error> {
+    for (name, value) in values {
+        let path = format!("{prefix}{name}");
+        if schema.find(&path).and_then(|target| target.attribute).is_some_and(|known| known.read_only) {
+            continue;
+        }
+        match at(schema, resource, change, &path, value) {
+            Err(Error::Path(_)) => {}
+            done => done?,
+        }
+    }
+    Ok(())
+}
+
 fn at(schema: &Schema, resource: &mut Value, change: Change, path: &str, value: &Value) -> Result<(), Error> {
-    if path.eq_ignore_ascii_case("schemas") {
-        // They follow from what there is.
+    // The schemas follow from what there is.
+    if path.eq_ignore_ascii_case("schemas") || schema.is_foreign(path) {
         return Ok(());
     }
     let Path { target, filter } = Path::parse(schema, path).map_err(Error::Path)?;
-    let Value::Object(mut within) = std::mem::take(resource) else { return Err(Error::NoTarget) };
-    let done = match target.extension {
-        None => of_attribute(&mut within, change, target.attribute, target.part, filter, value),
-        Some(id) => {
-            let mut more = match within.remove(id) {
-                Some(Value::Object(more)) => more,
-                _ => Map::new(),
-            };
-            let done = match (target.attribute, value) {
-                (None, Value::Object(values)) if change != Change::Remove => {
-                    if change == Change::Replace {
-                        more.clear();
-                    }
-                    more.extend(values.clone());
-                    Ok(())
-                }
-                (None, _) => {
-                    more.clear();
-                    Ok(())
-                }
-                (attribute, value) => of_attribute(&mut more, change, attribute, target.part, filter, value),
-            };
-            within.insert(id.into(), more.into());
-            done
-        }
+    if let (Some(id), None, Value::Object(values)) = (target.extension, target.attribute, value)
+        && change != Change::Remove
+    {
+        // An empty name would lead here again.
+        let named = values.iter().filter(|(name, _)| !name.trim().is_empty());
+        let named = named.map(|(name, value)| (name.clone(), value.clone())).collect();
+        return at_each(schema, resource, change, &format!("{id}:"), &named);
+    }
+    let within = resource.as_object_mut().ok_or(Error::NoTarget)?;
+    let Some(attribute) = target.attribute else {
+        within.remove(target.extension.unwrap_or_default());
+        return Ok(());
     };
-    *resource = Value::Object(within);
-    done
+    let within = match target.extension {
+        Some(id) => {
+            within.entry(id).or_insert_with(|| Map::new().into()).as_object_mut().ok_or(Error::NoTarget)?
+        }
+        None => within,
+    };
+    of_attribute(within, change, attribute, target.part, filter, value)
 }
 
 fn of_attribute(
     within: &mut Map<String, Value>,
     change: Change,
-    attribute: Option<&'static Attribute>,
+    attribute: &'static Attribute,
     part: Option<&'static Attribute>,
     filter: Option<Filter>,
     value: &Value,
 ) -> Result<(), Error> {
-    let attribute = attribute.ok_or(Error::NoTarget)?;
-    if attribute.read_only || part.is_some_and(|part| part.read_only) {
+    if attribute.read_only {
         return Err(Error::Mutability(attribute.name.into()));
+    }
+    if attribute.ignored || part.is_some_and(|part| part.read_only) {
+        return Ok(());
     }
     let removes = change == Change::Remove || value.is_null();
     if removes && attribute.required && part.is_none() {
@@ -122,22 +133,20 @@ fn of_attribute(
             Some(set_part(&old, part, if removes { &Value::Null } else { value }))
         }
         // Some clients say which values they mean beside the path.
-        (None, None) if change == Change::Remove && attribute.many && value.is_array() => {
-            let gone = attribute.accept(value)?.unwrap_or_default();
+        (None, None) if change == Change::Remove && attribute.many && !value.is_null() => {
+            let gone = list(attribute.accept(value)?);
+            let gone: HashSet<&Value> = gone.iter().filter_map(|one| one.get("value")).collect();
             let mut left = list(old);
-            left.retain(|one| {
-                !list(Some(gone.clone())).iter().any(|gone| gone.get("value") == one.get("value"))
-            });
+            left.retain(|one| one.get("value").is_none_or(|value| !gone.contains(value)));
             Some(left.into())
         }
         (None, None) if removes => None,
         (None, None) => {
             let value = attribute.accept(value)?;
             match (change, old, value) {
-                (Change::Add, old, Some(value)) if attribute.many => {
-                    Some(joined(list(old), list(Some(value))))
-                }
-                (Change::Add, Some(Value::Object(mut old)), Some(Value::Object(value))) => {
+                (Change::Add, old, value) if attribute.many => Some(joined(list(old), list(value))),
+                // Parts that are not named stay, also in a replacement (RFC 7644 §3.5.2.3).
+                (_, Some(Value::Object(mut old)), Some(Value::Object(value))) => {
                     old.extend(value);
                     Some(old.into())
                 }
@@ -178,11 +187,18 @@ fn of_values(
             (None, value) => value.clone(),
         }
     };
-    let mut met = false;
-    for one in values.iter_mut().filter(|one| filter.matches(one)) {
-        *one = changed(one);
-        met = true;
+    let matches: Vec<bool> = values.iter().map(|one| filter.matches(one)).collect();
+    let mut is_primary = false;
+    for (one, _) in values.iter_mut().zip(&matches).filter(|(_, matches)| **matches) {
+        *one = list(attribute.accept(&changed(one))?).pop().unwrap_or_default();
+        is_primary |= one["primary"] == true;
     }
+    // A new primary value takes the place of the old.
+    for (other, _) in values.iter_mut().zip(&matches).filter(|(_, matches)| is_primary && !**matches) {
+        other.as_object_mut().map(|other| other.remove("primary"));
+    }
+    values.retain(|one| !one.is_null());
+    let met = matches.contains(&true);
     if !met && !removes {
         // What is to be changed is made, if the filter says what it is.
         let example = filter.example().ok_or(Error::NoTarget)?;
@@ -289,6 +305,52 @@ mod tests {
         assert_eq!(patched(department).unwrap()[ENTERPRISE]["department"], "Tools");
     }
 
+    /// Source: RFC 7643 §4.1, §4.3; Microsoft, "Known issues with SCIM 2.0 protocol compliance".
+    #[test]
+    fn no_attribute_of_the_standard_keeps_somebody_from_being_disabled() {
+        let parts = ["formatted", "streetAddress", "locality", "region", "postalCode", "country"];
+        let addresses = parts.map(|part| format!("addresses[type eq \"work\"].{part}"));
+        let lists = ["ims", "photos", "entitlements", "roles", "x509Certificates", "phoneNumbers"];
+        let values = lists.map(|list| format!("{list}[primary eq \"True\"].value"));
+        let others = [
+            "profileUrl",
+            "password",
+            "roles",
+            "manager",
+            "urn:ietf:params:scim:schemas:extension:Acme:2.0:User:floor",
+        ];
+        let enterprise =
+            [":manager", ":manager.displayName", ".division"].map(|rest| format!("{ENTERPRISE}{rest}"));
+        for path in addresses.into_iter().chain(values).chain(others.map(String::from)).chain(enterprise) {
+            for op in ["Add", "Replace", "Remove"] {
+                let disable = json!({ "op": "Replace", "path": "active", "value": "False" });
+                let kept = patched(json!([{ "op": op, "path": path, "value": "x" }, disable]));
+                assert_eq!(kept.map(|kept| kept["active"].clone()), Ok(json!(false)), "{op} {path}");
+            }
+        }
+        let whole = json!({ "active": false, "groups": [], "addresses": [{ "formatted": "1 Road\nTown" }] });
+        let kept = patched(json!([{ "op": "replace", "value": whole }])).unwrap();
+        assert_eq!((&kept["active"], kept.get("addresses")), (&json!(false), None));
+    }
+
+    #[test]
+    fn a_change_leaves_what_it_does_not_name() {
+        let kept = patched(json!([
+            { "op": "replace", "path": "name", "value": { "familyName": "Ant" } },
+            { "op": "add", "path": ENTERPRISE, "value": { "department": "Tools", "division": "Old" } },
+            { "op": "replace", "value": { ENTERPRISE: { "Division": "New", "": {} } } },
+            { "op": "add", "path": "emails[type eq \"home\"].value", "value": "b@x" },
+            { "op": "replace", "path": "emails[type eq \"home\"].primary", "value": "True" },
+        ]));
+        let emails =
+            json!([{ "type": "work", "value": "a@x" }, { "type": "home", "value": "b@x", "primary": true }]);
+        let expected = json!({
+            "userName": "alice", "name": { "givenName": "Alice", "familyName": "Ant" }, "emails": emails,
+            ENTERPRISE: { "department": "Tools", "division": "New" },
+        });
+        assert_eq!(kept, Ok(expected));
+    }
+
     #[test]
     fn members_come_and_go() {
         let group = json!({ "displayName": "g", "members": [{ "value": "1" }, { "value": "2" }] });
@@ -309,6 +371,10 @@ mod tests {
         assert_eq!(apply(json!({ "op": "remove", "path": "members", "value": [{ "value": "2" }] })), "1");
         assert_eq!(apply(json!({ "op": "replace", "path": "members", "value": [{ "value": "9" }] })), "9");
         assert_eq!(apply(json!({ "op": "remove", "path": "members" })), "");
+        assert_eq!(apply(json!({ "op": "remove", "path": "members", "value": { "value": "2" } })), "1");
+        assert_eq!(apply(json!({ "op": "add", "path": "members", "value": [] })), "12");
+        // How Okta renames a group.
+        assert_eq!(apply(json!({ "op": "replace", "value": { "id": "7", "displayName": "h" } })), "12");
     }
 
     #[test]

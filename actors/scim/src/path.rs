@@ -22,7 +22,7 @@ impl Schema {
         let behind = |id: &str| {
             let start = name.get(..id.len())?;
             let rest = name.get(id.len()..)?;
-            start.eq_ignore_ascii_case(id).then(|| rest.strip_prefix(':').unwrap_or(rest))
+            start.eq_ignore_ascii_case(id).then(|| rest.strip_prefix([':', '.']).unwrap_or(rest))
         };
         if let Some((id, attributes)) = self.extension
             && let Some(rest) = behind(id)
@@ -32,7 +32,15 @@ impl Schema {
             }
             return within(attributes, rest, Some(id));
         }
-        within(self.attributes, behind(self.id).unwrap_or(name), None)
+        // Entra ID writes `manager` without its schema.
+        let of_extension = || self.extension.and_then(|(id, attributes)| within(attributes, name, Some(id)));
+        within(self.attributes, behind(self.id).unwrap_or(name), None).or_else(of_extension)
+    }
+
+    /// Tells whether a path leads into a schema that the Host does not have, such as an organisation's own extension.
+    pub(crate) fn is_foreign(&self, path: &str) -> bool {
+        let begins = |id: &str| path.get(..id.len()).is_some_and(|start| start.eq_ignore_ascii_case(id));
+        begins("urn:") && !begins(self.id) && !self.extension.is_some_and(|(id, _)| begins(id))
     }
 }
 

@@ -60,7 +60,7 @@ fn accept_all(
 ) -> Result<Map<String, Value>, Error> {
     let mut kept = Map::new();
     for (name, value) in sent {
-        let Some(attribute) = named(attributes, name).filter(|attribute| !attribute.read_only) else {
+        let Some(attribute) = named(attributes, name).filter(|one| !one.read_only && !one.ignored) else {
             continue;
         };
         if let Some(value) = attribute.accept(value)? {

@@ -20,6 +20,8 @@ pub(crate) struct Attribute {
     pub(crate) many: bool,
     pub(crate) required: bool,
     pub(crate) read_only: bool,
+    /// Taken, and not kept.
+    pub(crate) ignored: bool,
     pub(crate) exact: bool,
     pub(crate) unique: bool,
     /// Values that are usual.
@@ -140,7 +142,7 @@ pub fn schemas(base: &str) -> Vec<Value> {
             "id": id,
             "name": name,
             "description": format!("{name}, as RFC 7643 has it, without what the Host has no use for"),
-            "attributes": attributes.iter().map(Attribute::described).collect::<Vec<_>>(),
+            "attributes": attributes.iter().filter(|one| !one.ignored).map(Attribute::described).collect::<Vec<_>>(),
             "meta": { "resourceType": "Schema", "location": format!("{base}/Schemas/{id}") },
         })
     });

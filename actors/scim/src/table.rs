@@ -1,4 +1,4 @@
-//! The attributes of users and groups that the Host has a use for.
+//! The attributes of users and groups. Those that the Host has no use for are ignored: it keeps no personal data without need.
 //!
 //! Source: RFC 7643 §4.1–§4.3, §8.7.1.
 
@@ -12,6 +12,7 @@ const fn attribute(name: &'static str, kind: Kind, description: &'static str) ->
         many: false,
         required: false,
         read_only: false,
+        ignored: false,
         exact: false,
         unique: false,
         usual: &[],
@@ -30,9 +31,26 @@ const fn many(name: &'static str, parts: &'static [Attribute], description: &'st
     Attribute { many: true, ..attribute(name, Kind::Complex(parts), description) }
 }
 
+const fn ignored(attribute: Attribute) -> Attribute {
+    Attribute { ignored: true, ..attribute }
+}
+
 const EXTERNAL_ID: Attribute = Attribute { exact: true, ..text("externalId", "What the client calls it.") };
 const PRIMARY: Attribute =
     attribute("primary", Kind::Boolean, "The one that is meant if one is; at most one is.");
+
+/// Source: RFC 7643 §2.4.
+const USUAL_PARTS: &[Attribute] = &[text("value", ""), text("display", ""), text("type", ""), PRIMARY];
+const ADDRESS_PARTS: &[Attribute] = &[
+    text("formatted", ""),
+    text("streetAddress", ""),
+    text("locality", ""),
+    text("region", ""),
+    text("postalCode", ""),
+    text("country", ""),
+    text("type", ""),
+    PRIMARY,
+];
 
 const KINDS: &[&str] = &["work", "home", "other"];
 
@@ -92,9 +110,18 @@ pub(crate) const USER_ATTRIBUTES: &[Attribute] = &[
             read_only(text("value", "The id of the group.")),
             read_only(attribute("$ref", Kind::Reference(&["Group"]), "The address of the group.")),
             read_only(text("display", "The name of the group.")),
+            read_only(text("type", "Not stated: groups have no groups as members.")),
         ],
         "The groups that the person is in; groups say who is.",
     )),
+    ignored(text("profileUrl", "")),
+    ignored(text("password", "")),
+    ignored(many("addresses", ADDRESS_PARTS, "")),
+    ignored(many("ims", USUAL_PARTS, "")),
+    ignored(many("photos", USUAL_PARTS, "")),
+    ignored(many("entitlements", USUAL_PARTS, "")),
+    ignored(many("roles", USUAL_PARTS, "")),
+    ignored(many("x509Certificates", USUAL_PARTS, "")),
 ];
 
 pub(crate) const ENTERPRISE_ATTRIBUTES: &[Attribute] = &[

@@ -7,7 +7,7 @@ use serde_json::Value;
 /// A part of a filter or path.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Token {
-    /// A name of an attribute, an operator, `true`, `false`, `null`.
+    /// A name of an attribute, an operator, or a value without quotes.
     Word(String),
     Value(Value),
     Open,
@@ -35,9 +35,9 @@ pub(crate) fn tokens(text: &str) -> Result<Vec<Token>, String> {
             ']' => (Token::CloseBracket, 1),
             '.' => (Token::Dot, 1),
             '"' => quoted(rest)?,
-            _ if first.is_ascii_alphanumeric() || matches!(first, '$' | '_' | '-') => {
+            _ if first.is_alphanumeric() || matches!(first, '$' | '_' | '-') => {
                 let end = rest.find(|c: char| !is_word(c)).unwrap_or(rest.len());
-                (word(&rest[..end]), end)
+                (Token::Word(rest[..end].to_owned()), end)
             }
             _ => return Err(format!("`{first}` does not belong there")),
         };
@@ -48,14 +48,7 @@ pub(crate) fn tokens(text: &str) -> Result<Vec<Token>, String> {
 }
 
 fn is_word(c: char) -> bool {
-    c.is_ascii_alphanumeric() || matches!(c, '$' | '_' | '-' | '.' | ':' | '+')
-}
-
-fn word(text: &str) -> Token {
-    match text.parse::<i64>() {
-        Ok(number) => Token::Value(number.into()),
-        Err(_) => Token::Word(text.to_owned()),
-    }
+    c.is_alphanumeric() || matches!(c, '$' | '_' | '-' | '.' | ':' | '+' | '@')
 }
 
 /// Reads a string as JSON has it.

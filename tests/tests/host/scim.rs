@@ -121,18 +121,42 @@ async fn an_identity_provider_tells_who_is_there_and_who_may_not_any_more() {
     assert_eq!((status, &changed["active"]), (200, &json!(false)), "{changed}");
     assert_eq!(principal().await.status(), v1::PrincipalStatus::PrincipalDisabled);
 
+    // Saying nothing of it lets nobody in again.
+    let silent = json!({ "userName": "alice@corp.example", "externalId": "o-1", "title": "t" });
+    assert_eq!(door.ask("PUT", &format!("Users/{id}"), &silent, "").await.1["active"], false);
+    let removal = json!({ "Operations": [{ "op": "remove", "path": "active" }] });
+    assert_eq!(door.ask("PATCH", &format!("Users/{id}"), &removal, "").await.1["active"], Value::Null);
+    assert_eq!(principal().await.status(), v1::PrincipalStatus::PrincipalDisabled);
+
     // Removed, it stays out; told of again, it is the same.
     assert_eq!(door.ask("DELETE", &format!("Users/{id}"), &Value::Null, "").await.0, 204);
     assert_eq!(door.ask("GET", &format!("Users/{id}"), &Value::Null, "").await.0, 404);
-    let another = json!({ "userName": "alice@corp.example", "externalId": "o-2" });
-    assert_eq!(door.ask("POST", "Users", &another, "").await.0, 409);
     assert_eq!(door.ask("POST", "Users", &alice, "").await.1["id"], made["id"]);
     let back = principal().await;
     assert_eq!(
-        (back.status(), back.principal_id),
-        (v1::PrincipalStatus::PrincipalActive, known.principal_id)
+        (back.status(), &back.principal_id),
+        (v1::PrincipalStatus::PrincipalActive, &known.principal_id)
     );
     assert!(back.persons[0].groups.is_empty());
+
+    // After a rename and after a removal the name is free, and who takes it is somebody else.
+    let rename =
+        json!({ "Operations": [{ "op": "replace", "path": "userName", "value": "ant@corp.example" }] });
+    assert_eq!(door.ask("PATCH", &format!("Users/{id}"), &rename, "").await.0, 200);
+    let mut holders = vec![back.principal_id];
+    for external_id in ["o-2", "o-3"] {
+        let another = json!({ "userName": "alice@corp.example", "externalId": external_id });
+        let (status, made) = door.ask("POST", "Users", &another, "").await;
+        assert_eq!(status, 201, "{made}");
+        let holder = principal().await;
+        assert!(
+            holder.status() == v1::PrincipalStatus::PrincipalActive
+                && !holders.contains(&holder.principal_id)
+        );
+        holders.push(holder.principal_id);
+        let path = format!("Users/{}", made["id"].as_str().unwrap());
+        assert_eq!(door.ask("DELETE", &path, &Value::Null, "").await.0, 204);
+    }
 }
 
 #[tokio::test]

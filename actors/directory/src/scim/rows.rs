@@ -43,6 +43,15 @@ pub(crate) struct UserRow {
     pub(crate) created_at: Timestamp,
     pub(crate) changed_at: Timestamp,
     pub(crate) groups: BTreeSet<ScimId>,
+    /// Whether `active` was false when it was removed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) stays_disabled: bool,
+}
+
+impl UserRow {
+    pub(crate) fn is_disabled(&self) -> bool {
+        self.stays_disabled || self.resource["active"] == false
+    }
 }
 
 /// A group, by its id.
@@ -57,7 +66,7 @@ pub(crate) struct GroupRow {
 }
 
 /// Who has a name, by the blind index of its sort and itself. It stays when a user is removed, so that the same person gets the same principal
-/// if it comes back, and no other does.
+/// if it comes back. Another who takes the name gets a principal of its own.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct NameRow {
     pub(crate) id: ScimId,

@@ -1,6 +1,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use aesp_identity::{Change as Provided, GroupName, OnTakenName, Person, PrincipalName, provision};
+use aesp_identity::{
+    Change as Provided, GroupName, OnTakenName, Person, PrincipalName, provision, release_name,
+};
 use aesp_scim::{ENTERPRISE, Error as Refusal, Schema};
 use aesp_storage::{Blind, Kind};
 use serde_json::Value;
@@ -22,6 +24,7 @@ impl Change<'_> {
             created_at: self.now,
             changed_at: self.now,
             groups: BTreeSet::new(),
+            stays_disabled: false,
         };
         self.keep_user(id, &row, true).await?;
         Ok(id)
@@ -30,11 +33,17 @@ impl Change<'_> {
     pub(super) async fn change_user(&mut self, id: ScimId) -> Result<(), Error> {
         let mut row = self.user(id).await?;
         self.request.check(row.version)?;
-        let resource = self.changed(&Schema::USERS, &row.resource)?;
+        let mut resource = self.changed(&Schema::USERS, &row.resource)?;
+        // Only `active: true` lets a disabled user in again.
+        let was_disabled = row.is_disabled();
+        if was_disabled && resource.get("active").is_none() && self.request.method == "PUT" {
+            resource["active"] = false.into();
+        }
         if resource == row.resource {
             return Ok(());
         }
         self.claim("user", &resource, "userName", Some((id, &row.resource))).await?;
+        row.stays_disabled = was_disabled && resource.get("active").is_none();
         row.resource = resource;
         row.version += 1;
         row.changed_at = self.now;
@@ -74,7 +83,7 @@ impl Change<'_> {
                 groups.extend(group_name(&held.resource));
             }
         }
-        let person = person(id, &row.resource, groups, known);
+        let person = person(id, &row.resource, groups, known && !row.is_disabled());
         let joined = OnTakenName::Join;
         match provision(self.tx, self.tenant, &person, joined, self.entropy, self.now).await {
             Ok(provided) => {
@@ -105,16 +114,20 @@ impl Change<'_> {
             (Some(held), Some((id, _))) if held.id == id => id,
             (None, Some((id, _))) => id,
             (None, None) => ScimId::random(self.entropy),
-            (Some(held), None) => {
+            (Some(held), own) => {
                 let lives = self.tx.get::<UserRow>(self.tenant, &held.id.0).await?.is_some()
                     || self.tx.get::<GroupRow>(self.tenant, &held.id.0).await?.is_some();
-                // Whoever was removed comes back as itself.
-                if lives || held.external_id != external_id {
+                if lives {
                     return Err(Refusal::Uniqueness(attribute.into()).into());
                 }
-                held.id
+                if own.is_none() && held.external_id == external_id {
+                    // Whoever was removed comes back as itself.
+                    held.id
+                } else {
+                    release_name(self.tx, self.tenant, &source(), &held.id.to_string()).await?;
+                    own.map_or_else(|| ScimId::random(self.entropy), |(id, _)| id)
+                }
             }
-            (Some(_), Some(_)) => return Err(Refusal::Uniqueness(attribute.into()).into()),
         };
         if let Some((_, before)) = own
             && let Some(before) = text(before, attribute).filter(|before| !before.eq_ignore_ascii_case(&name))
@@ -142,7 +155,7 @@ pub(super) fn group_name(resource: &Value) -> Option<GroupName> {
 }
 
 /// Returns the person whom a resource is about.
-fn person(id: ScimId, resource: &Value, groups: BTreeSet<GroupName>, known: bool) -> Person {
+fn person(id: ScimId, resource: &Value, groups: BTreeSet<GroupName>, active: bool) -> Person {
     const BYTES: usize = 256;
     let text = |value: Option<&Value>| {
         let text = value?.as_str()?;
@@ -164,6 +177,6 @@ fn person(id: ScimId, resource: &Value, groups: BTreeSet<GroupName>, known: bool
         groups,
         attributes,
         machine: false,
-        active: known && resource["active"] != false,
+        active,
     }
 }

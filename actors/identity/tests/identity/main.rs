@@ -9,6 +9,7 @@ mod login;
 mod model;
 mod one_time;
 mod persons;
+mod statements;
 mod terms;
 mod tokens;
 mod vouchers;

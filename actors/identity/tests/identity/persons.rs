@@ -7,7 +7,7 @@ use aesp_proto::{TenantId, v1::PrincipalStatus};
 
 use crate::world::{START, World, granted, name};
 
-fn person(source: &str, id: &str, groups: &[&str]) -> Person {
+pub(crate) fn person(source: &str, id: &str, groups: &[&str]) -> Person {
     Person {
         source: source.parse().unwrap(),
         external_id: id.into(),
@@ -70,7 +70,10 @@ async fn a_person_becomes_one_user_and_stays_it() {
     for called in ["ann.smith", "ann@example.com"] {
         assert_eq!(world.find(world.acme, called).await.unwrap().id, first.principal().id, "{called}");
     }
-    assert!(matches!(world.user(world.acme, "ann@example.com").await, Err(Error::NameTaken)));
+    // The former name is free: who comes with it is not joined to her.
+    let namesake = world.provision(world.acme, &person("entra", "7", &[]), OnTakenName::Join).await.unwrap();
+    assert_eq!(namesake.change(), Change::Created);
+    assert_eq!(world.find(world.acme, "Ann@Example.com").await.unwrap().id, namesake.principal().id);
 
     let (acme, okta) = (world.acme, ann.source.clone());
     let found = async |tenant: TenantId| {
