@@ -110,6 +110,10 @@ impl Connection {
         let settings = Arc::clone(&self.settings);
         let verdict = match &settings.bind {
             Some(name) => self.bind(name, secret.needed().await?.expose()).await?,
+            // Over LDAPS, Active Directory has bound by the certificate already, and refuses EXTERNAL.
+            None if settings.is_active_directory() && !self.server.starts_tls() => {
+                return self.check_bound().await;
+            }
             None => self.judge(Request::external_bind()).await?,
         };
         match verdict {
@@ -119,6 +123,31 @@ impl Connection {
             }
             Verdict::None(why) => Err(Failure::new(Cause::Busy, why)),
         }
+    }
+
+    /// Makes sure that the connection may read: with a certificate that is mapped to no account it stays anonymous.
+    async fn check_bound(&mut self) -> Result<(), Failure> {
+        let base = self.settings.base.clone();
+        let attributes = ["objectClass".to_owned()];
+        let filter = Filter::Text(ANYTHING);
+        let search = Search {
+            base: &base,
+            scope: Scope::Base,
+            filter,
+            attributes: &attributes,
+            most: 1,
+            controls: Vec::new(),
+        };
+        let why = match self.ask(&search).await {
+            Ok(found) if !found.entries.is_empty() => return Ok(()),
+            Ok(_) => "no entry".to_owned(),
+            Err(failure) if failure.cause == Cause::Refused => failure.why,
+            Err(failure) => return Err(failure),
+        };
+        Err(Failure::new(
+            Cause::Refused,
+            format!("base can't be read: map the client certificate to an account there; {why}"),
+        ))
     }
 
     /// Asks whether a password is right. The connection is that account's afterwards, or nobody's.
@@ -261,15 +290,12 @@ fn plain(dn: &str) -> &str {
 
 fn tls(settings: &Settings) -> Result<rustls::ClientConfig, String> {
     let files = Endpoint {
-        name: String::new(),
-        target: String::new(),
-        ca: None,
         certificate: settings.certificate.clone(),
         certificate_key: settings.certificate_key.clone(),
-        timeout: settings.timeout(),
+        tls12: settings.tls12,
+        ..Endpoint::new("", "", settings.timeout())
     };
-    let material = Material::read(&files)?.trusting(settings.ca.clone().map(String::into_bytes));
-    if settings.tls12 { material.client_from_tls12() } else { material.client() }
+    Material::read(&files)?.trusting(settings.ca.clone().map(String::into_bytes)).client()
 }
 
 pub(crate) fn garbled() -> Failure {

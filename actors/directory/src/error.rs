@@ -29,6 +29,22 @@ pub enum Refusal {
     PasswordExpired,
 }
 
+impl Refusal {
+    /// Returns its name, for records.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Malformed => "malformed",
+            Self::NoDirectory => "no_directory",
+            Self::Unknown => "unknown_user",
+            Self::WrongPassword => "wrong_password",
+            Self::Locked => "locked",
+            Self::Disabled => "disabled",
+            Self::PasswordExpired => "password_expired",
+        }
+    }
+}
+
 /// What went wrong with a directory.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -131,14 +147,15 @@ impl From<Error> for aesp_proto::Error {
             Error::NotFound => Self::new(code, error.to_string()).remedy("aesp directory list shows those that there are"),
             Error::TooMany(_) => Self::new(code, error.to_string()).remedy("remove one that is not needed: aesp directory remove"),
             Error::Refused(Refusal::Disabled) => {
-                Self::new(code, "the account is disabled in its directory").remedy("have those who look after the directory enable it")
+                Self::new(code, "the account is disabled in its directory").remedy("have those who look after the directory enable it").because(error)
             }
             Error::Refused(Refusal::PasswordExpired) => {
-                Self::new(code, "the password must be changed first").remedy("change it where the directory has you change it, then log in again")
+                Self::new(code, "the password must be changed first").remedy("change it where the directory has you change it, then log in again").because(error)
             }
             // One text for all others, so that nobody learns which accounts there are.
             Error::Refused(_) => Self::new(code, "the credentials are not valid")
-                .remedy("write name, name@domain or DOMAIN\\name as at other systems; after several failures a directory may lock an account for some time"),
+                .remedy("write name, name@domain or DOMAIN\\name as at other systems; after several failures a directory may lock an account for some time")
+                .because(error),
             // Which servers there are is nothing for strangers.
             Error::Busy | Error::Away(_) => Self::new(code, "the directory can't be asked at the moment")
                 .retry_after(AGAIN)

@@ -2,6 +2,7 @@
 
 mod dirsync;
 mod listing;
+mod reconcile;
 mod syncrepl;
 
 use std::{collections::HashSet, convert::Infallible, time::Duration};
@@ -111,6 +112,19 @@ impl Settings {
         }
     }
 
+    /// Returns the attributes that the filter of a sort reads.
+    fn filtered(&self, sort: Sort) -> impl Iterator<Item = &str> {
+        // Parentheses within values are escaped (RFC 4515 §3), so that each one here begins a term.
+        let terms = self.filter(sort).split('(');
+        let names = terms.filter_map(|term| Some(&term[..term.find(['=', '<', '>', '~', ':', ';'])?]));
+        names.filter(|name| !name.is_empty())
+    }
+
+    /// Tells whether the filter of a sort reads `memberOf`. Servers derive that from groups, and report no change of the member.
+    pub(crate) fn filters_by_group(&self, sort: Sort) -> bool {
+        self.filtered(sort).any(|name| name.eq_ignore_ascii_case("memberOf"))
+    }
+
     fn wanted(&self, sort: Sort) -> Vec<String> {
         match sort {
             Sort::Users => self.user_attributes(),
@@ -129,5 +143,19 @@ impl Settings {
             }
         };
         Ok(group.map(|(id, group)| (id, Record::Group(group))))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::settings::tests::LDAP;
+
+    #[test]
+    fn what_a_filter_reads_is_known() {
+        let filter = r"(&(employeeType=a\28b=c)(!(flags:1.2.840.113556.1.4.803:=2))(|(level>=7)(MEMBEROF=cn=g,dc=x))(:dn:2.5.13.2:=x))";
+        let settings = Settings::parse(&format!("user_filter = '{filter}'\n{LDAP}"), "").unwrap();
+        assert!(settings.filtered(Sort::Users).eq(["employeeType", "flags", "level", "MEMBEROF"]));
+        assert!(settings.filters_by_group(Sort::Users) && !settings.filters_by_group(Sort::Groups));
     }
 }

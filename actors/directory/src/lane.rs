@@ -60,6 +60,8 @@ pub(crate) struct Lane {
     current: bool,
     /// Who has another name since the groups were told. Servers that then correct the members of groups tell nobody.
     moved: HashSet<String>,
+    /// Whether a group has changed that a filter on `memberOf` may read, under RFC 4533. DirSync sees to that by itself.
+    refilter: bool,
     regrouped: Option<Instant>,
     people: People,
     compared: Compared,
@@ -145,6 +147,7 @@ impl Lane {
             brake,
             current: false,
             moved: HashSet::new(),
+            refilter: false,
             regrouped: None,
             people: People::default(),
             compared: Compared::default(),
@@ -175,7 +178,8 @@ impl Lane {
                     self.compare().await?;
                 }
                 _ = ticks.tick() => {
-                    if !self.moved.is_empty() && self.regrouped.is_none_or(|at| at.elapsed() >= REGROUPED) {
+                    let is_stale = !self.moved.is_empty() || (self.refilter && self.current && self.state.mode == "syncrepl");
+                    if is_stale && self.regrouped.is_none_or(|at| at.elapsed() >= REGROUPED) {
                         break None;
                     }
                     self.compare().await?;
@@ -193,6 +197,9 @@ impl Lane {
             self.compared.put_off.extend(self.moved.drain());
             self.regrouped = Some(Instant::now());
             self.state.groups_cookie.clear();
+            if std::mem::take(&mut self.refilter) {
+                self.state.users_cookie.clear();
+            }
         }
         Ok(failure)
     }
@@ -201,6 +208,9 @@ impl Lane {
     async fn take(&mut self, batch: Vec<News>) -> Result<(), Error> {
         let mut rows = Rows::default();
         let (before, was_current) = (self.state.clone(), self.current);
+        let settings = &self.directory.settings;
+        let filters_by_group = !settings.is_active_directory()
+            && [Sort::Users, Sort::Groups].into_iter().any(|sort| settings.filters_by_group(sort));
         for one in batch {
             match one {
                 News::Put(id, record) => {
@@ -208,11 +218,13 @@ impl Lane {
                         self.moved.insert(id.clone());
                     }
                     if self.mirror.put(&id, &record) {
+                        self.refilter |= filters_by_group && matches!(record, Record::Group(_));
                         rows.push(id, Some(record));
                     }
                 }
                 News::Gone(id) => {
                     if self.mirror.remove(&id) {
+                        self.refilter |= filters_by_group;
                         rows.push(id, None);
                     }
                 }

@@ -83,16 +83,27 @@ async fn is_familiar(
 pub(crate) async fn find(pool: &Pool, username: Username<'_>) -> Result<Option<Entry>, Error> {
     let settings = &pool.settings;
     let (attribute, value) = username.wanted(settings);
-    let filter = format!("(&{}({attribute}={}))", settings.user_filter(), ldap_escape(value));
+    let mut term = format!("({attribute}={})", ldap_escape(value));
+    let may_be_a_name = matches!(username, Username::Login { .. });
+    if may_be_a_name {
+        // Names, too, can have an `@`.
+        term = format!("(|{term}({}={}))", settings.name_attribute(), ldap_escape(value));
+    }
+    let filter = format!("(&{}{term})", settings.user_filter());
     let search = Search {
         base: settings.user_base(),
         scope: Scope::Subtree,
         filter: Filter::Text(&filter),
         attributes: &settings.user_attributes(),
-        most: 2,
+        most: if may_be_a_name { 3 } else { 2 },
         controls: Vec::new(),
     };
     let mut found = pool.search(&search).await?.entries;
+    // Whose login it is comes before whose name it is.
+    let has_it = |entry: &Entry| entry.texts(attribute).any(|own| own.to_lowercase() == value.to_lowercase());
+    if may_be_a_name && found.len() == 2 {
+        found.retain(has_it);
+    }
     Ok(found.pop().filter(|_| found.is_empty()))
 }
 

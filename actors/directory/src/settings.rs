@@ -17,7 +17,7 @@ pub struct Settings {
     /// The authorities that their certificates must come from, PEM; absent for those of the system.
     #[serde(default)]
     pub ca: Option<String>,
-    /// Lets servers speak TLS 1.2 that can't speak 1.3. Nothing else that the Host connects to may.
+    /// Lets servers speak TLS 1.2 that can't speak 1.3.
     #[serde(default)]
     pub tls12: bool,
     /// As whom the Host reads: a distinguished name, or `name@domain` for Active Directory.

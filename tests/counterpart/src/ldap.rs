@@ -41,6 +41,7 @@ include /etc/ldap/schema/cosine.schema
 include /etc/ldap/schema/inetorgperson.schema
 modulepath /usr/lib/ldap
 moduleload back_mdb
+moduleload memberof
 moduleload refint
 moduleload syncprov
 moduleload ppolicy
@@ -123,6 +124,14 @@ impl Ldap {
     /// # Errors
     /// When it is not installed or does not come up.
     pub async fn open(entries: &str) -> anyhow::Result<Self> {
+        Self::open_with(entries, "").await
+    }
+
+    /// Starts it with one more overlay, such as `overlay memberof`.
+    ///
+    /// # Errors
+    /// As [`open`](Self::open).
+    pub async fn open_with(entries: &str, overlay: &str) -> anyhow::Result<Self> {
         program("/usr/sbin/slapd")?;
         program("/usr/bin/ldapmodify")?;
         let folder = tempfile::Builder::new().prefix("aesp-slapd-").tempdir()?;
@@ -130,7 +139,10 @@ impl Ldap {
         let address = IpAddr::V4(Ipv4Addr::LOCALHOST);
         let ports = [reserve_port()?, reserve_port()?];
         let mut ldap = Self { folder, kind: Kind::OpenLdap, address, ports, server: None };
-        ldap.write("slapd.conf", SLAPD)?;
+        ldap.write(
+            "slapd.conf",
+            &SLAPD.replace("database monitor", &format!("{overlay}\ndatabase monitor")),
+        )?;
         ldap.write("seed.ldif", &format!("{SEED}\n{entries}"))?;
         ldap.certificates()?;
         let mut seeded = Command::new("/usr/sbin/slapadd");

@@ -1,4 +1,9 @@
 //! Active Directory: a search that stays open says that something has changed, a control says what, and a third search how it is now.
+//!
+//! DirSync reports only the attributes that it is asked for, never `memberOf`, and not what lies below a container that was moved. In those
+//! cases, and from time to time, the entries are read in full.
+//!
+//! Source: Microsoft, "Polling for Changes Using the DirSync Control".
 
 use std::{collections::BTreeMap, convert::Infallible, fmt::Write as _, time::Duration};
 
@@ -7,10 +12,10 @@ use futures::try_join;
 use ldap3::{Ldap, Scope};
 use tokio::{
     sync::{Notify, mpsc},
-    time::timeout,
+    time::{Instant, timeout},
 };
 
-use super::{ALIVE, News, listing, tell};
+use super::{ALIVE, News, listing, reconcile::Schedule, tell};
 use crate::{
     Settings, ber,
     connection::{ANYTHING, Connection, Filter, Search, failure, garbled},
@@ -24,6 +29,11 @@ use crate::{
 const ENTRIES: usize = 50;
 /// How long changes are let gather once there are some: a script makes many.
 const GATHER: Duration = Duration::from_millis(50);
+
+/// Whose changes can matter. The class of an entry outlives its deletion.
+const WATCHED: &str =
+    "(|(objectClass=user)(objectClass=group)(objectClass=organizationalUnit)(objectClass=container))";
+const SORTS: [Sort; 2] = [Sort::Users, Sort::Groups];
 
 pub(super) async fn follow(
     connection: &mut Connection,
@@ -64,23 +74,36 @@ async fn changes(
     let mut attributes: Vec<String> = settings.user_attributes();
     attributes.extend(settings.group_attributes());
     // Whoever is moved has another name.
-    attributes.extend(["isDeleted", "name"].map(str::to_owned));
+    attributes.extend(["isDeleted", "name", "member"].map(str::to_owned));
+    let filtered = SORTS.into_iter().flat_map(|sort| settings.filtered(sort));
+    attributes.extend(filtered.filter(|name| !name.eq_ignore_ascii_case("memberOf")).map(str::to_owned));
+    attributes.sort_by_key(|name| name.to_ascii_lowercase());
+    attributes.dedup_by_key(|name| name.to_ascii_lowercase());
     let asked = Asked { settings, domain, attributes };
-    if cookie.is_empty() {
+    // After a cookie, too, everything is due: whoever followed before may have stopped with a reading pending.
+    let mut schedule = Schedule::new(Instant::now());
+    let mut is_known = !cookie.is_empty();
+    if !is_known {
         // Begun before everything is read, so that nothing slips through between.
         cookie = asked.since(connection, cookie).await?.1;
-        tell(news, News::Mode("dirsync")).await?;
-        listing::all(connection, settings, news).await?;
-    } else {
-        tell(news, News::Mode("dirsync")).await?;
     }
+    tell(news, News::Mode("dirsync")).await?;
     loop {
+        let (due, began) = (schedule.due(Instant::now()), Instant::now());
+        // What has changed since a cookie comes first.
+        if !std::mem::take(&mut is_known) && !due.is_empty() {
+            listing::of(&due, connection, settings, news).await?;
+            schedule.done(&due, began, Instant::now());
+        }
         let (found, next) = asked.since(connection, cookie).await?;
+        for sort in asked.affected(connection, &found).await? {
+            schedule.request(sort, Instant::now());
+        }
         asked.read(connection, found, news).await?;
         cookie = next;
         tell(news, News::Cookie(Sort::Users, cookie.clone())).await?;
         tell(news, News::Current).await?;
-        if timeout(ALIVE, changed.notified()).await.is_ok() {
+        if schedule.due(Instant::now()).is_empty() && timeout(ALIVE, changed.notified()).await.is_ok() {
             tokio::time::sleep(GATHER).await;
         }
     }
@@ -104,7 +127,7 @@ impl Asked<'_> {
             let search = Search {
                 base: self.domain,
                 scope: Scope::Subtree,
-                filter: Filter::Text("(|(objectClass=user)(objectClass=group))"),
+                filter: Filter::Text(WATCHED),
                 attributes: &self.attributes,
                 most: 0,
                 controls: vec![ber::changes_since(&cookie)],
@@ -127,6 +150,35 @@ impl Asked<'_> {
         }
     }
 
+    /// Returns the sorts of which entries may have come or gone with these changes, without a change of their own.
+    async fn affected(
+        &self,
+        connection: &mut Connection,
+        changed: &BTreeMap<Vec<u8>, bool>,
+    ) -> Result<Vec<Sort>, Failure> {
+        // What was deleted may have been a group.
+        let mut has_group = changed.values().any(|deleted| *deleted);
+        let ids: Vec<_> = changed.iter().filter(|(_, deleted)| !**deleted).map(|(id, _)| id).collect();
+        for some in ids.chunks(ENTRIES) {
+            let any: String = some.iter().map(|id| format!("(objectGUID={})", escaped(id))).collect();
+            let search = Search {
+                base: self.domain,
+                scope: Scope::Subtree,
+                filter: Filter::Text(&format!("(&(|{any})(!(objectClass=user)))")),
+                attributes: &["objectClass".to_owned()],
+                most: 0,
+                controls: Vec::new(),
+            };
+            for entry in connection.search(&search).await?.entries {
+                if !entry.texts("objectClass").any(|class| class.eq_ignore_ascii_case("group")) {
+                    return Ok(SORTS.to_vec());
+                }
+                has_group = true;
+            }
+        }
+        Ok(SORTS.into_iter().filter(|sort| has_group && self.settings.filters_by_group(*sort)).collect())
+    }
+
     /// Tells how what has changed is now.
     async fn read(
         &self,
@@ -142,7 +194,7 @@ impl Asked<'_> {
         for some in changed.chunks(ENTRIES) {
             let mut left = some.iter().map(|(id, _)| text(id)).collect::<Result<Vec<_>, _>>()?;
             let any: String = some.iter().map(|(id, _)| format!("(objectGUID={})", escaped(id))).collect();
-            for sort in [Sort::Users, Sort::Groups] {
+            for sort in SORTS {
                 let filter = format!("(&{}(|{any}))", self.settings.filter(sort));
                 let search = Search {
                     base: self.settings.base(sort),

@@ -21,7 +21,17 @@ pub(super) async fn all(
     settings: &Settings,
     news: &mpsc::Sender<News>,
 ) -> Result<(), Failure> {
-    for sort in [Sort::Users, Sort::Groups] {
+    of(&[Sort::Users, Sort::Groups], connection, settings, news).await
+}
+
+/// Tells of every entry of some sorts.
+pub(super) async fn of(
+    sorts: &[Sort],
+    connection: &mut Connection,
+    settings: &Settings,
+    news: &mpsc::Sender<News>,
+) -> Result<(), Failure> {
+    for &sort in sorts {
         let (mut named, mut cookie) = (HashSet::new(), Vec::new());
         let mut reading = Reading::default();
         loop {

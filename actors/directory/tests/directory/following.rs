@@ -281,3 +281,68 @@ async fn attributes_are_followed_and_referrals_are_not() {
     world.until("she has married", "alice", |one| one.persons[0].attributes["family"] == "Lee").await;
     assert!(elsewhere.accept().is_err(), "somebody followed the referral");
 }
+
+/// Follows a directory whose users `alice` and `bob` are in, makes a change, and sees alice alone shut out.
+async fn shuts_alice_out(ldap: &Ldap, settings: &str, change: &str, back: &str) {
+    let mut world = World::new().await;
+    world.add("corp", ldap, settings).await;
+    world.follow();
+    world.until_state("everything is known", |state| state.current_at.0 > 0 && state.users >= 2).await;
+    for name in ["alice", "bob"] {
+        world.log_in(name).await;
+    }
+    ldap.change(change).await.unwrap();
+    world.until(change, "alice", |one| !one.is_active()).await;
+    assert!(world.principal("bob").await.is_active());
+    ldap.change(back).await.unwrap();
+    world.until(back, "alice", |one| one.is_active()).await;
+}
+
+#[tokio::test]
+async fn what_dirsync_does_not_report_shuts_people_out_too() {
+    let ldap = match Ldap::active_directory().await {
+        Ok(ldap) => ldap,
+        Err(error) => return skip(&error.to_string()),
+    };
+    let (staff, team) = ("OU=Staff,DC=ad,DC=test", "OU=Team,OU=Staff,DC=ad,DC=test");
+    let unit = |dn: &str| format!("dn: {dn}\nobjectClass: organizationalUnit\n\n");
+    let (alice, group) = (format!("CN=alice,{team}"), format!("CN=agents,{USERS}"));
+    let entries = [
+        unit(staff),
+        unit(team),
+        domain_user("alice").replace(USERS, team),
+        domain_user("bob").replace(USERS, staff),
+        domain_group("agents", &[]),
+        member(&group, "add", &format!("{alice}\nmember: CN=bob,{staff}")),
+    ];
+    ldap.change(&entries.concat()).await.unwrap();
+
+    let by_group = format!("user_filter = '(&(objectClass=user)(memberOf={group}))'");
+    shuts_alice_out(&ldap, &by_group, &member(&group, "delete", &alice), &member(&group, "add", &alice))
+        .await;
+
+    let by_type = "user_filter = '(&(objectClass=user)(!(employeeType=left)))'";
+    let kind = |kind: &str| {
+        format!("dn: {alice}\nchangetype: modify\nreplace: employeeType\nemployeeType: {kind}\n")
+    };
+    shuts_alice_out(&ldap, by_type, &kind("left"), &kind("staff")).await;
+
+    let moved = |dn: &str, to: &str| {
+        format!("dn: {dn}\nchangetype: modrdn\nnewrdn: OU=Team\ndeleteoldrdn: 1\nnewsuperior: {to}\n")
+    };
+    let (out, back) = (moved(team, "DC=ad,DC=test"), moved("OU=Team,DC=ad,DC=test", staff));
+    shuts_alice_out(&ldap, &format!("user_base = '{staff}'"), &out, &back).await;
+}
+
+#[tokio::test]
+async fn a_filter_on_member_of_is_followed_at_openldap() {
+    let ldap = match Ldap::open_with(&[person("alice"), person("bob")].concat(), "overlay memberof").await {
+        Ok(ldap) => ldap,
+        Err(error) => return skip(&error.to_string()),
+    };
+    ldap.change(&group("agents", &["uid=alice", "uid=bob"])).await.unwrap();
+    let (agents, alice) = (format!("cn=agents,{GROUPS}"), format!("uid=alice,{PEOPLE}"));
+    let by_group = format!("user_filter = '(memberOf={agents})'");
+    shuts_alice_out(&ldap, &by_group, &member(&agents, "delete", &alice), &member(&agents, "add", &alice))
+        .await;
+}
