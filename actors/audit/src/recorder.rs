@@ -214,6 +214,11 @@ impl Recorder {
         self.inner.refusals.observe(refusal);
     }
 
+    /// Has the cause of a failure written in the same way, into the log of the tenant that was tried. The failure itself is counted apart.
+    pub fn observe_cause(&self, refusal: Refused) {
+        self.inner.refusals.observe(refusal);
+    }
+
     /// Tells whether records are refused for the moment because the store did not take the last ones.
     #[must_use]
     pub fn is_parked(&self) -> bool {

@@ -5,6 +5,7 @@ use serde::{
     de::{Error as _, MapAccess, SeqAccess, Visitor},
 };
 use serde_json::{Map, Value};
+use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use crate::Refusal;
 
@@ -17,7 +18,7 @@ const MAX_DEPTH: usize = 8;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Claims(Map<String, Value>);
 
-/// Where in a token a claim stands: its name, or a JSON pointer to what lies within it, as `/realm_access/roles`.
+/// Where in a token a claim stands: its name, or the way to it within others, as `realm_access.roles` or `/realm_access/roles`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct ClaimPath(String);
@@ -33,6 +34,34 @@ impl FromStr for ClaimPath {
         }
         Ok(Self(text.to_owned()))
     }
+}
+
+impl ClaimPath {
+    /// Names a claim that this crate knows.
+    pub(crate) fn known(name: &'static str) -> Self {
+        Self(name.to_owned())
+    }
+
+    /// Tells whether the path is this claim, or leads into it.
+    pub(crate) fn begins_at(&self, claim: &str) -> bool {
+        match self.0.strip_prefix('/') {
+            Some(pointer) => pointer.split('/').next().is_some_and(|first| unescaped(first) == claim),
+            None => self.0.strip_prefix(claim).is_some_and(|rest| rest.is_empty() || rest.starts_with('.')),
+        }
+    }
+}
+
+/// Source: RFC 6901 §4.
+fn unescaped(part: &str) -> String {
+    part.replace("~1", "/").replace("~0", "~")
+}
+
+/// Follows dots into nested claims. A name that has dots itself comes first, as `https://example.com/roles` or `kubernetes.io`.
+fn dotted<'c>(claims: &'c Map<String, Value>, path: &str) -> Option<&'c Value> {
+    claims.get(path).or_else(|| {
+        path.rmatch_indices('.')
+            .find_map(|(at, _)| dotted(claims.get(&path[..at])?.as_object()?, &path[at + 1..]))
+    })
 }
 
 impl TryFrom<String> for ClaimPath {
@@ -97,28 +126,38 @@ impl Claims {
         }
     }
 
-    /// Returns the texts of a claim that is one or several. Numbers and truths are taken as they are written.
-    pub(crate) fn texts(&self, path: &ClaimPath) -> Option<Vec<String>> {
+    /// Returns when the user logged in. The access tokens of AD FS write that as a date.
+    pub(crate) fn auth_time(&self) -> Result<Option<i64>, Refusal> {
+        let Some(date) = self.text("auth_time") else { return self.seconds("auth_time") };
+        let at = OffsetDateTime::parse(date, &Rfc3339).map_err(|_| Refusal::Malformed)?;
+        Ok(Some(at.unix_timestamp()))
+    }
+
+    /// Returns the claim that a path leads to, unless it is null.
+    pub(crate) fn find(&self, path: &ClaimPath) -> Option<&Value> {
         let value = match path.0.strip_prefix('/') {
-            None => self.0.get(&path.0)?,
+            // Keycloak escapes a dot that is part of a name.
+            None => self.get(&path.0).or_else(|| dotted(&self.0, &path.0.replace("\\.", ".")))?,
             Some(rest) => {
-                let unescaped = |part: &str| part.replace("~1", "/").replace("~0", "~");
                 let mut parts = rest.split('/');
                 let first = self.0.get(&unescaped(parts.next()?))?;
                 parts.try_fold(first, |value, part| value.get(unescaped(part)))?
             }
         };
-        match value {
+        (!value.is_null()).then_some(value)
+    }
+
+    /// Returns the texts of a claim that is one or several. Numbers and truths are taken as they are written.
+    pub(crate) fn texts(&self, path: &ClaimPath) -> Option<Vec<String>> {
+        match self.find(path)? {
             Value::Array(items) => items.iter().map(text_of).collect(),
-            Value::Null => None,
             one => text_of(one).map(|text| vec![text]),
         }
     }
 
     /// Returns whom the token is for (`aud`).
     pub(crate) fn audiences(&self) -> BTreeSet<String> {
-        let path = ClaimPath("aud".into());
-        self.texts(&path).unwrap_or_default().into_iter().collect()
+        self.texts(&ClaimPath::known("aud")).unwrap_or_default().into_iter().collect()
     }
 
     /// Has an answer about a token that is nobody's but a program's name the program.
@@ -257,8 +296,22 @@ mod tests {
         assert_eq!(texts("https://x/roles"), Some(vec!["r".into()]));
         assert_eq!(texts("/realm_access/roles"), Some(vec!["admin".into()]));
         assert_eq!(texts("/realm_access/a~1b"), Some(vec!["7".into()]));
-        for absent in ["none", "no", "odd", "/realm_access/none/x", "/"] {
+        assert_eq!(texts("realm_access.roles"), Some(vec!["admin".into()]));
+        for absent in ["none", "realm_access.", "groups.a", "no", "odd", "/realm_access/none/x", "/"] {
             assert_eq!(texts(absent), None, "{absent}");
+        }
+    }
+
+    #[test]
+    fn dots_lead_into_claims_whose_names_have_dots() {
+        let claims =
+            claims(r#"{"a.b":"whole","a":{"b":"nested"},"resource_access":{"app.example":{"roles":"r"}}}"#);
+        for (path, expected) in [
+            ("a.b", "whole"),
+            ("resource_access.app.example.roles", "r"),
+            (r"resource_access.app\.example.roles", "r"),
+        ] {
+            assert_eq!(claims.texts(&path.parse().unwrap()), Some(vec![expected.into()]), "{path}");
         }
     }
 

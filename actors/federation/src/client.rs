@@ -68,6 +68,7 @@ impl Client {
             ca: provider.ca.clone(),
             certificate: None,
             certificate_key: None,
+            tls12: provider.tls12,
             timeout: TIMEOUT,
         };
         let http = Http::new(&endpoint).map_err(Error::Invalid)?.bounded(ANSWER_BYTES);
@@ -157,7 +158,8 @@ impl Client {
                 let mut body = form_urlencoded::Serializer::new(String::new());
                 body.extend_pairs(fields);
                 match secret {
-                    Some(secret) if known.metadata.secret_in_body() => {
+                    // Google documents its device endpoint with the client in the body.
+                    Some(secret) if known.metadata.secret_in_body() || self.provider.is_google() => {
                         body.append_pair("client_id", client).append_pair("client_secret", secret.expose());
                     }
                     Some(secret) => {

@@ -105,7 +105,9 @@ impl From<Error> for aesp_proto::Error {
             Error::Refused(Refusal::Bound) => {
                 "show the client certificate or the key (DPoP) that the token was given for"
             }
-            Error::Refused(_) => "log in at the identity provider again; the Host's log says what was wrong",
+            Error::Refused(_) => {
+                "log in at the identity provider again; the tenant's audit log has the cause, and aesp identity provider test --token explains a token"
+            }
             Error::Declined(_) => "log in again, or ask the administrators of the identity provider",
             Error::Away { .. } => "try again in a moment; whoever is logged in stays so meanwhile",
         };
@@ -122,7 +124,7 @@ impl From<Error> for aesp_proto::Error {
             out = out.retry_after(Duration::from_secs(2));
         }
         match error {
-            Error::Away { failure, .. } => out.because(failure.to_string()),
+            Error::Away { failure, .. } => out.because(failure),
             error => out.because(error),
         }
     }

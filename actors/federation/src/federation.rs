@@ -1,6 +1,7 @@
 mod arrival;
 mod browser;
 mod device;
+mod explain;
 mod logout;
 mod probe;
 mod token;

@@ -29,7 +29,11 @@ pub fn provider(bytes: &[u8]) {
     let Ok(text) = str::from_utf8(bytes) else { return };
     drop(issuer_of(text));
     let (provider, keys, key) = world();
-    let purposes = [Purpose::Login { bound: None }, Purpose::Answer { nonce: Some("n") }, Purpose::Logout];
+    let purposes = [
+        Purpose::Login { bound: None, access_issuer: None },
+        Purpose::Answer { nonce: Some("n") },
+        Purpose::Logout,
+    ];
     for purpose in purposes {
         if verify(text, provider, keys, purpose, NOW).is_ok() {
             let (message, signature) = text.rsplit_once('.').expect("three parts");

@@ -3,6 +3,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use aesp_identity::{GroupName, Person, PrincipalName, Proof, SourceName};
 use aesp_proto::Timestamp;
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 
 use crate::{
     Refusal,
@@ -13,6 +14,9 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Mapping {
+    /// The first of these claims that is there identifies the person for ever. Empty for `sub`, or `uid` in Okta's access tokens.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub subject: Vec<ClaimPath>,
     /// The first of these claims that is there names the person.
     pub name: Vec<ClaimPath>,
     /// The claim with the groups.
@@ -45,8 +49,9 @@ pub struct GroupRule {
 
 impl Default for Mapping {
     fn default() -> Self {
-        let claim = |name: &str| name.parse().expect("the name of a claim");
+        let claim = ClaimPath::known;
         Self {
+            subject: Vec::new(),
             name: vec![claim("preferred_username"), claim("email"), claim("sub")],
             groups: claim("groups"),
             attributes: BTreeMap::new(),
@@ -57,7 +62,7 @@ impl Default for Mapping {
 }
 
 impl Condition {
-    fn holds(&self, claims: &Claims) -> bool {
+    pub(crate) fn holds(&self, claims: &Claims) -> bool {
         let Some(values) = claims.texts(&self.claim) else { return false };
         self.any_of.is_empty() || values.iter().any(|value| self.any_of.contains(value))
     }
@@ -69,18 +74,19 @@ impl Mapping {
         if !self.required.iter().all(|condition| condition.holds(claims)) {
             return Err(Refusal::Required);
         }
-        let id = claims.text("sub").filter(|id| !id.is_empty()).ok_or(Refusal::Nobody)?;
+        let id = self.subject(claims).ok_or(Refusal::Nobody)?;
         // An address that nobody has checked names whomever its holder likes.
         let unverified = claims
             .get("email_verified")
             .is_some_and(|verified| verified.as_bool() != Some(true) && verified.as_str() != Some("true"));
         let one = |path: &ClaimPath| {
             let told = claims.texts(path)?.into_iter().next().filter(|text| !text.is_empty())?;
-            (path.to_string() != "email" || !unverified).then_some(told)
+            (!path.begins_at("email") || !unverified).then_some(told)
         };
         let name = self.name.iter().find_map(one).ok_or(Refusal::Nobody)?;
         let attributes = self.attributes.iter().filter_map(|(name, path)| Some((name.clone(), one(path)?)));
-        let short = |claim: &str| claims.text(claim).filter(|text| text.len() <= 256).map(str::to_owned);
+        let is_short = |text: &&str| text.len() <= 256 && !text.chars().any(char::is_control);
+        let short = |claim: &str| claims.text(claim).filter(is_short).map(str::to_owned);
         Ok(Person {
             source: source.clone(),
             external_id: id.to_owned(),
@@ -89,20 +95,45 @@ impl Mapping {
             email: short("email").filter(|_| !unverified),
             groups: self.groups(claims)?,
             attributes: attributes.collect(),
-            machine: is_machine(claims),
+            machine: is_machine(claims, id),
             active: true,
         })
     }
 
+    /// Returns what the provider calls somebody for ever.
+    pub(crate) fn subject<'c>(&self, claims: &'c Claims) -> Option<&'c str> {
+        let id = if self.subject.is_empty() {
+            // In Okta's access tokens `sub` is the login, and `uid` is what its id tokens have as `sub`.
+            let of_okta = claims.text("uid").filter(|_| claims.text("cid").is_some());
+            of_okta.or_else(|| claims.text("sub"))
+        } else {
+            self.subject.iter().find_map(|path| claims.find(path)?.as_str())
+        };
+        id.filter(|id| !id.is_empty())
+    }
+
+    /// Tells whether the provider says that it has left out the groups, or another claim by which somebody gets a group or an attribute.
+    ///
+    /// Source: Microsoft identity platform, "Access token claims reference"; OpenID Connect Core §5.6.2.
+    fn has_overage(&self, claims: &Claims) -> bool {
+        let conditions = self.rules.iter().flat_map(|rule| &rule.when).map(|condition| &condition.claim);
+        let read: Vec<&ClaimPath> =
+            conditions.chain([&self.groups]).chain(self.attributes.values()).collect();
+        let mut elsewhere =
+            claims.get("_claim_names").and_then(Value::as_object).into_iter().flat_map(Map::keys);
+        // Entra ID says `groups` also where it would have sent them as roles.
+        elsewhere.any(|name| name == "groups" || read.iter().any(|path| path.begins_at(name)))
+            || ["hasgroups", "groups:src1"].iter().any(|sign| claims.get(sign).is_some())
+    }
+
     /// A group that can't be taken over is a refusal: a policy may forbid something to its members.
-    fn groups(&self, claims: &Claims) -> Result<BTreeSet<GroupName>, Refusal> {
-        // What Entra ID does with more than 200 groups.
-        let elsewhere = claims.get("_claim_names").and_then(|names| names.get(self.groups.to_string()));
-        if elsewhere.is_some() || claims.get("hasgroups").is_some() {
+    pub(crate) fn groups(&self, claims: &Claims) -> Result<BTreeSet<GroupName>, Refusal> {
+        if self.has_overage(claims) {
             return Err(Refusal::GroupsLeftOut);
         }
-        let told = claims.texts(&self.groups).unwrap_or_default();
-        let told = told.into_iter().map(|group| group.parse().map_err(|_| Refusal::Nobody));
+        let told = claims.find(&self.groups).map(|_| claims.texts(&self.groups).ok_or(Refusal::Groups));
+        let told = told.transpose()?.into_iter().flatten().filter(|group| !group.is_empty());
+        let told = told.map(|group| group.parse().map_err(|_| Refusal::Groups));
         let mut groups = told.collect::<Result<BTreeSet<GroupName>, Refusal>>()?;
         let ruled =
             self.rules.iter().filter(|rule| rule.when.iter().all(|condition| condition.holds(claims)));
@@ -113,26 +144,31 @@ impl Mapping {
 
 /// Tells whether a token was given to a program for itself.
 ///
-/// Source: RFC 9068 §2.2 (`sub` is then the client's own id); Entra ID says `idtyp`; tokens of Kubernetes' service accounts have `kubernetes.io`.
-fn is_machine(claims: &Claims) -> bool {
-    let client = claims.text("client_id").or_else(|| claims.text("azp"));
-    client.is_some_and(|client| claims.text("sub") == Some(client))
+/// Source: RFC 9068 §2.2 (`sub` is then the client's own id), and each provider's description of its tokens.
+fn is_machine(claims: &Claims, id: &str) -> bool {
+    let mut clients = ["client_id", "azp", "cid", "appid"].into_iter().filter_map(|name| claims.text(name));
+    let of_keycloak =
+        claims.text("preferred_username").and_then(|name| name.strip_prefix("service-account-"));
+    let of_auth0 = id.strip_suffix("@clients");
+    clients.any(|client| id == client || of_auth0 == Some(client))
+        || of_keycloak.is_some_and(|name| claims.text("client_id").is_some_and(|client| client.eq_ignore_ascii_case(name)))
+        // Entra ID, Kubernetes, GitHub Actions.
         || claims.text("idtyp") == Some("app")
-        || claims.get("kubernetes.io").is_some()
+        || ["kubernetes.io", "job_workflow_ref"].iter().any(|name| claims.get(name).is_some())
 }
 
 /// Returns how and when the person logged in at the provider. If a token does not say when, it was long ago: providers make new
 /// tokens for weeks without asking the person anything.
 pub(crate) fn proof(claims: &Claims, now: Timestamp) -> Result<Proof, Refusal> {
-    let at = claims.seconds("auth_time")?;
+    let at = claims.auth_time()?;
     let at = at.map_or(Timestamp(0), |seconds| Timestamp(seconds.saturating_mul(1_000)).min(now));
-    let amr = claims.texts(&"amr".parse().map_err(|_| Refusal::Malformed)?).unwrap_or_default();
+    let amr = claims.texts(&ClaimPath::known("amr")).unwrap_or_default();
     Ok(Proof { at, acr: claims.text("acr").map(str::to_owned), amr: amr.into_iter().take(16).collect() })
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     use super::*;
 
@@ -183,7 +219,8 @@ mod tests {
             (json!({ "email": "a@b" }), Refusal::Nobody),
             (json!({ "sub": "" }), Refusal::Nobody),
             (json!({ "sub": 7 }), Refusal::Nobody),
-            (json!({ "sub": "a", "groups": ["a\nb"] }), Refusal::Nobody),
+            (json!({ "sub": "a", "groups": ["a\nb"] }), Refusal::Groups),
+            (json!({ "sub": "a", "groups": [{ "name": "eng" }] }), Refusal::Groups),
             (json!({ "sub": "a", "_claim_names": { "groups": "src1" } }), Refusal::GroupsLeftOut),
             (json!({ "sub": "a", "hasgroups": true }), Refusal::GroupsLeftOut),
         ] {
@@ -192,10 +229,30 @@ mod tests {
     }
 
     #[test]
+    fn overage_is_refused_however_the_claim_is_named() {
+        let overage = |claim: &str| json!({ "sub": "a", "_claim_names": { claim: "src1" } });
+        let by = |path: &str| Mapping { groups: path.parse().unwrap(), ..Mapping::default() };
+        let rule = GroupRule { group: "g".parse().unwrap(), when: vec![condition("teams", &["7"])] };
+        let ruled = Mapping { rules: vec![rule], ..Mapping::default() };
+        for (mapping, claim) in [
+            (by("/groups"), "groups"),
+            (by("roles"), "groups"),
+            (by("/roles"), "roles"),
+            (by("org.teams"), "org"),
+            (ruled, "teams"),
+        ] {
+            assert_eq!(person(&mapping, &overage(claim)), Err(Refusal::GroupsLeftOut), "{mapping:?}");
+        }
+        assert!(person(&by("roles"), &overage("address")).is_ok());
+    }
+
+    #[test]
     fn a_program_is_told_from_a_person() {
         let mapping = Mapping::default();
         assert!(person(&mapping, &json!({ "sub": "svc", "client_id": "svc" })).unwrap().machine);
         assert!(person(&mapping, &json!({ "sub": "x", "idtyp": "app" })).unwrap().machine);
+        assert!(person(&mapping, &json!({ "sub": "svc@clients", "azp": "svc" })).unwrap().machine);
+        assert!(!person(&mapping, &json!({ "sub": "ann@clients", "azp": "web" })).unwrap().machine);
         assert!(!person(&mapping, &json!({ "sub": "ann", "client_id": "web" })).unwrap().machine);
     }
 }

@@ -6,6 +6,9 @@ use serde::Deserialize;
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq)]
 pub struct Metadata {
     issuer: String,
+    /// The `iss` of its access tokens, where that is another. AD FS publishes it.
+    #[serde(default)]
+    pub access_token_issuer: Option<String>,
     /// Its keys.
     pub jwks_uri: String,
     /// Where people log in.
@@ -38,12 +41,14 @@ impl Metadata {
     /// # Errors
     /// What is wrong with it, for the operator.
     pub fn read(json: &[u8], issuer: &str) -> Result<Self, String> {
-        let metadata: Self =
+        let mut metadata: Self =
             serde_json::from_slice(json).map_err(|error| format!("its metadata can't be read: {error}"))?;
         if metadata.issuer != issuer {
             let told = aesp_outbound::cut(metadata.issuer);
             return Err(format!("its metadata is of the issuer {told:?}; configure that one if it is meant"));
         }
+        // Issuers of Kubernetes have no logins, and fill this required field with a URN.
+        metadata.authorization_endpoint.take_if(|address| address.starts_with("urn:"));
         let endpoints = [
             &metadata.authorization_endpoint,
             &metadata.token_endpoint,

@@ -14,6 +14,8 @@ const ALGORITHMS: [Algorithm; 5] =
     [Algorithm::RS256, Algorithm::PS256, Algorithm::ES256, Algorithm::ES384, Algorithm::EdDSA];
 /// The largest metadata that is kept with a SAML provider.
 const METADATA_BYTES: usize = 200_000;
+/// Google's id tokens name this issuer with or without the scheme. Source: google-auth-library-python, `id_token.py`.
+const GOOGLE: &str = "https://accounts.google.com";
 const MAX_KEYS: usize = 4;
 const MAX_LEEWAY: Duration = Duration::from_secs(300);
 const SESSION: std::ops::RangeInclusive<u64> = 60..=30 * 24 * 3600;
@@ -50,6 +52,9 @@ pub struct Provider {
     pub mapping: Mapping,
     /// The authorities of its certificate, PEM; absent for those of the system.
     pub ca: Option<PathBuf>,
+    /// Whether it may speak TLS 1.2 as well as 1.3.
+    #[serde(default)]
+    pub tls12: bool,
     /// There if it speaks SAML. Then `issuer` is its entity id, `client_id` that of this Host, and attributes are its claims.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub saml: Option<Settings>,
@@ -80,6 +85,7 @@ impl Provider {
             on_taken_name: OnTakenName::Refuse,
             mapping: Mapping::default(),
             ca: None,
+            tls12: false,
             saml: None,
         }
     }
@@ -126,11 +132,12 @@ impl Provider {
             mapping.rules.iter().map(|rule| rule.when.len()).sum::<usize>() + mapping.required.len();
         if mapping.name.is_empty()
             || mapping.name.len() > 8
+            || mapping.subject.len() > 8
             || mapping.attributes.len() > 32
             || conditions > 200
         {
             return refuse(
-                "a mapping has 1 to 8 claims for the name, at most 32 attributes and 200 conditions",
+                "a mapping has 1 to 8 claims for the name, at most 8 for the subject, 32 attributes and 200 conditions",
             );
         }
         if mapping.rules.iter().any(|rule| rule.when.is_empty()) {
@@ -158,6 +165,11 @@ impl Provider {
         if self.client_secret.is_some() || self.userinfo || self.introspect || !self.audiences.is_empty() {
             return refuse("a SAML provider has no client_secret, audiences, userinfo and introspection");
         }
+        if !self.mapping.subject.is_empty() {
+            return refuse(
+                "a SAML provider has no subject_claims: name an id_attribute (--saml-id-attribute)",
+            );
+        }
         if saml.keys.len() > MAX_KEYS || (saml.encrypted && saml.keys.is_empty()) {
             return refuse(
                 "a SAML provider has at most 4 keys of this Host, and one at least if it must encrypt",
@@ -180,6 +192,20 @@ impl Provider {
             _ => None,
         };
         self.algorithms.iter().filter_map(same).collect()
+    }
+
+    /// Tells whether a token's `iss` names this provider.
+    pub(crate) fn is_issuer(&self, issuer: &str) -> bool {
+        self.issuer == issuer || (self.is_google() && GOOGLE.strip_prefix("https://") == Some(issuer))
+    }
+
+    pub(crate) fn is_google(&self) -> bool {
+        self.issuer == GOOGLE
+    }
+
+    /// Tells whether it is AD FS, whose address always ends so, and whose access tokens have an issuer of their own.
+    pub(crate) fn is_adfs(&self) -> bool {
+        self.issuer.trim_end_matches('/').ends_with("/adfs")
     }
 
     pub(crate) fn leeway_ms(&self) -> i64 {

@@ -52,6 +52,9 @@ pub enum Refusal {
     /// Too many groups for a token: the provider left them out, and nobody knows what that would permit or forbid.
     #[error("the provider left out the groups, because there are too many")]
     GroupsLeftOut,
+    /// The groups claim has something else than names.
+    #[error("the groups claim is no name or list of names, of at most 256 bytes each")]
+    Groups,
     /// What a SAML provider sent is not good.
     #[error("{0}")]
     Saml(aesp_saml::Refusal),
@@ -79,6 +82,7 @@ impl Refusal {
             Self::Nobody => "nobody",
             Self::Required => "required",
             Self::GroupsLeftOut => "groups_left_out",
+            Self::Groups => "groups",
             Self::Saml(refusal) => refusal.name(),
         }
     }

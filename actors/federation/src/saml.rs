@@ -10,7 +10,7 @@ mod send;
 
 use std::{sync::Arc, time::Duration};
 
-use aesp_identity::{Proof, SourceName, Statement};
+use aesp_identity::{Proof, SourceName, Statement, TokenKind};
 use aesp_outbound::{Cause, Failure};
 use aesp_proto::{TenantId, Timestamp};
 use aesp_saml::{
@@ -125,11 +125,18 @@ impl Federation {
         let waiting = taken.await?;
         Ok(Arrival {
             person: waiting.person,
+            former_id: None,
             proof: waiting.proof,
             on_taken_name: provider.on_taken_name,
             session: waiting.ends_at.since(now).min(Duration::from_secs(provider.session_seconds)),
             came_of: waiting.came_of,
-            statement: Some(Statement { at: waiting.issued_at, reusable: false }),
+            statement: Some(Statement {
+                at: waiting.issued_at,
+                reusable: false,
+                kind: TokenKind::Id,
+                has_groups: true,
+                shared_for: Duration::ZERO,
+            }),
             key: None,
         })
     }

@@ -1,4 +1,4 @@
-use aesp_identity::ClientKey;
+use aesp_identity::{ClientKey, TokenKind};
 use aesp_proto::Timestamp;
 use jsonwebtoken::{Algorithm, Header, Validation, decode, decode_header, errors::ErrorKind};
 
@@ -16,8 +16,8 @@ const _: () = assert!(LOGOUT_LIFE_SECONDS.unsigned_abs() + 300 <= aesp_saml::KEP
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Purpose<'a> {
     /// To become tokens of the Host: an id token for the client, or an access token for one of the audiences. `bound` is what whoever
-    /// presents it has shown.
-    Login { bound: Option<ClientKey> },
+    /// presents it has shown; `access_issuer` is what the provider's metadata names as the issuer of its access tokens.
+    Login { bound: Option<ClientKey>, access_issuer: Option<&'a str> },
     /// The answer to a login that was begun here, with its nonce if it had one.
     Answer { nonce: Option<&'a str> },
     /// To end the sessions of somebody who logged out at the provider.
@@ -26,12 +26,15 @@ pub(crate) enum Purpose<'a> {
 
 /// Returns the issuer that a token names, to find its provider by. Nothing is known of it yet.
 pub(crate) fn issuer_of(token: &str) -> Result<String, Refusal> {
+    unverified(token)?.text("iss").map(str::to_owned).ok_or(Refusal::Malformed)
+}
+
+/// Returns what a token says, whoever has made it.
+pub(crate) fn unverified(token: &str) -> Result<Claims, Refusal> {
     if token.len() > MAX_TOKEN_BYTES {
         return Err(Refusal::TooLarge);
     }
-    let claims: Claims =
-        jsonwebtoken::dangerous::insecure_decode_claims(token).map_err(|_| Refusal::Malformed)?;
-    claims.text("iss").map(str::to_owned).ok_or(Refusal::Malformed)
+    jsonwebtoken::dangerous::insecure_decode_claims(token).map_err(|_| Refusal::Malformed)
 }
 
 /// Verifies everything about a token of a provider: algorithm, key, signature, type, issuer, audience and time.
@@ -44,6 +47,19 @@ pub(crate) fn verify(
     purpose: Purpose<'_>,
     now: Timestamp,
 ) -> Result<Claims, Refusal> {
+    let claims = check_signature(token, provider, keys, purpose)?;
+    check_issuer(&claims, provider, purpose)?;
+    check_time(&claims, provider, purpose, now)?;
+    check_purpose(&claims, provider, purpose)?;
+    Ok(claims)
+}
+
+pub(crate) fn check_signature(
+    token: &str,
+    provider: &Provider,
+    keys: &KeySet,
+    purpose: Purpose<'_>,
+) -> Result<Claims, Refusal> {
     if token.len() > MAX_TOKEN_BYTES {
         return Err(Refusal::TooLarge);
     }
@@ -53,20 +69,31 @@ pub(crate) fn verify(
         _ => Refusal::Malformed,
     })?;
     check_header(&header, provider, purpose)?;
-    let key = keys.find(header.kid.as_deref(), header.alg)?;
+    let key = match (&header.kid, &header.x5t) {
+        // AD FS names a key by its thumbprint alone, which is also its id.
+        (None, Some(thumbprint)) => {
+            keys.find(Some(thumbprint), header.alg).or_else(|_| keys.find(None, header.alg))
+        }
+        (id, _) => keys.find(id.as_deref(), header.alg),
+    }?;
     let claims =
         decode::<Claims>(token, key, &signature_only(header.alg)).map_err(|error| match error.kind() {
             ErrorKind::InvalidSignature => Refusal::Signature,
             ErrorKind::InvalidAlgorithm => Refusal::Algorithm,
             _ => Refusal::Malformed,
         })?;
-    let claims = claims.claims;
-    if claims.text("iss") != Some(provider.issuer.as_str()) {
-        return Err(Refusal::Issuer);
-    }
-    check_time(&claims, provider, purpose, now)?;
-    check_purpose(&claims, provider, purpose)?;
-    Ok(claims)
+    Ok(claims.claims)
+}
+
+pub(crate) fn check_issuer(
+    claims: &Claims,
+    provider: &Provider,
+    purpose: Purpose<'_>,
+) -> Result<(), Refusal> {
+    let issuer = claims.text("iss").ok_or(Refusal::Issuer)?;
+    let of_access_tokens =
+        matches!(purpose, Purpose::Login { access_issuer: Some(other), .. } if other == issuer);
+    if provider.is_issuer(issuer) || of_access_tokens { Ok(()) } else { Err(Refusal::Issuer) }
 }
 
 /// The library checks the signature alone; what the claims say is checked here, by the node's clock and the provider's settings.
@@ -99,7 +126,7 @@ fn check_header(header: &Header, provider: &Provider, purpose: Purpose<'_>) -> R
     if fits { Ok(()) } else { Err(Refusal::Type) }
 }
 
-fn check_time(
+pub(crate) fn check_time(
     claims: &Claims,
     provider: &Provider,
     purpose: Purpose<'_>,
@@ -127,10 +154,16 @@ fn check_time(
     Ok(())
 }
 
-fn check_purpose(claims: &Claims, provider: &Provider, purpose: Purpose<'_>) -> Result<(), Refusal> {
+pub(crate) fn check_purpose(
+    claims: &Claims,
+    provider: &Provider,
+    purpose: Purpose<'_>,
+) -> Result<(), Refusal> {
     let audiences = claims.audiences();
-    // One for several parties says to which of them it was given.
-    let party = claims.text("azp").is_none_or(|party| party == provider.client_id);
+    // An id token for several parties says to which of them it was given.
+    let party = claims
+        .text("azp")
+        .map_or(audiences.len() == 1 || purpose == Purpose::Logout, |party| party == provider.client_id);
     let for_client = audiences.contains(&provider.client_id) && party;
     let is_logout = claims.get("events").is_some();
     match purpose {
@@ -148,12 +181,27 @@ fn check_purpose(claims: &Claims, provider: &Provider, purpose: Purpose<'_>) -> 
             }
             if for_client { Ok(()) } else { Err(Refusal::Audience) }
         }
-        Purpose::Login { bound } => {
-            if !for_client && audiences.is_disjoint(&provider.audiences) {
+        Purpose::Login { bound, .. } => {
+            // Cognito's access tokens have no audience, and name the client that they were given to.
+            let is_of_cognito = audiences.is_empty() && claims.text("token_use") == Some("access");
+            let client = claims.text("client_id").filter(|_| is_of_cognito);
+            let for_audience =
+                provider.audiences.iter().any(|own| audiences.contains(own) || client == Some(own));
+            if !for_client && !for_audience {
                 return Err(Refusal::Audience);
             }
             check_binding(claims, bound)
         }
+    }
+}
+
+/// Tells what a token is that was taken for a login. Only access tokens have scopes, or are for another than the client.
+pub(crate) fn kind(claims: &Claims, provider: &Provider) -> TokenKind {
+    let has_scopes = ["scope", "scp"].iter().any(|name| claims.get(name).is_some());
+    if has_scopes || !claims.audiences().contains(&provider.client_id) {
+        TokenKind::Access
+    } else {
+        TokenKind::Id
     }
 }
 

@@ -25,6 +25,7 @@ impl TryFrom<v1::IdentityProvider> for Provider {
             wire.algorithms.iter().map(|name| Algorithm::from_str(name)).collect();
         let algorithms = algorithms.map_err(|_| Error::Invalid("there is no such algorithm".into()))?;
         let mapping = Mapping {
+            subject: paths(wire.subject_claims)?,
             name: or_usual(paths(wire.name_claims)?, usual.mapping.name),
             groups: if wire.groups_claim.is_empty() {
                 usual.mapping.groups
@@ -58,6 +59,7 @@ impl TryFrom<v1::IdentityProvider> for Provider {
             on_taken_name,
             mapping,
             ca: (!wire.ca.is_empty()).then(|| wire.ca.into()),
+            tls12: wire.tls12,
             saml: wire.saml.map(settings).transpose()?,
             ..usual
         };
@@ -156,6 +158,8 @@ impl From<&Provider> for v1::IdentityProvider {
             claim_groups: rules.collect(),
             ca: provider.ca.as_ref().map(|path| path.display().to_string()).unwrap_or_default(),
             saml: provider.saml.as_ref().map(saml),
+            subject_claims: mapping.subject.iter().map(ToString::to_string).collect(),
+            tls12: provider.tls12,
         }
     }
 }
@@ -177,6 +181,8 @@ mod tests {
             audiences: vec!["urn:aesp".into()],
             algorithms: vec!["ES256".into()],
             leeway_seconds: Some(0),
+            subject_claims: vec!["oid".into()],
+            tls12: true,
             attribute_claims: HashMap::from([("unit".into(), "/org/unit".into())]),
             required: vec![condition.clone()],
             claim_groups: vec![v1::ClaimGroup { group: "staff".into(), when: vec![condition] }],

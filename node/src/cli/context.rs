@@ -2,6 +2,7 @@ use std::{path::PathBuf, sync::Arc};
 
 use aesp_sdk::{Client, Credentials, Endpoint, Tls};
 use clap::Args;
+use data_encoding::BASE64URL_NOPAD;
 use prost::Message;
 use tonic::Response;
 
@@ -58,6 +59,24 @@ pub(crate) struct Context {
     pub(crate) named_tenant: Option<String>,
     /// Flags and variables over the remembered profile.
     pub(crate) profile: Profile,
+}
+
+impl Global {
+    /// Takes `--token` if it isn't a credential for this Host. `AESP_API_KEY` or the remembered login then authenticates.
+    pub(crate) fn take_foreign_token(&mut self) -> Option<String> {
+        let variable = std::env::var("AESP_API_KEY").ok();
+        let token = self.token.take_if(|token| Some(&*token) != variable.as_ref() && !is_own(token))?;
+        self.token = variable;
+        Some(token)
+    }
+}
+
+/// Recognises an API key, and an access token by the claims that only this Host writes.
+fn is_own(token: &str) -> bool {
+    let payload = token.split('.').nth(1).and_then(|part| BASE64URL_NOPAD.decode(part.as_bytes()).ok());
+    let claims = payload.and_then(|json| serde_json::from_slice::<serde_json::Value>(&json).ok());
+    token.starts_with("aesp_")
+        || claims.is_some_and(|claims| claims["gen"].is_u64() && claims["tid"].is_string())
 }
 
 impl Context {

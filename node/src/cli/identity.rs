@@ -1,13 +1,23 @@
-use std::{collections::HashMap, path::PathBuf};
+mod preset;
+
+use std::{
+    collections::HashMap,
+    path::{Path, PathBuf},
+};
 
 use aesp_proto::v1::{
     ClaimCondition, ClaimGroup, GetSamlMetadataRequest, IdentityProvider, ListIdentityProvidersRequest,
     OnTakenName, PutIdentityProviderRequest, RemoveIdentityProviderRequest, SamlProvider,
-    TestIdentityProviderRequest,
+    TestIdentityProviderRequest, TestIdentityProviderResponse,
 };
 use clap::{Args, Subcommand, ValueEnum};
 
-use super::{context::Context, failure::Failure};
+use self::preset::Preset;
+use super::{
+    context::{Context, Global},
+    failure::Failure,
+    file,
+};
 
 const COLUMNS: &[&str] = &["name", "issuer", "client_id", "audiences", "on_taken_name"];
 
@@ -24,8 +34,16 @@ pub(crate) enum Provider {
     Add(Box<Add>),
     /// List the tenant's providers.
     List,
-    /// Ask a provider for what it says of itself, and whether it knows this Host.
-    Test { name: String },
+    /// Check a provider's metadata and whether it knows this Host, or explain one of its tokens.
+    ///
+    /// With --token TOKEN|FILE|- it explains a token of the provider step by step, and logs nobody in. An API key or token of this Host
+    /// is still taken as your own credential.
+    Test {
+        name: String,
+        /// Taken from the global `--token`.
+        #[arg(skip)]
+        token: Option<String>,
+    },
     /// Print what this Host tells a SAML provider of itself (XML): give it to the provider's administrators.
     Metadata { name: String },
     /// Let nobody in by a provider any more, and log out whoever did.
@@ -36,12 +54,15 @@ pub(crate) enum Provider {
 pub(crate) struct Add {
     /// Names it, in groups too: 1 to 32 characters from a-z, 0-9 and '-'.
     name: String,
+    /// Set what this product needs; other options take precedence. docs/identity.md has a recipe for each.
+    #[arg(long, value_enum, conflicts_with = "saml_metadata")]
+    preset: Option<Preset>,
     /// As the provider's tokens write it; of a SAML provider, its entity id.
-    #[arg(long, value_name = "URL|ID")]
-    issuer: String,
+    #[arg(long, value_name = "URL|ID", required_unless_present = "preset")]
+    issuer: Option<String>,
     /// What the provider calls this Host; to a SAML provider, an entity id of your choice.
-    #[arg(long, value_name = "ID")]
-    client_id: String,
+    #[arg(long, value_name = "ID", required_unless_present = "preset")]
+    client_id: Option<String>,
     /// Where the client's secret lies: file:PATH, env:NAME, vault:MOUNT/PATH#FIELD or azkv:NAME.
     #[arg(long, default_value = "", value_name = "REFERENCE")]
     client_secret: String,
@@ -69,10 +90,13 @@ pub(crate) struct Add {
     /// What becomes of a person whose name another has.
     #[arg(long, value_enum, default_value_t)]
     on_taken_name: Taken,
+    /// A claim that identifies the person for ever, if not sub; may be repeated, the first that is there counts.
+    #[arg(long = "subject-claim", value_name = "CLAIM")]
+    subject_claims: Vec<String>,
     /// A claim that may name the person; may be repeated, the first that is there counts.
     #[arg(long = "name-claim", value_name = "CLAIM")]
     name_claims: Vec<String>,
-    /// The claim with the groups: a name, or a JSON pointer such as /realm_access/roles.
+    /// The claim with the groups: a name, or a path such as realm_access.roles or /realm_access/roles.
     #[arg(long, default_value = "", value_name = "CLAIM")]
     groups_claim: String,
     /// What policies may ask for, and the claim that says it; may be repeated.
@@ -87,6 +111,9 @@ pub(crate) struct Add {
     /// The authorities of its certificate, a PEM file at every node.
     #[arg(long, value_name = "FILE")]
     provider_ca: Option<PathBuf>,
+    /// Let it speak TLS 1.2 as well as 1.3.
+    #[arg(long)]
+    tls12: bool,
     /// It speaks SAML 2.0, and this is its metadata: an address, which is followed, or a file.
     #[arg(long, value_name = "URL|FILE", value_parser = saml_metadata)]
     saml_metadata: Option<String>,
@@ -129,6 +156,17 @@ fn saml_metadata(text: &str) -> Result<String, String> {
         .map_err(|error| format!("it is no address, and no file that can be read: {error}"))
 }
 
+/// Takes a token as people have it: by itself, in a file or from a pipe, also with the scheme of its header.
+fn read_token(given: String) -> Result<String, Failure> {
+    let text =
+        if given == "-" || Path::new(&given).is_file() { file::text(Path::new(&given))? } else { given };
+    let token = text.trim().trim_matches('"');
+    match token.strip_prefix("Bearer ").unwrap_or(token).trim() {
+        "" => Err(Failure::usage("the token is empty", "give a token of the provider, or leave --token out")),
+        token => Ok(token.to_owned()),
+    }
+}
+
 #[expect(clippy::unnecessary_wraps, reason = "what clap takes")]
 fn condition(text: &str) -> Result<ClaimCondition, String> {
     let (claim, values) = text.split_once('=').unwrap_or((text, ""));
@@ -164,8 +202,8 @@ impl From<Add> for IdentityProvider {
         });
         Self {
             name: add.name,
-            issuer: add.issuer,
-            client_id: add.client_id,
+            issuer: add.issuer.unwrap_or_default(),
+            client_id: add.client_id.unwrap_or_default(),
             client_secret: add.client_secret,
             audiences: add.audiences,
             algorithms: add.algorithms,
@@ -182,19 +220,29 @@ impl From<Add> for IdentityProvider {
             claim_groups: add.claim_groups,
             ca: add.provider_ca.map(|path| path.display().to_string()).unwrap_or_default(),
             saml,
+            subject_claims: add.subject_claims,
+            tls12: add.tls12,
         }
     }
 }
 
 impl Identity {
+    /// Gives `provider test` the value of `--token`, unless that is a credential for this Host.
+    pub(crate) fn claim_token(&mut self, global: &mut Global) {
+        if let Self::Provider(Provider::Test { token, .. }) = self {
+            *token = global.take_foreign_token();
+        }
+    }
+
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let Self::Provider(verb) = self;
         let tenant_id = ctx.tenant();
         let mut providers = ctx.client()?.identity_providers();
         match verb {
             Provider::Add(add) => {
-                let provider = Some(IdentityProvider::from(*add));
-                let request = PutIdentityProviderRequest { tenant_id, provider };
+                let (preset, mut provider) = (add.preset, IdentityProvider::from(*add));
+                preset.map(|preset| preset.apply(&mut provider)).transpose()?;
+                let request = PutIdentityProviderRequest { tenant_id, provider: Some(provider) };
                 ctx.show("IdentityProvider", providers.put_identity_provider(request).await?)?;
                 ctx.console.note("Try it: aesp identity provider test NAME")
             }
@@ -203,11 +251,27 @@ impl Identity {
                 let answer = providers.list_identity_providers(request).await?;
                 ctx.show_list("ListIdentityProvidersResponse", answer, "providers", COLUMNS)
             }
-            Provider::Test { name } => {
-                let request = TestIdentityProviderRequest { tenant_id, name };
+            Provider::Test { name, token } => {
+                let token = token.map(read_token).transpose()?.unwrap_or_default();
+                let request = TestIdentityProviderRequest { tenant_id, name, token };
                 let answer = providers.test_identity_provider(request).await?;
-                let problem = answer.get_ref().problem.clone();
-                ctx.show("TestIdentityProviderResponse", answer)?;
+                let TestIdentityProviderResponse { problem, steps, .. } = answer.get_ref();
+                let failed = steps.iter().find(|step| !step.passed);
+                let problem = match failed {
+                    Some(step) => format!("the token fails at the step {}", step.step),
+                    None if steps.is_empty() => problem.clone(),
+                    None => String::new(),
+                };
+                if steps.is_empty() {
+                    ctx.show("TestIdentityProviderResponse", answer)?;
+                } else {
+                    ctx.show_list(
+                        "TestIdentityProviderResponse",
+                        answer,
+                        "steps",
+                        &["step", "passed", "detail"],
+                    )?;
+                }
                 if problem.is_empty() {
                     return Ok(());
                 }

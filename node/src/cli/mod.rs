@@ -214,7 +214,10 @@ pub fn main(build: Build) -> ExitCode {
     }
 }
 
-async fn run(cli: Cli, build: Build) -> Result<(), Failure> {
+async fn run(mut cli: Cli, build: Build) -> Result<(), Failure> {
+    if let Command::Identity(command) = &mut cli.command {
+        command.claim_token(&mut cli.global);
+    }
     let ctx = Context::new(cli.global, build)?;
     match cli.command {
         Command::Node(command) => command.run(&ctx).await,

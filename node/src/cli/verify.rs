@@ -8,7 +8,7 @@ use aesp_audit::{Against, Broken, PublicKey, RangeReport, Report, TimeRange, Tru
 use aesp_merkle::{Hash, proof::is_consistent};
 use aesp_proto::v1;
 use clap::Args;
-use data_encoding::HEXLOWER_PERMISSIVE;
+use data_encoding::{BASE64, Encoding, HEXLOWER_PERMISSIVE};
 use serde_json::json;
 
 use super::{audit::Times, context::Context, failure::Failure, progress};
@@ -40,9 +40,12 @@ pub(crate) struct Verify {
 }
 
 pub(super) fn public_key(text: &str) -> Result<PublicKey, String> {
-    let bytes = HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok();
-    let bytes: Option<[u8; 32]> = bytes.and_then(|bytes| bytes.try_into().ok());
-    bytes.map(PublicKey).ok_or_else(|| "a public key has 64 hexadecimal digits".into())
+    // Answers show bytes in base64.
+    let read = |encoding: Encoding| <[u8; 32]>::try_from(encoding.decode(text.trim().as_bytes()).ok()?).ok();
+    let bytes = [HEXLOWER_PERMISSIVE, BASE64].into_iter().find_map(read);
+    bytes
+        .map(PublicKey)
+        .ok_or_else(|| "a public key has 64 hexadecimal digits, or 44 characters of base64".into())
 }
 
 impl Verify {
@@ -192,4 +195,17 @@ fn told_of_range(ctx: &Context, shown: &RangeReport) -> Result<(), Failure> {
         return ctx.console.note("These are all events of the time range that the log has.");
     }
     shown.not_proven.iter().try_for_each(|what| ctx.console.note(&format!("Not proven: {what}.")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_is_read_as_commands_show_it() {
+        for text in ["07".repeat(32), BASE64.encode(&[7; 32])] {
+            assert_eq!(public_key(&text), Ok(PublicKey([7; 32])));
+        }
+        assert!(public_key(&"07".repeat(31)).is_err());
+    }
 }

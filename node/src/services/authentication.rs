@@ -77,7 +77,7 @@ impl Authentication {
                 Ok::<_, Error>((grant, vec![event]))
             })
         });
-        self.issue(&logged_in.await?).await
+        self.issue(&self.noting_key_cause(source, tenant, logged_in.await)?).await
     }
 
     async fn by_certificate(&self, source: &Source, identity: String) -> Result<TokenResponse, Error> {

@@ -19,7 +19,9 @@ use aesp_session::{Origin, Scope};
 use aesp_tenant::Place;
 use tonic::Request;
 
-use super::{Context, Entry, authentication::Authentication, context::source};
+use super::{
+    Context, Entry, authentication::Authentication, context::source, login_causes::for_federated_user,
+};
 use crate::{guard::bearer, tls::PeerInfo};
 
 /// How many sessions are shown with a principal.
@@ -147,7 +149,8 @@ impl Authentication {
     ) -> Result<TokenResponse, Error> {
         let tenant = self.turn_at(source, tenant).await?;
         let named = provider(named)?;
-        let arrival = self.0.federation.token(tenant, token, named.as_ref(), source.shown.held()).await?;
+        let arrival = self.0.federation.token(tenant, token, named.as_ref(), source.shown.held()).await;
+        let arrival = self.noting_cause(source, tenant, arrival)?;
         self.issue(&self.arrive(source, tenant, arrival, None).await?).await
     }
 
@@ -164,12 +167,21 @@ impl Authentication {
             // Why, is for those who look after the Host; whoever tries names out hears the same of all.
             tracing::info!(%tenant, %error, correlation_id = source.correlation_id, "a login at a directory came to nothing");
             Error::from(error)
-        })?;
+        });
+        let vouched = self.noting_cause(source, tenant, vouched)?;
         let proof = Proof { at: self.0.clock.now(), acr: None, amr: vec!["pwd".into()] };
         let (person, on_taken_name) = (vouched.person, vouched.on_taken_name);
         let session = RefreshTerms::default().total;
-        let arrival =
-            Arrival { person, proof, on_taken_name, session, came_of: None, statement: None, key: None };
+        let arrival = Arrival {
+            person,
+            former_id: None,
+            proof,
+            on_taken_name,
+            session,
+            came_of: None,
+            statement: None,
+            key: None,
+        };
         self.issue(&self.arrive(source, tenant, arrival, source.ip).await?).await
     }
 
@@ -191,11 +203,8 @@ impl Authentication {
             let (arrival, entropy) = (arrival.clone(), entropy.clone());
             let (mut login, mut provided) = (login.clone(), provided.clone());
             Box::pin(async move {
-                let Arrival { person, proof, on_taken_name, session, came_of, statement, .. } = arrival;
-                let person = match statement {
-                    Some(statement) => statement.weigh(tx, tenant, person).await?,
-                    None => person,
-                };
+                let (person, session) = arrival.weigh(tx, tenant, now).await?;
+                let Arrival { proof, on_taken_name, came_of, .. } = arrival;
                 let usual = RefreshTerms::default();
                 let lifetime = RefreshTerms { idle: usual.idle.min(session), total: session, key };
                 let known =
@@ -228,7 +237,7 @@ impl Authentication {
                 Ok::<_, Error>(((grant, known.change()), events))
             })
         });
-        let (grant, change) = arrived.await?;
+        let (grant, change) = self.noting_cause(source, tenant, arrived.await).map_err(for_federated_user)?;
         if change != Change::None {
             // Every node must know the person before its first call, and what it may no more.
             self.0.apply(tenant).await?;
@@ -289,9 +298,10 @@ impl Authentication {
                 issuer: &asked.issuer,
                 code_verifier: &asked.code_verifier,
             };
-            self.0.federation.finish(tenant, &named, answered).await?
+            self.noting_cause(source, tenant, self.0.federation.finish(tenant, &named, answered).await)?
         } else {
-            match self.0.federation.poll_device(tenant, &named, &asked.device_code).await? {
+            let polled = self.0.federation.poll_device(tenant, &named, &asked.device_code).await;
+            match self.noting_cause(source, tenant, polled)? {
                 Polled::Arrived(arrival) => *arrival,
                 Polled::Later(after) => {
                     let retry_after_seconds = u32::try_from(after.as_secs()).unwrap_or(u32::MAX);

@@ -32,6 +32,7 @@ mod keys;
 mod lifecycle;
 mod lint;
 mod lock_out;
+mod login_causes;
 mod logins;
 mod one_time_codes;
 mod overrides;

@@ -44,7 +44,7 @@ impl Authentication {
                 Ok::<_, Error>((login, vec![event]))
             })
         });
-        match outcome.await? {
+        match self.noting_key_cause(source, tenant, outcome.await)? {
             Login::Granted(grant) => self.issue(&grant).await,
             Login::Refused { retry_after, .. } => {
                 Err(Error::new(ErrorCode::InvalidCredentials, "the one-time code is wrong, or was used")

@@ -1,11 +1,14 @@
+use std::convert::Infallible;
+
 use aesp_federation::{Error as FederationError, Provider};
-use aesp_identity::SourceName;
+use aesp_identity::{Change, Principal, Provisioned, SourceName, provision};
 use aesp_proto::{
     Error, PrincipalId, TenantId,
     v1::{
         IdentityProvider, ListIdentityProvidersRequest, ListIdentityProvidersResponse,
         PutIdentityProviderRequest, RemoveIdentityProviderRequest, RemoveIdentityProviderResponse,
-        TestIdentityProviderRequest, TestIdentityProviderResponse, identity_provider_service_server,
+        TestIdentityProviderRequest, TestIdentityProviderResponse, TokenStep,
+        identity_provider_service_server,
     },
 };
 use tonic::{Request, Response, Status};
@@ -18,6 +21,19 @@ const A_STEP: usize = 200;
 /// The identity providers that tenants trust.
 pub(crate) struct Providers(pub(crate) Context);
 
+/// How a login ends that is only tried.
+#[derive(Debug)]
+enum Tried {
+    Done(Box<Provisioned>),
+    Refused(aesp_identity::Error),
+}
+
+impl<E: Into<aesp_identity::Error>> From<E> for Tried {
+    fn from(error: E) -> Self {
+        Self::Refused(error.into())
+    }
+}
+
 impl Providers {
     /// Returns who comes from a source.
     async fn people(&self, tenant: TenantId, source: &SourceName) -> Result<Vec<PrincipalId>, Error> {
@@ -25,6 +41,46 @@ impl Providers {
         let people = view.identity.principals();
         let people = people.filter(|one| one.persons.iter().any(|person| person.source == *source));
         Ok(people.map(|one| one.id).collect())
+    }
+
+    /// Explains a token, up to what the Host knows of its user.
+    async fn explain(
+        &self,
+        tenant: TenantId,
+        name: &SourceName,
+        token: &str,
+    ) -> Result<Vec<TokenStep>, Error> {
+        let (mut steps, arrival) = self.0.federation.explain(tenant, name, token).await?;
+        let Some(arrival) = arrival.filter(|_| steps.iter().all(|step| step.passed)) else {
+            return Ok(steps);
+        };
+        let (now, entropy) = (self.0.clock.now(), self.0.entropy.clone());
+        // The login's own steps, in a transaction that always fails, so that nothing of them is kept.
+        let tried = self.0.store.run::<Infallible, Tried, _>(move |tx| {
+            let (arrival, entropy) = (arrival.clone(), entropy.clone());
+            Box::pin(async move {
+                let (person, _) = arrival.weigh(tx, tenant, now).await?;
+                Err(Tried::Done(Box::new(
+                    provision(tx, tenant, &person, arrival.on_taken_name, &entropy, now).await?,
+                )))
+            })
+        });
+        let Err(tried) = tried.await;
+        let (passed, detail) = match tried {
+            Tried::Done(known) if known.change() == Change::Created => (
+                known.principal().is_active(),
+                format!("{} is created at the first login", known.principal().name),
+            ),
+            Tried::Done(known) => {
+                let Principal { name, status, .. } = known.principal();
+                let status = status.as_str_name().trim_start_matches("PRINCIPAL_").to_lowercase();
+                (known.principal().is_active(), format!("{name} is known here, and {status}"))
+            }
+            Tried::Refused(aesp_identity::Error::Storage(error)) => return Err(error.into()),
+            Tried::Refused(error) => (false, error.to_string()),
+        };
+        steps.push(TokenStep { step: "account".into(), passed, detail });
+        Ok(steps)
     }
 }
 
@@ -109,13 +165,14 @@ impl identity_provider_service_server::IdentityProviderService for Providers {
         let name = entry.message.name.parse::<SourceName>();
         let name = self.0.checked(&granted, &resource, name).await?;
         self.0.read(&granted, resource, |_| Box::pin(async { Ok(()) })).await?;
-        let answer = match self.0.federation.test(granted.tenant(), &name).await {
+        let mut answer = match self.0.federation.test(granted.tenant(), &name).await {
             Ok(found) => TestIdentityProviderResponse {
                 keys: u32::try_from(found.keys).unwrap_or(u32::MAX),
                 browser: found.browser,
                 device: found.device,
                 introspection: found.introspection,
                 problem: String::new(),
+                steps: Vec::new(),
             },
             // Whoever may test is told what was seen.
             Err(FederationError::Away { failure, .. }) => {
@@ -123,6 +180,11 @@ impl identity_provider_service_server::IdentityProviderService for Providers {
             }
             Err(error) => return Err(Error::from(error).into()),
         };
+        // Also if the provider doesn't know this Host as a client: one that only issues tokens needn't.
+        let token = entry.message.token.trim();
+        if !token.is_empty() {
+            answer.steps = self.explain(granted.tenant(), &name, token).await?;
+        }
         self.0.access.still(&granted).await?;
         Ok(Response::new(answer))
     }

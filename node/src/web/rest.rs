@@ -32,6 +32,8 @@ use crate::{services::STRANGERS_BYTES, tls::PeerInfo};
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 /// The document is that of the build, which may be another one after an upgrade.
 const DOCUMENT_CACHE: &str = "public, max-age=300";
+/// The one RPC that needs no permission and still a caller, who may come with an API key as everywhere else.
+const WHO_AM_I: &str = "/WhoAmI";
 
 /// Serves the RPCs, to requests of at most `message_bytes`.
 pub(super) fn router(front: Front, message_bytes: usize) -> Router {
@@ -61,7 +63,8 @@ async fn serve(State(rest): State<Rest>, Extension(peer): Extension<PeerInfo>, r
         Err(refusal) => return refused(refusal, &parts.method),
     };
     // A stranger costs little.
-    let (services, most) = if found.route.is_public() {
+    let (services, most) = if found.route.is_public() && !found.route.grpc_path().as_str().ends_with(WHO_AM_I)
+    {
         (rest.front.inside.as_client(&parts.headers, &peer), STRANGERS_BYTES)
     } else {
         match rest.front.visitor(&parts.headers, &peer).await {

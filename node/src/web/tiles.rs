@@ -85,7 +85,7 @@ impl Tiles {
     /// The platform log has heads of logs with random names: nothing in it is anybody's, so that reading it is on no record.
     async fn platform(&self, path: &str, peer: &PeerInfo, headers: &HeaderMap) -> Result<Part, Error> {
         if !self.public {
-            self.front.guard.authenticate(headers, peer).await?;
+            self.front.visitor(headers, peer).await?;
         }
         let log = self.front.context.witnessing.log();
         let part = if path == "checkpoint" {
@@ -111,7 +111,7 @@ impl Tiles {
         peer: &PeerInfo,
         headers: &HeaderMap,
     ) -> Result<Part, Error> {
-        let caller = self.front.guard.authenticate(headers, peer).await?;
+        let caller = self.front.visitor(headers, peer).await?.caller;
         let granted = self.front.context.grant_named(&caller, ACTION, tenant).await?;
         let log = Log::new(self.front.context.store.clone(), granted.tenant());
         let part = self.part(&log, &granted, path).await;

@@ -482,7 +482,8 @@ impl Owned {
             }
             "ListIdentityProviders" => v1::ListIdentityProvidersRequest { tenant_id }.encode_to_vec(),
             "TestIdentityProvider" => {
-                v1::TestIdentityProviderRequest { tenant_id, name: "away".into() }.encode_to_vec()
+                v1::TestIdentityProviderRequest { tenant_id, name: "away".into(), ..Default::default() }
+                    .encode_to_vec()
             }
             "AuthorizeAction" => question.encode_to_vec(),
             "CheckPermission" => v1::CheckPermissionRequest {

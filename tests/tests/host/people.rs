@@ -2,6 +2,7 @@
 
 mod brought;
 mod own;
+mod vendors;
 
 use std::{process::Stdio, sync::Arc, time::Duration};
 

@@ -205,3 +205,30 @@ async fn a_session_made_at_one_node_is_used_at_another_and_outlives_its_owner() 
     let third = call(&first.at(&trio.nodes[2]), &session, "on", "on").await.unwrap();
     assert_eq!(third.body["result"]["content"], json!({ "text": "on" }), "{third:?}");
 }
+
+#[tokio::test]
+async fn an_api_key_is_a_bearer_credential_on_every_route() {
+    let world = World::new().await.unwrap();
+    let ca = reqwest::Certificate::from_pem(&std::fs::read(world.host.ca()).unwrap()).unwrap();
+    let http = reqwest::Client::builder().no_proxy().tls_certs_only([ca]).build().unwrap();
+    let base = format!("https://localhost:{}", world.host.https().port());
+    let checkpoint = format!("/audit/{}/checkpoint", world.acme.id());
+    for (method, path) in [
+        ("POST", "/v1/rpc/EnterpriseAuthenticationService/WhoAmI"),
+        ("GET", &checkpoint),
+        ("GET", "/v1/tenants"),
+    ] {
+        let status = async |key: &str| {
+            let request = http.request(method.parse().unwrap(), format!("{base}{path}")).bearer_auth(key);
+            let request = if method == "POST" { request.json(&json!({})) } else { request };
+            request.send().await.unwrap().status().as_u16()
+        };
+        let is_served = async || {
+            let status = status(world.host.administrator_key()).await;
+            anyhow::ensure!(status == 200, "{path}: {status}");
+            Ok(())
+        };
+        until("the route answers", is_served).await.unwrap();
+        assert_eq!(status("aesp_wrong").await, 401, "{path}");
+    }
+}

@@ -62,7 +62,11 @@ async fn trust(trio: &Trio, idp: &SamlIdp) -> anyhow::Result<()> {
     let tenant_id = trio.acme.id().to_owned();
     let request = v1::PutIdentityProviderRequest { tenant_id: tenant_id.clone(), provider: Some(provider) };
     trio.administrator.identity_providers().put_identity_provider(request).await?;
-    let request = v1::TestIdentityProviderRequest { tenant_id: tenant_id.clone(), name: "idp".into() };
+    let request = v1::TestIdentityProviderRequest {
+        tenant_id: tenant_id.clone(),
+        name: "idp".into(),
+        ..Default::default()
+    };
     let tested = trio.administrator.identity_providers().test_identity_provider(request).await?.into_inner();
     ensure!(tested.problem.is_empty() && tested.browser && tested.keys == 1, "{tested:?}");
     let (group, role) = ("idp:eng".into(), "caller".into());

@@ -252,6 +252,7 @@ async fn two_witnesses_see_one_history_though_the_home_is_killed_and_one_of_them
     let note = text.split("\r\n\r\n").nth(1).unwrap();
     assert!(status == 200 && Checkpoint::glance(note).unwrap().origin == log.origin, "{text}");
     assert_eq!(get("/audit/platform/tile/entries/000.p/1", Some(&token)).await.0, 200);
+    assert_eq!(get("/audit/platform/checkpoint", Some(host.administrator_key())).await.0, 200, "by API key");
     assert_eq!(get("/audit/platform/tile/7/000.p/1", Some(&token)).await.0, 404);
 }
 

@@ -2,8 +2,11 @@
 
 use std::{sync::Arc, time::Duration};
 
-use aesp_identity::{ClientKey, OnTakenName, Person, Proof, ProviderLogin, Statement};
-use aesp_proto::Timestamp;
+use aesp_identity::{
+    ClientKey, OnTakenName, Person, Proof, ProviderLogin, Statement, TokenKind, find_person,
+};
+use aesp_proto::{TenantId, Timestamp};
+use aesp_storage::Transaction;
 
 use super::Federation;
 use crate::{
@@ -19,6 +22,8 @@ use crate::{
 pub struct Arrival {
     /// Who.
     pub person: Person,
+    /// The token's `sub`, where another claim identifies the person: it may be known here by that from before.
+    pub former_id: Option<String>,
     /// How it logged in there.
     pub proof: Proof,
     /// What becomes of it if another has its name.
@@ -31,6 +36,32 @@ pub struct Arrival {
     pub statement: Option<Statement>,
     /// What the provider's token is bound to, and so the Host's tokens will be.
     pub key: Option<ClientKey>,
+}
+
+impl Arrival {
+    /// Returns the person as it is known here, and for how long it may stay logged in.
+    ///
+    /// # Errors
+    /// As [`Statement::weigh`].
+    pub async fn weigh(
+        &self,
+        tx: &Transaction,
+        tenant: TenantId,
+        now: Timestamp,
+    ) -> Result<(Person, Duration), aesp_identity::Error> {
+        let mut person = self.person.clone();
+        if let Some(former) = &self.former_id
+            && find_person(tx, tenant, &person.source, &person.external_id).await?.is_none()
+            && let Some(known) = find_person(tx, tenant, &person.source, former).await?
+            // Where `sub` is a login, somebody could choose another's id as theirs.
+            && known.persons.iter().any(|one| one.source == person.source && one.name == person.name)
+        {
+            person.external_id.clone_from(former);
+        }
+        let Some(statement) = self.statement else { return Ok((person, self.session)) };
+        let (person, until) = statement.weigh(tx, tenant, person, now).await?;
+        Ok((person, until.map_or(self.session, |until| self.session.min(until.since(now)))))
+    }
 }
 
 impl Federation {
@@ -68,17 +99,32 @@ impl Federation {
             }
             claims.add(more);
         }
-        self.arrival(&client.provider, &claims)
+        self.arrival(&client.provider, &claims, TokenKind::Id)
     }
 
-    pub(super) fn arrival(&self, provider: &Provider, claims: &Claims) -> Result<Arrival, Error> {
+    pub(super) fn arrival(
+        &self,
+        provider: &Provider,
+        claims: &Claims,
+        kind: TokenKind,
+    ) -> Result<Arrival, Error> {
+        let person = provider.mapping.person(&provider.name, claims)?;
+        let session = Duration::from_secs(provider.session_seconds);
+        let statement = Statement {
+            at: time(claims, "iat")?.unwrap_or(self.now()),
+            reusable: false,
+            kind,
+            has_groups: claims.find(&provider.mapping.groups).is_some(),
+            shared_for: session,
+        };
         Ok(Arrival {
-            person: provider.mapping.person(&provider.name, claims)?,
+            former_id: claims.text("sub").filter(|id| *id != person.external_id).map(str::to_owned),
+            person,
             proof: proof(claims, self.0.wiring.clock.now())?,
             on_taken_name: provider.on_taken_name,
-            session: Duration::from_secs(provider.session_seconds),
+            session,
             came_of: None,
-            statement: Some(Statement { at: time(claims, "iat")?.unwrap_or(self.now()), reusable: false }),
+            statement: Some(statement),
             key: None,
         })
     }

@@ -6,6 +6,7 @@ use aesp_identity::SourceName;
 use aesp_outbound::{Cause, Failure, url};
 use aesp_proto::TenantId;
 use serde::Deserialize;
+use serde_json::{Map, Value};
 
 use super::{Arrival, Federation, browser::scope};
 use crate::Error;
@@ -58,7 +59,14 @@ impl Federation {
         let endpoint = known.metadata.device_authorization_endpoint.as_deref();
         let endpoint = endpoint.ok_or(Error::NotOffered("logins on another device"))?;
         let answer = client.form(&known, endpoint, &[("scope", &scope(&client.provider))]).await?;
-        let begun: DeviceLogin = client.read_answer(answer)?;
+        let mut begun: Map<String, Value> = client.read_answer(answer)?;
+        // Google's spelling, from before RFC 8628. Others send both.
+        if let Some(address) = begun.remove("verification_url") {
+            begun.entry("verification_uri").or_insert(address);
+        }
+        let garbled =
+            |error| client.away(Failure::new(Cause::Garbled, format!("its answer can't be read: {error}")));
+        let begun: DeviceLogin = serde_json::from_value(begun.into()).map_err(garbled)?;
         if url(&begun.verification_uri).is_none() {
             let failure = Failure::new(Cause::Garbled, "it sends people to an address that may not be used");
             return Err(Error::Away { provider: client.provider.name.to_string(), failure });

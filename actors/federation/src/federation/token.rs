@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use aesp_identity::{ClientKey, SourceName, Statement};
+use aesp_identity::{ClientKey, SourceName, Statement, TokenKind};
 use aesp_proto::{TenantId, Timestamp};
 
 use super::{Arrival, Federation, arrival::time};
 use crate::{
-    Error, Refusal,
+    Error, Provider, Refusal,
     claims::Claims,
     client::Client,
-    verify::{Purpose, check_binding, issuer_of},
+    verify::{Purpose, check_binding, issuer_of, kind},
 };
 
 impl Federation {
@@ -29,27 +29,41 @@ impl Federation {
         shown: Option<ClientKey>,
     ) -> Result<Arrival, Error> {
         let (providers, _) = self.providers(tenant).await?;
-        let mut providers = providers.into_iter().filter(|provider| provider.saml.is_none());
-        let provider = match (issuer_of(token), named) {
-            (Ok(issuer), _) => providers.find(|provider| provider.issuer == issuer),
-            (Err(_), Some(name)) => providers.find(|p| p.name == *name && p.introspect),
-            (Err(refusal), None) => return self.counted(Err(refusal.into())),
+        let is_meant =
+            |provider: &Provider| provider.saml.is_none() && named.is_none_or(|name| provider.name == *name);
+        let mut providers: Vec<_> = providers.into_iter().filter(is_meant).collect();
+        let issuer = issuer_of(token);
+        let signed = issuer.is_ok();
+        let found = match (&issuer, named) {
+            (Ok(issuer), _) => self.issuing(tenant, providers, issuer).await,
+            (Err(_), Some(_)) => {
+                providers.pop().filter(|one| one.introspect).map(|one| self.client(tenant, one)).transpose()
+            }
+            (Err(refusal), None) => Err((*refusal).into()),
         };
-        let provider = provider.filter(|provider| named.is_none_or(|name| provider.name == *name));
-        let Some(provider) = provider else { return self.counted(Err(Refusal::Issuer.into())) };
-        let client = self.client(tenant, provider)?;
-        let signed = issuer_of(token).is_ok();
-        let claims = if signed {
-            self.verified(&client, token, Purpose::Login { bound: shown }).await
-        } else {
-            self.introspected(&client, token, shown).await
+        let client = match found.and_then(|found| Ok(found.ok_or(Refusal::Issuer)?)) {
+            Ok(client) => client,
+            Err(error) => return self.counted(Err(error)),
+        };
+        let claims = match &issuer {
+            // Whichever issuer it is, it was found to be this provider's.
+            Ok(issuer) => {
+                self.verified(&client, token, Purpose::Login { bound: shown, access_issuer: Some(issuer) })
+                    .await
+            }
+            Err(_) => self.introspected(&client, token, shown).await,
         };
         self.counted(claims.and_then(|claims| {
             let (provider, now) = (&client.provider, self.now());
-            let mut arrival = self.arrival(provider, &claims)?;
+            let mut arrival = self.arrival(
+                provider,
+                &claims,
+                if signed { kind(&claims, provider) } else { TokenKind::Access },
+            )?;
             // Nobody could tell a token without a date from one of before a logout, unless the provider has just been asked.
             let at = time(&claims, "iat")?.or((!signed).then_some(now)).ok_or(Refusal::Malformed)?;
-            arrival.statement = Some(Statement { at, reusable: true });
+            arrival.statement =
+                arrival.statement.map(|statement| Statement { at, reusable: true, ..statement });
             arrival.key = claims.get("cnf").and(shown);
             if let Some(end) = time(&claims, "exp")? {
                 let end = Timestamp(end.0.saturating_add(provider.leeway_ms()));
@@ -59,8 +73,32 @@ impl Federation {
         }))
     }
 
+    /// Finds the provider whose tokens name this issuer.
+    async fn issuing(
+        &self,
+        tenant: TenantId,
+        mut providers: Vec<Provider>,
+        issuer: &str,
+    ) -> Result<Option<Arc<Client>>, Error> {
+        if let Some(at) = providers.iter().position(|provider| provider.is_issuer(issuer)) {
+            return self.client(tenant, providers.swap_remove(at)).map(Some);
+        }
+        let mut away = None;
+        for provider in providers.into_iter().filter(Provider::is_adfs) {
+            let client = self.client(tenant, provider)?;
+            match client.known().await {
+                Ok(known) if known.metadata.access_token_issuer.as_deref() == Some(issuer) => {
+                    return Ok(Some(client));
+                }
+                Ok(_) => {}
+                Err(error) => away = Some(error),
+            }
+        }
+        away.map_or(Ok(None), Err)
+    }
+
     /// Source: RFC 7662 §2.
-    async fn introspected(
+    pub(super) async fn introspected(
         &self,
         client: &Arc<Client>,
         token: &str,

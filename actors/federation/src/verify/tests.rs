@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::*;
 use crate::fuzzing::{ISSUER, NOW, signed, world};
 
-const LOGIN: Purpose<'static> = Purpose::Login { bound: None };
+const LOGIN: Purpose<'static> = Purpose::Login { bound: None, access_issuer: None };
 const ANSWER: Purpose<'static> = Purpose::Answer { nonce: Some("n") };
 
 fn seconds() -> i64 {
@@ -47,6 +47,32 @@ fn what_a_provider_gives_is_good_for_what_it_was_given_for() {
     );
     assert_eq!(check(&header(), &with(logout, "nonce", json!("n")), Purpose::Logout), Err(Refusal::Type));
     assert_eq!(check(&header(), &claims(), Purpose::Logout), Err(Refusal::Type));
+}
+
+/// Source: OpenID Connect Core §3.1.3.7.
+#[test]
+fn an_id_token_for_several_audiences_says_whom_it_was_given_to() {
+    let several = with(claims(), "aud", json!(["aesp", "another"]));
+    for purpose in [LOGIN, ANSWER] {
+        assert_eq!(check(&header(), &several, purpose), Err(Refusal::Audience));
+        assert_eq!(
+            check(&header(), &with(several.clone(), "azp", json!("another")), purpose),
+            Err(Refusal::Audience)
+        );
+        assert_eq!(check(&header(), &with(several.clone(), "azp", json!("aesp")), purpose), Ok(()));
+    }
+}
+
+#[test]
+fn google_alone_has_two_spellings() {
+    let (usual, keys, key) = world();
+    let google = Provider { issuer: "https://accounts.google.com".into(), ..usual.clone() };
+    let of = |provider: &Provider, issuer: &str| {
+        let token = signed(key, &header().to_string(), &with(claims(), "iss", json!(issuer)).to_string());
+        verify(&token, provider, keys, ANSWER, NOW).map(drop)
+    };
+    assert_eq!((of(&google, "accounts.google.com"), of(&google, &google.issuer)), (Ok(()), Ok(())));
+    assert_eq!(of(usual, ISSUER.trim_start_matches("https://")), Err(Refusal::Issuer));
 }
 
 /// Source: Kubernetes documentation, Managing Service Accounts, "Schema for service account private claims".
@@ -132,7 +158,7 @@ fn hostile_claims_are_refused() {
     for (member, right) in [("x5t#S256", keys[0]), ("jkt", keys[1])] {
         let bound = with(claims(), "cnf", json!({ member: BASE64URL_NOPAD.encode(&[1; 32]) }));
         for key in keys {
-            let checked = check(&header(), &bound, Purpose::Login { bound: Some(key) });
+            let checked = check(&header(), &bound, Purpose::Login { bound: Some(key), access_issuer: None });
             assert_eq!(checked.err(), (key != right).then_some(Refusal::Bound), "{member}: {key}");
         }
     }
@@ -198,7 +224,7 @@ proptest! {
         if let Some(nonce) = nonce {
             told["nonce"] = json!(nonce);
         }
-        let for_client = audiences.contains("aesp") && party != Some("x");
+        let for_client = audiences.contains("aesp") && party.map_or(audiences.len() == 1, |party| party == "aesp");
         let right = issuer == ISSUER
             && ends > -60
             && begins <= 60

@@ -79,7 +79,7 @@ impl Forged {
              <saml:SubjectConfirmation Method=\"urn:oasis:names:tc:SAML:2.0:cm:bearer\"><saml:SubjectConfirmationData NotOnOrAfter=\"{}\" \
              Recipient=\"{}\" InResponseTo=\"{}\"/></saml:SubjectConfirmation></saml:Subject><saml:Conditions NotBefore=\"{}\" \
              NotOnOrAfter=\"{}\"><saml:AudienceRestriction><saml:Audience>{}</saml:Audience></saml:AudienceRestriction></saml:Conditions>\
-             </saml:Assertion>",
+             <saml:AuthnStatement AuthnInstant=\"{}\"/></saml:Assertion>",
             self.at(says.issued),
             says.issuer,
             says.name,
@@ -89,6 +89,7 @@ impl Forged {
             self.at(says.from),
             self.at(says.until),
             says.audience,
+            self.at(says.issued),
         )
     }
 
@@ -109,6 +110,8 @@ impl Forged {
             "--sign",
             "--id-attr:ID",
             "urn:oasis:names:tc:SAML:2.0:assertion:Assertion",
+            "--id-attr:ID",
+            "urn:oasis:names:tc:SAML:2.0:protocol:Response",
             "--privkey-pem",
         ]);
         command.arg(key).arg("-").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -126,6 +129,42 @@ impl Forged {
 
     pub(crate) async fn signed(&self, says: &Says) -> String {
         encode(&self.signed_xml(says).await)
+    }
+
+    /// Returns responses with a good signature that SAML's profiles forbid.
+    async fn against_the_profiles(&self) -> Vec<(&'static str, &'static str, String)> {
+        let good = self.good();
+        let xml = self.response(&good, &self.assertion(&good, "_a", Some(SHA256)));
+        let transform = |algorithm: &str| format!("<ds:Transform Algorithm=\"{algorithm}\"/>");
+        let (exclusive, inclusive) =
+            (transform(CANONICAL), transform("http://www.w3.org/TR/2001/REC-xml-c14n-20010315"));
+        let not_before = format!("NotBefore=\"{}\" Recipient=", self.at(-1));
+        let persistent = "<saml:Issuer Format=\"urn:oasis:names:tc:SAML:2.0:nameid-format:persistent\">";
+        let mut all = Vec::new();
+        for (what, why, from, to) in [
+            ("of no login", "profile", "saml:AuthnStatement", "saml:Statement"),
+            ("a bearer's NotBefore", "profile", "Recipient=", &not_before),
+            ("an issuer that is no entity", "profile", "<saml:Issuer>", persistent),
+            ("transformed inclusively", "algorithm", &exclusive, &inclusive),
+            ("transformed twice", "algorithm", &exclusive, &exclusive.repeat(2)),
+        ] {
+            all.push((what, why, encode(&self.sign(&xml.replace(from, to), &self.key).await)));
+        }
+        let unsigned = self.assertion(&good, "_a", None);
+        let issuer =
+            format!("<Issuer xmlns=\"urn:oasis:names:tc:SAML:2.0:assertion\">{}</Issuer>", good.issuer);
+        for (what, issuer, destination) in [
+            ("signed without its issuer", "", "Destination"),
+            ("signed without its destination", issuer.as_str(), "Consent"),
+        ] {
+            let head = format!("{issuer}{}<samlp:Status>", template("_r", SHA256, ""));
+            let xml = self
+                .response(&good, &unsigned)
+                .replace("<samlp:Status>", &head)
+                .replace("Destination", destination);
+            all.push((what, "profile", encode(&self.sign(&xml, &self.key).await)));
+        }
+        all
     }
 
     /// Returns what each is, why it must be refused, and the response in base64.
@@ -152,6 +191,7 @@ impl Forged {
             spoil(&mut says);
             all.push((what, why, self.signed(&says).await));
         }
+        all.extend(self.against_the_profiles().await);
         let good = self.good();
         let victim = Says { name: "id-of-root".into(), ..good.clone() };
         let (signed, forged) = (self.signed_xml(&good).await, self.assertion(&victim, "_f", None));

@@ -5,6 +5,7 @@ mod faults;
 mod forged;
 mod logins;
 mod saml;
+mod vendors;
 
 use std::sync::Arc;
 

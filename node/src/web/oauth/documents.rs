@@ -37,12 +37,8 @@ impl Documents {
             config.client_metadata_hosts.iter().filter_map(|host| Mcp::origin(host)).collect();
         let client = |origin: &Url| {
             let endpoint = Endpoint {
-                name: "client metadata".into(),
-                target: origin.to_string(),
                 ca: config.client_metadata_ca.clone(),
-                certificate: None,
-                certificate_key: None,
-                timeout: TIMEOUT,
+                ..Endpoint::new("client metadata", origin.as_str(), TIMEOUT)
             };
             let http = Http::new(&endpoint).map_err(|why| anyhow::anyhow!("mcp.client_metadata_ca: {why}"));
             http.map(|http| http.bounded(DOCUMENT_BYTES))

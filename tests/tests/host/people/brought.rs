@@ -13,7 +13,7 @@ async fn trusting() -> (World, OidcProvider) {
 }
 
 /// Returns a token that was made so many seconds ago and has a hundred left.
-async fn token(idp: &OidcProvider, age: i64, mut claims: Value) -> String {
+pub(super) async fn token(idp: &OidcProvider, age: i64, mut claims: Value) -> String {
     let now = SystemClock.now().0 / 1_000;
     claims["iat"] = json!(now - age);
     claims["exp"] = json!(now + 100);
@@ -22,14 +22,14 @@ async fn token(idp: &OidcProvider, age: i64, mut claims: Value) -> String {
     signed.unwrap().text().await.unwrap()
 }
 
-async fn bring(client: &Client, token: &str) -> Result<v1::TokenResponse, aesp_sdk::Error> {
+pub(super) async fn bring(client: &Client, token: &str) -> Result<v1::TokenResponse, aesp_sdk::Error> {
     let method = Some(Method::OauthToken(token.into()));
     let request = v1::AuthenticateUserRequest { tenant_id: "acme".into(), method, ..Default::default() };
     let answer = client.authentication().authenticate_user(request).await;
     answer.map(tonic::Response::into_inner).map_err(|status| aesp_sdk::Error::from_status(&status))
 }
 
-async fn who(host: &Host, token: &str) -> anyhow::Result<v1::WhoAmIResponse> {
+pub(super) async fn who(host: &Host, token: &str) -> anyhow::Result<v1::WhoAmIResponse> {
     Ok(with(host, token).authentication().who_am_i(v1::WhoAmIRequest {}).await?.into_inner())
 }
 
