@@ -77,8 +77,8 @@ lint: style ## Format, licences, clippy on every target (the examples too), and 
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked --quiet
 
 unit: debug
-	@[ -n "$${AESP_TEST_FDB_CLUSTER:-}" ] || echo "SKIPPED: everything on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/foundationdb.md)"
-	@[ -n "$${AESP_TEST_FDB_BIN:-}" ] || echo "SKIPPED: FoundationDB's TLS, topologies and backup; AESP_TEST_FDB_BIN names no folder with the server's programs (docs/foundationdb.md)"
+	@[ -n "$${AESP_TEST_FDB_CLUSTER:-}" ] || echo "SKIPPED: everything on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/operations/foundationdb.md)"
+	@[ -n "$${AESP_TEST_FDB_BIN:-}" ] || echo "SKIPPED: FoundationDB's TLS, topologies and backup; AESP_TEST_FDB_BIN names no folder with the server's programs (docs/operations/foundationdb.md)"
 	cargo nextest run --workspace --tests --locked
 	cargo test --doc --workspace --locked --quiet
 
@@ -102,13 +102,13 @@ bench: setup ## Measures a bare relay and the governed path in one run.
 	@mkdir -p $(OUT)
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT)
 	for part in policy_cost validation_cost verify append_rate seal_rate; do $(EXAMPLES)/$$part; done | tee $(OUT)/parts.txt
-	@[ -n "$${AESP_TEST_FDB_CLUSTER:-}" ] || echo "SKIPPED: the store on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/foundationdb.md)"
+	@[ -n "$${AESP_TEST_FDB_CLUSTER:-}" ] || echo "SKIPPED: the store on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/operations/foundationdb.md)"
 	@[ -z "$${AESP_TEST_FDB_CLUSTER:-}" ] || $(EXAMPLES)/fdb_rate "$$AESP_TEST_FDB_CLUSTER" "$${AESP_TEST_FDB_LIBRARY:-}" $(OUT)/fdb.json
 
 bench-backup: setup ## Measures the RPO, what snapshots cost running calls, and a restore, on lmdb and FoundationDB.
 	$(BENCH_BUILD)
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup
-	@[ -n "$${AESP_TEST_FDB_BIN:-}" ] || echo "SKIPPED: FoundationDB's backup; AESP_TEST_FDB_BIN names no folder with the server's programs (docs/foundationdb.md)"
+	@[ -n "$${AESP_TEST_FDB_BIN:-}" ] || echo "SKIPPED: FoundationDB's backup; AESP_TEST_FDB_BIN names no folder with the server's programs (docs/operations/foundationdb.md)"
 	@[ -z "$${AESP_TEST_FDB_BIN:-}" ] || $(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup --fdb
 
 bench-catalog: setup ## Measures import, activation and listing with 1,000 and 10,000 tools.
@@ -140,7 +140,7 @@ chaos: ## Breaks real nodes and Runtimes and checks the invariants. DURATION=540
 chaos-short: debug ## The same in three minutes: part of `make test`.
 	$(CARGO_TARGET_DIR)/debug/aesp-chaos run --short --nodes $(NODES) --within 150 --out $(OUT)
 ifeq ($(AESP_TEST_FDB_CLUSTER),)
-	@[ -n "$${AESP_TEST_STORE:-}" ] || echo "SKIPPED: chaos on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/foundationdb.md)"
+	@[ -n "$${AESP_TEST_STORE:-}" ] || echo "SKIPPED: chaos on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/operations/foundationdb.md)"
 else ifneq ($(AESP_TEST_STORE),fdb:$(AESP_TEST_FDB_CLUSTER))
 	AESP_TEST_STORE="fdb:$(AESP_TEST_FDB_CLUSTER)" $(CARGO_TARGET_DIR)/debug/aesp-chaos run --short --nodes $(NODES) --within 150 --out $(OUT)/fdb
 endif

@@ -2,7 +2,7 @@
 //! invariants checked afterwards from the outside, from what clients heard, what tools did and what the log says.
 //!
 //! A [`cli`] run goes through one scenario after the other: a `Topology` of real `aesp node` processes, a workload that
-//! records every outcome, faults by a seed, then the evidence and the checks. `docs/chaos.md` is for those who operate it.
+//! records every outcome, faults by a seed, then the evidence and the checks. `docs/operations/chaos.md` is for those who operate it.
 
 mod access;
 mod audit_log;

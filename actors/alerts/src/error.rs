@@ -78,7 +78,7 @@ impl From<Error> for aesp_proto::Error {
         let code = error.code();
         match error {
             Error::Rules(_) | Error::Tests { .. } => {
-                Self::new(code, error.to_string()).remedy("docs/alerts.md describes rules and their tests")
+                Self::new(code, error.to_string()).remedy("docs/guides/alerts.md describes rules and their tests")
             }
             Error::OtherVersion(_) => Self::new(code, error.to_string())
                 .remedy("read them with aesp alert rules show, and give the version that you changed"),

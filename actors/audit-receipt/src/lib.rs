@@ -2,7 +2,7 @@
 //!
 //! A [`Receipt`] verifies alone, with the public key that signs batches and nothing else: no store, no network, so that clients can
 //! do it as well. What a batch is and how it is signed ([`head`], [`signature_input`], [`proven_root`]) is here too, because the log
-//! and its receipts must agree on it. docs/audit-format.md has the bytes.
+//! and its receipts must agree on it. docs/reference/audit-format.md has the bytes.
 
 mod batch;
 mod error;

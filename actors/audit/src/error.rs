@@ -121,7 +121,7 @@ impl From<Error> for aesp_proto::Error {
             }
             Error::Shelf { .. } | Error::ShelfDamaged { .. } => {
                 let answer = Self::new(code, error.to_string())
-                    .remedy("docs/audit-retention.md says what to do about the archive");
+                    .remedy("docs/operations/audit-retention.md says what to do about the archive");
                 let retryable = error.is_retryable();
                 let answer = answer.because(error);
                 return if retryable { answer.retry_after(soon) } else { answer };

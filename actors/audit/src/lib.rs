@@ -2,7 +2,7 @@
 //!
 //! A [`Recorder`] commits changes together with their events in batches; a change that fails, fails alone, and when the log
 //! can't be written, everything fails. Every batch links to the one before it and carries the node's signature; an export
-//! ([`Export`]) proves itself ([`verify`]). The bytes are fixed for ever and described in docs/audit-format.md.
+//! ([`Export`]) proves itself ([`verify`]). The bytes are fixed for ever and described in docs/reference/audit-format.md.
 
 mod append;
 mod batch;

@@ -1,4 +1,4 @@
-//! The lines of an export, as docs/audit-format.md lists them.
+//! The lines of an export, as docs/reference/audit-format.md lists them.
 
 use std::collections::BTreeMap;
 

@@ -142,8 +142,8 @@ impl From<Error> for aesp_proto::Error {
             Error::Identity(error) => error.into(),
             Error::Audit(error) => error.into(),
             Error::Store(error) => error.into(),
-            Error::Invalid(text) => Self::new(code, text).remedy("docs/directory.md says what a directory needs"),
-            Error::Scim(error) => Self::new(code, error.to_string()).remedy("docs/scim.md says what the Host takes"),
+            Error::Invalid(text) => Self::new(code, text).remedy("docs/guides/directory.md says what a directory needs"),
+            Error::Scim(error) => Self::new(code, error.to_string()).remedy("docs/guides/scim.md says what the Host takes"),
             Error::NotFound => Self::new(code, error.to_string()).remedy("aesp directory list shows those that there are"),
             Error::TooMany(_) => Self::new(code, error.to_string()).remedy("remove one that is not needed: aesp directory remove"),
             Error::Refused(Refusal::Disabled) => {

@@ -92,7 +92,7 @@ impl From<Error> for aesp_proto::Error {
                 let Error::Storage(store) = error else { unreachable!("matched above") };
                 return store.into();
             }
-            Error::Invalid(_) => "correct the provider's settings: docs/identity.md",
+            Error::Invalid(_) => "correct the provider's settings: docs/guides/identity.md",
             Error::Unknown => {
                 "check the name of the tenant; its administrator lists providers: aesp identity provider list"
             }

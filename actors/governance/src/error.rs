@@ -145,7 +145,7 @@ impl From<Error> for aesp_proto::Error {
             Error::Link(_) => "decide by the command line: aesp approval list",
             Error::Over => "aesp override list shows what is in force",
             Error::Unreviewed(_) => "end it, and have somebody else close its review: aesp override review",
-            Error::Invalid(_) => "docs/governance.md describes workflows and requests",
+            Error::Invalid(_) => "docs/guides/governance.md describes workflows and requests",
         };
         Self::new(error.code(), error.to_string()).remedy(step)
     }

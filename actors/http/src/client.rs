@@ -31,7 +31,7 @@ pub fn describe(error: reqwest::Error) -> String {
         ["alert: ProtocolVersion", "alert: HandshakeFailure", "ServerTlsVersionIsDisabledByOurConfig"];
     if signs.iter().any(|sign| text.contains(sign)) {
         return format!(
-            "{text}; if the server speaks only TLS 1.2, allow that with tls12 (docs/outbound.md)"
+            "{text}; if the server speaks only TLS 1.2, allow that with tls12 (docs/operations/outbound.md)"
         );
     }
     text

@@ -68,7 +68,7 @@ pub async fn obtain(issuer: &dyn Issuer, order: &Order, now: Timestamp) -> Resul
         let list =
             |names: BTreeSet<&Name>| names.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
         return Err(wrong(format!(
-            "it names {} and should name {}; docs/pki.md has the rules that the issuer needs",
+            "it names {} and should name {}; docs/operations/pki.md has the rules that the issuer needs",
             if given.is_empty() { "nobody".into() } else { list(given) },
             list(asked)
         )));

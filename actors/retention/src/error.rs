@@ -89,7 +89,7 @@ impl From<Error> for aesp_proto::Error {
             Error::Store(error) => error.into(),
             Error::Invalid(_) => Self::new(code, text),
             Error::NoArchive => {
-                Self::new(code, text).remedy("docs/audit-retention.md says how to configure one")
+                Self::new(code, text).remedy("docs/operations/audit-retention.md says how to configure one")
             }
             Error::Objects(_) => Self::new(code, text).retry_after(Duration::from_secs(5)).because(error),
             Error::Taken(_) => {

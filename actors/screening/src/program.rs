@@ -1,4 +1,4 @@
-//! Asks a scanner that is a program. `docs/governance.md` has what it reads and writes.
+//! Asks a scanner that is a program. `docs/guides/governance.md` has what it reads and writes.
 
 use std::{process::Stdio, time::Duration};
 

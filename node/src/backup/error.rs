@@ -200,12 +200,12 @@ impl Error {
         use aesp_backup::Error as Archive;
         Some(match self {
             Self::Unconfigured => "write a [backup] section: aesp config default explains it",
-            Self::Credentials { .. } => "correct the file; docs/backup.md lists the names",
+            Self::Credentials { .. } => "correct the file; docs/operations/backup.md lists the names",
             Self::Occupied(_) => "name a folder that is not there yet, or is empty, with --into",
             Self::Folder { .. } => "check the right to it and the room on its disk",
             Self::Log { .. } => "keep what was restored for an investigation, and restore an earlier point",
             Self::Program { .. } => {
-                "install the servers' release of FoundationDB's programs, or correct [backup.fdb]: docs/backup.md"
+                "install the servers' release of FoundationDB's programs, or correct [backup.fdb]: docs/operations/backup.md"
             }
             Self::Tool { .. } => {
                 "see FoundationDB's words above; fdbcli --exec status tells how the cluster is"
@@ -232,13 +232,13 @@ impl Error {
             Self::Beyond { .. } => "see what there is: aesp backup list",
             Self::BeforeMarks(_) => "choose a later moment, or a version: aesp backup list",
             Self::PrefixInUse { .. } => {
-                "name another with --prefix, or remove what is there: docs/foundationdb.md"
+                "name another with --prefix, or remove what is there: docs/operations/foundationdb.md"
             }
-            Self::NoDrillCluster => "set backup.fdb.drill_cluster: docs/backup.md",
+            Self::NoDrillCluster => "set backup.fdb.drill_cluster: docs/operations/backup.md",
             Self::Rebirth(aesp_backup::rebirth::Error::Serving) => "stop every node that uses the store",
             Self::Rebirth(_) => "restore again, into an empty folder",
             Self::Archive(error) => match error {
-                Archive::Target(_) => "correct backup.target or the credentials: docs/backup.md",
+                Archive::Target(_) => "correct backup.target or the credentials: docs/operations/backup.md",
                 Archive::NoArchive(_) => {
                     "check backup.target; the archive begins with the first backup of a node"
                 }

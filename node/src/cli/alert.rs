@@ -246,7 +246,7 @@ impl Receivers {
                     return Ok(());
                 }
                 let message = format!("{name} did not take the alert: {}: {}", told.cause, told.trouble);
-                Err(Failure::local(message, "docs/alerts.md says what to do for each cause"))
+                Err(Failure::local(message, "docs/guides/alerts.md says what to do for each cause"))
             }
         }
     }

@@ -81,7 +81,7 @@ pub(crate) enum Workflow {
     List,
     /// Make what a file says hold: a new workflow, or another version of one.
     Apply {
-        /// TOML or JSON; `-` for standard input. docs/governance.md shows one.
+        /// TOML or JSON; `-` for standard input. docs/guides/governance.md shows one.
         #[arg(long, short)]
         file: PathBuf,
     },
@@ -100,7 +100,7 @@ fn workflow(text: &str) -> Result<v1::ApprovalWorkflow, Failure> {
         return render::from_json("ApprovalWorkflow", text);
     }
     let value: Value = toml::from_str(text).map_err(|error| {
-        Failure::usage(format!("the workflow can't be read: {error}"), "docs/governance.md shows one")
+        Failure::usage(format!("the workflow can't be read: {error}"), "docs/guides/governance.md shows one")
     })?;
     render::from_json("ApprovalWorkflow", &value.to_string())
 }

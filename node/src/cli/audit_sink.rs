@@ -54,7 +54,7 @@ impl AuditSink {
                     return Ok(());
                 }
                 let message = format!("{name} did not take the event: {}: {}", told.cause, told.trouble);
-                Err(Failure::local(message, "docs/audit-sinks.md says what to do for each cause"))
+                Err(Failure::local(message, "docs/operations/audit-sinks.md says what to do for each cause"))
             }
             Self::DeadLetters { name, page } => {
                 let tenant_id = ctx.tenant();

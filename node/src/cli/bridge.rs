@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use super::{failure::Failure, servers};
 
-/// The MCP servers of a bridge, as a TOML file names them: docs/bridge.md.
+/// The MCP servers of a bridge, as a TOML file names them: docs/guides/bridge.md.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct BridgeFile {
@@ -115,7 +115,7 @@ impl BridgeFile {
         let parsed: Self = toml::from_str(text).map_err(|error| {
             Failure::usage(
                 error.to_string().trim().to_owned(),
-                "see docs/bridge.md for what a server may say",
+                "see docs/guides/bridge.md for what a server may say",
             )
         })?;
         if parsed.servers.is_empty() {
@@ -166,7 +166,7 @@ impl Server {
                 Upstream::from(command)
             }
             _ => {
-                return Err(Failure::usage("a server has either a command or a url", "see docs/bridge.md"));
+                return Err(Failure::usage("a server has either a command or a url", "see docs/guides/bridge.md"));
             }
         };
         let mut options = BridgeOptions::new(upstream);
@@ -254,7 +254,7 @@ mod tests {
 
     #[test]
     fn the_documented_file_says_all_that_it_seems_to() {
-        let documented = include_str!("../../../docs/bridge.md");
+        let documented = include_str!("../../../docs/guides/bridge.md");
         let (_, file) = documented.split_once("```toml\n").unwrap();
         let options = options(file.split_once("```").unwrap().0);
         let [git, tools] = options.as_slice() else { panic!("{options:?}") };

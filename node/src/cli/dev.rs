@@ -254,7 +254,7 @@ impl Dev {
             return ctx.console.note("\nNext:  aesp tool list\n       aesp audit search");
         }
         ctx.console.note(
-            "Next:  start a Runtime that registers its tools: docs/tutorial.md\n       \
+            "Next:  start a Runtime that registers its tools: docs/getting-started/tutorial.md\n       \
              aesp tool try TOOL --args '{}'\n       \
              aesp runtime logs --follow",
         )

@@ -174,12 +174,12 @@ fn store_remedy(error: &aesp_storage::Error) -> String {
         Store::KeyProvider(text) if text.starts_with("master key file") => {
             "name in keys.master_key_file the file that aesp init made, mode 0600".into()
         }
-        Store::KeyProvider(_) => "correct the [keys] section or what the message names; docs/keys.md explains both".into(),
+        Store::KeyProvider(_) => "correct the [keys] section or what the message names; docs/operations/keys.md explains both".into(),
         Store::KeyProviderAway(_) => {
             "see that the key manager runs, is unsealed and can be reached from here, then start the node again".into()
         }
         Store::KeyProviderDenied(_) => {
-            "give the node a login that is valid and may use the key; docs/keys.md has the rights it needs".into()
+            "give the node a login that is valid and may use the key; docs/operations/keys.md has the rights it needs".into()
         }
         Store::MasterKeyGone(_) => {
             "bring that version of the master key back in the key manager (in transit: lower min_decryption_version); \
@@ -189,7 +189,7 @@ fn store_remedy(error: &aesp_storage::Error) -> String {
         Store::Full => "make room on the store's disk, or raise store.map_size_gib".into(),
         // The text of what can't be reached ends with what to do.
         Store::Unavailable(reason) if reason.contains("FoundationDB") => {
-            "do what the message says; docs/foundationdb.md explains each setting of store.fdb".into()
+            "do what the message says; docs/operations/foundationdb.md explains each setting of store.fdb".into()
         }
         _ => "check store.path, and that nothing else holds the store: aesp config show".into(),
     }

@@ -54,7 +54,7 @@ pub(crate) enum Provider {
 pub(crate) struct Add {
     /// Names it, in groups too: 1 to 32 characters from a-z, 0-9 and '-'.
     name: String,
-    /// Set what this product needs; other options take precedence. docs/identity.md has a recipe for each.
+    /// Set what this product needs; other options take precedence. docs/guides/identity.md has a recipe for each.
     #[arg(long, value_enum, conflicts_with = "saml_metadata")]
     preset: Option<Preset>,
     /// As the provider's tokens write it; of a SAML provider, its entity id.

@@ -36,7 +36,7 @@ impl Keep {
         let config = config::load(ctx, Vec::new())?;
         logs::start(&config.log);
         let issuer = pki::configured_issuer(&config, &self.dir)?.ok_or_else(|| {
-            Failure::usage("pki.issuer is neither vault nor acme", "name one in --config: docs/pki.md")
+            Failure::usage("pki.issuer is neither vault nor acme", "name one in --config: docs/operations/pki.md")
         })?;
         pki::make_folder(&self.dir)?;
         let wanted = Wanted {
@@ -51,7 +51,7 @@ impl Keep {
         };
         let mut own = pki::patiently(open).await.map_err(|failure| {
             let message = format!("there is no certificate from {}: {failure}", issuer.name());
-            Failure::local(message, "docs/pki.md has what the issuer needs")
+            Failure::local(message, "docs/operations/pki.md has what the issuer needs")
         })?;
         let (mut terminate, mut interrupt) =
             (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);

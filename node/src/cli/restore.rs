@@ -156,7 +156,7 @@ fn advise(ctx: &Context, scope: Scope, store: &str, unread: bool) -> Result<(), 
     let next = match scope {
         Scope::Everything => format!("set {store}, start the nodes, then aesp backup now"),
         Scope::Tenant(tenant) => {
-            format!("with {store}: aesp store export --tenant {tenant}; see docs/backup.md")
+            format!("with {store}: aesp store export --tenant {tenant}; see docs/operations/backup.md")
         }
     };
     ctx.console.note(&format!(

@@ -106,7 +106,7 @@ pub(crate) struct Mcp {
     /// Calls at once.
     #[arg(long, default_value_t = 64)]
     concurrency: u32,
-    /// Several servers: a client's mcpServers file, or a TOML file. See docs/bridge.md.
+    /// Several servers: a client's mcpServers file, or a TOML file. See docs/guides/bridge.md.
     #[arg(long, short, required_unless_present_any = ["command", "url"])]
     file: Option<PathBuf>,
     #[command(flatten)]

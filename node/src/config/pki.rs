@@ -44,7 +44,7 @@ impl Check<'_> {
                 ("pki.vault.client_role", &pki.vault.client_role),
             ];
             if pki.vault.access.is_none() && config.keys.vault.is_none() {
-                let expected = "accompanied by a section [pki.vault.access] or [keys.vault], which says where it is; docs/pki.md explains it";
+                let expected = "accompanied by a section [pki.vault.access] or [keys.vault], which says where it is; docs/operations/pki.md explains it";
                 return self.invalid("pki.issuer", "vault", expected);
             }
             let plain = |text: &str, more: &str| {

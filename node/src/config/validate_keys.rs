@@ -16,7 +16,7 @@ impl Check<'_> {
         };
         if let Some(section) = section {
             let expected = format!(
-                "accompanied by a section {section}, which says where it is; docs/keys.md explains it"
+                "accompanied by a section {section}, which says where it is; docs/operations/keys.md explains it"
             );
             return self.invalid("keys.provider", keys.provider.name(), expected);
         }

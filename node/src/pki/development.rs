@@ -36,7 +36,7 @@ impl Development {
     pub(crate) fn open(&self) -> Result<(Authority, CertificateDer<'static>), Error> {
         let absent = |why: &str| {
             Error::new(ErrorCode::ConfigurationError, format!("this node can't sign certificates: {why}"))
-                .remedy("make the certificate where the authority's key is: aesp pki node NAME; or ask the node that has the key in its pki folder; or name a PKI in [pki]: docs/pki.md")
+                .remedy("make the certificate where the authority's key is: aesp pki node NAME; or ask the node that has the key in its pki folder; or name a PKI in [pki]: docs/operations/pki.md")
         };
         let here = |error: init::Error| absent("its pki folder has no authority with its key").because(error);
         let authority = Authority::open(&self.folder, &self.entropy).map_err(here)?;

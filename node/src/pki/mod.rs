@@ -106,7 +106,7 @@ impl Pki {
                 };
                 let opened = patiently(open).await;
                 Some(opened.map_err(|failure| {
-                    anyhow::anyhow!("the node gets no certificate from {}: {failure}; docs/pki.md has what the issuer needs", of_the_node.name())
+                    anyhow::anyhow!("the node gets no certificate from {}: {failure}; docs/operations/pki.md has what the issuer needs", of_the_node.name())
                 })?)
             }
         };

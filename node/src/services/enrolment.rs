@@ -317,7 +317,7 @@ impl Certificates {
             Ok(Some(why)) => {
                 let error = format!("the nodes would refuse the new certificate: {why}");
                 let error = Error::new(ErrorCode::ConfigurationError, error).remedy(
-                    "have an operator add its authority to tls.client_ca, and its revocation list to pki.crls: docs/pki.md",
+                    "have an operator add its authority to tls.client_ca, and its revocation list to pki.crls: docs/operations/pki.md",
                 );
                 Err(because("not_believed")(error))
             }

@@ -230,7 +230,7 @@ path "pki/sign/aesp-runtime" { capabilities = ["update"] }
         self.run(&["policy", "write", "aesp", &file.display().to_string()]).await.map(drop)
     }
 
-    /// Enables a PKI engine at `pki` with a root of its own and the roles of docs/pki.md; returns the root's certificate, PEM.
+    /// Enables a PKI engine at `pki` with a root of its own and the roles of docs/operations/pki.md; returns the root's certificate, PEM.
     ///
     /// # Errors
     /// When it fails.

@@ -114,7 +114,7 @@ async fn a_file_with_a_rule_in_cel_is_applied_and_follows_the_environment() {
     let run = async |arguments: &[&str]| json_of(aesp_for(&world, arguments)).await.unwrap();
 
     // The first example of the documentation, as it stands there.
-    let page = include_str!("../../../docs/policy-engines.md");
+    let page = include_str!("../../../docs/guides/policy-engines.md");
     let example = page.split("```json\n").nth(1).unwrap().split("```").next().unwrap();
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("small.json"), example).unwrap();

@@ -280,7 +280,7 @@ async fn a_key_manager_that_does_not_give_the_key_is_told_at_the_start() {
     let token = kept.bao.folder().join("token");
     let good = fs::read_to_string(&token).unwrap();
     fs::write(&token, "s.wrong").unwrap();
-    says(&refused(host).await, "permission denied", "docs/keys.md has the rights");
+    says(&refused(host).await, "permission denied", "docs/operations/keys.md has the rights");
     fs::write(&token, &good).unwrap();
 
     kept.bao.run(&["write", "-f", "transit/keys/aesp/rotate"]).await.unwrap();

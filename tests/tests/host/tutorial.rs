@@ -1,11 +1,11 @@
-//! Runs `docs/tutorial.md` and the quick start of the README as they stand.
+//! Runs `docs/getting-started/tutorial.md` and the quick start of the README as they stand.
 
 use std::{env, fs, path::Path, process::Stdio};
 
 use aesp_tests::{aesp_binary, peers};
 use tokio::process::Command;
 
-const TUTORIAL: &str = include_str!("../../../docs/tutorial.md");
+const TUTORIAL: &str = include_str!("../../../docs/getting-started/tutorial.md");
 const README: &str = include_str!("../../../README.md");
 /// Separates what the blocks print.
 const MARK: &str = "==== next block ====";

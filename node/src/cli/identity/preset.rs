@@ -1,4 +1,4 @@
-//! What well-known providers need beyond the usual settings. `docs/identity.md` has the reasons.
+//! What well-known providers need beyond the usual settings. `docs/guides/identity.md` has the reasons.
 
 use aesp_proto::v1::IdentityProvider;
 use clap::ValueEnum;
@@ -121,7 +121,7 @@ impl Preset {
             let missing = if provider.issuer.is_empty() { "--issuer" } else { "--client-id" };
             return Err(Failure::usage(
                 format!("this preset needs {missing}"),
-                "docs/identity.md says where to find it",
+                "docs/guides/identity.md says where to find it",
             ));
         }
         if defaults.client_is_audience && provider.audiences.is_empty() {

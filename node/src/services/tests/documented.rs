@@ -1,4 +1,4 @@
-//! docs/audit-events.md against what the services declare and what stands in the code.
+//! docs/reference/audit-events.md against what the services declare and what stands in the code.
 
 use std::{
     collections::BTreeSet,
@@ -8,7 +8,7 @@ use std::{
 
 use aesp_proto::Operations;
 
-const PAGE: &str = include_str!("../../../../docs/audit-events.md");
+const PAGE: &str = include_str!("../../../../docs/reference/audit-events.md");
 /// Literals of the form of an action that are none.
 const OTHERS: [&str; 5] =
     ["backup.credentials", "cluster.secret", "peer.invalid", "tenant.example", "key.pem"];
@@ -72,7 +72,7 @@ fn every_action_is_in_the_table_of_events() {
     assert!(actions.contains("cluster.node_died") && actions.contains("tool.settle"));
 
     let missing: Vec<_> = actions.iter().filter(|action| !PAGE.contains(&format!("`{action}`"))).collect();
-    assert!(missing.is_empty(), "not in docs/audit-events.md: {missing:?}");
+    assert!(missing.is_empty(), "not in docs/reference/audit-events.md: {missing:?}");
 }
 
 #[test]

@@ -93,7 +93,7 @@ impl Report {
         say("  aesp runtime list --tenant acme");
         say("  aesp audit query --tenant acme --outcome denied --newest-first");
         say("  aesp audit export --tenant acme --file acme.jsonl && aesp audit verify acme.jsonl");
-        say("\nPoint your own MCP client at it (docs/mcp.md)");
+        say("\nPoint your own MCP client at it (docs/guides/mcp.md)");
         mcp::by_hand(stage).iter().for_each(|line| say(line));
     }
 }
