@@ -162,7 +162,8 @@ fn shown(page: &str) -> Vec<String> {
 fn the_documentation_shows_commands_that_there_are() {
     let folder = std::path::Path::new(env!("AESP_REPOSITORY")).join("docs");
     let (mut seen, mut wrong) = (0, Vec::new());
-    for entry in std::fs::read_dir(folder).unwrap() {
+    let readers = ["getting-started", "guides", "operations", "reference"];
+    for entry in readers.iter().flat_map(|reader| std::fs::read_dir(folder.join(reader)).unwrap()) {
         let path = entry.unwrap().path();
         if path.extension().is_none_or(|extension| extension != "md") {
             continue;

@@ -8,7 +8,7 @@ use aesp_proto::TenantId;
 use crate::{PublicKey, Query, cursor, line, verify};
 
 /// A true export, whose key the fuzzer does not have.
-const SAMPLE: &[u8] = include_bytes!("../../../fuzz/corpus/audit_export/sample.jsonl");
+const SAMPLE: &[u8] = include_bytes!("../../../../tests/fuzz/corpus/audit_export/sample.jsonl");
 
 /// Verifies the bytes as an export, and reads them as a cursor, as a checkpoint and as the path of a tile.
 ///
@@ -50,7 +50,7 @@ mod tests {
     /// The committed inputs, and everything that ever broke.
     #[test]
     fn the_corpus_does_no_harm() {
-        let corpus = std::fs::read_dir("../../fuzz/corpus/audit_export").unwrap();
+        let corpus = std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/audit_export")).unwrap();
         let inputs: Vec<_> = corpus.map(|entry| std::fs::read(entry.unwrap().path()).unwrap()).collect();
         assert!(!inputs.is_empty());
         inputs.iter().for_each(|input| super::audit_export(input));

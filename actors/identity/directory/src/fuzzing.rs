@@ -39,7 +39,7 @@ mod tests {
 
     #[test]
     fn the_corpus_holds() {
-        let folder = concat!(env!("AESP_REPOSITORY"), "/fuzz/corpus/ldap_message");
+        let folder = concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/ldap_message");
         let files: Vec<_> = fs::read_dir(folder).unwrap().collect();
         assert!(!files.is_empty());
         for file in files {

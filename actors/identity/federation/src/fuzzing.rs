@@ -104,11 +104,11 @@ mod tests {
     /// The committed inputs, and everything that ever broke.
     #[test]
     fn the_corpus_does_no_harm() {
-        let corpus = std::fs::read_dir("../../fuzz/corpus/provider").unwrap();
+        let corpus = std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/provider")).unwrap();
         let inputs: Vec<_> = corpus.map(|entry| std::fs::read(entry.unwrap().path()).unwrap()).collect();
         assert!(!inputs.is_empty());
         inputs.iter().for_each(|input| super::provider(input));
-        let corpus = std::fs::read_dir("../../fuzz/corpus/saml").unwrap();
+        let corpus = std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/saml")).unwrap();
         let inputs: Vec<_> = corpus.map(|entry| std::fs::read(entry.unwrap().path()).unwrap()).collect();
         assert!(!inputs.is_empty());
         inputs.iter().for_each(|input| super::saml(input));

@@ -46,13 +46,13 @@ mod tests {
     use super::*;
 
     fn corpus(name: &str) -> Vec<u8> {
-        std::fs::read(format!("../../fuzz/corpus/certificates/{name}")).unwrap()
+        std::fs::read(format!("{}/tests/fuzz/corpus/certificates/{name}", env!("AESP_REPOSITORY"))).unwrap()
     }
 
     /// The committed inputs, and everything that ever broke.
     #[test]
     fn the_corpus_does_no_harm() {
-        let all = std::fs::read_dir("../../fuzz/corpus/certificates").unwrap();
+        let all = std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/certificates")).unwrap();
         all.for_each(|entry| certificates(&std::fs::read(entry.unwrap().path()).unwrap()));
     }
 

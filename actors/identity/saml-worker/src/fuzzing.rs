@@ -6,7 +6,7 @@ use data_encoding::BASE64;
 use crate::{answer, response, xml};
 
 /// Of a key that has signed no message.
-const CERTIFICATE: &[u8] = include_bytes!("../../actors/pki/src/fuzzing/certificate.der");
+const CERTIFICATE: &[u8] = include_bytes!("../../pki/src/fuzzing/certificate.der");
 
 /// Reads bytes as every kind of message: nobody is logged in or out by them.
 pub fn message(bytes: &[u8]) {
@@ -36,7 +36,7 @@ mod tests {
 
     #[test]
     fn the_corpus_holds() {
-        for file in fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/fuzz/corpus/saml_xml")).unwrap() {
+        for file in fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/saml_xml")).unwrap() {
             super::message(&fs::read(file.unwrap().path()).unwrap());
         }
     }

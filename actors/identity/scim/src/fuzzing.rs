@@ -41,7 +41,7 @@ mod tests {
     #[test]
     fn the_corpus_holds() {
         for (target, run) in [("scim_filter", filter as fn(&[u8])), ("scim_patch", change)] {
-            let folder = format!("{}/fuzz/corpus/{target}", env!("AESP_REPOSITORY"));
+            let folder = format!("{}/tests/fuzz/corpus/{target}", env!("AESP_REPOSITORY"));
             let files: Vec<_> = fs::read_dir(folder).unwrap().collect();
             assert!(!files.is_empty());
             for file in files {

@@ -17,7 +17,7 @@ fn sources(folder: &Path, out: &mut Vec<PathBuf>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
-        if path.is_dir() && name != "tests" && name != "config" && name != "cli" {
+        if path.is_dir() && !["tests", "examples", "config", "cli"].contains(&name.as_str()) {
             sources(&path, out);
         } else if name.ends_with(".rs") && !name.contains("test") && name != "fuzzing.rs" {
             out.push(path);
@@ -51,9 +51,8 @@ fn every_action_is_in_the_table_of_events() {
         .collect();
     let root = Path::new(env!("AESP_REPOSITORY"));
     let mut files = Vec::new();
-    let crates = fs::read_dir(root.join("actors")).unwrap().map(|entry| entry.unwrap().path());
-    for folder in crates.chain([root.join("node"), root.join("cluster")]) {
-        sources(&folder.join("src"), &mut files);
+    for folder in ["actors", "node", "cluster"] {
+        sources(&root.join(folder), &mut files);
     }
     assert!(files.len() > 200, "{} files", files.len());
     for file in files {

@@ -184,7 +184,7 @@ fn tests_of_a_tool_in_service_are_decided_by_its_contract() {
 
 #[test]
 fn the_manual_opens_with_a_policy_whose_tests_hold() {
-    let blocks: Vec<_> = include_str!("../../../../docs/guides/policies.md").split("```").collect();
+    let blocks: Vec<_> = include_str!("../../../../../docs/guides/policies.md").split("```").collect();
     let (text, tests) = (blocks[1], blocks[3].trim_start_matches("toml"));
     assert!(tests.contains("arguments"));
     assert_eq!(crate::run_tests(text, tests).unwrap(), [""; 0]);
