@@ -5,7 +5,6 @@
 //! was not taken ([`Cause`]), and the pauses between attempts ([`Backoff`]).
 
 mod answer;
-mod backoff;
 mod failure;
 mod http;
 mod secret;
@@ -13,7 +12,6 @@ mod webhook;
 
 pub use aesp_http::{Endpoint, Material, url};
 pub use answer::Answer;
-pub use backoff::Backoff;
 pub use failure::{Cause, Failure, cut};
 pub use http::{Http, credential};
 pub use secret::LateSecret;

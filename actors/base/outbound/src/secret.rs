@@ -25,10 +25,11 @@ impl LateSecret {
     pub async fn newest(&self) -> Result<Option<SecretText>, Failure> {
         let Some(reference) = &self.reference else { return Ok(None) };
         let followed = self.followed.get_or_try_init(|| self.secrets.follow(reference)).await;
-        followed.map(|secret| Some(secret.newest())).map_err(|error| {
+        let secret = followed.map_err(|error| {
             let cause = if error.away { Cause::Unreachable } else { Cause::Refused };
             Failure::new(cause, error.to_string())
-        })
+        })?;
+        Ok(Some(secret.newest().await))
     }
 
     /// As [`newest`](Self::newest), where there must be one.

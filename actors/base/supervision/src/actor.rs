@@ -27,7 +27,7 @@ pub(crate) struct Arguments {
 
 pub(crate) enum Message {
     /// There are new declarations.
-    Declared(Reply<()>),
+    Declared(Option<Reply<()>>),
     /// The pause before an incarnation is over.
     Start(usize),
     Started(usize, ActorCell),
@@ -71,7 +71,9 @@ impl Actor for SupervisorActor {
         match message {
             Message::Declared(reply) => {
                 state.adopt(&myself);
-                reply.send(());
+                if let Some(reply) = reply {
+                    reply.send(());
+                }
             }
             Message::Start(index) if !state.stopping => state.start(&myself, index),
             Message::Started(index, cell) => state.children[index].started(cell),
@@ -120,6 +122,7 @@ impl State {
         }
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the supervisor's own tasks")]
     fn start(&self, myself: &ActorRef<Message>, index: usize) {
         let child = self.children[index].child.clone();
         let myself = myself.clone();
@@ -176,6 +179,7 @@ impl State {
         Box::new(escalation)
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the supervisor's own tasks")]
     fn stop(&mut self, myself: &ActorRef<Message>, reply: Reply<()>) {
         self.stopping = true;
         info!(supervisor = self.arguments.name, "supervisor stops");

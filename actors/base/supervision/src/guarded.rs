@@ -48,7 +48,7 @@ impl<A> Guarded<A> {
         // The state that a panic may have left half changed goes down with the actor.
         AssertUnwindSafe(work).catch_unwind().await.unwrap_or_else(|panic| {
             self.metrics.panics.with_label_values(&[self.kind]).inc();
-            let text = text(&*panic);
+            let text = panic_text(&*panic);
             error!(actor = self.kind, panic = %text, "actor panicked");
             Err(Box::new(Panicked(text)))
         })
@@ -66,7 +66,9 @@ impl<A> Guarded<A> {
     }
 }
 
-fn text(panic: &(dyn Any + Send)) -> String {
+/// Returns the message of a caught panic.
+#[must_use]
+pub fn panic_text(panic: &(dyn Any + Send)) -> String {
     panic
         .downcast_ref::<&str>()
         .map(ToString::to_string)

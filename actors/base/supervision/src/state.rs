@@ -1,5 +1,6 @@
 use std::{collections::VecDeque, time::Duration};
 
+use aesp_proto::Backoff;
 use tokio::time::Instant;
 
 use crate::restart::{PARK_PAUSE, PARK_PAUSE_MAX, RESTART_PAUSE, RESTART_PAUSE_MAX, Restart};
@@ -45,7 +46,7 @@ impl History {
         match end {
             End::Unavailable => {
                 self.parked = self.parked.saturating_add(1);
-                Verdict::Restart(doubled(PARK_PAUSE, self.parked, PARK_PAUSE_MAX))
+                Verdict::Restart(Backoff::new(PARK_PAUSE, PARK_PAUSE_MAX).after(self.parked - 1).step())
             }
             End::Crashed => {
                 self.crashes.push_back(now);
@@ -56,15 +57,12 @@ impl History {
                 if crashes > self.restart.intensity {
                     return Verdict::Escalate;
                 }
-                Verdict::Restart(doubled(RESTART_PAUSE, crashes, RESTART_PAUSE_MAX))
+                Verdict::Restart(
+                    Backoff::new(RESTART_PAUSE, RESTART_PAUSE_MAX).after(crashes.saturating_sub(1)).step(),
+                )
             }
         }
     }
-}
-
-/// Returns `first` doubled `times - 1` times, at most `max`.
-fn doubled(first: Duration, times: u32, max: Duration) -> Duration {
-    first.saturating_mul(2_u32.saturating_pow(times.saturating_sub(1))).min(max)
 }
 
 #[cfg(test)]

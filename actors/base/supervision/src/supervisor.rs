@@ -97,11 +97,29 @@ impl Supervisor {
         A: Actor,
         F: Fn() -> (A, A::Arguments) + Send + Sync + 'static,
     {
+        let address = self.declare(kind, restart, factory);
+        self.handle.ask(|reply| Message::Declared(Some(reply))).await?;
+        Ok(address)
+    }
+
+    /// Adds a permanent child without waiting for the supervisor.
+    pub(crate) fn declare<A, F>(&self, kind: &'static str, restart: Restart, factory: F) -> Address<A::Msg>
+    where
+        A: Actor,
+        F: Fn() -> (A, A::Arguments) + Send + Sync + 'static,
+    {
         let address = Address::supervised();
         let metrics = self.metrics.clone();
         self.declared.add(Arc::new(Permanent { kind, restart, metrics, address: address.clone(), factory }));
-        self.handle.ask(Message::Declared).await?;
-        Ok(address)
+        // A supervisor that is restarting reads the declarations when it starts.
+        if let Some(supervisor) = self.address.current() {
+            drop(supervisor.send_message(Message::Declared(None)));
+        }
+        address
+    }
+
+    pub(crate) fn metrics(&self) -> &Metrics {
+        &self.metrics
     }
 
     /// Starts a temporary child: it is not restarted, its panics are caught and counted, and it ends with this supervisor.
@@ -131,6 +149,12 @@ impl Supervisor {
             Some(escalation) => escalation,
             None => std::future::pending().await,
         }
+    }
+
+    /// Returns why the tree has given up, if it has.
+    #[must_use]
+    pub fn escalation(&self) -> Option<Escalation> {
+        self.escalated.borrow().clone()
     }
 
     /// Stops the children, the last started first, and then the supervisor.
