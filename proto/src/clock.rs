@@ -5,6 +5,7 @@ use std::{
 };
 
 use serde::{Deserialize, Serialize};
+use time::{OffsetDateTime, format_description::well_known::Rfc3339, macros::format_description};
 
 /// Wall-clock time in milliseconds since the Unix epoch. Decides rights that end at a time, never ownership.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -15,6 +16,24 @@ impl Timestamp {
     #[must_use]
     pub fn plus(self, by: Duration) -> Self {
         Self(self.0.saturating_add(i64::try_from(by.as_millis()).unwrap_or(i64::MAX)))
+    }
+
+    /// Formats it as RFC 3339 in UTC, with a fraction only if there is one. `None` outside the years 0 to 9999.
+    #[must_use]
+    pub fn rfc3339(self) -> Option<String> {
+        self.date_time()?.format(&Rfc3339).ok()
+    }
+
+    /// Formats it as RFC 3339 in UTC, always with three digits of milliseconds. `None` outside the years 0 to 9999.
+    #[must_use]
+    pub fn rfc3339_millis(self) -> Option<String> {
+        let form = format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:3]Z");
+        self.date_time()?.format(form).ok()
+    }
+
+    fn date_time(self) -> Option<OffsetDateTime> {
+        let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(self.0) * 1_000_000);
+        at.ok().filter(|at| (0..=9_999).contains(&at.year()))
     }
 
     /// Returns how long after `earlier` this is; zero if it is before.

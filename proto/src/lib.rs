@@ -1,8 +1,11 @@
 //! The wire contract of the AESP Host: messages and services of `aesp.v1`, typed ids, and the error codes with their one
 //! mapping to gRPC status. Everything else depends on this crate; it depends on nothing of ours.
 
+pub mod actions;
+mod backoff;
 mod chain;
 mod clock;
+mod duration;
 mod entropy;
 mod error;
 mod id;
@@ -11,8 +14,11 @@ mod position;
 mod unary;
 pub mod v1;
 
+pub use actions::Action;
+pub use backoff::Backoff;
 pub use chain::chain;
 pub use clock::{Clock, ManualClock, SystemClock, Timestamp};
+pub use duration::{InvalidDuration, format_duration, parse_duration};
 pub use entropy::Entropy;
 pub use error::{Error, Result};
 pub use id::{

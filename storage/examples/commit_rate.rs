@@ -1,4 +1,5 @@
 //! Measures durable commits on LMDB: `cargo run --release -p aesp-storage --example commit_rate -- [folder]`.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 #![expect(clippy::print_stdout, reason = "prints what it measures")]
 
 use std::{path::PathBuf, sync::Arc, time::Duration};

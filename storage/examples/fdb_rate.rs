@@ -1,6 +1,7 @@
 //! Measures commits on FoundationDB through the store, and the same through the client crate alone, turn by turn:
 //! `cargo run --release -p aesp-storage --example fdb_rate -- [cluster file] [library] [file for the figures, JSON]`. An empty
 //! argument is one that is not there.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 #![expect(clippy::print_stdout, reason = "prints what it measures")]
 
 use std::{

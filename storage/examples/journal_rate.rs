@@ -1,5 +1,6 @@
 //! Measures what the journal costs: durable commits on LMDB with and without it, taking turns, so that both meet the same disk:
 //! `cargo run --release -p aesp-storage --example journal_rate -- [folder]`.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 #![expect(clippy::print_stdout, reason = "prints what it measures")]
 
 use std::{path::PathBuf, time::Duration};

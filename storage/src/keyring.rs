@@ -155,6 +155,7 @@ impl Keyring {
     }
 
     /// Asks again, so that the keys live on; what runs does not wait for it.
+    #[expect(clippy::disallowed_methods, reason = "one refresh of cached keys; the next read tries again")]
     fn renew(self: &Arc<Self>, tenant: TenantId, row: KeysRow) {
         let Ok(question) = self.question(tenant).try_lock_owned() else { return };
         if self.just_failed().is_some() {

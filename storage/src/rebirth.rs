@@ -6,7 +6,7 @@ use crate::{
     Error, Kind, Range, SHARDS, ShardRow, Transaction, encode,
     key::{PREFIX_BYTES, after_prefix, row_key},
     position::revision_key,
-    rights::rights_key,
+    permissions::rights_key,
 };
 
 /// The log epoch of a store that was never restored.

@@ -10,9 +10,9 @@ use crate::{
 
 /// A place in the log of changed rights: how many transactions that changed rights were committed until then.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct RightsPosition(pub u64);
+pub struct PermissionsPosition(pub u64);
 
-impl std::fmt::Display for RightsPosition {
+impl std::fmt::Display for PermissionsPosition {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         self.0.fmt(f)
     }
@@ -20,9 +20,9 @@ impl std::fmt::Display for RightsPosition {
 
 /// Whose rights changed after a place in the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RightsSince {
+pub struct PermissionsSince {
     /// The end of the log.
-    pub position: RightsPosition,
+    pub position: PermissionsPosition,
     /// Whose. None if it may be anybody's: the platform's own rights changed, or the log does not reach back so far.
     pub tenants: Option<BTreeSet<TenantId>>,
 }
@@ -77,21 +77,21 @@ impl Transaction {
     ///
     /// # Errors
     /// That of [`get_raw`](Self::get_raw).
-    pub async fn rights_position(&self) -> Result<RightsPosition, Error> {
-        self.number(&rights_key()).await.map(RightsPosition)
+    pub async fn rights_position(&self) -> Result<PermissionsPosition, Error> {
+        self.number(&rights_key()).await.map(PermissionsPosition)
     }
 
     /// As [`rights_position`](Self::rights_position), without a conflict.
     ///
     /// # Errors
     /// That of [`range_raw`](Self::range_raw).
-    pub async fn glance_rights_position(&self) -> Result<RightsPosition, Error> {
+    pub async fn glance_rights_position(&self) -> Result<PermissionsPosition, Error> {
         let key = rights_key();
         let rows = self.range_raw(Range::new(key.as_slice(), after(&key)).snapshot(true)).await?;
-        let Some((_, row)) = rows.first() else { return Ok(RightsPosition::default()) };
+        let Some((_, row)) = rows.first() else { return Ok(PermissionsPosition::default()) };
         let number = row.as_ref().try_into().map(u64::from_be_bytes);
         number
-            .map(RightsPosition)
+            .map(PermissionsPosition)
             .map_err(|_| Error::damaged_row("the end of the log of rights has the wrong length"))
     }
 
@@ -99,9 +99,9 @@ impl Transaction {
     ///
     /// # Errors
     /// That of [`range_raw`](Self::range_raw).
-    pub async fn rights_since(&self, position: RightsPosition) -> Result<RightsSince, Error> {
+    pub async fn rights_since(&self, position: PermissionsPosition) -> Result<PermissionsSince, Error> {
         let end = self.rights_position().await?;
-        let everybody = RightsSince { position: end, tenants: None };
+        let everybody = PermissionsSince { position: end, tenants: None };
         // A log that ends before its reader's place is another one.
         let Some(missing) = end.0.checked_sub(position.0) else { return Ok(everybody) };
         if missing > FOLLOWED {
@@ -121,14 +121,14 @@ impl Transaction {
             tenants.extend(ids.filter_map(|id| TenantId::from_slice(id).ok()));
         }
         let tenants = (!tenants.contains(&TenantId::PLATFORM)).then_some(tenants);
-        Ok(RightsSince { position: end, tenants })
+        Ok(PermissionsSince { position: end, tenants })
     }
 
     /// Forgets whose rights changed up to `position`, which everybody has applied.
     ///
     /// # Errors
     /// That of [`clear_range_raw`](Self::clear_range_raw).
-    pub fn prune_rights(&self, position: RightsPosition) -> Result<(), Error> {
+    pub fn prune_rights(&self, position: PermissionsPosition) -> Result<(), Error> {
         self.clear_range_raw(&change_key(0), &after(&change_key(position.0)))
     }
 }

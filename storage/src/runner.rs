@@ -4,6 +4,7 @@ use std::{
     time::Duration,
 };
 
+use aesp_proto::Backoff;
 use futures::future::BoxFuture;
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -11,8 +12,7 @@ use crate::{Commit, Error, Store, Transaction, request::Request};
 
 /// How long the runner tries before it gives up.
 const RUN_TIME: Duration = Duration::from_secs(10);
-const FIRST_PAUSE: Duration = Duration::from_micros(500);
-const LONGEST_PAUSE: Duration = Duration::from_millis(100);
+const BACKOFF: Backoff = Backoff::new(Duration::from_micros(500), Duration::from_millis(100));
 
 /// A [`Transaction`] whose closure may borrow for `'env`; see [`Store::run_borrowing`].
 pub struct Borrowing<'env> {
@@ -34,7 +34,7 @@ type Body<'a, 'env, T> = dyn for<'t> Fn(&'t Borrowing<'env>) -> BoxFuture<'t, T>
 struct Attempts {
     request: Request,
     give_up: Instant,
-    pause: Duration,
+    backoff: Backoff,
 }
 
 impl Store {
@@ -77,7 +77,7 @@ impl Store {
     ) -> BoxFuture<'a, Result<T, E>> {
         Box::pin(async move {
             let give_up = Instant::now() + RUN_TIME;
-            let mut attempts = Attempts { request: self.new_request(), give_up, pause: FIRST_PAUSE };
+            let mut attempts = Attempts { request: self.new_request(), give_up, backoff: BACKOFF };
             loop {
                 let tx = Borrowing { transaction: self.begin(), around: PhantomData };
                 let ran =
@@ -104,9 +104,8 @@ impl Store {
                 None => self.commit(tx, &mut attempts.request, attempts.give_up).await,
             };
             match concluded {
-                Err(Error::Conflict) if Instant::now() + attempts.pause < attempts.give_up => {
-                    sleep(self.jittered(attempts.pause)).await;
-                    attempts.pause = (attempts.pause * 2).min(LONGEST_PAUSE);
+                Err(Error::Conflict) if Instant::now() + attempts.backoff.peek() < attempts.give_up => {
+                    sleep(self.jittered(attempts.backoff.step())).await;
                     Ok(ControlFlow::Continue(()))
                 }
                 Err(Error::Conflict) => Err(Error::Timeout),
@@ -145,7 +144,7 @@ impl Store {
 
     /// Looks up what became of a commit.
     async fn find_out(&self, request: &mut Request, give_up: Instant) -> Result<(), Error> {
-        let mut pause = FIRST_PAUSE;
+        let mut backoff = BACKOFF;
         loop {
             match timeout_at(give_up, self.resolve(request)).await {
                 Ok(Ok(true)) => return Ok(()),
@@ -154,16 +153,16 @@ impl Store {
                     *request = self.new_request();
                     return Err(Error::Conflict);
                 }
-                Ok(Err(error)) if Instant::now() + pause < give_up => {
+                Ok(Err(error)) if Instant::now() + backoff.peek() < give_up => {
                     tracing::debug!(%error, "outcome of a commit is still unknown");
-                    sleep(self.jittered(pause)).await;
-                    pause = (pause * 2).min(LONGEST_PAUSE);
+                    sleep(self.jittered(backoff.step())).await;
                 }
                 Ok(Err(_)) | Err(_) => return Err(Error::CommitUnknown),
             }
         }
     }
 
+    /// Full jitter, so that conflicting transactions spread out.
     fn jittered(&self, pause: Duration) -> Duration {
         let micros = u64::try_from(pause.as_micros()).unwrap_or(u64::MAX);
         Duration::from_micros(self.shared.entropy.below(micros + 1))

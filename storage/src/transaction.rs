@@ -5,10 +5,7 @@ use ahash::{HashMap, HashSet};
 use bytes::Bytes;
 use tokio::{sync::OnceCell, time::Instant};
 
-use crate::{
-    Commit, Error, Observed, Snapshot, TenantKeys, audit_keys::Made, limits, overlay::Overlay,
-    request::Request, rights, store::Shared,
-};
+use crate::{Commit, Error, Observed, Snapshot, TenantKeys, audit_keys::Made, limits, overlay::Overlay, request::Request, permissions, store::Shared};
 
 /// One attempt to read and write the store as if nobody else did. Made by [`Store::run`](crate::Store::run) only.
 ///
@@ -36,7 +33,7 @@ pub(crate) struct State {
     /// Rows that are known to have no chunks.
     pub(crate) whole: HashSet<Vec<u8>>,
     /// What this transaction adds to the log of changed rights.
-    pub(crate) rights: Option<rights::Entry>,
+    pub(crate) rights: Option<permissions::Entry>,
     use_reserve: bool,
     /// Audit keys that this transaction draws.
     pub(crate) made: Made,

@@ -66,7 +66,9 @@ mod tests {
     #[test]
     fn the_committed_corpus_runs() {
         let mut ran = 0;
-        for entry in std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/mcp_message")).unwrap() {
+        for entry in
+            std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/mcp_message")).unwrap()
+        {
             super::message(&std::fs::read(entry.unwrap().path()).unwrap());
             ran += 1;
         }

@@ -1,5 +1,5 @@
 //! The Model Context Protocol as the Host speaks it over streamable HTTP: pure functions from what a client sent to what it asks of
-//! AESP, and from AESP's answers to what the client reads. No I/O; the door itself is `node/src/web/mcp`.
+//! AESP, and from AESP's answers to what the client reads. No I/O; the door itself is `node/http/src/mcp`.
 //!
 //! Five [revisions](Revision) are spoken. In 2026-07-28 each request says everything itself; the earlier ones begin with a handshake, after which a header
 //! names the session. Whatever the revision, a call's idempotency key comes from [`Meta::idempotency_key`] alone, never from the id of the
@@ -58,4 +58,4 @@ pub use refusal::Refusal;
 pub use request::{Call, Completing, Filter, List, Meta, Method, Reference, Request, Sought, Written};
 pub use revision::Revision;
 pub use schema::embedded;
-pub use threshold::{Stranger, Threshold};
+pub use threshold::{ForeignRequest, Threshold};

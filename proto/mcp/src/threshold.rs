@@ -7,7 +7,7 @@ pub struct Threshold {
 
 /// A request that came under a foreign name, or from a foreign page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stranger {
+pub enum ForeignRequest {
     /// The door has no such name.
     Host,
     /// No such page may use it.
@@ -28,12 +28,12 @@ impl Threshold {
     ///
     /// # Errors
     /// What is foreign of it.
-    pub fn admit(&self, host: Option<&str>, origin: Option<&str>) -> Result<(), Stranger> {
+    pub fn admit(&self, host: Option<&str>, origin: Option<&str>) -> Result<(), ForeignRequest> {
         if !host.is_some_and(|host| self.is_own(host)) {
-            return Err(Stranger::Host);
+            return Err(ForeignRequest::Host);
         }
         match origin {
-            Some(origin) if !self.may_knock(origin) => Err(Stranger::Origin),
+            Some(origin) if !self.may_knock(origin) => Err(ForeignRequest::Origin),
             _ => Ok(()),
         }
     }
@@ -93,9 +93,9 @@ mod tests {
             "localhost@evil",
             "localhost:x",
         ] {
-            assert_eq!(admit(host, None), Err(Stranger::Host), "{host}");
+            assert_eq!(admit(host, None), Err(ForeignRequest::Host), "{host}");
         }
-        assert_eq!(threshold.admit(None, None), Err(Stranger::Host));
+        assert_eq!(threshold.admit(None, None), Err(ForeignRequest::Host));
         for origin in ["https://host.example", "http://localhost:3000", "https://app.example:444"] {
             assert_eq!(admit("localhost", Some(origin)), Ok(()), "{origin}");
         }
@@ -107,7 +107,7 @@ mod tests {
             "https://evil.example",
             "file://localhost",
         ] {
-            assert_eq!(admit("localhost", Some(origin)), Err(Stranger::Origin), "{origin}");
+            assert_eq!(admit("localhost", Some(origin)), Err(ForeignRequest::Origin), "{origin}");
         }
     }
 }

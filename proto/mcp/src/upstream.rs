@@ -374,7 +374,9 @@ mod tests {
 
     #[test]
     fn the_committed_corpus_runs() {
-        for entry in std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/mcp_upstream")).unwrap() {
+        for entry in
+            std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/mcp_upstream")).unwrap()
+        {
             fuzz(&std::fs::read(entry.unwrap().path()).unwrap());
         }
     }

@@ -19,5 +19,5 @@ pub use azure::{AzureConfig, AzureKeyVault, AzureLogin, AzureSecrets};
 pub use measured::{Measured, Metrics};
 pub use pkcs11::{Pkcs11, Pkcs11Config};
 pub use reference::{Invalid, SecretRef, SecretText, Unresolved};
-pub use secrets::{Secret, SecretPlace, Secrets};
+pub use secrets::{Secret, SecretSource, Secrets};
 pub use vault::{Login, Unanswered, Vault, VaultConfig, VaultEngine, VaultSecrets};

@@ -1,20 +1,21 @@
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
 
 use async_trait::async_trait;
-use tokio::{
-    sync::watch,
-    time::{MissedTickBehavior, interval},
-};
-use tokio_util::task::AbortOnDropHandle;
+use tokio::time::{Instant, timeout};
 
 use crate::{SecretRef, SecretText, Unresolved};
 
 /// How often a secret is read again, unless somebody says otherwise.
 const REFRESH: Duration = Duration::from_secs(60);
+/// How long a user of a secret waits for its refresh.
+const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A place of secrets on another machine.
 #[async_trait]
-pub trait SecretPlace: Send + Sync + 'static {
+pub trait SecretSource: Send + Sync + 'static {
     /// Tells whether the reference is to a secret of this place.
     fn has(&self, reference: &SecretRef) -> bool;
 
@@ -25,14 +26,14 @@ pub trait SecretPlace: Send + Sync + 'static {
 /// Reads secrets where their references say that they lie, and again and again, so that a rotation needs no restart. Cheap to clone.
 #[derive(Clone)]
 pub struct Secrets {
-    places: Arc<[Arc<dyn SecretPlace>]>,
+    places: Arc<[Arc<dyn SecretSource>]>,
     refresh: Duration,
 }
 
 impl Secrets {
     /// Reads from this machine and from these places.
     #[must_use]
-    pub fn new(places: Vec<Arc<dyn SecretPlace>>) -> Self {
+    pub fn new(places: Vec<Arc<dyn SecretSource>>) -> Self {
         Self { places: places.into(), refresh: REFRESH }
     }
 
@@ -57,59 +58,52 @@ impl Secrets {
         }
     }
 
-    /// Reads a secret now, and from then on follows its changes. What can't be read again stays as it was, with a warning.
+    /// Reads a secret now, and returns a handle that picks up its rotations.
     ///
     /// # Errors
     /// As [`read`](Self::read).
     pub async fn follow(&self, reference: &SecretRef) -> Result<Secret, Unresolved> {
-        let first = self.read(reference).await?;
-        let (newest, receiver) = watch::channel(first);
-        let (secrets, reference) = (self.clone(), reference.clone());
-        let following = tokio::spawn(async move {
-            let mut ticks = interval(secrets.refresh);
-            ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-            ticks.tick().await;
-            loop {
-                ticks.tick().await;
-                match secrets.read(&reference).await {
-                    Ok(read) => {
-                        let changed = newest.send_if_modified(|held| {
-                            let changed = *held != read;
-                            *held = read;
-                            changed
-                        });
-                        if changed {
-                            tracing::info!(%reference, "a secret was replaced");
-                        }
-                    }
-                    Err(error) => tracing::warn!(%error, "a secret stays as it was"),
-                }
-            }
-        });
-        Ok(Secret { newest: receiver, _following: AbortOnDropHandle::new(following) })
+        let value = Mutex::new((self.read(reference).await?, Instant::now()));
+        Ok(Secret { secrets: self.clone(), reference: reference.clone(), value })
     }
 }
 
-/// A secret that is followed: always the newest that could be read. Ends its reading when it is dropped.
+/// A secret that is read again when it is used and its copy is older than the refresh interval.
 pub struct Secret {
-    newest: watch::Receiver<SecretText>,
-    _following: AbortOnDropHandle<()>,
+    secrets: Secrets,
+    reference: SecretRef,
+    /// The last value, and when the last read began.
+    value: Mutex<(SecretText, Instant)>,
 }
 
 impl Secret {
-    /// Returns the newest value, to be used at once and kept nowhere.
-    #[must_use]
-    pub fn newest(&self) -> SecretText {
-        self.newest.borrow().clone()
-    }
-
-    /// Waits until it is another.
-    pub async fn changed(&mut self) -> SecretText {
-        // The sender lives as long as this.
-        if self.newest.changed().await.is_err() {
-            std::future::pending::<()>().await;
+    /// Returns the newest value, to be used at once and kept nowhere. If it can't be read again, the previous value stays in use.
+    pub async fn newest(&self) -> SecretText {
+        let held = || self.value.lock().unwrap_or_else(PoisonError::into_inner);
+        let previous = {
+            let mut held = held();
+            if held.1.elapsed() < self.secrets.refresh {
+                return held.0.clone();
+            }
+            // Only this caller waits for the key manager.
+            held.1 = Instant::now();
+            held.0.clone()
+        };
+        let reference = &self.reference;
+        match timeout(REFRESH_TIMEOUT, self.secrets.read(reference)).await {
+            Ok(Ok(read)) => {
+                if read != previous {
+                    tracing::info!(%reference, "a secret was replaced");
+                }
+                held().0 = read.clone();
+                return read;
+            }
+            Ok(Err(error)) => {
+                tracing::warn!(%error, "failed to refresh a secret; keeping the previous value")
+            }
+            Err(_) => tracing::warn!(%reference, "timed out refreshing a secret; keeping the previous value"),
         }
-        self.newest.borrow_and_update().clone()
+        previous
     }
 }
 
@@ -137,7 +131,7 @@ mod tests {
     }
 
     #[async_trait]
-    impl SecretPlace for HeldSecrets {
+    impl SecretSource for HeldSecrets {
         fn has(&self, reference: &SecretRef) -> bool {
             self.0.contains_key(reference)
         }
@@ -153,13 +147,14 @@ mod tests {
         let path = folder.path().join("secret");
         fs::write(&path, "one\n").unwrap();
         let secrets = Secrets::new(Vec::new());
-        let mut secret = secrets.follow(&SecretRef::File(path.clone())).await.unwrap();
-        assert_eq!(secret.newest().expose(), "one");
+        let secret = secrets.follow(&SecretRef::File(path.clone())).await.unwrap();
+        assert_eq!(secret.newest().await.expose(), "one");
         fs::write(&path, "two\n").unwrap();
-        assert_eq!(secret.changed().await.expose(), "two");
+        tokio::time::sleep(REFRESH).await;
+        assert_eq!(secret.newest().await.expose(), "two");
         fs::remove_file(&path).unwrap();
         tokio::time::sleep(REFRESH * 3).await;
-        assert_eq!(secret.newest().expose(), "two", "better than none");
+        assert_eq!(secret.newest().await.expose(), "two", "better than none");
         assert_eq!(format!("{secret:?}"), "Secret");
     }
 

@@ -1,9 +1,6 @@
 use bytes::Bytes;
 
-use crate::{
-    Error, Target,
-    archive::{Objects, Put},
-};
+use crate::{Error, Objects, Put, Target};
 
 /// Files of others than archives on an object store: written once, under a name that follows from what they hold, and read back.
 #[derive(Debug)]

@@ -11,21 +11,22 @@ use object_store::{GetOptions, ObjectStore, ObjectStoreExt, PutMode, PutOptions,
 use time::OffsetDateTime;
 use tokio::time::timeout;
 
-use super::{Pace, aside, history::History};
-use crate::{Error, Target, target::Connection};
+use crate::{Error, Pace, Target, aside, history::History, target::Connection};
 
-/// The objects of an archive, by their names within it.
-pub(crate) struct Objects {
+/// The objects below a target, by their names.
+pub struct Objects {
     connection: Connection,
     history: Mutex<History>,
 }
 
 /// The SHA-256 of an object, as it lies in the archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Digest(pub(crate) [u8; 32]);
+pub struct Digest(pub [u8; 32]);
 
 impl Digest {
-    pub(crate) fn of(object: &[u8], pace: Pace) -> Self {
+    /// Hashes an object.
+    #[must_use]
+    pub fn of(object: &[u8], pace: Pace) -> Self {
         let mut hash = Context::new(&SHA256);
         for slice in pace.slices(object) {
             hash.update(slice);
@@ -54,7 +55,7 @@ impl<'de> serde::Deserialize<'de> for Digest {
 
 /// Whether an object was there already.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Put {
+pub enum Put {
     /// It is there now, and what was read back is what was written.
     Written(Digest),
     /// Somebody else has written it before.
@@ -62,7 +63,8 @@ pub(crate) enum Put {
 }
 
 impl Objects {
-    pub(crate) fn open(target: &Target, write: bool) -> Result<Self, Error> {
+    /// Prepares a connection; `write` creates a missing folder.
+    pub fn open(target: &Target, write: bool) -> Result<Self, Error> {
         Ok(Self { connection: Connection::open(target, write)?, history: Mutex::default() })
     }
 
@@ -80,12 +82,12 @@ impl Objects {
     }
 
     /// Writes an object that must not be there yet, and reads it back.
-    pub(crate) async fn create(&self, name: &str, object: Bytes) -> Result<Put, Error> {
+    pub async fn create(&self, name: &str, object: Bytes) -> Result<Put, Error> {
         self.create_paced(name, object, Pace::Full).await
     }
 
     /// Does as [`create`](Self::create), at this pace.
-    pub(crate) async fn create_paced(&self, name: &str, object: Bytes, pace: Pace) -> Result<Put, Error> {
+    pub async fn create_paced(&self, name: &str, object: Bytes, pace: Pace) -> Result<Put, Error> {
         let path = self.path(name);
         let store = self.connection.writer().await?;
         let options = PutOptions { mode: PutMode::Create, ..PutOptions::default() };
@@ -100,21 +102,22 @@ impl Objects {
             Err(error) => return Err(error.into_error(name)),
         };
         let found = self.get(name).await?;
-        let same = aside(move || Ok((found == object).then(|| Digest::of(&object, pace)))).await?;
+        let same =
+            aside(move || Ok::<_, Error>((found == object).then(|| Digest::of(&object, pace)))).await?;
         match (same, taken) {
             (Some(digest), _) => Ok(Put::Written(digest)),
             (None, true) => Ok(Put::Taken),
-            (None, false) => Err(Error::damaged(name, "what was read back is not what was written")),
+            (None, false) => Err(Error::Damaged(name.into())),
         }
     }
 
     /// Reads a whole object.
-    pub(crate) async fn get(&self, name: &str) -> Result<Bytes, Error> {
+    pub async fn get(&self, name: &str) -> Result<Bytes, Error> {
         self.find(name).await?.ok_or_else(|| Error::Missing { object: name.into() })
     }
 
     /// Reads a whole object that may not be there; also one that a delete marker hides.
-    pub(crate) async fn find(&self, name: &str) -> Result<Option<Bytes>, Error> {
+    pub async fn find(&self, name: &str) -> Result<Option<Bytes>, Error> {
         if let Some(object) = self.read(name).await? {
             return Ok(Some(object));
         }
@@ -127,7 +130,7 @@ impl Objects {
     }
 
     /// Reads the object that begins an archive, before any other.
-    pub(crate) async fn find_first(&self, name: &str) -> Result<Option<Bytes>, Error> {
+    pub async fn find_first(&self, name: &str) -> Result<Option<Bytes>, Error> {
         if let Some(bucket) = self.connection.versioned().await? {
             let versions = bucket.history(self.path(name).as_ref()).await?.versions;
             self.history().begin(&versions);
@@ -148,7 +151,7 @@ impl Objects {
     }
 
     /// Returns the names below `folder` with their sizes, in the order of the names; also those that delete markers hide.
-    pub(crate) async fn list(&self, folder: &str) -> Result<Vec<(String, u64)>, Error> {
+    pub async fn list(&self, folder: &str) -> Result<Vec<(String, u64)>, Error> {
         let path = self.path(folder);
         let found: Vec<(Path, u64)> = if let Some(bucket) = self.connection.versioned().await? {
             let prefix = if path.is_root() { String::new() } else { format!("{path}/") };
@@ -175,12 +178,12 @@ impl Objects {
     }
 
     /// Returns until when an object is locked that is written now, if the target locks.
-    pub(crate) fn locks_until(&self) -> Option<OffsetDateTime> {
+    pub fn locks_until(&self) -> Option<OffsetDateTime> {
         self.connection.locks_until()
     }
 
     /// Locks an object until then at least, if it is there.
-    pub(crate) async fn lock(&self, name: &str, until: OffsetDateTime) -> Result<(), Error> {
+    pub async fn lock(&self, name: &str, until: OffsetDateTime) -> Result<(), Error> {
         let Some(bucket) = self.connection.versioned().await? else {
             return Err(Error::Refused(
                 "an object lock needs s3:ListBucketVersions on a bucket with versions".into(),
@@ -209,7 +212,7 @@ impl Objects {
     }
 
     /// Removes an object with all its versions; tells whether the object store let it.
-    pub(crate) async fn delete(&self, name: &str) -> Result<bool, Error> {
+    pub async fn delete(&self, name: &str) -> Result<bool, Error> {
         let path = self.path(name);
         if let Some(bucket) = self.connection.versioned().await? {
             let history = bucket.history(path.as_ref()).await?;

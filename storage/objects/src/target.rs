@@ -22,7 +22,7 @@ use crate::Error;
 /// The option `tls12=true` lets the endpoint speak TLS 1.2 as well as 1.3.
 #[derive(Clone)]
 pub struct Target {
-    place: Place,
+    place: Location,
     prefix: String,
     credentials: Credentials,
     newest: Option<Arc<Newest>>,
@@ -37,7 +37,7 @@ type Newest = dyn Fn() -> BoxFuture<'static, Result<Credentials, Error>> + Send 
 type Environment = dyn Fn(&str) -> Option<String> + Send + Sync;
 
 #[derive(Clone)]
-enum Place {
+enum Location {
     File(PathBuf),
     S3 { bucket: String, region: String, endpoint: Option<Url> },
     Azure { account: String, container: String, endpoint: Option<Url> },
@@ -89,12 +89,12 @@ impl Target {
         let (place, prefix) = match parsed.scheme() {
             "file" => {
                 let folder = parsed.to_file_path().map_err(|()| wrong("not a folder of this machine"))?;
-                (Place::File(folder), "")
+                (Location::File(folder), "")
             }
             "s3" => {
                 let bucket = host().ok_or_else(|| wrong("no bucket"))?;
                 let region = region.unwrap_or_else(|| DEFAULT_REGION.into());
-                (Place::S3 { bucket, region, endpoint }, path)
+                (Location::S3 { bucket, region, endpoint }, path)
             }
             "az" => {
                 let account = host().ok_or_else(|| wrong("no account"))?;
@@ -102,9 +102,9 @@ impl Target {
                 if container.is_empty() {
                     return Err(wrong("no container"));
                 }
-                (Place::Azure { account, container: container.into(), endpoint }, prefix)
+                (Location::Azure { account, container: container.into(), endpoint }, prefix)
             }
-            "gs" => (Place::Gcs { bucket: host().ok_or_else(|| wrong("no bucket"))?, endpoint }, path),
+            "gs" => (Location::Gcs { bucket: host().ok_or_else(|| wrong("no bucket"))?, endpoint }, path),
             other => return Err(wrong(&format!("{other} is none of file, s3, az, gs"))),
         };
         Ok(Self {
@@ -124,7 +124,7 @@ impl Target {
     /// # Errors
     /// [`Error::Target`] if the target is not S3, or for no or more than 36,500 days.
     pub fn with_object_lock(mut self, days: u32) -> Result<Self, Error> {
-        if !matches!(self.place, Place::S3 { .. }) {
+        if !matches!(self.place, Location::S3 { .. }) {
             return Err(Error::Target(format!("{self}: only S3 has an object lock")));
         }
         if days == 0 || days > MAX_LOCK_DAYS {
@@ -176,12 +176,12 @@ fn read_endpoint(text: &str) -> Result<Url, Error> {
 impl fmt::Display for Target {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.place {
-            Place::File(folder) => write!(f, "file://{}", folder.display()),
-            Place::S3 { bucket, .. } => write!(f, "s3://{bucket}/{}", self.prefix),
-            Place::Azure { account, container, .. } => {
+            Location::File(folder) => write!(f, "file://{}", folder.display()),
+            Location::S3 { bucket, .. } => write!(f, "s3://{bucket}/{}", self.prefix),
+            Location::Azure { account, container, .. } => {
                 write!(f, "az://{account}/{container}/{}", self.prefix)
             }
-            Place::Gcs { bucket, .. } => write!(f, "gs://{bucket}/{}", self.prefix),
+            Location::Gcs { bucket, .. } => write!(f, "gs://{bucket}/{}", self.prefix),
         }
     }
 }

@@ -7,6 +7,7 @@ use std::{
     process::Command,
 };
 
+use aesp_counterpart::skip;
 use aesp_storage::{Error, LmdbOptions, Store};
 use tempfile::TempDir;
 
@@ -50,12 +51,6 @@ impl SmallDisk {
         assert_eq!(taken.status.success(), megabytes.is_some(), "{taken:?}");
         ballast
     }
-}
-
-/// Says that a test shows nothing here, and why. A developer sees it as skipped; in CI it has failed.
-fn skip(reason: &str) {
-    assert!(std::env::var("CI").as_deref() != Ok("true"), "skipped in CI: {reason}");
-    println!("SKIPPED: {reason}");
 }
 
 impl Drop for SmallDisk {

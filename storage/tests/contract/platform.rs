@@ -2,7 +2,7 @@ use std::collections::BTreeSet;
 
 use aesp_proto::{Epoch, Incarnation, Revision, ShardId, TenantId};
 use aesp_storage::{
-    Error, Kind, RightsPosition, RightsSince, Row, SHARDS, ShardRow, cluster_changes_key, revision_key,
+    Error, Kind, PermissionsPosition, PermissionsSince, Row, SHARDS, ShardRow, cluster_changes_key, revision_key,
     rights_key, row_key,
 };
 use futures::future::join_all;
@@ -58,9 +58,9 @@ async fn bump(store: &Fixture, tenants: &[TenantId]) {
         .unwrap();
 }
 
-async fn since(store: &Fixture, position: u64) -> RightsSince {
+async fn since(store: &Fixture, position: u64) -> PermissionsSince {
     let since = store
-        .run_borrowing(|tx| Box::pin(async move { tx.rights_since(RightsPosition(position)).await }))
+        .run_borrowing(|tx| Box::pin(async move { tx.rights_since(PermissionsPosition(position)).await }))
         .await
         .unwrap();
     let glance = store.run_borrowing(|tx| Box::pin(async move { tx.glance_rights_position().await }));
@@ -68,8 +68,8 @@ async fn since(store: &Fixture, position: u64) -> RightsSince {
     since
 }
 
-fn changed(position: u64, tenants: &[TenantId]) -> RightsSince {
-    RightsSince { position: RightsPosition(position), tenants: Some(tenants.iter().copied().collect()) }
+fn changed(position: u64, tenants: &[TenantId]) -> PermissionsSince {
+    PermissionsSince { position: PermissionsPosition(position), tenants: Some(tenants.iter().copied().collect()) }
 }
 
 pub(crate) async fn rights_are_logged_once_a_transaction(store: Fixture) {
@@ -82,19 +82,19 @@ pub(crate) async fn rights_are_logged_once_a_transaction(store: Fixture) {
     assert_eq!(since(&store, 1).await, changed(2, &[OTHER]));
     assert_eq!(since(&store, 2).await, changed(2, &[]));
     bump(&store, &[TENANT, TenantId::PLATFORM, OTHER]).await;
-    let everybody = RightsSince { position: RightsPosition(3), tenants: None };
+    let everybody = PermissionsSince { position: PermissionsPosition(3), tenants: None };
     assert_eq!(since(&store, 1).await, everybody, "the platform's rights are everybody's");
     let many: Vec<_> = (1..=100_u128).map(|n| TenantId::from_bytes(n.to_be_bytes())).collect();
     bump(&store, &many).await;
-    assert_eq!(since(&store, 3).await, RightsSince { position: RightsPosition(4), tenants: None });
+    assert_eq!(since(&store, 3).await, PermissionsSince { position: PermissionsPosition(4), tenants: None });
 }
 
 pub(crate) async fn a_pruned_or_damaged_log_means_everybody(store: Fixture) {
     for _ in 0..4 {
         bump(&store, &[TENANT]).await;
     }
-    store.run_borrowing(|tx| Box::pin(async move { tx.prune_rights(RightsPosition(2)) })).await.unwrap();
-    let everybody = RightsSince { position: RightsPosition(4), tenants: None };
+    store.run_borrowing(|tx| Box::pin(async move { tx.prune_rights(PermissionsPosition(2)) })).await.unwrap();
+    let everybody = PermissionsSince { position: PermissionsPosition(4), tenants: None };
     assert_eq!(since(&store, 1).await, everybody);
     assert_eq!(since(&store, 2).await, changed(4, &[TENANT]));
     assert_eq!(since(&store, 9).await, everybody, "a log that ends earlier is another one");

@@ -3,7 +3,7 @@ use async_trait::async_trait;
 use reqwest::Method;
 
 use super::{AzureConfig, client::Client, failure::Failure};
-use crate::{SecretPlace, SecretRef, SecretText, Unresolved};
+use crate::{SecretSource, SecretRef, SecretText, Unresolved};
 
 /// The secrets of an Azure Key Vault: `azkv:NAME` or `azkv:NAME/VERSION`.
 pub struct AzureSecrets {
@@ -21,7 +21,7 @@ impl AzureSecrets {
 }
 
 #[async_trait]
-impl SecretPlace for AzureSecrets {
+impl SecretSource for AzureSecrets {
     fn has(&self, reference: &SecretRef) -> bool {
         matches!(reference, SecretRef::Azure { .. })
     }

@@ -29,6 +29,10 @@ pub(super) struct Client {
 
 impl Client {
     /// Makes one, inside a Tokio runtime. A given token is renewed from now on, asked or not: no login brings it back once it has lapsed.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "the client owns the task, and each request also renews the token"
+    )]
     pub(super) fn new(config: VaultConfig) -> Result<Arc<Self>, Error> {
         let http = Mutex::new(Self::connect(&config)?);
         let client =

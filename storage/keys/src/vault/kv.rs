@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use reqwest::Method;
 
 use super::{VaultConfig, client::Client, failure::Failure};
-use crate::{SecretPlace, SecretRef, SecretText, Unresolved};
+use crate::{SecretSource, SecretRef, SecretText, Unresolved};
 
 /// The key-value store (version 2) of Vault or OpenBao as a place of secrets: `vault:MOUNT/PATH#FIELD`.
 pub struct VaultSecrets {
@@ -23,7 +23,7 @@ impl VaultSecrets {
 }
 
 #[async_trait]
-impl SecretPlace for VaultSecrets {
+impl SecretSource for VaultSecrets {
     fn has(&self, reference: &SecretRef) -> bool {
         matches!(reference, SecretRef::Vault { .. })
     }

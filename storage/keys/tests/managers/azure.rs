@@ -1,6 +1,6 @@
 use std::{fs, sync::Arc};
 
-use aesp_keys::{AzureConfig, AzureKeyVault, AzureLogin, AzureSecrets, SecretPlace, Secrets};
+use aesp_keys::{AzureConfig, AzureKeyVault, AzureLogin, AzureSecrets, SecretSource, Secrets};
 use aesp_storage::{Error, KeyProvider};
 
 use crate::azure_stub::Stub;
@@ -121,7 +121,7 @@ async fn what_is_wrong_is_told() {
 async fn secrets_are_read() {
     let stub = Stub::start().await;
     stub.vault.lock().unwrap().secrets.insert("ldap".into(), "canary".into());
-    let place: Arc<dyn SecretPlace> = Arc::new(AzureSecrets::new(config(&stub)).unwrap());
+    let place: Arc<dyn SecretSource> = Arc::new(AzureSecrets::new(config(&stub)).unwrap());
     let secrets = Secrets::new(vec![place]);
     assert_eq!(secrets.read(&"azkv:ldap".parse().unwrap()).await.unwrap().expose(), "canary");
     let error = secrets.read(&"azkv:nobody".parse().unwrap()).await.unwrap_err();

@@ -1,5 +1,6 @@
 //! A stub of Azure Key Vault, Entra ID's token endpoint and the metadata service, after their published REST interfaces (Key Vault 7.4): no
 //! such service can be had for tests. Its keys are real RSA keys, its wrapping is RSA-OAEP-256.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     collections::HashMap,

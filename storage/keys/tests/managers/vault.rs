@@ -1,8 +1,8 @@
 use std::{fs, path::PathBuf, sync::Arc, time::Duration};
 
-use aesp_keys::{Login, SecretPlace, SecretRef, Secrets, Vault, VaultConfig, VaultSecrets};
+use aesp_keys::{Login, SecretSource, SecretRef, Secrets, Vault, VaultConfig, VaultSecrets};
 use aesp_storage::{Error, KeyProvider};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 use crate::{
     bao::{Bao, binary},
@@ -222,14 +222,17 @@ async fn secrets_of_the_key_value_store_are_followed() {
     };
     put(&bao, "canary-one").await;
     let token = bao.token("token", &["-ttl=1h"]).await.unwrap();
-    let place: Arc<dyn SecretPlace> = Arc::new(VaultSecrets::new(config(&bao, token)).unwrap());
+    let place: Arc<dyn SecretSource> = Arc::new(VaultSecrets::new(config(&bao, token)).unwrap());
     let secrets = Secrets::new(vec![place]).refreshed_every(Duration::from_millis(100));
     let reference: SecretRef = "vault:secret/aesp/ldap#password".parse().unwrap();
-    let mut secret = secrets.follow(&reference).await.unwrap();
-    assert_eq!(secret.newest().expose(), "canary-one");
+    let secret = secrets.follow(&reference).await.unwrap();
+    assert_eq!(secret.newest().await.expose(), "canary-one");
     put(&bao, "canary-two").await;
-    let changed = timeout(Duration::from_secs(20), secret.changed()).await.unwrap();
-    assert_eq!(changed.expose(), "canary-two");
+    let rotated = async || {
+        anyhow::ensure!(secret.newest().await.expose() == "canary-two");
+        Ok(())
+    };
+    aesp_counterpart::until("the secret is rotated", rotated).await.unwrap();
 
     for (reference, part) in [
         ("vault:secret/aesp/ldap#user", "no text in the field user"),
@@ -242,7 +245,7 @@ async fn secrets_of_the_key_value_store_are_followed() {
     bao.kill().await.unwrap();
     let error = secrets.read(&reference).await.unwrap_err();
     assert!(error.away, "{error}");
-    assert_eq!(secret.newest().expose(), "canary-two", "what was read goes on");
+    assert_eq!(secret.newest().await.expose(), "canary-two", "what was read goes on");
 }
 
 #[tokio::test]

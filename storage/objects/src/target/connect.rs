@@ -17,7 +17,7 @@ use reqwest::Url;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use tokio::sync::OnceCell;
 
-use super::{Credentials, Place, Target, http::Connector, identity, versions::Bucket};
+use super::{Credentials, Location, Target, http::Connector, identity, versions::Bucket};
 use crate::Error;
 
 /// An object store that can be asked.
@@ -44,11 +44,11 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 impl Connection {
     /// Opens one; that of a folder which is not there only to `write`.
     pub(crate) fn open(target: &Target, write: bool) -> Result<Self, Error> {
-        if let Place::File(folder) = &target.place
+        if let Location::File(folder) = &target.place
             && !write
             && !folder.is_dir()
         {
-            return Err(Error::NoArchive(target.to_string()));
+            return Err(Error::NoFolder(target.to_string()));
         }
         let prefix = Path::parse(&target.prefix).map_err(|error| Error::Target(error.to_string()))?;
         let clients = Mutex::new(target.clients(target.credentials.clone())?);
@@ -153,13 +153,13 @@ impl Target {
         let issuer = || Connector::new("", None, false, self.patience);
         let secret = credentials.secret.as_ref().map(|secret| secret.as_str().to_owned());
         let store: Arc<dyn ObjectStore> = match &self.place {
-            Place::File(folder) => {
+            Location::File(folder) => {
                 std::fs::create_dir_all(folder)
                     .map_err(|error| Error::Target(format!("{}: {error}", folder.display())))?;
                 let store = LocalFileSystem::new_with_prefix(folder).map_err(wrong)?;
                 Arc::new(store.with_fsync(true).with_automatic_cleanup(true))
             }
-            Place::S3 { bucket, region, endpoint } => {
+            Location::S3 { bucket, region, endpoint } => {
                 let mut builder =
                     AmazonS3Builder::new().with_bucket_name(bucket).with_region(region).with_retry(retry);
                 builder = match (&credentials.id, secret) {
@@ -188,7 +188,7 @@ impl Target {
                 };
                 return Ok((Arc::new(store), Some(bucket)));
             }
-            Place::Azure { account, container, endpoint } => {
+            Location::Azure { account, container, endpoint } => {
                 let mut builder = MicrosoftAzureBuilder::new()
                     .with_account(account)
                     .with_container_name(container)
@@ -207,7 +207,7 @@ impl Target {
                     builder.with_client_options(options()).with_http_connector(connector(endpoint)?);
                 Arc::new(builder.build().map_err(wrong)?)
             }
-            Place::Gcs { bucket, endpoint } => {
+            Location::Gcs { bucket, endpoint } => {
                 let mut builder = GoogleCloudStorageBuilder::new()
                     .with_bucket_name(bucket)
                     .with_retry(retry)

@@ -84,6 +84,7 @@ async fn arm(
 }
 
 #[cfg(test)]
+#[expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 mod tests {
     use super::*;
 
