@@ -1,16 +1,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use aesp_proto::Incarnation;
-use aesp_storage::RightsPosition;
+use aesp_storage::PermissionsPosition;
 use futures::{StreamExt, stream::FuturesUnordered};
 use tokio::{sync::watch, time::Instant};
 
 use crate::{
     BarrierError, Cluster, MemberState,
     cluster::Inner,
-    look::{Census, Node, View},
+    poll::{Census, Node, View},
     peer::Topic,
-    rights::{decode, encode, reached},
+    permissions::{decode, encode, reached},
 };
 
 impl Cluster {
@@ -100,7 +100,7 @@ impl Drop for Waits<'_> {
 /// Strikes off who needs not be waited for any more, as a look shows.
 ///
 /// INVARIANT R1: a look from before the change knows neither who joined since nor who is dead.
-fn strike(waiting: &mut BTreeSet<Incarnation>, view: &View, position: RightsPosition) {
+fn strike(waiting: &mut BTreeSet<Incarnation>, view: &View, position: PermissionsPosition) {
     if view.rights >= position {
         let lagging = lagging(&view.nodes, position);
         waiting.retain(|node| lagging.contains(node));
@@ -109,7 +109,7 @@ fn strike(waiting: &mut BTreeSet<Incarnation>, view: &View, position: RightsPosi
 
 /// Returns the nodes that may still act on rights from before `position`. One that is joining acts on none, and before it does it
 /// applies what was committed until then.
-fn lagging(nodes: &BTreeMap<Incarnation, Node>, position: RightsPosition) -> BTreeSet<Incarnation> {
+fn lagging(nodes: &BTreeMap<Incarnation, Node>, position: PermissionsPosition) -> BTreeSet<Incarnation> {
     let lags = |node: &Node| {
         // A row that can't be read says nothing.
         node.row.as_ref().is_none_or(|row| row.state != MemberState::Joining && row.applied < position)
@@ -127,13 +127,13 @@ mod tests {
         let look = |rights| View {
             nodes: BTreeMap::new(),
             shards: Vec::new(),
-            rights: RightsPosition(rights),
+            rights: PermissionsPosition(rights),
             refused: Default::default(),
         };
         let mut waiting = everybody.clone();
-        strike(&mut waiting, &look(4), RightsPosition(5));
+        strike(&mut waiting, &look(4), PermissionsPosition(5));
         assert_eq!(waiting, everybody, "the look may be older than the nodes that it does not know");
-        strike(&mut waiting, &look(5), RightsPosition(5));
+        strike(&mut waiting, &look(5), PermissionsPosition(5));
         assert!(waiting.is_empty(), "the nodes that it does not know are dead");
     }
 }

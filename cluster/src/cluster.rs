@@ -10,16 +10,16 @@ use std::{
 };
 
 use aesp_proto::{Incarnation, ShardId, Timestamp};
-use aesp_storage::RightsPosition;
+use aesp_storage::PermissionsPosition;
 use futures::{FutureExt, future::BoxFuture};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    Context, Distance, Duties, JoinError, Lease, Links, MemberState, Notice, Options, Ownership,
-    eyes::Eyes,
+    Context, Distance, NodeHooks, JoinError, Lease, Links, MemberState, Notice, Options, Ownership,
+    observations::Observations,
     holdings::{Change, Holdings},
-    look::View,
+    poll::View,
     peer::Peer,
     skew::Skew,
     steady::{BootTime, Steady},
@@ -51,6 +51,7 @@ pub struct Seams {
 pub type Spawn = Arc<dyn Fn(BoxFuture<'static, ()>) + Send + Sync>;
 
 impl Default for Seams {
+    #[expect(clippy::disallowed_methods, reason = "a panic in a task of the cluster ends the incarnation")]
     fn default() -> Self {
         Self {
             steady: Arc::new(BootTime),
@@ -71,7 +72,7 @@ pub(crate) enum Intent {
 
 /// What the node does for its cluster.
 pub(crate) struct Service {
-    pub(crate) duties: Arc<dyn Duties>,
+    pub(crate) duties: Arc<dyn NodeHooks>,
     pub(crate) wire: Option<Arc<dyn Wire>>,
 }
 
@@ -100,10 +101,10 @@ pub(crate) struct Inner {
     pub(crate) holdings: Mutex<Holdings>,
     /// One a shard: its duties come one after the other.
     pub(crate) chains: Vec<tokio::sync::Mutex<()>>,
-    pub(crate) eyes: Mutex<Eyes>,
+    pub(crate) eyes: Mutex<Observations>,
     pub(crate) peers: watch::Sender<Arc<[Peer]>>,
     pub(crate) views: watch::Sender<Arc<View>>,
-    pub(crate) applied: watch::Sender<RightsPosition>,
+    pub(crate) applied: watch::Sender<PermissionsPosition>,
     /// How many barriers wait.
     pub(crate) waiting: watch::Sender<usize>,
     pub(crate) intent: watch::Sender<Intent>,
@@ -120,7 +121,7 @@ pub(crate) struct Inner {
 impl Cluster {
     /// Joins the cluster of the store: takes an incarnation, writes its row as `joining`, and begins to renew it. The row comes
     /// first: whatever rights are loaded after this has returned are fresh enough, and changes from then on are applied by
-    /// [`Duties::apply`] once the node serves.
+    /// [`NodeHooks::apply`] once the node serves.
     ///
     /// Waits up to 1.25 leases and a little for the end of a killed predecessor of the same name.
     ///
@@ -202,12 +203,12 @@ impl Cluster {
 
     /// Begins to serve: takes this node's share of the shards, applies changed rights, declares silent nodes dead. Called once,
     /// when the node can do its duties; later calls do nothing.
-    pub fn serve(&self, duties: Arc<dyn Duties>, links: Option<Links>) {
+    pub fn serve(&self, duties: Arc<dyn NodeHooks>, links: Option<Links>) {
         self.serve_over(duties, links.map(|links| Arc::new(links) as Arc<dyn Wire>));
     }
 
     /// As [`Cluster::serve`], over any network.
-    pub fn serve_over(&self, duties: Arc<dyn Duties>, wire: Option<Arc<dyn Wire>>) {
+    pub fn serve_over(&self, duties: Arc<dyn NodeHooks>, wire: Option<Arc<dyn Wire>>) {
         let inner = self.inner();
         if inner.service.set(Service { duties, wire }).is_err() {
             return;
@@ -267,7 +268,7 @@ impl Inner {
         self.holdings.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn eyes(&self) -> MutexGuard<'_, Eyes> {
+    pub(crate) fn eyes(&self) -> MutexGuard<'_, Observations> {
         self.eyes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

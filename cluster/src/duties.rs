@@ -14,10 +14,10 @@ pub enum Changed {
     Tenants(BTreeSet<TenantId>),
 }
 
-/// What the cluster asks of its node. Calls for one shard come one after the other, but for [`Duties::lose`], which may come
+/// What the cluster asks of its node. Calls for one shard come one after the other, but for [`NodeHooks::lose`], which may come
 /// while another one runs and ends what that one does.
 #[async_trait]
-pub trait Duties: Send + Sync + 'static {
+pub trait NodeHooks: Send + Sync + 'static {
     /// Makes changed rights hold here: when it returns, nothing begins on an old right. Called again until it succeeds; as long
     /// as it does not, the node's lease is not extended.
     async fn apply(&self, changed: &Changed) -> Result<(), aesp_proto::Error>;

@@ -2,16 +2,16 @@ use std::time::Duration;
 
 use aesp_proto::{Incarnation, Timestamp};
 
-use crate::{MemberState, clocks::Clocks, look::View, observer::Observer, rows::NodeRow};
+use crate::{MemberState, clocks::Clocks, poll::View, observer::Observer, rows::NodeRow};
 
 /// What this node has seen of the others over time: whether they renew their leases, and what their clocks show.
 #[derive(Debug, Default)]
-pub(crate) struct Eyes {
+pub(crate) struct Observations {
     pub(crate) observer: Observer,
     pub(crate) clocks: Clocks,
 }
 
-impl Eyes {
+impl Observations {
     /// Notes a look that ended at `now`.
     pub(crate) fn see(&mut self, view: &View, now: Duration) {
         let lives = |node: Incarnation| view.nodes.contains_key(&node);

@@ -7,7 +7,7 @@ use std::{
 };
 
 use aesp_proto::{Incarnation, TenantId};
-use aesp_storage::{Error, RightsPosition, SHARDS, Store};
+use aesp_storage::{Error, PermissionsPosition, SHARDS, Store};
 use data_encoding::HEXLOWER;
 use tokio::{sync::watch, time::sleep};
 use tokio_util::sync::CancellationToken;
@@ -15,9 +15,9 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     Cluster, Context, JoinError, Lease, Load, MemberState, Notice, Options, Ownership,
     cluster::{Inner, Intent, Seams, Wakes},
-    eyes::Eyes,
+    observations::Observations,
     holdings::Holdings,
-    look::View,
+    poll::View,
     moves::declare_dead,
     observer::LONGEST_LEASE,
     refused_joins::RefusedJoins,
@@ -87,7 +87,7 @@ impl Cluster {
         let own = store.run(|tx| Box::pin(async move { tx.next_incarnation().await }));
         let own = Incarnation(own.await?);
         let birth = HEXLOWER.encode(&context.entropy.bytes());
-        let eyes = Eyes::default();
+        let eyes = Observations::default();
         let mut joining =
             Joining { context: &context, options: &options, seams: &seams, own, birth: &birth, eyes };
         let joined = match joining.run().await {
@@ -136,12 +136,12 @@ struct Joining<'a> {
     seams: &'a Seams,
     own: Incarnation,
     birth: &'a str,
-    eyes: Eyes,
+    eyes: Observations,
 }
 
 struct Joined {
     id: String,
-    rights: RightsPosition,
+    rights: PermissionsPosition,
     view: View,
 }
 
@@ -232,7 +232,7 @@ impl Joining<'_> {
     }
 
     /// Writes this node's row, unless somebody has come who stands in the way.
-    async fn commit(&self) -> Result<Option<(String, RightsPosition)>, Error> {
+    async fn commit(&self) -> Result<Option<(String, PermissionsPosition)>, Error> {
         let row = NodeRow {
             name: self.options.name.clone(),
             beat: FIRST_BEAT,
@@ -240,7 +240,7 @@ impl Joining<'_> {
             endpoint: self.options.endpoint.clone(),
             version: self.options.version.clone(),
             lease_ms: u64::try_from(self.options.lease.as_millis()).unwrap_or(u64::MAX),
-            applied: RightsPosition::default(),
+            applied: PermissionsPosition::default(),
             wall: self.context.clock.now(),
             load: Load::default(),
             birth: self.birth.to_owned(),
@@ -265,7 +265,7 @@ async fn write(
     row: &NodeRow,
     new_id: &str,
     options: &Options,
-) -> Result<Option<(String, RightsPosition)>, Error> {
+) -> Result<Option<(String, PermissionsPosition)>, Error> {
     store
         .run_borrowing(|tx| {
             Box::pin(async move {

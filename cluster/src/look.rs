@@ -1,7 +1,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use aesp_proto::{Incarnation, ShardId, TenantId};
-use aesp_storage::{RightsPosition, ShardRow, Store, Transaction};
+use aesp_storage::{PermissionsPosition, ShardRow, Store, Transaction};
 use bytes::Bytes;
 use futures::future::{try_join, try_join4};
 
@@ -22,7 +22,7 @@ pub(crate) struct View {
     /// In the order of the shards; none for a row that makes no sense.
     pub(crate) shards: Vec<Option<ShardRow>>,
     /// The end of the log of changed rights.
-    pub(crate) rights: RightsPosition,
+    pub(crate) rights: PermissionsPosition,
     pub(crate) refused: RefusedJoins,
 }
 
@@ -31,7 +31,7 @@ pub(crate) struct View {
 pub(crate) struct Census {
     pub(crate) nodes: BTreeMap<Incarnation, Node>,
     /// The end of the log of changed rights.
-    pub(crate) rights: RightsPosition,
+    pub(crate) rights: PermissionsPosition,
 }
 
 impl Census {

@@ -153,7 +153,7 @@ async fn is_gone(tx: &Transaction, node: Incarnation) -> Result<bool, Error> {
 
 #[cfg(test)]
 mod tests {
-    use aesp_storage::{RightsPosition, SHARDS};
+    use aesp_storage::{PermissionsPosition, SHARDS};
 
     use super::*;
     use crate::{Load, Locality, MemberState};
@@ -166,7 +166,7 @@ mod tests {
             endpoint: String::new(),
             version: String::new(),
             lease_ms: 2_000,
-            applied: RightsPosition(0),
+            applied: PermissionsPosition(0),
             wall: Timestamp(0),
             load: Load::default(),
             birth: String::new(),

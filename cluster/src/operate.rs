@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use crate::{
     Cluster, MemberState, NodeStatus, Notice, RemoveError,
     cluster::{Inner, Intent, Service},
-    look::View,
+    poll::View,
     moves::{declare_dead, leave},
     placement::misplaced,
     rows::{NodeRow, Setting, drain_order},

@@ -5,14 +5,14 @@ use std::{
 };
 
 use aesp_proto::{Incarnation, TenantId};
-use aesp_storage::{Error, RightsPosition, Store};
+use aesp_storage::{Error, PermissionsPosition, Store};
 use tokio::time::{sleep, timeout};
 
 use crate::{
     Load, MemberState, Notice,
     cluster::{Inner, Intent},
     gossip::Announcement,
-    rights::reached,
+    permissions::reached,
     rows::{NodeRow, Setting, drain_order},
 };
 
@@ -30,9 +30,9 @@ struct Beats {
     /// The last one that was tried.
     attempted: u64,
     /// Where the log of rights ended when the renewal before looked: what must be applied for the next one.
-    demanded: RightsPosition,
+    demanded: PermissionsPosition,
     /// Where it ended when the row said first that this node serves: what must be applied before the node acts at all.
-    admission: Option<RightsPosition>,
+    admission: Option<PermissionsPosition>,
     /// When the last one succeeded.
     last: Option<Duration>,
     /// What the row says.
@@ -47,7 +47,7 @@ struct Attempt {
     own: Incarnation,
     row: NodeRow,
     valid: RangeInclusive<u64>,
-    demanded: Option<RightsPosition>,
+    demanded: Option<PermissionsPosition>,
     entering: bool,
     tell: bool,
 }
@@ -55,12 +55,12 @@ struct Attempt {
 /// What became of it.
 enum Written {
     Renewed {
-        rights: RightsPosition,
+        rights: PermissionsPosition,
         drain: bool,
     },
     /// Rights that were there at the last renewal are not applied yet.
     Behind {
-        rights: RightsPosition,
+        rights: PermissionsPosition,
     },
     /// This incarnation is dead.
     Gone,
@@ -216,7 +216,7 @@ impl Inner {
     }
 
     /// Waits a little for rights to be applied.
-    async fn has_applied(&self, position: RightsPosition) -> bool {
+    async fn has_applied(&self, position: PermissionsPosition) -> bool {
         let mut applied = self.applied.subscribe();
         timeout(self.options.lease / PART, reached(&mut applied, position)).await.is_ok()
     }

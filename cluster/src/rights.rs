@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_proto::{ErrorCode, Incarnation};
-use aesp_storage::{RightsPosition, RightsSince, cluster_changes_key, rights_key};
+use aesp_storage::{PermissionsPosition, PermissionsSince, cluster_changes_key, rights_key};
 use bytes::Bytes;
 use futures::{StreamExt, stream, stream::BoxStream};
 use tokio::{
@@ -17,17 +17,17 @@ use crate::{Changed, Cluster, cluster::Inner, peer::Topic};
 const RETRY: Duration = Duration::from_millis(100);
 
 /// What travels about a change: the place in the log, 8 bytes, big-endian; what follows is of a newer release.
-pub(crate) fn encode(position: RightsPosition) -> Bytes {
+pub(crate) fn encode(position: PermissionsPosition) -> Bytes {
     Bytes::copy_from_slice(&position.0.to_be_bytes())
 }
 
 /// Reads a place in the log.
-pub(crate) fn decode(payload: &[u8]) -> Option<RightsPosition> {
-    payload.first_chunk().map(|position| RightsPosition(u64::from_be_bytes(*position)))
+pub(crate) fn decode(payload: &[u8]) -> Option<PermissionsPosition> {
+    payload.first_chunk().map(|position| PermissionsPosition(u64::from_be_bytes(*position)))
 }
 
 /// Returns when the applied place has come to `position`.
-pub(crate) async fn reached(applied: &mut watch::Receiver<RightsPosition>, position: RightsPosition) {
+pub(crate) async fn reached(applied: &mut watch::Receiver<PermissionsPosition>, position: PermissionsPosition) {
     if applied.wait_for(|applied| *applied >= position).await.is_err() {
         // Nobody applies any more; whoever waits hears of the end otherwise.
         std::future::pending().await
@@ -68,7 +68,7 @@ impl Cluster {
 
 impl Inner {
     /// Returns when rights up to `position` hold here.
-    async fn hold(&self, position: RightsPosition) -> Result<Bytes, aesp_proto::Error> {
+    async fn hold(&self, position: PermissionsPosition) -> Result<Bytes, aesp_proto::Error> {
         self.wakes.apply.notify_one();
         let mut applied = self.applied.subscribe();
         tokio::select! {
@@ -103,7 +103,7 @@ impl Inner {
         let from = *self.applied.borrow();
         // INVARIANT R1: the place is read before the rights are, so they are at least as new as it says.
         let since = self.context.store.run(move |tx| Box::pin(async move { tx.rights_since(from).await }));
-        let RightsSince { position, tenants } = match since.await {
+        let PermissionsSince { position, tenants } = match since.await {
             Ok(since) => since,
             Err(error) => {
                 tracing::warn!(%error, "changes of rights can't be read");
@@ -166,7 +166,7 @@ mod tests {
 
     #[test]
     fn places_travel_and_may_be_followed_by_more() {
-        let place = RightsPosition(0x0102);
+        let place = PermissionsPosition(0x0102);
         assert_eq!(encode(place).as_ref(), [0, 0, 0, 0, 0, 0, 1, 2]);
         assert_eq!(decode(&encode(place)), Some(place));
         assert_eq!(decode(&[0, 0, 0, 0, 0, 0, 1, 2, 9]), Some(place));

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use aesp_proto::{Incarnation, TenantId, Timestamp};
-use aesp_storage::{Error, Kind, RightsPosition, Row, Transaction};
+use aesp_storage::{Error, Kind, PermissionsPosition, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
 use crate::{Load, Locality, MemberState};
@@ -20,7 +20,7 @@ pub(crate) struct NodeRow {
     pub(crate) version: String,
     pub(crate) lease_ms: u64,
     /// Changes of rights up to here hold on the node. Says nothing while the node is joining.
-    pub(crate) applied: RightsPosition,
+    pub(crate) applied: PermissionsPosition,
     /// What the node's wall clock showed before the renewal.
     pub(crate) wall: Timestamp,
     pub(crate) load: Load,
@@ -106,7 +106,7 @@ mod tests {
             endpoint: "a:9444".into(),
             version: "0.1.0".into(),
             lease_ms: 2_000,
-            applied: RightsPosition(9),
+            applied: PermissionsPosition(9),
             wall: Timestamp(1_700_000_000_000),
             load: Load { sessions: 2, calls: 1, runtimes: None },
             birth: String::new(),

@@ -5,7 +5,7 @@ use std::{
 };
 
 use aesp_proto::{Incarnation, ShardId, TenantId};
-use aesp_storage::{Error, RightsPosition, SHARDS, ShardRow};
+use aesp_storage::{Error, PermissionsPosition, SHARDS, ShardRow};
 use bytes::Bytes;
 use tokio::{
     sync::mpsc::{UnboundedReceiver, UnboundedSender},
@@ -15,7 +15,7 @@ use tokio::{
 use crate::{
     MemberState, Notice,
     cluster::{Inner, Intent},
-    look::View,
+    poll::View,
     moves::{self, Ended, HandedOver},
     peer::Topic,
     placement::{Part, plan},
@@ -360,13 +360,13 @@ impl Inner {
         steering.swept = now;
         let applied = view.nodes.values().map(|node| node.row.as_ref().map(|row| row.applied));
         // Of a row that can't be read nobody knows where it is.
-        let slowest: Option<RightsPosition> = applied.min().flatten();
+        let slowest: Option<PermissionsPosition> = applied.min().flatten();
         if let Err(error) = self.forget(slowest).await {
             tracing::warn!(%error, "what everybody has seen can't be forgotten yet");
         }
     }
 
-    async fn forget(&self, slowest: Option<RightsPosition>) -> Result<(), Error> {
+    async fn forget(&self, slowest: Option<PermissionsPosition>) -> Result<(), Error> {
         let before = self.wall().0.saturating_sub(i64::try_from(DEAD_KEPT.as_millis()).unwrap_or(i64::MAX));
         self.context
             .store

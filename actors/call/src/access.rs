@@ -4,7 +4,7 @@ use aesp_audit::{Event, Recorder};
 use aesp_identity::Principal;
 use aesp_policy::{Authentication, Context, Decision, Permit, Request, Resource};
 use aesp_proto::{
-    Clock, Entropy, Error, ErrorCode, PrincipalId, SessionId, TenantId,
+    Clock, Entropy, Error, ErrorCode, PrincipalId, SessionId, TenantId, actions,
     v1::{EventType, Outcome},
 };
 use futures::FutureExt as _;
@@ -136,8 +136,14 @@ impl Access {
                 Ok((permit, view)) => {
                     if permit.emergency().is_some() {
                         let kind = EventType::SecurityAlert;
-                        let mut event =
-                            event_of(&self.entropy, caller, tenant, kind, "override.use", Outcome::Success);
+                        let mut event = event_of(
+                            &self.entropy,
+                            caller,
+                            tenant,
+                            kind,
+                            &actions::OVERRIDE_USE,
+                            Outcome::Success,
+                        );
                         event.details.resource = name_of(&resource);
                         Box::pin(self.record_emergency(&permit, event)).await?;
                     }
@@ -368,9 +374,15 @@ fn as_of<'a>(resource: &Resource<'a>, caller: &Caller, person: PrincipalId) -> R
 
 /// INVARIANT T1: only platform operators reach into another tenant, and never into its sessions and calls.
 fn crosses_tenants(own: TenantId, target: TenantId, action: &str) -> Result<(), Error> {
-    let data =
-        ["session.create", "tool.invoke", "tool.list", "tool.cancel", "tool.log_result", "tool.outcome"];
-    if own == target || (own == TenantId::PLATFORM && !data.contains(&action)) {
+    let data = [
+        actions::SESSION_CREATE,
+        actions::TOOL_INVOKE,
+        actions::TOOL_LIST,
+        actions::TOOL_CANCEL,
+        actions::TOOL_LOG_RESULT,
+        actions::TOOL_OUTCOME,
+    ];
+    if own == target || (own == TenantId::PLATFORM && !data.iter().any(|own| own.as_str() == action)) {
         return Ok(());
     }
     Err(tenant_access_denied())

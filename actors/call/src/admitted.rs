@@ -1,16 +1,18 @@
 use std::{sync::Arc, time::Duration};
 
-use aesp_catalog::Compiled;
-use aesp_proto::{Error, ErrorCode};
+use aesp_audit::{
+    Event,
+    fields::{AUTHENTICATION, BEHALF_AUTHENTICATION, DEPTH},
+};
+use aesp_proto::{
+    Action, Error, ErrorCode,
+    v1::{EventType, Outcome},
+};
 use aesp_session::{Depth, SessionInfo};
 use aesp_tenant::CallSlot;
 use tokio::{sync::OwnedSemaphorePermit, time::Instant};
 
-use crate::{
-    Caller, Calls, View,
-    request::CallRequest,
-    validated::{Validated, digest},
-};
+use crate::{Caller, Calls, View, access::event_of, request::CallRequest};
 
 /// How deep Runtimes may call on behalf of a caller.
 const MAX_DEPTH: u32 = 4;
@@ -134,39 +136,36 @@ pub(crate) fn session_invalid() -> Error {
     aesp_session::Error::Invalid.into()
 }
 
-impl Admitted {
-    /// Finds the contract and checks the arguments against the Host's own schema.
-    pub(crate) fn validate(self) -> Result<Validated, Refusal> {
-        let (session, asked) = (self.session.id, &self.request);
-        let found = self.view.catalog.find_for(session, &asked.tool, asked.version.as_deref());
-        let Some(contract) = found.map(Arc::clone) else {
-            let error =
-                Error::new(ErrorCode::ToolNotFound, "there is no such tool, or it is not offered to you")
-                    .remedy("list the tools that you may call: AgentService.ListTools");
-            return Err(Box::new((self, error)));
-        };
-        self.validate_against(contract)
+impl Calls {
+    pub(crate) fn event_of(
+        &self,
+        admitted: &Admitted,
+        kind: EventType,
+        action: Action,
+        outcome: Outcome,
+    ) -> Event {
+        let caller = &admitted.caller;
+        let mut event = event_of(&self.access().entropy, caller, caller.tenant(), kind, &action, outcome);
+        event.session = Some(admitted.session.id);
+        event.on_behalf_of = admitted.behalf.as_ref().map(Caller::principal_id).or(event.on_behalf_of);
+        event.revision = admitted.view.revision;
+        event.details.resource = format!("tool:{}", admitted.request.tool);
+        event.details.correlation_id.clone_from(&admitted.request.correlation_id);
+        event.details.invocation_id = admitted.request.invocation.as_str().to_owned();
+        on_circumstances(&mut event, admitted);
+        event
     }
+}
 
-    pub(crate) fn validate_against(self, contract: Arc<Compiled>) -> Result<Validated, Refusal> {
-        match contract.check_arguments(&self.request.arguments) {
-            Ok(arguments) => {
-                // INVARIANT Q1: never longer than what it was admitted for, whatever the tool has become since.
-                let timeout = self.lasts.min(contract.contract().timeout());
-                let deadline = self.started + timeout.max(Duration::from_millis(1));
-                let digest =
-                    digest(contract.contract(), &arguments, &self.request.arguments, &self.request.inputs);
-                Ok(Validated {
-                    admitted: self,
-                    contract,
-                    arguments: Arc::new(arguments),
-                    digest,
-                    deadline,
-                    approved: None,
-                    before: None,
-                })
-            }
-            Err(error) => Err(Box::new((self, error.into()))),
+/// Says what policies could read of the circumstances, and the record has nowhere else. Of most calls that is nothing.
+fn on_circumstances(event: &mut Event, admitted: &Admitted) {
+    if admitted.depth > 0 {
+        event.details.fields.push((DEPTH.into(), admitted.depth.to_string()));
+    }
+    let behalf = admitted.behalf.as_ref().and_then(Caller::proof);
+    for (name, proof) in [(AUTHENTICATION, admitted.caller.proof()), (BEHALF_AUTHENTICATION, behalf)] {
+        if let Some(Ok(proof)) = proof.map(serde_json::to_string) {
+            event.details.fields.push((name.into(), proof));
         }
     }
 }

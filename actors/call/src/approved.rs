@@ -5,10 +5,9 @@ use std::time::Duration;
 use aesp_governance::{Artifact, Status};
 use aesp_policy::{Demand, Pending};
 use aesp_proto::{
-    ApprovalId, Error, ErrorCode, TenantId, Timestamp,
+    ApprovalId, Error, ErrorCode, TenantId, actions,
     v1::{EventType, Outcome},
 };
-use aesp_storage::Transaction;
 use data_encoding::HEXLOWER;
 use serde_json::json;
 use sha2::{Digest, Sha256};
@@ -17,42 +16,16 @@ use tokio::time::{Instant, sleep};
 use crate::{
     Caller, Calls,
     admitted::{Admitted, Refusal},
-    validated::{Permitted, Refused, Validated},
+    approval::Approved,
+    permitted::Permitted,
+    authorization::Refused,
+    validated::Validated,
 };
 
 /// What clients find the request for approval by, in an error's details.
 pub(crate) const APPROVAL_ID: &str = "approval_id";
 /// How often a call that waits looks whether somebody has decided.
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
-
-/// The approval of one call, for the policies that want it.
-#[derive(Clone, Debug)]
-pub(crate) struct Approved {
-    pub(crate) id: ApprovalId,
-    /// Of the call, its caller and the demands.
-    digest: [u8; 32],
-    pub(crate) demands: Vec<Demand>,
-}
-
-impl Approved {
-    /// Takes the approval for the call that is about to begin. `begun` says that an attempt at it was cut off.
-    pub(crate) async fn take(
-        &self,
-        tx: &Transaction,
-        tenant: TenantId,
-        begun: bool,
-        now: Timestamp,
-    ) -> Result<(), Error> {
-        let taken = aesp_governance::take_call(tx, tenant, self.id, &self.digest, begun, now).await;
-        taken.map_err(|error| match error {
-            aesp_governance::Error::NotApproved => {
-                Error::new(ErrorCode::StateConflict, "the approval of this call was used, or is too old")
-                    .remedy("choose a new invocation_id: then it is asked for anew")
-            }
-            error => error.into(),
-        })
-    }
-}
 
 impl Validated {
     fn artifact(&self, demands: &[Demand]) -> Artifact {
@@ -98,7 +71,8 @@ impl Calls {
 
     /// Puts on record that nothing but an emergency override permits the call.
     async fn in_emergency(&self, permitted: Box<Permitted>) -> Result<Box<Permitted>, Refusal> {
-        let mut event = self.event(&permitted, EventType::SecurityAlert, "override.use", Outcome::Success);
+        let mut event =
+            self.event(&permitted, EventType::SecurityAlert, actions::OVERRIDE_USE, Outcome::Success);
         event.details.reason = "an emergency override permits the call".into();
         match self.access().record_emergency(&permitted.permit, event).await {
             Ok(()) => Ok(permitted),
@@ -159,7 +133,7 @@ impl Calls {
             content["arguments_as_written"] = String::from_utf8_lossy(&admitted.request.arguments).into();
         }
         let mut event =
-            self.event_of(admitted, EventType::Authorization, "approval.request", Outcome::Success);
+            self.event_of(admitted, EventType::Authorization, actions::APPROVAL_REQUEST, Outcome::Success);
         event.details.fields.push(("tool".into(), format!("{}@{}", contract.name(), contract.version())));
         self.recorder()
             .record_for(tenant, move |tx| {

@@ -1,4 +1,4 @@
-use std::sync::Arc;
+use std::{borrow::Cow, sync::Arc};
 
 use aesp_audit::{Recorder, Refused};
 use aesp_identity::{Principal, Refusal, Tokens};
@@ -165,7 +165,7 @@ impl Authenticator {
     }
 
     /// Counts a refusal that a stranger caused; the recorder writes how many there were.
-    pub fn refused(&self, error: Error, source: &Source, action: &'static str) -> Error {
+    pub fn refused(&self, error: Error, source: &Source, action: impl Into<Cow<'static, str>>) -> Error {
         self.recorder.observe_refused(Refused {
             source_ip: source.ip,
             action: action.into(),

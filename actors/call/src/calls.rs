@@ -1,11 +1,8 @@
 use std::{fmt, sync::Arc, time::Duration};
 
-use aesp_audit::{Event, Recorder};
+use aesp_audit::Recorder;
 use aesp_cluster::Ownership;
-use aesp_proto::{
-    DispatchId, Error, ErrorCode, PrincipalId, SessionId, TenantId,
-    v1::{EventType, Outcome},
-};
+use aesp_proto::{DispatchId, Error, ErrorCode, PrincipalId, SessionId, TenantId};
 use aesp_runtime::Runtimes;
 use aesp_session::{OutcomeRow, Sessions};
 use aesp_storage::{Kind, Row, Store};
@@ -14,10 +11,7 @@ use dashmap::DashMap;
 use serde::{Deserialize, Serialize};
 use tokio_util::task::TaskTracker;
 
-use crate::{
-    Access, Ask, Caller, Views, access::event_of, admitted::Admitted, decided, drift::Drift, room::Room,
-    validated::Standing,
-};
+use crate::{Access, Ask, Caller, Views, drift::Drift, capacity::Capacity, authorization::Authorization};
 
 /// When a request may succeed that a node refused because it lost its lease.
 const LEASE_LOST: Duration = Duration::from_millis(200);
@@ -54,9 +48,9 @@ pub struct Calls(Arc<Inner>);
 
 struct Inner {
     parts: Parts,
-    room: Room,
+    room: Capacity,
     /// What Runtimes work on at this moment.
-    working: DashMap<DispatchId, Arc<Standing>>,
+    working: DashMap<DispatchId, Arc<Authorization>>,
     /// Calls that go on when their client has left, so that their end is recorded.
     tasks: TaskTracker,
     /// Which Runtimes leave their contracts.
@@ -65,7 +59,7 @@ struct Inner {
 
 /// Calls as they ran when they were counted.
 #[derive(Debug)]
-pub struct RunningCalls(Vec<Arc<Standing>>);
+pub struct RunningCalls(Vec<Arc<Authorization>>);
 
 /// Where a dispatch belongs, for results that come late. Under the platform, because a Runtime names nothing but the dispatch.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -87,7 +81,7 @@ impl Calls {
     /// Creates the pipeline.
     #[must_use]
     pub fn new(parts: Parts) -> Self {
-        let room = Room::new(parts.calls_in_flight);
+        let room = Capacity::new(parts.calls_in_flight);
         Self(Arc::new(Inner {
             parts,
             room,
@@ -97,7 +91,7 @@ impl Calls {
         }))
     }
 
-    pub(crate) fn room(&self) -> &Room {
+    pub(crate) fn room(&self) -> &Capacity {
         &self.0.room
     }
 
@@ -167,7 +161,7 @@ impl Calls {
         self.0.tasks.wait().await;
     }
 
-    pub(crate) fn working(&self, dispatch: DispatchId, standing: Arc<Standing>) {
+    pub(crate) fn working(&self, dispatch: DispatchId, standing: Arc<Authorization>) {
         self.0.working.insert(dispatch, standing);
     }
 
@@ -183,7 +177,7 @@ impl Calls {
     }
 
     /// Returns what the Runtime with the caller's certificate works on under this dispatch id.
-    pub(crate) async fn working_on(&self, dispatch: DispatchId, caller: &Caller) -> Option<Arc<Standing>> {
+    pub(crate) async fn working_on(&self, dispatch: DispatchId, caller: &Caller) -> Option<Arc<Authorization>> {
         let crate::Means::Certificate(identity) = caller.means() else { return None };
         let running = self.runtimes().find(dispatch).await?;
         // INVARIANT T1: a Runtime calls on behalf of nobody but those whose call it works on, in their own tenant.
@@ -196,7 +190,7 @@ impl Calls {
     /// Returns the tenant's calls that run at this moment. Taken before a change, it has also those that end as they hear of it.
     #[must_use]
     pub fn running(&self, tenant: TenantId) -> RunningCalls {
-        let own = |standing: &Standing| standing.caller.tenant() == tenant;
+        let own = |standing: &Authorization| standing.caller.tenant() == tenant;
         let running = self.0.working.iter().filter(|standing| own(standing));
         RunningCalls(running.map(|standing| Arc::clone(&standing)).collect())
     }
@@ -231,25 +225,6 @@ impl Calls {
             Box::pin(async move { aesp_session::read_outcome(tx, tenant, session, &invocation).await })
         });
         Ok(read.await?)
-    }
-
-    pub(crate) fn event_of(
-        &self,
-        admitted: &Admitted,
-        kind: EventType,
-        action: &str,
-        outcome: Outcome,
-    ) -> Event {
-        let caller = &admitted.caller;
-        let mut event = event_of(&self.access().entropy, caller, caller.tenant(), kind, action, outcome);
-        event.session = Some(admitted.session.id);
-        event.on_behalf_of = admitted.behalf.as_ref().map(Caller::principal_id).or(event.on_behalf_of);
-        event.revision = admitted.view.revision;
-        event.details.resource = format!("tool:{}", admitted.request.tool);
-        event.details.correlation_id.clone_from(&admitted.request.correlation_id);
-        event.details.invocation_id = admitted.request.invocation.as_str().to_owned();
-        decided::on_circumstances(&mut event, admitted);
-        event
     }
 }
 

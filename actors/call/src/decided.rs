@@ -4,36 +4,11 @@ use std::error::Error as _;
 
 use aesp_audit::{
     Event,
-    fields::{BETWEEN, PERMITTED_BY},
+    fields::{BETWEEN, PERMITTED_BY, POLICY_ARGUMENTS},
 };
 use aesp_catalog::Contract;
 use aesp_policy::{Basis, Denied, Permit, PolicyArguments};
 use aesp_proto::Error;
-
-use crate::{Caller, admitted::Admitted};
-
-/// The field of a call's record that has the arguments which policies may read, JSON of [`PolicyArguments`]: what is needed to decide
-/// again. Redacted ones are left out.
-pub const POLICY_ARGUMENTS: &str = "policy_arguments";
-/// The field that says how deep a call was nested; absent of an agent's own.
-pub const DEPTH: &str = "depth";
-/// The field that says how the caller had logged in, JSON of [`aesp_identity::Proof`]; absent where there is none.
-pub const AUTHENTICATION: &str = "authentication";
-/// The same of the caller for whom a Runtime made a nested call.
-pub const BEHALF_AUTHENTICATION: &str = "behalf_authentication";
-
-/// Says what policies could read of the circumstances, and the record has nowhere else. Of most calls that is nothing.
-pub(crate) fn on_circumstances(event: &mut Event, admitted: &Admitted) {
-    if admitted.depth > 0 {
-        event.details.fields.push((DEPTH.into(), admitted.depth.to_string()));
-    }
-    let behalf = admitted.behalf.as_ref().and_then(Caller::proof);
-    for (name, proof) in [(AUTHENTICATION, admitted.caller.proof()), (BEHALF_AUTHENTICATION, behalf)] {
-        if let Some(Ok(proof)) = proof.map(serde_json::to_string) {
-            event.details.fields.push((name.into(), proof));
-        }
-    }
-}
 
 /// Says what policies could read of the arguments.
 pub(crate) fn on_arguments(event: &mut Event, contract: &Contract, visible: &PolicyArguments) {

@@ -1,3 +1,6 @@
+mod asked;
+mod output;
+
 use std::{sync::Arc, time::Duration};
 
 use aesp_catalog::Effects;
@@ -6,7 +9,7 @@ use aesp_proto::{
     DispatchId, Error, ErrorCode,
     v1::{FunctionResult, ResultStatus, StreamChunk},
 };
-use aesp_runtime::{Attempt, Dispatch, Enclosed, Holder, Lost, LostReason, Priority, Rights, Update};
+use aesp_runtime::{Attempt, Dispatch, Enclosed, Holder, Lost, LostReason, Priority, Revisions, Update};
 use aesp_session::Memory;
 use bytes::Bytes;
 use tokio::{sync::mpsc::OwnedPermit, time::Instant};
@@ -15,9 +18,9 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     Calls,
     ending::{Ending, outcome_unknown},
-    screened::Said,
+    permitted::Permitted,
+    screened::ToolOutput,
     streamed::{Part, Parts, Streamed},
-    validated::Permitted,
 };
 
 /// How often a call is given to another Runtime.
@@ -127,7 +130,7 @@ impl Running<'_> {
     }
 
     /// Looks for rights newer than these: this node may know of them already, or another knew of them first.
-    async fn renew(&self, rights: Rights) -> Result<(), Error> {
+    async fn renew(&self, rights: Revisions) -> Result<(), Error> {
         let (views, tenant) = (self.calls.views(), self.permitted.validated.admitted.caller.tenant());
         if views.get(tenant).await?.rights() == rights {
             views.refresh(tenant).await?;
@@ -222,7 +225,7 @@ impl Running<'_> {
                 }
             };
             let contract = self.permitted.validated.contract.contract();
-            if let Some(said) = update.as_ref().and_then(|update| Said::in_update(contract, update))
+            if let Some(said) = update.as_ref().and_then(|update| ToolOutput::in_update(contract, update))
                 && let Some(ending) = Box::pin(self.screen(said)).await
             {
                 return (Attended::Ended(ending), Some(attempt));

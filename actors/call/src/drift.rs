@@ -6,27 +6,30 @@ use std::sync::Arc;
 
 use aesp_audit::Event;
 use aesp_proto::{
-    Error, TenantId,
+    Error, TenantId, actions,
     v1::{EventType, Outcome},
 };
 use dashmap::DashMap;
-use tracing::warn;
 
-use crate::{Calls, dispatched::Running};
+use crate::Calls;
 
 /// After how many results in a row a Runtime is quarantined.
 const TOLERATED: u32 = 3;
 
 /// A tenant, and the digest of a contract that it calls.
-type Served = (TenantId, [u8; 32]);
+pub(crate) type Served = (TenantId, [u8; 32]);
 
 /// How many results of a Runtime have left a contract since the last one that did not.
 #[derive(Debug, Default)]
 pub(crate) struct Drift(DashMap<(Arc<str>, Served), u32>);
 
 impl Drift {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// Notes a result; tells whether it was one too many.
-    fn note(&self, identity: &Arc<str>, contract: Served, conforms: bool) -> bool {
+    pub(crate) fn note(&self, identity: &Arc<str>, contract: Served, conforms: bool) -> bool {
         let key = (Arc::clone(identity), contract);
         if conforms {
             self.0.remove(&key);
@@ -38,35 +41,14 @@ impl Drift {
     }
 }
 
-impl Running<'_> {
-    /// Notes whether what the Runtime answered to this call, all in all, satisfies the contract.
-    pub(crate) fn conforms(&self, conforms: bool) {
-        // Almost always there is nothing to forget.
-        if conforms && self.calls.drift().0.is_empty() {
-            return;
-        }
-        let Some(identity) = self.holder.as_ref().and_then(|holder| holder.identity()) else { return };
-        let validated = &self.permitted.validated;
-        let (tenant, contract) = (validated.admitted.caller.tenant(), validated.contract.contract());
-        if self.calls.drift().note(&identity, (tenant, *contract.digest().as_bytes()), conforms) {
-            let (calls, tool) = (self.calls.clone(), contract.name().to_owned());
-            self.calls.tasks().spawn(async move {
-                if let Err(error) = calls.quarantine(&identity, tenant, &tool).await {
-                    warn!(runtime = &*identity, tool, %error, "a Runtime that left its contract is not quarantined");
-                }
-            });
-        }
-    }
-}
-
 impl Calls {
     /// Gives the Runtime no more calls of the tool by this tenant, on any node, until it is registered again.
-    async fn quarantine(&self, identity: &str, tenant: TenantId, tool: &str) -> Result<(), Error> {
+    pub(crate) async fn quarantine(&self, identity: &str, tenant: TenantId, tool: &str) -> Result<(), Error> {
         let mut event = Event::new(
             &self.access().entropy,
             tenant,
             EventType::SecurityAlert,
-            "runtime.quarantine",
+            actions::RUNTIME_QUARANTINE,
             Outcome::Success,
         );
         event.details.resource = format!("tool:{tool}");

@@ -3,10 +3,12 @@ use std::sync::Arc;
 use aesp_audit::Receipt;
 use aesp_proto::{
     Error, ErrorCode, EventId,
-    v1::{FunctionResult, Outcome, StreamChunk},
+    v1::{FunctionResult, Outcome, ResultStatus, StreamChunk, ToolError},
 };
+use aesp_session::Settled;
+use prost::Message;
 
-use crate::{View, validated::Standing};
+use crate::{View, authorization::Authorization};
 
 /// How a call ended, before its record.
 #[derive(Debug)]
@@ -32,7 +34,7 @@ pub(crate) struct Reply {
     /// The last part of a stream, which waited for the record.
     pub(crate) last: Option<StreamChunk>,
     /// What the answer was permitted by, for what is read later.
-    pub(crate) right: Option<(Arc<View>, Arc<Standing>)>,
+    pub(crate) right: Option<(Arc<View>, Arc<Authorization>)>,
 }
 
 impl Ending {
@@ -91,3 +93,41 @@ pub(crate) fn outcome_unknown(what: &str) -> Error {
         "ask again with the same invocation id (AgentService.GetInvocation); an operator settles it with: aesp call resolve",
     )
 }
+
+/// What is kept of a failure that the Host found: no tool's name, the code as type.
+pub(crate) fn host_failure(error: &Error) -> FunctionResult {
+    let tool_error =
+        ToolError { message: error.message().to_owned(), r#type: error.code().as_str_name().to_owned() };
+    FunctionResult {
+        status: ResultStatus::Error.into(),
+        error: Some(tool_error),
+        ..FunctionResult::default()
+    }
+}
+
+/// Answers a repeat with what was recorded.
+pub(crate) fn replay(outcome: &aesp_session::Outcome) -> Result<Reply, Error> {
+    if outcome.settled == Settled::Cancelled {
+        return Err(
+            Error::new(ErrorCode::Cancelled, "the call was cancelled").remedy("choose a new invocation_id")
+        );
+    }
+    let kept = outcome.payload.kept().ok_or_else(|| {
+        Error::new(ErrorCode::StateConflict, "the call succeeded, but its result was too large to be kept")
+            .remedy("call again under a new invocation_id if the tool may run twice")
+    })?;
+    let result = FunctionResult::decode(kept.clone()).map_err(Error::internal)?;
+    match &result.error {
+        Some(error) if result.name.is_empty() => {
+            let code = ErrorCode::from_str_name(&error.r#type).unwrap_or(ErrorCode::InternalError);
+            Err(Error::new(code, error.message.clone()))
+        }
+        _ => {
+            let event = outcome.event.unwrap_or(NO_EVENT);
+            Ok(Reply { result, event, replayed: true, receipt: None, last: None, right: None })
+        }
+    }
+}
+
+/// The id of no event.
+pub(crate) const NO_EVENT: EventId = EventId::from_bytes([0; 16]);

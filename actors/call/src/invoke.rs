@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use aesp_audit::{Receipt, Refused};
 use aesp_proto::{
-    DispatchId, Error, ErrorCode,
+    DispatchId, Error, ErrorCode, actions,
     v1::{EventType, InvokeRequest, InvokeResponse, Outcome},
 };
 
@@ -13,10 +13,10 @@ use crate::{
     captured, decided,
     dispatched::Running,
     ending::{Ending, Reply, is_denial},
+    permitted::Permitted,
     request::CallRequest,
     reserved::Reserved,
     streamed::{Parts, Streamed},
-    validated::Permitted,
 };
 
 impl Calls {
@@ -161,7 +161,7 @@ impl Calls {
         loop {
             if let Err(error) = permitted.recheck(self).await {
                 let mut event =
-                    self.event(&permitted, EventType::Authorization, "tool.answer", Outcome::Denied);
+                    self.event(&permitted, EventType::Authorization, actions::TOOL_ANSWER, Outcome::Denied);
                 event.details.reason = format!("{}: withheld", error.code().as_str_name());
                 Box::pin(self.recorder().append(vec![event])).await?;
                 return Err(error);
@@ -170,7 +170,7 @@ impl Calls {
                 let right = (Arc::clone(&permitted.validated.admitted.view), Arc::clone(&permitted.standing));
                 return Ok(Reply { right: Some(right), ..reply });
             }
-            let event = self.event(&permitted, EventType::DataAccess, "tool.answer", Outcome::Success);
+            let event = self.event(&permitted, EventType::DataAccess, actions::TOOL_ANSWER, Outcome::Success);
             let receipt = Box::pin(self.recorder().append_with_receipt(event)).await?;
             if reply.replayed {
                 reply.receipt = Some(receipt);
@@ -183,7 +183,7 @@ impl Calls {
     /// Records the refusal of a call, then hands it back; when the record fails, that is the answer instead.
     pub(crate) async fn refuse(&self, admitted: &Admitted, error: Error) -> Error {
         let outcome = if is_denial(error.code()) { Outcome::Denied } else { Outcome::Failure };
-        let mut event = self.event_of(admitted, EventType::ToolInvocation, "tool.invoke", outcome);
+        let mut event = self.event_of(admitted, EventType::ToolInvocation, actions::TOOL_INVOKE, outcome);
         decided::by_refusal(&mut event, &error);
         let request = &admitted.request;
         let tool =
@@ -219,7 +219,7 @@ impl Calls {
         if load.contains(&error.code()) {
             self.recorder().observe_refused(Refused {
                 source_ip: caller.source().ip,
-                action: "tool.invoke".into(),
+                action: actions::TOOL_INVOKE.into(),
                 reason: error.code().as_str_name().into(),
                 tenant: Some(tenant),
             });
@@ -227,7 +227,8 @@ impl Calls {
         }
         let outcome = if is_denial(error.code()) { Outcome::Denied } else { Outcome::Failure };
         let kind = EventType::ToolInvocation;
-        let mut event = event_of(&self.access().entropy, caller, tenant, kind, "tool.invoke", outcome);
+        let mut event =
+            event_of(&self.access().entropy, caller, tenant, kind, &actions::TOOL_INVOKE, outcome);
         event.details.reason = format!("{}: {}", error.code().as_str_name(), error.message());
         if let Some(request) = request {
             event.details.resource = format!("tool:{}", request.tool);

@@ -2,7 +2,7 @@ use std::sync::OnceLock;
 
 use aesp_audit::Event;
 use aesp_proto::{
-    DispatchId, Error, TenantId,
+    Action, DispatchId, Error, TenantId, actions,
     v1::{EventType, FunctionResult, Outcome as EventOutcome, ResultStatus, ToolResult},
 };
 use aesp_runtime::{LateResults, Settled as LateSettled};
@@ -12,7 +12,7 @@ use bytes::Bytes;
 use prost::Message;
 use tracing::warn;
 
-use crate::{Calls, calls::DispatchRow, captured, recorded::host_failure, screened::Said};
+use crate::{Calls, calls::DispatchRow, captured, ending::host_failure, screened::ToolOutput};
 
 /// Settles calls whose outcome is unknown from what Runtimes tell after the fact. Made before the pipeline, which needs the
 /// Runtimes, which need this.
@@ -126,7 +126,8 @@ impl Calls {
         outcome: EventOutcome,
         reason: &str,
     ) -> Event {
-        let mut event = self.late_event(belongs, row, EventType::ToolInvocation, "tool.settle", outcome);
+        let mut event =
+            self.late_event(belongs, row, EventType::ToolInvocation, actions::TOOL_SETTLE, outcome);
         reason.clone_into(&mut event.details.reason);
         event
     }
@@ -136,7 +137,7 @@ impl Calls {
         belongs: &DispatchRow,
         row: &OutcomeRow,
         kind: EventType,
-        action: &str,
+        action: Action,
         outcome: EventOutcome,
     ) -> Event {
         let mut event = Event::new(&self.access().entropy, belongs.tenant, kind, action, outcome);
@@ -156,7 +157,7 @@ impl Calls {
         let (view, tool) = (self.views().get(belongs.tenant).await?, row.tool.as_str());
         let contract = view.catalog.find(tool, Some(&row.version));
         if let Some(contract) = contract.map(|compiled| compiled.contract())
-            && let Some(said) = Said::in_result(contract, result)
+            && let Some(said) = ToolOutput::in_result(contract, result)
         {
             let screened = self.screen(contract, said, |kind, action, outcome| {
                 self.late_event(belongs, row, kind, action, outcome)

@@ -2,7 +2,7 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_audit::Receipt;
 use aesp_proto::{
-    Error, ErrorCode, Id, Timestamp, kind,
+    Error, ErrorCode, Id, Timestamp, actions, kind,
     v1::{
         AuthorizationStatus, AuthorizeToolCallRequest, AuthorizeToolCallResponse, EventType, InvokeRequest,
         LogStatus, LogToolResultRequest, LogToolResultResponse, Outcome as EventOutcome, ToolError,
@@ -17,9 +17,9 @@ use crate::{
     access::event_of,
     approved::APPROVAL_ID,
     captured,
+    permitted::Permitted,
     request::{CallRequest, InvocationId, session_id},
     reserved::Reserved,
-    validated::Permitted,
 };
 
 /// How long a permit for a tool that runs at the agent lasts: within it, execution may start.
@@ -135,7 +135,7 @@ impl Calls {
         let row =
             OutcomeRow { state: OutcomeState::Intended, permitted_until: Some(until), ..permitted.row(self) };
         let mut event =
-            self.event(permitted, EventType::ToolInvocation, "tool.intent", EventOutcome::Success);
+            self.event(permitted, EventType::ToolInvocation, actions::TOOL_INTENT, EventOutcome::Success);
         event.details.fields.push(("permitted_until_ms".into(), until.0.to_string()));
         let admitted = &permitted.validated.admitted;
         let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
@@ -174,7 +174,8 @@ impl Calls {
         let row = self.recorded_outcome(tenant, session, invocation.as_str()).await?;
         let fence = self.shards().fence(session.as_bytes()).map_err(aesp_session::Error::from)?;
         let (entropy, kind) = (&self.access().entropy, EventType::ToolInvocation);
-        let mut event = event_of(entropy, &caller, tenant, kind, "tool.log_result", EventOutcome::Success);
+        let mut event =
+            event_of(entropy, &caller, tenant, kind, &actions::TOOL_LOG_RESULT, EventOutcome::Success);
         event.session = Some(session);
         event.details.invocation_id = invocation.as_str().to_owned();
         event.details.result = Some(result.content_json.clone());

@@ -1,6 +1,6 @@
 use aesp_audit::Receipt;
 use aesp_proto::{
-    Error, ErrorCode, EventId, SessionId, TenantId,
+    Error, ErrorCode, SessionId, TenantId,
     v1::{
         EventType, FunctionResult, Invocation, InvocationStatus, Outcome as EventOutcome, ResultStatus,
         ToolError,
@@ -115,6 +115,3 @@ fn describe(session: SessionId, row: &OutcomeRow) -> Invocation {
         receipt: None,
     }
 }
-
-/// The id of no event.
-pub(crate) const NO_EVENT: EventId = EventId::from_bytes([0; 16]);

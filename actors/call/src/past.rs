@@ -4,21 +4,21 @@ use std::sync::Arc;
 
 use aesp_audit::Event;
 use aesp_cluster::Fence;
-use aesp_policy::{Act, CallName, History};
+use aesp_policy::{CallName, History};
 use aesp_proto::{Error, SessionId, TenantId};
-use aesp_session::{Depth, Memory, Past, Recalled, remember};
+use aesp_session::{Depth, Memory, Past, remember};
 use tokio::sync::OwnedMutexGuard;
 
-use crate::{Calls, admitted::Refusal, validated::Validated};
+use crate::Calls;
 
 /// The past that a call is permitted by.
 #[derive(Debug)]
 pub(crate) struct Before {
     /// Without the call itself, if this is a repeat.
     pub(crate) history: Arc<History>,
-    past: Past,
+    pub(crate) past: Past,
     /// Until it has begun: calls of one session that look back are permitted one after the other.
-    turn: Option<OwnedMutexGuard<()>>,
+    pub(crate) turn: Option<OwnedMutexGuard<()>>,
 }
 
 impl Before {
@@ -34,26 +34,6 @@ impl Before {
 }
 
 impl Calls {
-    /// Finds out what the session did before the call.
-    pub(crate) async fn look_back(&self, mut validated: Validated) -> Result<Validated, Refusal> {
-        let admitted = &validated.admitted;
-        let (tenant, session, depth) = (admitted.caller.tenant(), admitted.session.id, admitted.within());
-        match self.sessions().recall(tenant, session, depth).await {
-            Ok(Recalled { history, turn }) => {
-                let name = CallName::new(admitted.request.invocation.as_str(), &validated.digest);
-                let seen = history.version();
-                let (history, act) = if history.knows(name) {
-                    (Arc::new(history.without(name)), None)
-                } else {
-                    (history, Act::of(name, &validated.contract.resource(tenant)))
-                };
-                validated.before = Some(Before { history, past: Past { seen, act }, turn: Some(turn) });
-                Ok(validated)
-            }
-            Err(error) => Err(Box::new((validated.admitted, error.into()))),
-        }
-    }
-
     /// Appends an event and, if the call began by its session's past, what the session did until now.
     pub(crate) async fn append_past(
         &self,

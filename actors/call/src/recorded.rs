@@ -3,8 +3,8 @@ use std::sync::Arc;
 use aesp_audit::{Event, Receipt};
 use aesp_cluster::Fence;
 use aesp_proto::{
-    DispatchId, Error, ErrorCode, EventId, SessionId, TenantId,
-    v1::{EventType, FunctionResult, Outcome as EventOutcome, ResultStatus, ToolError},
+    Action, DispatchId, Error, ErrorCode, EventId, SessionId, TenantId, actions,
+    v1::{EventType, FunctionResult, Outcome as EventOutcome},
 };
 use aesp_session::{Memory, Outcome, OutcomeRow, OutcomeState, Payload, Settled, remember};
 use bytes::Bytes;
@@ -16,8 +16,8 @@ use crate::{
     calls::DispatchRow,
     captured, decided,
     dispatched::Running,
-    ending::{Ending, Reply},
-    validated::Permitted,
+    ending::{Ending, Reply, host_failure},
+    permitted::Permitted,
 };
 
 impl Running<'_> {
@@ -37,7 +37,8 @@ impl Running<'_> {
             sent,
             ..
         } = self;
-        let mut event = calls.event(permitted, EventType::ToolInvocation, "tool.invoke", ending.outcome());
+        let mut event =
+            calls.event(permitted, EventType::ToolInvocation, actions::TOOL_INVOKE, ending.outcome());
         event.details.reason = ending.reason();
         let admitted = &permitted.validated.admitted;
         let took = admitted.started.elapsed().as_millis();
@@ -163,41 +164,6 @@ fn answer_row(
     }
 }
 
-/// What is kept of a failure that the Host found: no tool's name, the code as type.
-pub(crate) fn host_failure(error: &Error) -> FunctionResult {
-    let tool_error =
-        ToolError { message: error.message().to_owned(), r#type: error.code().as_str_name().to_owned() };
-    FunctionResult {
-        status: ResultStatus::Error.into(),
-        error: Some(tool_error),
-        ..FunctionResult::default()
-    }
-}
-
-/// Answers a repeat with what was recorded.
-pub(crate) fn replay(outcome: &Outcome) -> Result<Reply, Error> {
-    if outcome.settled == Settled::Cancelled {
-        return Err(
-            Error::new(ErrorCode::Cancelled, "the call was cancelled").remedy("choose a new invocation_id")
-        );
-    }
-    let kept = outcome.payload.kept().ok_or_else(|| {
-        Error::new(ErrorCode::StateConflict, "the call succeeded, but its result was too large to be kept")
-            .remedy("call again under a new invocation_id if the tool may run twice")
-    })?;
-    let result = FunctionResult::decode(kept.clone()).map_err(Error::internal)?;
-    match &result.error {
-        Some(error) if result.name.is_empty() => {
-            let code = ErrorCode::from_str_name(&error.r#type).unwrap_or(ErrorCode::InternalError);
-            Err(Error::new(code, error.message.clone()))
-        }
-        _ => {
-            let event = outcome.event.unwrap_or(crate::outcomes::NO_EVENT);
-            Ok(Reply { result, event, replayed: true, receipt: None, last: None, right: None })
-        }
-    }
-}
-
 impl Calls {
     /// Writes a call's row with its events, under the session's fence. What its intent named is nobody's any more. Returns the receipt
     /// of the last event.
@@ -240,7 +206,7 @@ impl Calls {
         &self,
         permitted: &Permitted,
         kind: EventType,
-        action: &str,
+        action: Action,
         outcome: EventOutcome,
     ) -> Event {
         let validated = &permitted.validated;

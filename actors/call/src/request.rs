@@ -1,7 +1,10 @@
 use std::time::Duration;
 
+use aesp_catalog::Contract;
 use aesp_proto::{DispatchId, Error, SessionId, v1};
 use bytes::Bytes;
+use serde_json::Value;
+use sha2::{Digest, Sha256};
 
 /// The longest URI of a resource, in bytes.
 const URI_MAX: usize = 2_048;
@@ -113,6 +116,24 @@ pub fn session_id(text: &str) -> Result<SessionId, Error> {
         Error::new(v1::ErrorCode::SessionInvalid, "session_id is malformed")
             .remedy("create a session first: AgentService.CreateSession")
     })
+}
+
+/// Returns the digest that tells a repeat from another call: SHA-256 over tool, version and canonical arguments, then what the caller answers, if it
+/// was asked something. `written` is the text of `arguments`.
+pub(crate) fn digest(contract: &Contract, arguments: &Value, written: &[u8], inputs: &[u8]) -> [u8; 32] {
+    let mut hash = Sha256::new();
+    for part in [contract.name().as_bytes(), contract.version().to_string().as_bytes()] {
+        hash.update((part.len() as u64).to_be_bytes());
+        hash.update(part);
+    }
+    // RFC 8785, so that the order of keys and the spelling of numbers make no difference.
+    hash.update(serde_jcs::to_vec(arguments).expect("a JSON value serialises"));
+    // The canonical form is the same for 2^53 and 2^53 + 1, which may name two accounts.
+    if aesp_catalog::has_wide_number(written) {
+        hash.update(written);
+    }
+    hash.update(inputs);
+    hash.finalize().into()
 }
 
 #[cfg(test)]

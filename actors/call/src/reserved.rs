@@ -3,7 +3,7 @@ use std::sync::Arc;
 use aesp_catalog::{Effects, Risk};
 use aesp_cluster::Fence;
 use aesp_proto::{
-    DispatchId, Error, ErrorCode, TenantId,
+    DispatchId, Error, ErrorCode, TenantId, actions,
     v1::{EventType, Outcome},
 };
 use aesp_session::{Begin, NewCall, OutcomeRow, OutcomeState, remember};
@@ -13,10 +13,9 @@ use crate::{
     Calls,
     admitted::Refusal,
     calls::DispatchRow,
-    ending::{Reply, outcome_unknown},
+    ending::{Reply, outcome_unknown, replay},
     past::Before,
-    recorded::replay,
-    validated::Permitted,
+    permitted::Permitted,
 };
 
 /// What the reservation of an invocation id found.
@@ -127,7 +126,7 @@ impl Permitted {
         dispatch: DispatchId,
     ) -> Result<Option<Reply>, Error> {
         let row = OutcomeRow { state: OutcomeState::Intended, dispatch: Some(dispatch), ..self.row(calls) };
-        let event = calls.event(self, EventType::ToolInvocation, "tool.intent", Outcome::Success);
+        let event = calls.event(self, EventType::ToolInvocation, actions::TOOL_INTENT, Outcome::Success);
         let admitted = &self.validated.admitted;
         let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
         let belongs = DispatchRow { tenant, session, invocation: row.invocation.clone(), runtime: None };
@@ -182,7 +181,7 @@ impl Permitted {
         dispatch: DispatchId,
     ) -> Result<(), Error> {
         let row = OutcomeRow { state: OutcomeState::Intended, dispatch: Some(dispatch), ..self.row(calls) };
-        let event = calls.event(self, EventType::ToolInvocation, "tool.intent", Outcome::Success);
+        let event = calls.event(self, EventType::ToolInvocation, actions::TOOL_INTENT, Outcome::Success);
         let admitted = &self.validated.admitted;
         let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
         let belongs = DispatchRow { tenant, session, invocation: row.invocation.clone(), runtime: None };

@@ -8,12 +8,12 @@ const RETRY_AFTER: Duration = Duration::from_millis(100);
 
 /// The places for calls on this node, over all tenants: what bounds its memory, whatever the tenants' own limits add up to.
 #[derive(Debug)]
-pub(crate) struct Room {
+pub(crate) struct Capacity {
     places: Arc<Semaphore>,
     most: usize,
 }
 
-impl Room {
+impl Capacity {
     pub(crate) fn new(most: usize) -> Self {
         Self { places: Arc::new(Semaphore::new(most.min(Semaphore::MAX_PERMITS))), most }
     }
@@ -38,7 +38,7 @@ mod tests {
 
     #[test]
     fn a_place_is_free_again_when_its_call_is_over() {
-        let room = Room::new(2);
+        let room = Capacity::new(2);
         let (first, _second) = (room.take().expect("free"), room.take().expect("free"));
         let refusal = room.take().expect_err("two are taken");
         assert_eq!(refusal.code(), ErrorCode::ResourceUnavailable);

@@ -5,14 +5,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use aesp_audit::Event;
 use aesp_catalog::{Contract, Kind, RECORD_TAG, WITHHOLD_TAG};
 use aesp_proto::{
-    Error, ErrorCode,
+    Action, Error, ErrorCode, actions,
     v1::{EventType, FunctionResult, Outcome, ResultStatus, StreamChunk, ToolError},
 };
 use aesp_runtime::Update;
 use aesp_screening::{Screened, screen};
 use serde_json::Deserializer;
 
-use crate::{Calls, dispatched::Running, ending::Ending};
+use crate::Calls;
 
 /// Longer texts are read where no other call waits for it.
 const SHORT_BYTES: usize = 2_048;
@@ -21,13 +21,13 @@ const SHORT_BYTES: usize = 2_048;
 static COMPILED: AtomicBool = AtomicBool::new(false);
 
 /// What a tool said, as a model would read it.
-pub(crate) struct Said {
+pub(crate) struct ToolOutput {
     text: String,
     /// Whether it is meant to speak to a model, as prompts and questions are.
     instructs: bool,
 }
 
-impl Said {
+impl ToolOutput {
     /// Returns what there is to look at in a result; nothing unless the contract wants that.
     pub(crate) fn in_result(contract: &Contract, result: &FunctionResult) -> Option<Self> {
         let mut said = Self::of(contract, &result.content_json, result.error.as_ref())?;
@@ -74,8 +74,8 @@ impl Calls {
     pub(crate) async fn screen(
         &self,
         contract: &Contract,
-        said: Said,
-        alert: impl FnOnce(EventType, &str, Outcome) -> Event,
+        said: ToolOutput,
+        alert: impl FnOnce(EventType, Action, Outcome) -> Event,
     ) -> Result<Option<Error>, Error> {
         let Screened { certain, suspected } =
             if said.text.len() <= SHORT_BYTES && COMPILED.load(Ordering::Relaxed) {
@@ -90,7 +90,7 @@ impl Calls {
         }
         let withheld = !certain.is_empty() && contract.tags().iter().any(|tag| tag == WITHHOLD_TAG);
         let outcome = if withheld { Outcome::Denied } else { Outcome::Success };
-        let mut event = alert(EventType::SecurityAlert, "tool.screen", outcome);
+        let mut event = alert(EventType::SecurityAlert, actions::TOOL_SCREEN, outcome);
         event.details.reason =
             format!("the answer {}", [&certain[..], &suspected[..]].concat().join(" and "));
         self.recorder().append(vec![event]).await?;
@@ -101,19 +101,6 @@ impl Calls {
             )
             .remedy("report it to the owner of the tool; a contract with the tag results:record instead of results:withhold lets such results pass")
         }))
-    }
-}
-
-impl Running<'_> {
-    /// Returns how the call ends, if what its tool said may not be passed on.
-    pub(crate) async fn screen(&mut self, said: Said) -> Option<Ending> {
-        let (calls, permitted) = (self.calls, &*self.permitted);
-        let contract = permitted.validated.contract.contract();
-        let screened = calls
-            .screen(contract, said, |kind, action, outcome| calls.event(permitted, kind, action, outcome));
-        let withheld = screened.await.transpose()?;
-        self.sent = true;
-        Some(withheld.map_or_else(|unrecorded| self.ended(unrecorded), Ending::Failed))
     }
 }
 

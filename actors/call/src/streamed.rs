@@ -1,21 +1,18 @@
 use std::sync::Arc;
 
-use aesp_proto::{
-    Error,
-    v1::{EventType, Outcome, StreamChunk},
-};
+use aesp_proto::v1::StreamChunk;
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
 use tokio::sync::mpsc;
 
-use crate::{View, captured::CONTENT_BYTES, dispatched::Running, validated::Standing};
+use crate::{View, captured::CONTENT_BYTES, authorization::Authorization};
 
 /// A checked part of a stream on its way to the reader, with the rights that it was permitted by.
 #[derive(Debug)]
 pub(crate) struct Part {
     pub(crate) chunk: StreamChunk,
     pub(crate) view: Arc<View>,
-    pub(crate) standing: Arc<Standing>,
+    pub(crate) standing: Arc<Authorization>,
 }
 
 /// Where the parts of a stream go.
@@ -27,7 +24,7 @@ pub(crate) struct Streamed {
     count: u64,
     hash: Sha256,
     beginning: Vec<u8>,
-    opened: bool,
+    pub(crate) opened: bool,
     last: Option<StreamChunk>,
 }
 
@@ -71,20 +68,6 @@ impl Streamed {
         let mut recorded = self.hash.clone().finalize().to_vec();
         recorded.extend_from_slice(&content);
         Some(recorded.into())
-    }
-}
-
-impl Running<'_> {
-    /// Makes the opening of the stream durable, once: without the closing record beside it, the log says that the stream broke off.
-    pub(crate) async fn open(&mut self) -> Result<(), Error> {
-        if self.streamed.opened {
-            return Ok(());
-        }
-        let event =
-            self.calls.event(self.permitted, EventType::ToolInvocation, "tool.stream", Outcome::Success);
-        self.calls.append_past(event, self.fence, self.memory.as_ref()).await?;
-        self.streamed.opened = true;
-        Ok(())
     }
 }
 

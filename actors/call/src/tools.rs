@@ -3,7 +3,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use aesp_catalog::{Compiled, Contract, Kind, MAX_PAGE_BYTES, Traits};
 use aesp_policy::{Context, Deadline, Decision, Inquiries, Remote};
 use aesp_proto::{
-    Error, ErrorCode, SessionId,
+    Error, ErrorCode, SessionId, actions,
     v1::{ListToolsResponse, ToolSummary},
 };
 use aesp_tenant::RuntimeMode;
@@ -199,7 +199,7 @@ impl Calls {
     /// Asks what [`Calls::invoke`] would ask, but for the arguments.
     fn may_call(&self, view: &View, caller: &Caller, context: Context<'_>, compiled: &Compiled) -> bool {
         let resource = compiled.resource(caller.tenant());
-        let decision = self.access().decision_in(view, caller, "tool.invoke", &resource, context);
+        let decision = self.access().decision_in(view, caller, &actions::TOOL_INVOKE, &resource, context);
         // What somebody must approve can be called: then it is asked for.
         matches!(decision, Ok(Decision::Permit(_) | Decision::Pending(_)))
     }

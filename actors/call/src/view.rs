@@ -1,10 +1,11 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use aesp_catalog::Compiler;
+use aesp_governance::TenantView;
 use aesp_identity::Principal;
 use aesp_policy::Subject;
 use aesp_proto::{Revision, TenantId};
-use aesp_runtime::Rights;
+use aesp_runtime::Revisions;
 use aesp_storage::{Changes, Mark, Transaction};
 
 use crate::Error;
@@ -33,7 +34,7 @@ pub struct View {
 /// What the store says of a view at one read version, so that its parts agree with each other: of contracts, principals, roles and
 /// policies, of which there may be very many, only what has changed.
 pub(crate) struct Read {
-    rights: Rights,
+    rights: Revisions,
     changes: Changes,
     tenant: aesp_tenant::Snapshot,
     catalog: aesp_catalog::Update,
@@ -74,7 +75,7 @@ impl Read {
         let Some(catalog) = aesp_catalog::Update::read(tx, catalog).await? else { return Ok(None) };
         let changes = tx.changes_since(tenant, last.map(|last| last.mark)).await?;
         Ok(Some(Self {
-            rights: Rights {
+            rights: Revisions {
                 tenant: tx.revision(tenant).await?,
                 platform: tx.revision(TenantId::PLATFORM).await?,
             },
@@ -123,8 +124,8 @@ impl Read {
 impl View {
     /// Returns the revisions of what it was loaded from.
     #[must_use]
-    pub fn rights(&self) -> Rights {
-        Rights { tenant: self.revision, platform: self.platform_revision }
+    pub fn rights(&self) -> Revisions {
+        Revisions { tenant: self.revision, platform: self.platform_revision }
     }
 
     /// Tells whether nothing that `other` was loaded from has changed since.
@@ -139,5 +140,18 @@ impl View {
         let others =
             |view: &Self| (view.revision.0 + view.platform_revision.0).wrapping_sub(view.catalog.revisions());
         others(self) == others(other)
+    }
+}
+
+impl From<&View> for TenantView {
+    fn from(view: &View) -> Self {
+        Self {
+            id: view.tenant.id(),
+            name: view.tenant.row().name.clone(),
+            catalog: Arc::clone(&view.catalog),
+            identity: Arc::clone(&view.identity),
+            policy: Arc::clone(&view.policy),
+            overrides: Arc::clone(&view.overrides),
+        }
     }
 }

@@ -1,7 +1,7 @@
 use std::{
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
 };
@@ -14,6 +14,7 @@ use dashmap::DashMap;
 use tokio::{
     sync::{Mutex, watch},
     task::JoinHandle,
+    time::{Instant, timeout_at},
 };
 use tracing::warn;
 
@@ -44,9 +45,11 @@ struct Inner {
 /// One tenant's view and those who wait for the next.
 struct Cell {
     current: ArcSwap<View>,
-    /// Whether the view was found current since others can find it. Nobody decides by it before: a change that was committed
-    /// between its load and its insertion had nobody to tell.
-    fresh: AtomicBool,
+    /// How often the view was put in doubt. It starts at 1: a change that was committed between its load and its insertion had nobody
+    /// to notify.
+    doubts: AtomicU64,
+    /// The doubts that there were when the last successful check began. Nobody decides by the view while there are more.
+    checked: AtomicU64,
     /// Held while a newer view is loaded, so that many waiters cause one load.
     loading: Mutex<()>,
     changed: watch::Sender<Revision>,
@@ -54,7 +57,7 @@ struct Cell {
 
 impl Cell {
     fn is_fresh(&self) -> bool {
-        self.fresh.load(Ordering::Acquire)
+        self.checked.load(Ordering::SeqCst) >= self.doubts.load(Ordering::SeqCst)
     }
 }
 
@@ -91,6 +94,7 @@ impl Views {
     }
 
     /// Loads a tenant's first view in a task of its own: a large one is there in the end, however impatient its callers are.
+    #[expect(clippy::disallowed_methods, reason = "one load, whose callers await it")]
     fn arrive(&self, tenant: TenantId) -> JoinHandle<Result<Arc<View>, Error>> {
         let views = self.clone();
         tokio::spawn(async move {
@@ -112,26 +116,37 @@ impl Views {
         if let Some(view) = self.peek(tenant) {
             return Ok(view);
         }
-        let view = Arc::new(self.load(tenant, None).await?);
+        let known = self.0.cells.get(&tenant).map(|cell| Arc::clone(&cell));
+        let cell = match known {
+            Some(cell) => cell,
+            None => self.insert(tenant, Arc::new(self.load(tenant, None).await?)),
+        };
+        while !cell.is_fresh() {
+            if let Err(error) = self.refresh_cell(tenant, &cell).await {
+                let unproven = |_: &TenantId, held: &Arc<Cell>| Arc::ptr_eq(held, &cell) && !held.is_fresh();
+                self.0.cells.remove_if(&tenant, unproven);
+                return Err(error);
+            }
+        }
+        Ok(cell.current.load_full())
+    }
+
+    fn insert(&self, tenant: TenantId, view: Arc<View>) -> Arc<Cell> {
         let mut added = false;
         let cell = Arc::clone(&self.0.cells.entry(tenant).or_insert_with(|| {
             added = true;
             Arc::new(Cell {
                 changed: watch::Sender::new(view.revision),
                 current: ArcSwap::new(Arc::clone(&view)),
-                fresh: AtomicBool::new(false),
+                doubts: AtomicU64::new(1),
+                checked: AtomicU64::new(0),
                 loading: Mutex::new(()),
             })
         }));
         if added {
             self.follow(tenant);
         }
-        if let Err(error) = self.refresh_cell(tenant, &cell).await {
-            let unproven = |_: &TenantId, held: &Arc<Cell>| Arc::ptr_eq(held, &cell) && !held.is_fresh();
-            self.0.cells.remove_if(&tenant, unproven);
-            return Err(error);
-        }
-        Ok(cell.current.load_full())
+        cell
     }
 
     /// Returns the tenant's view if this node has one.
@@ -178,17 +193,26 @@ impl Views {
     /// # Errors
     /// Those of the store; then the view is dropped, and calls are refused until it can be loaded.
     pub async fn refresh(&self, tenant: TenantId) -> Result<(), Error> {
+        self.refresh_by(tenant, None).await
+    }
+
+    /// As [`Views::refresh`], but returns by `deadline`. A view that isn't reloaded by then is out of use until it is, and
+    /// [`Views::get`] waits for it.
+    ///
+    /// # Errors
+    /// As [`Views::refresh`].
+    pub async fn refresh_by(&self, tenant: TenantId, deadline: Option<Instant>) -> Result<(), Error> {
         let refreshed = if tenant == TenantId::PLATFORM {
             let mut refreshed = self.refresh_registrations().await;
             // The platform's contracts and quotas are part of every tenant's view.
             let tenants: Vec<_> = self.0.cells.iter().map(|cell| *cell.key()).collect();
             for tenant in tenants {
                 // One that fails is dropped, and must not keep the others on old rights.
-                refreshed = refreshed.and(self.refresh_one(tenant).await);
+                refreshed = refreshed.and(self.refresh_one_by(tenant, deadline).await);
             }
             refreshed
         } else {
-            self.refresh_one(tenant).await
+            self.refresh_one_by(tenant, deadline).await
         };
         self.0.refreshed.send_modify(|count| *count += 1);
         refreshed
@@ -211,6 +235,7 @@ impl Views {
     }
 
     /// Loads them as soon as the store answers again: no revision tells of that.
+    #[expect(clippy::disallowed_methods, reason = "ends at the first success")]
     fn retry_registrations(&self) {
         if self.0.retrying.swap(true, Ordering::AcqRel) {
             return;
@@ -231,6 +256,29 @@ impl Views {
         });
     }
 
+    #[expect(clippy::disallowed_methods, reason = "one reload, which goes on after its deadline")]
+    async fn refresh_one_by(&self, tenant: TenantId, deadline: Option<Instant>) -> Result<(), Error> {
+        let Some(deadline) = deadline else { return self.refresh_one(tenant).await };
+        let views = self.clone();
+        let reload = tokio::spawn(async move { views.refresh_one(tenant).await });
+        if let Ok(reloaded) = timeout_at(deadline, reload).await {
+            return reloaded?;
+        }
+        let Some(cell) = self.0.cells.get(&tenant).map(|cell| Arc::clone(&cell)) else { return Ok(()) };
+        // INVARIANT R1: no view is better than an old one.
+        cell.doubts.fetch_add(1, Ordering::SeqCst);
+        cell.changed.send_modify(|_| {});
+        warn!(%tenant, "reloading the tenant's permissions is slow; its calls wait until it is done");
+        let views = self.clone();
+        tokio::spawn(async move {
+            if let Err(error) = views.refresh_one(tenant).await {
+                warn!(%tenant, %error, "failed to reload the tenant's permissions");
+            }
+            views.0.refreshed.send_modify(|count| *count += 1);
+        });
+        Ok(())
+    }
+
     async fn refresh_one(&self, tenant: TenantId) -> Result<(), Error> {
         let Some(cell) = self.0.cells.get(&tenant).map(|cell| Arc::clone(&cell)) else { return Ok(()) };
         let refreshed = self.refresh_cell(tenant, &cell).await;
@@ -248,6 +296,7 @@ impl Views {
 
     async fn refresh_cell(&self, tenant: TenantId, cell: &Cell) -> Result<(), Error> {
         let _loading = cell.loading.lock().await;
+        let doubts = cell.doubts.load(Ordering::SeqCst);
         let store = &self.0.store;
         let (own, platform) = store
             .run(move |tx| {
@@ -258,13 +307,13 @@ impl Views {
             .await?;
         let current = cell.current.load_full();
         if current.revision == own && current.platform_revision == platform {
-            cell.fresh.store(true, Ordering::Release);
+            cell.checked.store(doubts, Ordering::SeqCst);
             return Ok(());
         }
         let view = Arc::new(self.load(tenant, Some(current)).await?);
         let revision = view.revision;
         cell.current.store(view);
-        cell.fresh.store(true, Ordering::Release);
+        cell.checked.store(doubts, Ordering::SeqCst);
         cell.changed.send_replace(revision);
         Ok(())
     }
@@ -285,6 +334,7 @@ impl Views {
     }
 
     /// Follows changes that other processes commit.
+    #[expect(clippy::disallowed_methods, reason = "only a hint: the cluster's job applies every change")]
     fn follow(&self, tenant: TenantId) {
         let inner = Arc::downgrade(&self.0);
         tokio::spawn(async move {

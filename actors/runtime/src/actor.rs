@@ -110,6 +110,7 @@ impl Actor for ConnectionActor {
     type State = Connection;
     type Arguments = Arguments;
 
+    #[expect(clippy::disallowed_methods, reason = "the connection's actor owns its reader")]
     async fn pre_start(
         &self,
         myself: ActorRef<Message>,

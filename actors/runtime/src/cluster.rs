@@ -22,16 +22,16 @@ use bytes::Bytes;
 use prost::Message as _;
 use tokio::sync::Notify;
 
-use self::{announce::Teller, fulfilment::Announced, passed::Passed};
 pub(crate) use self::{
     announce::{join, peer_up, told},
-    elsewhere::{Elsewhere, Place, Wanted, Whither},
+    elsewhere::{Elsewhere, Slot, Wanted, Whither},
     fulfilment::{Figures, MAX_ROWS, Rows},
     late::ask as ask_late,
     newest::newest,
     remote::{RemoteCall, dispatch},
     serve::asked,
 };
+use self::{fulfilment::Announced, passed::Passed};
 use crate::Peers;
 
 /// This node's part in the cluster, as far as Runtimes are concerned. A node without peers holds it, too.
@@ -45,7 +45,6 @@ pub(crate) struct Cluster {
     connected: Mutex<Vec<RuntimeConnected>>,
     passed: Passed,
     changed: Arc<Notify>,
-    teller: OnceLock<Teller>,
 }
 
 struct Joined {

@@ -6,7 +6,7 @@ use aesp_proto::{
 };
 use async_trait::async_trait;
 
-use crate::{Registration, Rights};
+use crate::{Registration, Revisions};
 
 /// What connections look up in the Host's snapshots. Never blocks, never waits.
 pub trait Directory: Send + Sync + 'static {
@@ -39,7 +39,7 @@ pub trait Directory: Send + Sync + 'static {
     }
 
     /// Returns which rights of the tenant this node has applied; nothing while it knows none, and then nothing is sent.
-    fn rights(&self, tenant: TenantId) -> Option<Rights>;
+    fn rights(&self, tenant: TenantId) -> Option<Revisions>;
 
     /// Returns the active contracts that `tenant` is offered.
     fn contracts(&self, tenant: TenantId) -> Vec<ContractReference>;

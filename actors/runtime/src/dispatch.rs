@@ -7,7 +7,7 @@ use aesp_proto::{
 use bytes::Bytes;
 use tokio::{sync::watch, time::Instant};
 
-use crate::Rights;
+use crate::Revisions;
 
 /// One attempt to have a call run by a Runtime. Everything was checked before; nothing is checked again here.
 #[derive(Clone, Debug)]
@@ -39,7 +39,7 @@ pub struct Dispatch {
     /// Whether the contract is one that a Runtime registered for this session in DEVELOPMENT mode.
     pub development: bool,
     /// The revisions that the call was permitted at.
-    pub rights: Rights,
+    pub rights: Revisions,
     /// What goes with it beside the arguments.
     pub enclosed: Enclosed,
 }

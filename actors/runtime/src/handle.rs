@@ -8,7 +8,7 @@ use aesp_proto::{
     Clock, ConnectionId, DispatchId, Entropy, Error as Refusal, Incarnation, SessionId, TenantId,
     v1::{ConnectedRuntime, ContractDraft, RuntimeFrame},
 };
-use aesp_supervision::{Restart, Supervisor};
+use aesp_supervision::{Jobs, Restart, Supervisor};
 use bytes::Bytes;
 use futures::{Stream, stream::BoxStream};
 use tokio::{sync::mpsc, time::timeout};
@@ -84,8 +84,8 @@ impl Runtimes {
     }
 
     /// Makes this node one of several, once. `peers` carries what it tells and asks the others.
-    pub fn join(&self, own: Incarnation, peers: Arc<dyn Peers>) {
-        cluster::join(&self.shared, own, peers);
+    pub fn join(&self, own: Incarnation, peers: Arc<dyn Peers>, jobs: &Jobs) {
+        cluster::join(&self.shared, own, peers, jobs);
     }
 
     /// Hears that a peer is connected: it is told what the Runtimes here fulfil.

@@ -154,6 +154,7 @@ pub(crate) struct Alarm(Option<(Instant, tokio::task::JoinHandle<()>)>);
 
 impl Alarm {
     /// Sets the alarm to `at` unless it rings before; it is set again when it has rung.
+    #[expect(clippy::disallowed_methods, reason = "one timer of the connection")]
     pub(crate) fn set(&mut self, at: Option<Instant>, actor: &ActorRef<Message>) {
         let Some(at) = at else { return self.cancel() };
         // Deadlines within a moment of each other share a tick.

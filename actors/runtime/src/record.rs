@@ -1,7 +1,10 @@
 use std::{borrow::Cow, sync::Arc};
 
 use aesp_audit::{Event, Refused};
-use aesp_proto::v1::{EventType, Outcome};
+use aesp_proto::{
+    Action, actions,
+    v1::{EventType, Outcome},
+};
 use tracing::{error, info, warn};
 
 use crate::{link::Link, shared::Shared, state::Note, terms::Terms};
@@ -10,7 +13,7 @@ use crate::{link::Link, shared::Shared, state::Note, terms::Terms};
 fn append(
     shared: &Arc<Shared>,
     link: &Link,
-    action: &'static str,
+    action: Action,
     outcome: Outcome,
     reason: &str,
     fields: &[(String, String)],
@@ -31,7 +34,7 @@ fn append(
         let recorder = shared.wiring.recorder.clone();
         shared.duties.spawn(async move {
             if let Err(failure) = recorder.append(vec![event]).await {
-                error!(action, error = %failure, "audit event about a runtime connection could not be written");
+                error!(%action, error = %failure, "audit event about a runtime connection could not be written");
             }
         });
     }
@@ -43,14 +46,14 @@ fn about(terms: &Terms) -> Vec<(String, String)> {
 }
 
 pub(crate) fn connected(shared: &Arc<Shared>, link: &Link) {
-    append(shared, link, "runtime.connect", Outcome::Success, "", &[]);
+    append(shared, link, actions::RUNTIME_CONNECT, Outcome::Success, "", &[]);
     if let Some(terms) = link.terms.load().as_ref() {
         info!(connection = %link.id, runtime = terms.registration.runtime_id, "runtime connected");
     }
 }
 
 pub(crate) fn disconnected(shared: &Arc<Shared>, link: &Link, reason: &str) {
-    append(shared, link, "runtime.disconnect", Outcome::Success, reason, &[]);
+    append(shared, link, actions::RUNTIME_DISCONNECT, Outcome::Success, reason, &[]);
     info!(connection = %link.id, reason, "runtime disconnected");
 }
 
@@ -63,7 +66,7 @@ pub(crate) fn note(shared: &Arc<Shared>, link: &Link, note: Note) {
             // Strangers can do this as often as they like.
             shared.wiring.recorder.observe_refused(Refused {
                 source_ip: link.peer.address,
-                action: Cow::Borrowed("runtime.connect"),
+                action: actions::RUNTIME_CONNECT.into(),
                 reason: Cow::Borrowed(code.as_str_name()),
                 tenant: None,
             });
@@ -71,11 +74,11 @@ pub(crate) fn note(shared: &Arc<Shared>, link: &Link, note: Note) {
         Note::FulfilmentRefused(tools) => {
             metrics.refused.with_label_values(&["tool"]).inc_by(tools.len() as u64);
             let reason = format!("{} tools refused", tools.len());
-            append(shared, link, "runtime.fulfill", Outcome::Denied, &reason, &fields(tools));
+            append(shared, link, actions::RUNTIME_FULFILL, Outcome::Denied, &reason, &fields(tools));
         }
         Note::Registered(names) => {
             let names = names.into_iter().map(|name| (name, "development".to_owned())).collect();
-            append(shared, link, "runtime.register_tools", Outcome::Success, "", &fields(names));
+            append(shared, link, actions::RUNTIME_REGISTER_TOOLS, Outcome::Success, "", &fields(names));
         }
     }
 }

@@ -16,7 +16,7 @@ use aesp_proto::{
 use bytes::Bytes;
 use tokio::time::Instant;
 
-use crate::{Directory, Dispatch, Enclosed, PeerIdentity, Priority, Registration, RemainingLease, Rights};
+use crate::{Directory, Dispatch, Enclosed, PeerIdentity, Priority, Registration, RemainingLease, Revisions};
 
 pub(crate) const IDENTITY: &str = "spiffe://acme/git";
 pub(crate) const KEY_PIN: &str = "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
@@ -35,7 +35,7 @@ pub(crate) struct Inner {
     /// What the contracts were made of.
     pub(crate) source: String,
     /// What the node has applied.
-    pub(crate) rights: Rights,
+    pub(crate) rights: Revisions,
 }
 
 impl FakeDirectory {
@@ -57,7 +57,7 @@ impl FakeDirectory {
             retired: HashSet::new(),
             development: false,
             source: String::new(),
-            rights: Rights::default(),
+            rights: Revisions::default(),
         })))
     }
 
@@ -91,7 +91,7 @@ impl Directory for FakeDirectory {
         })
     }
 
-    fn rights(&self, _: TenantId) -> Option<Rights> {
+    fn rights(&self, _: TenantId) -> Option<Revisions> {
         Some(self.0.lock().expect("nobody panics while it is held").rights)
     }
 
@@ -153,7 +153,7 @@ pub(crate) fn dispatch(n: u64, of: u8) -> Dispatch {
         depth: 0,
         priority: Priority::Normal,
         development: false,
-        rights: Rights::default(),
+        rights: Revisions::default(),
         enclosed: Enclosed::default(),
     }
 }

@@ -1,4 +1,5 @@
 //! Runtimes used from any node: real components, joined back to back.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 mod harness;
 mod mesh;
@@ -50,8 +51,8 @@ async fn pair_waiting(acknowledge_timeout: Duration) -> (std::sync::Arc<Mesh>, N
     let options = Options { acknowledge_timeout, ..Options::default() };
     let mesh = Mesh::new(7);
     let (a, b) = (Node::start().await, Node::with(options, usize::MAX).await);
-    mesh.join(A, &a.runtimes);
-    mesh.join(B, &b.runtimes);
+    mesh.join(A, &a.runtimes).await;
+    mesh.join(B, &b.runtimes).await;
     (mesh, a, b)
 }
 
@@ -188,7 +189,7 @@ async fn a_result_whose_peer_dies_before_it_acknowledges_goes_to_the_next_owner(
     for weather in [Weather::Fair, Weather::Stalled] {
         let (mesh, a, b) = pair().await;
         let c = Node::start().await;
-        mesh.join(C, &c.runtimes);
+        mesh.join(C, &c.runtimes).await;
         *b.ledger.owner.lock().unwrap() = Some(C);
         let mut runtime = b.runtime("git", 4).await;
         knows(&a, &["echo@1.0.0"]).await;
@@ -435,7 +436,7 @@ async fn a_thousand_calls_between_three_nodes_all_come_back_once() {
     let mesh = Mesh::new(9);
     let nodes = join_all((0..3).map(|_| Node::start())).await;
     for (n, node) in (1..).zip(&nodes) {
-        mesh.join(Incarnation(n), &node.runtimes);
+        mesh.join(Incarnation(n), &node.runtimes).await;
     }
     let mut serving = tokio::task::JoinSet::new();
     for n in 0..4 {

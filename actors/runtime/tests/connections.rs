@@ -1,4 +1,5 @@
 //! Connections as Runtimes and callers see them.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 mod harness;
 

@@ -1,7 +1,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use aesp_cluster::Fence;
-use aesp_proto::{PrincipalId, Revision, SessionId, v1::EventType};
+use aesp_proto::{PrincipalId, Revision, SessionId, actions, v1::EventType};
 use aesp_storage::Transaction;
 use aesp_tenant::{SessionSlot, Snapshot};
 
@@ -43,6 +43,7 @@ impl Sessions {
     /// # Errors
     /// [`Error::InvalidRequest`], [`Error::Tenant`] for a quota or a suspended tenant, [`Error::RightsChanged`] if the
     /// tenant's revision is no longer the snapshot's, or those of the record.
+    #[expect(clippy::disallowed_methods, reason = "one commit, which goes on if the client leaves")]
     pub async fn create(
         &self,
         tenant: &Snapshot,
@@ -126,7 +127,7 @@ impl Sessions {
         let mut event = origin.event(
             &context.entropy,
             (row.tenant, row.id),
-            (EventType::SessionCreated, "session.create"),
+            (EventType::SessionCreated, actions::SESSION_CREATE),
             "",
         );
         event.principal = event.principal.or(Some(row.principal));

@@ -42,7 +42,11 @@ impl Sessions {
         self.lose(&[shard]);
     }
 
-    /// Lets the shards' sessions leave memory at once; what runs in them is cancelled, and can't be recorded any more.
+    /// Lets the shards' sessions leave memory at once; what runs in them is cancelled.
+    ///
+    /// After a lapse of the lease a shard may come back under the same epoch. A commit from before can then still land, while the
+    /// session's new actor knows nothing of that call and lets its repeat begin. [`write_first_outcome`](crate::write_first_outcome) keeps
+    /// the call at one outcome.
     pub fn lose(&self, shards: &[ShardId]) {
         for (_, live) in self.live_in(shards) {
             // One that is gone has left already.

@@ -13,17 +13,17 @@ const RESTART: Restart = Restart { intensity: 5, within: Duration::from_secs(60)
 const PAGE: usize = 1_000;
 
 /// Expires, purges and passivates sessions.
-struct Duty;
+struct Sweeper;
 
 /// Time for the next sweep.
 struct Tick;
 
 pub(crate) async fn start(supervisor: &Supervisor, sessions: Sessions) -> Result<(), Error> {
-    supervisor.start("session-duty", RESTART, move || (Duty, sessions.clone())).await?;
+    supervisor.start("session-duty", RESTART, move || (Sweeper, sessions.clone())).await?;
     Ok(())
 }
 
-impl Actor for Duty {
+impl Actor for Sweeper {
     type Msg = Tick;
     type State = Sessions;
     type Arguments = Sessions;

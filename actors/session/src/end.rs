@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use aesp_audit::Event;
 use aesp_cluster::Fence;
-use aesp_proto::{PrincipalId, SessionId, TenantId, Timestamp, v1::EventType};
+use aesp_proto::{Action, PrincipalId, SessionId, TenantId, Timestamp, actions, v1::EventType};
 use aesp_storage::Transaction;
 use tracing::warn;
 
@@ -46,7 +46,7 @@ impl Scope {
 #[derive(Clone, Debug)]
 pub(crate) struct Ending {
     pub(crate) status: Status,
-    pub(crate) action: &'static str,
+    pub(crate) action: Action,
     pub(crate) reason: String,
     /// Only those whose time has come.
     pub(crate) expired_by: Option<Timestamp>,
@@ -64,6 +64,7 @@ impl Sessions {
     ///
     /// # Errors
     /// [`Error::Invalid`] if it does not live, [`Error::CallsRunning`], or those of the record.
+    #[expect(clippy::disallowed_methods, reason = "one commit, which goes on if the client leaves")]
     pub async fn destroy(
         &self,
         tenant: TenantId,
@@ -75,7 +76,7 @@ impl Sessions {
         let running = running?;
         let ending = Ending {
             status: Status::Destroyed,
-            action: "session.destroy",
+            action: actions::SESSION_DESTROY,
             reason: if force { "forced".into() } else { String::new() },
             expired_by: None,
             origin,
@@ -105,7 +106,7 @@ impl Sessions {
         let tenant = scope.tenant();
         let ending = Ending {
             status: Status::Destroyed,
-            action: "session.revoke",
+            action: actions::SESSION_REVOKE,
             reason: reason.to_owned(),
             expired_by: None,
             origin,

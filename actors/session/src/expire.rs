@@ -1,6 +1,6 @@
 use aesp_cluster::Fence;
 use aesp_policy::History;
-use aesp_proto::{SessionId, TenantId, Timestamp};
+use aesp_proto::{SessionId, TenantId, Timestamp, actions};
 use aesp_storage::Transaction;
 
 use crate::{
@@ -40,7 +40,7 @@ impl Sessions {
             let expired: Vec<_> = due.iter().map(|due| due.session()).collect();
             let ending = Ending {
                 status: Status::Expired,
-                action: "session.expire",
+                action: actions::SESSION_EXPIRE,
                 reason: "its time to live is over".into(),
                 expired_by: Some(now),
                 origin: Origin::default(),

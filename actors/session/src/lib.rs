@@ -9,7 +9,7 @@ mod actor;
 mod begin;
 mod create;
 mod depart;
-mod duty;
+mod sweeper;
 mod end;
 mod error;
 mod expire;
@@ -23,7 +23,7 @@ mod payload;
 mod renew;
 mod rows;
 mod sessions;
-mod standing;
+mod default_session;
 mod state;
 mod tenancy;
 #[cfg(test)]

@@ -5,7 +5,7 @@ use aesp_audit::{
     fields::{BETWEEN, PERMITTED_BY},
 };
 use aesp_proto::{
-    DecisionId, Entropy, PrincipalId, Revision, SessionId, TenantId,
+    Action, DecisionId, Entropy, PrincipalId, Revision, SessionId, TenantId,
     v1::{EventType, Outcome},
 };
 
@@ -36,7 +36,7 @@ impl Origin {
         &self,
         entropy: &Entropy,
         (tenant, session): (TenantId, SessionId),
-        (kind, action): (EventType, &str),
+        (kind, action): (EventType, Action),
         reason: &str,
     ) -> Event {
         let mut event = Event::new(entropy, tenant, kind, action, Outcome::Success);

@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use aesp_cluster::Fence;
-use aesp_proto::{SessionId, TenantId, Timestamp, v1::EventType};
+use aesp_proto::{SessionId, TenantId, Timestamp, actions, v1::EventType};
 use aesp_storage::Transaction;
 
 use crate::{
@@ -25,8 +25,12 @@ impl Sessions {
         let fence = context.shards.fence(session.as_bytes())?;
         let tenancy = self.tenancy(tenant);
         let now = self.now();
-        let event =
-            origin.event(&context.entropy, (tenant, session), (EventType::SystemEvent, "session.renew"), "");
+        let event = origin.event(
+            &context.entropy,
+            (tenant, session),
+            (EventType::SystemEvent, actions::SESSION_RENEW),
+            "",
+        );
         let recorded = context.recorder.record_for(tenant, move |tx| {
             let event = event.clone();
             Box::pin(async move {

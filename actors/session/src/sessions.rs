@@ -1,8 +1,4 @@
-use std::{
-    fmt,
-    sync::{Arc, atomic::AtomicBool},
-    time::Duration,
-};
+use std::{fmt, sync::{Arc, atomic::AtomicBool}, time::Duration};
 
 use aesp_audit::Recorder;
 use aesp_cluster::Ownership;
@@ -12,15 +8,7 @@ use aesp_supervision::{Mailbox, Supervisor};
 use aesp_tenant::Tenants;
 use dashmap::DashMap;
 
-use crate::{
-    Begin, Depth, Error, Joined, Memory, Metrics, NewCall, Running, SessionInfo,
-    actor::{Begun, Message},
-    duty,
-    info::SessionInfo as Info,
-    live::{Live, LiveSessions, forget},
-    rows::{SessionKey, SessionRow},
-    tenancy::{Stored, Tenancy},
-};
+use crate::{Begin, Depth, Error, Joined, Memory, Metrics, NewCall, Running, SessionInfo, actor::{Begun, Message}, sweeper, info::SessionInfo as Info, live::{Live, LiveSessions, forget}, rows::{SessionKey, SessionRow}, tenancy::{Stored, Tenancy}};
 
 /// Everything that sessions need of the node.
 #[derive(Clone)]
@@ -99,7 +87,7 @@ impl Sessions {
             tenancies: DashMap::new(),
             arrived: AtomicBool::new(false),
         }));
-        duty::start(&supervisor, sessions.clone()).await?;
+        sweeper::start(&supervisor, sessions.clone()).await?;
         Ok(sessions)
     }
 

@@ -15,11 +15,11 @@ const CLOCKS: Duration = Duration::from_secs(2);
 
 /// Which session stands for a principal's clients that keep none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct StandingRow {
+struct DefaultSessionRow {
     session: SessionId,
 }
 
-impl Row for StandingRow {
+impl Row for DefaultSessionRow {
     const KIND: Kind = Kind::STANDING_SESSION;
     /// The principal, and for whom it acts: itself, if for nobody else.
     type Key = (PrincipalId, PrincipalId);
@@ -73,7 +73,7 @@ async fn held(
     key: (PrincipalId, PrincipalId),
     now: Timestamp,
 ) -> Result<Option<SessionRow>, Error> {
-    let Some(standing) = tx.get::<StandingRow>(tenant, &key).await? else { return Ok(None) };
+    let Some(standing) = tx.get::<DefaultSessionRow>(tenant, &key).await? else { return Ok(None) };
     let row = tx.get::<SessionRow>(tenant, &SessionKey(standing.session)).await?;
     Ok(row.filter(|row| row.status == Status::Active && now < row.expires_at.plus(CLOCKS)))
 }
@@ -88,7 +88,7 @@ async fn appoint(
 ) -> Result<Option<SessionRow>, Error> {
     let first = held(tx, tenant, key, now).await?;
     if first.is_none() {
-        tx.put(tenant, &key, &StandingRow { session }).await?;
+        tx.put(tenant, &key, &DefaultSessionRow { session }).await?;
     }
     Ok(first)
 }

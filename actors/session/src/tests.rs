@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -509,6 +511,21 @@ async fn a_call_begins_and_finishes_within_microseconds() {
     assert!(each < bound, "{each:?}");
 }
 
+/// Why a repeat can fail to join its first attempt after a freeze: `write_first_outcome` has to settle that.
+#[tokio::test]
+async fn a_shard_that_returns_after_a_lapse_forgets_running_calls_and_does_not_fence_them() {
+    let node = Node::new().await;
+    let session = node.create(60).await;
+    let first = node.run(session, "a").await;
+    assert!(matches!(node.begin(session, "a", 1).await, Ok(Begin::Join(_))));
+
+    node.sessions.lose(&[node.hold(session, Held::No)]);
+    first.cancellation().cancelled().await;
+    node.hold(session, Held::Yes);
+    let repeat = node.run(session, "a").await;
+    assert_eq!(repeat.fence(), first.fence());
+}
+
 #[tokio::test]
 async fn a_lost_shard_cancels_its_calls_and_begins_nothing() {
     let node = Node::new().await;
@@ -671,7 +688,7 @@ async fn a_session_lives_until_its_end_returns_wherever_it_is() {
     let _running = node.run(told, "a").await;
     let ending = Ending {
         status: Status::Destroyed,
-        action: "session.destroy",
+        action: aesp_proto::actions::SESSION_DESTROY,
         reason: String::new(),
         expired_by: None,
         origin: Origin::default(),

@@ -18,16 +18,16 @@ const TICK: Duration = Duration::from_millis(100);
 const LOOK: u32 = 10;
 
 /// Lets time pass for homes, and gives back what is not used.
-struct Duty;
+struct Ticker;
 
 struct Tick;
 
 pub(crate) async fn start(supervisor: &Supervisor, tenants: Tenants) -> Result<(), Error> {
-    supervisor.start("tenant-duty", RESTART, move || (Duty, tenants.clone())).await?;
+    supervisor.start("tenant-duty", RESTART, move || (Ticker, tenants.clone())).await?;
     Ok(())
 }
 
-impl Actor for Duty {
+impl Actor for Ticker {
     type Msg = Tick;
     type State = (Tenants, u32);
     type Arguments = Tenants;

@@ -16,13 +16,13 @@ use tracing::{debug, warn};
 use crate::{
     Error, Tenants,
     ceilings::{Ceilings, CreditsRow},
-    home::{Effect, Home},
+    allocator::{Effect, Allocator},
     message::{Message, Report, Term},
     tenant::{Seat, Tenant},
     wire,
 };
 
-struct Letter {
+struct QuotaMessage {
     from: Incarnation,
     to: Incarnation,
     message: Message,
@@ -33,7 +33,7 @@ impl Tenants {
     pub fn told(&self, from: Incarnation, payload: Bytes) {
         match wire::decode(&payload) {
             Some((tenant, message)) => {
-                self.deliver(&self.known(tenant), Letter { from, to: self.own(), message });
+                self.deliver(&self.known(tenant), QuotaMessage { from, to: self.own(), message });
             }
             None => warn!(%from, "a peer told something of a tenant's limits that makes no sense"),
         }
@@ -44,7 +44,7 @@ impl Tenants {
         let shard = self.0.wiring.shards.shard(shard_of(tenant.id.as_bytes()));
         // While nobody owns it there is nobody to ask; whoever waits asks again.
         if let Some(to) = shard.owner {
-            self.deliver(tenant, Letter { from: self.own(), to, message: Message::Report(report) });
+            self.deliver(tenant, QuotaMessage { from: self.own(), to, message: Message::Report(report) });
         }
     }
 
@@ -57,10 +57,10 @@ impl Tenants {
     }
 
     /// Takes a letter, and all that it brings about here, to where it goes.
-    fn deliver(&self, tenant: &Tenant, letter: Letter) {
+    fn deliver(&self, tenant: &Tenant, letter: QuotaMessage) {
         let own = self.own();
         let mut letters = VecDeque::from([letter]);
-        while let Some(Letter { from, to, message }) = letters.pop_front() {
+        while let Some(QuotaMessage { from, to, message }) = letters.pop_front() {
             if to != own {
                 if let Some(peers) = self.0.peers.get() {
                     peers.tell(to, wire::encode(tenant.id, &message));
@@ -74,7 +74,7 @@ impl Tenants {
                 Message::Collect(collect) => {
                     let report = tenant.holder().collect(collect, &tenant.gate, Instant::now());
                     let answer =
-                        report.map(|report| Letter { from: own, to: from, message: Message::Report(report) });
+                        report.map(|report| QuotaMessage { from: own, to: from, message: Message::Report(report) });
                     letters.extend(answer);
                 }
                 Message::Grant(grant) => {
@@ -93,11 +93,12 @@ impl Tenants {
         }
     }
 
-    fn letters(&self, tenant: TenantId, effects: Vec<(Term, Effect)>) -> Vec<Letter> {
+    #[expect(clippy::disallowed_methods, reason = "one transaction, whose result comes back as an event")]
+    fn letters(&self, tenant: TenantId, effects: Vec<(Term, Effect)>) -> Vec<QuotaMessage> {
         let mut letters = Vec::new();
         for (term, effect) in effects {
             match effect {
-                Effect::Tell(to, message) => letters.push(Letter { from: self.own(), to, message }),
+                Effect::Tell(to, message) => letters.push(QuotaMessage { from: self.own(), to, message }),
                 Effect::Write(ceilings) => {
                     let tenants = self.clone();
                     tokio::spawn(async move { tenants.write(tenant, term, ceilings).await });
@@ -112,6 +113,7 @@ impl Tenants {
     }
 
     /// Hands a report to the home, which begins if this node owns the tenant's shard.
+    #[expect(clippy::disallowed_methods, reason = "one transaction, whose result comes back as an event")]
     fn at_home(&self, tenant: &Tenant, from: Incarnation, report: Report) -> Vec<(Term, Effect)> {
         // INVARIANT S1: only the owner of the shard grants. Should it lose the shard from here on, then the next home counts with
         // what the store says that this one could grant.
@@ -166,7 +168,7 @@ impl Tenants {
                     let instance = self.0.homes.fetch_add(1, Ordering::AcqRel) + 1;
                     let term = Term { epoch: fence.epoch().0, instance };
                     let living = (self.0.wiring.living)();
-                    let (mut home, mut effects) = Home::new(term, row.into(), &living, now);
+                    let (mut home, mut effects) = Allocator::new(term, row.into(), &living, now);
                     for (from, report) in waiting {
                         effects.extend(home.hear(from, &report, now));
                     }
@@ -249,7 +251,7 @@ impl Tenants {
         }
     }
 
-    fn with_home(&self, id: TenantId, term: Term, act: impl FnOnce(&mut Home) -> Vec<Effect>) {
+    fn with_home(&self, id: TenantId, term: Term, act: impl FnOnce(&mut Allocator) -> Vec<Effect>) {
         let tenant = self.known(id);
         let effects = match &mut *tenant.seat() {
             Seat::Taken(home) if home.term() == term => of(term, act(home)),

@@ -28,9 +28,9 @@ const JOINING: Duration = Duration::from_secs(10);
 pub(crate) enum Effect {
     /// Send this to a holder.
     Tell(Incarnation, Message),
-    /// Store the ceilings in a transaction that fails if the shard has a newer owner, then say so with [`Home::written`].
+    /// Store the ceilings in a transaction that fails if the shard has a newer owner, then say so with [`Allocator::written`].
     Write(Ceilings),
-    /// Count the tenant's sessions in the store, then say so with [`Home::counted`]. No dead node may own a shard when the count
+    /// Count the tenant's sessions in the store, then say so with [`Allocator::counted`]. No dead node may own a shard when the count
     /// begins: it could still store some.
     Count,
 }
@@ -40,7 +40,7 @@ pub(crate) enum Effect {
 /// INVARIANT Q1: what all nodes hold, with the sessions that are stored, is never more than `total` says, and nothing is
 /// granted beyond the quota.
 #[derive(Debug)]
-pub(crate) struct Home {
+pub(crate) struct Allocator {
     term: Term,
     /// The newest quotas that any node knows.
     newest: Option<Newest>,
@@ -61,7 +61,7 @@ pub(crate) struct Home {
     round: u64,
 }
 
-impl Home {
+impl Allocator {
     /// Begins with what the store says that nodes may hold, and asks the living for what they do hold.
     pub(crate) fn new(
         term: Term,

@@ -13,7 +13,7 @@ use crate::{
     counts::Limit,
     gate::Gate,
     holder::Holder,
-    home::Home,
+    allocator::Allocator,
     message::{Newest, Report},
 };
 
@@ -39,7 +39,7 @@ pub(crate) enum Seat {
     Empty,
     /// It is about to begin in this epoch; these wait for it.
     Loading(u64, Vec<(Incarnation, Report)>),
-    Taken(Box<Home>),
+    Taken(Box<Allocator>),
 }
 
 impl Tenant {

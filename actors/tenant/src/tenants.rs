@@ -1,25 +1,10 @@
-use std::{
-    fmt,
-    sync::{Arc, OnceLock, atomic::AtomicU64},
-    time::Duration,
-};
+use std::{fmt, sync::{Arc, OnceLock, atomic::AtomicU64}, time::Duration};
 
 use aesp_proto::TenantId;
 use dashmap::DashMap;
-use tokio::{
-    task::yield_now,
-    time::{Instant, timeout_at},
-};
+use tokio::{task::yield_now, time::{Instant, timeout_at}};
 
-use crate::{
-    CallSlot, CountSessions, Error, Peers, RuntimeSlot, SessionSlot, Snapshot, Wiring,
-    counts::Limit,
-    duty,
-    gate::Gate,
-    holder::{RESEND, Refused},
-    message::Newest,
-    tenant::{Tenant, Waiting},
-};
+use crate::{CallSlot, CountSessions, Error, Peers, RuntimeSlot, SessionSlot, Snapshot, Wiring, counts::Limit, ticker, gate::Gate, holder::{RESEND, Refused}, message::Newest, tenant::{Tenant, Waiting}};
 
 /// How long an admission waits for the tenant's home.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -59,7 +44,7 @@ impl Tenants {
             peers: OnceLock::new(),
             sessions: OnceLock::new(),
         }));
-        duty::start(&supervisor, tenants.clone()).await?;
+        ticker::start(&supervisor, tenants.clone()).await?;
         Ok(tenants)
     }
 

@@ -75,6 +75,10 @@ impl Gossip {
         Self::start_over(context, options, first, Arc::new(Udp)).await
     }
 
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "gossip is only a hint; its driver restarts chitchat and ends with `Gossip`"
+    )]
     pub(super) async fn start_over(
         context: Context,
         options: Options,

@@ -1,6 +1,9 @@
 use std::{io, sync::Arc};
 
-use aesp_proto::v1::{PeerBatch, peer_service_client::PeerServiceClient};
+use aesp_proto::{
+    Backoff,
+    v1::{PeerBatch, peer_service_client::PeerServiceClient},
+};
 use futures::StreamExt;
 use hyper_util::rt::TokioIo;
 use tokio::time::timeout;
@@ -10,7 +13,6 @@ use tower::service_fn;
 
 use super::{
     Peer, Peers,
-    backoff::Backoff,
     identity::Identity,
     link::{Link, Outbound, greeting},
     listener::{CONNECTION_WINDOW_BYTES, STREAM_WINDOW_BYTES},
@@ -39,7 +41,7 @@ impl Dialler {
 
     pub(super) async fn run(self, stop: CancellationToken) {
         let inner = &self.peers.0;
-        let mut backoff = Backoff::new(&inner.options.timing);
+        let mut backoff = Backoff::new(inner.options.timing.backoff, inner.options.timing.longest_backoff);
         while !stop.is_cancelled() {
             let greeted = tokio::select! {
                 () = stop.cancelled() => return,
@@ -74,7 +76,7 @@ impl Dialler {
                     }
                 }
             }
-            let pause = backoff.pause(&inner.entropy);
+            let pause = backoff.jittered(&inner.entropy);
             tokio::select! {
                 () = stop.cancelled() => return,
                 () = tokio::time::sleep(pause) => {}

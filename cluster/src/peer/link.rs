@@ -191,6 +191,7 @@ impl Link {
         }
     }
 
+    #[expect(clippy::disallowed_methods, reason = "one request of a peer; its panic is caught and answered")]
     fn serve(
         self: &Arc<Self>,
         id: u64,

@@ -54,6 +54,7 @@ pub(super) async fn serve_tcp(peers: &Peers, listener: TcpListener) -> Result<()
     serve_incoming(peers, ReceiverStream::new(incoming)).await
 }
 
+#[expect(clippy::disallowed_methods, reason = "one handshake")]
 async fn accept(peers: Peers, listener: TcpListener, accepted: mpsc::Sender<io::Result<Secured>>) {
     let places = Arc::new(Semaphore::new(CONNECTIONS));
     loop {

@@ -2,7 +2,6 @@
 //! streamed answers and one-way messages travel in batches.
 
 mod answer;
-mod backoff;
 mod dialler;
 mod error;
 mod hello;

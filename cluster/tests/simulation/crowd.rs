@@ -15,7 +15,7 @@ use tokio::time::sleep;
 use super::{
     limits::{Limits, sessions},
     model::number,
-    node::{SimDuties, add},
+    node::{SimHooks, add},
 };
 
 /// Starts the tenants' limits of a node.
@@ -48,7 +48,7 @@ impl CountSessions for Stored {
 pub(super) struct Crowd {
     pub(super) cluster: Cluster,
     pub(super) tenants: Tenants,
-    pub(super) duties: Arc<SimDuties>,
+    pub(super) duties: Arc<SimHooks>,
     pub(super) limits: Arc<Limits>,
     pub(super) entropy: Entropy,
 }

@@ -14,6 +14,7 @@ mod model;
 mod net;
 mod node;
 mod random;
+mod repeatable;
 mod scenarios;
 mod wire;
 mod world;

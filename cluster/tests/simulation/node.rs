@@ -8,7 +8,7 @@ use std::{
 };
 
 use aesp_cluster::{
-    Changed, Cluster, Context, Duties, Fence, Held, Load, Metrics, Notice, ObserveNotices, Options,
+    Changed, Cluster, Context, NodeHooks, Fence, Held, Load, Metrics, Notice, ObserveNotices, Options,
     Ownership, Seams, Steady, Wire,
 };
 use aesp_proto::{Clock, Entropy, Error, ShardId, Timestamp};
@@ -74,7 +74,7 @@ pub(super) struct Process {
     pub(super) gate: Gate,
     pub(super) engine: SimEngine,
     pub(super) store: Store,
-    pub(super) duties: Arc<SimDuties>,
+    pub(super) duties: Arc<SimHooks>,
     /// Set when the node has joined and serves.
     pub(super) cluster: Arc<Mutex<Option<Cluster>>>,
     pub(super) ended: Arc<AtomicBool>,
@@ -106,7 +106,7 @@ impl Process {
             common.entropy.clone(),
         );
         let duties =
-            Arc::new(SimDuties::new(store.clone(), common.entropy.clone(), Arc::clone(&common.panics)));
+            Arc::new(SimHooks::new(store.clone(), common.entropy.clone(), Arc::clone(&common.panics)));
         let process = Self {
             name: name.to_owned(),
             gate: gate.clone(),
@@ -154,7 +154,7 @@ async fn live(
     options: Options,
     seams: Seams,
     gate: &Gate,
-    duties: &Arc<SimDuties>,
+    duties: &Arc<SimHooks>,
     slot: &Mutex<Option<Cluster>>,
 ) -> Result<(), String> {
     let (name, alone) = (options.name.clone(), options.endpoint.is_empty());
@@ -172,7 +172,7 @@ async fn live(
     duties.dawdling.subscribe().wait_for(|dawdling| !dawdling).await.ok();
     duties.ownership.lock().unwrap().replace(cluster.ownership());
     let wire = (!alone).then(|| Arc::new(wire) as Arc<dyn Wire>);
-    cluster.serve_over(Arc::clone(duties) as Arc<dyn Duties>, wire);
+    cluster.serve_over(Arc::clone(duties) as Arc<dyn NodeHooks>, wire);
     *slot.lock().unwrap() = Some(cluster.clone());
     let lease = cluster.lease();
     let crowd = common.limits.map(|limits| Crowd {
@@ -237,8 +237,8 @@ pub(super) async fn add(store: &Store, fence: Fence, key: &[u8], by: i64) -> Res
 /// A panic that is meant.
 const BROKEN: &str = "broken on purpose";
 
-/// What a node does for its cluster, with the contract of [`Duties`] checked.
-pub(super) struct SimDuties {
+/// What a node does for its cluster, with the contract of [`NodeHooks`] checked.
+pub(super) struct SimHooks {
     pub(super) store: Store,
     entropy: Entropy,
     pub(super) rights: Mutex<BTreeMap<u8, u64>>,
@@ -261,7 +261,7 @@ pub(super) struct SimDuties {
     pub(super) careless: AtomicBool,
 }
 
-impl SimDuties {
+impl SimHooks {
     fn new(store: Store, entropy: Entropy, panics: Panics) -> Self {
         Self {
             store,
@@ -327,7 +327,7 @@ impl SimDuties {
 }
 
 #[async_trait]
-impl Duties for SimDuties {
+impl NodeHooks for SimHooks {
     async fn apply(&self, changed: &Changed) -> Result<(), Error> {
         assert!(!self.broken.load(Ordering::SeqCst), "{BROKEN}");
         if self.stuck.load(Ordering::SeqCst) {

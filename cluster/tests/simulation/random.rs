@@ -5,6 +5,7 @@ use aesp_proto::Entropy;
 use super::{
     engine::Way,
     machines::{Machines, now},
+    repeatable::{CHILD, run_apart},
     world::World,
 };
 
@@ -56,9 +57,7 @@ async fn shake(machines: Machines, seed: u64) {
     let tally = world.finish();
     assert!(!tally.notices.contains_key("task_panicked"), "{tally:?}");
     assert!(tally.acts > 100 && tally.uses > 100 && tally.writes > 10, "too little happened: {tally:?}");
-    if std::env::var_os("AESP_TALLY").is_some() {
-        println!("seed {seed}: {tally:?}");
-    }
+    println!("tally: {tally:?} at {:?}", now());
 }
 
 fn pick(random: u64, length: usize) -> usize {
@@ -70,9 +69,20 @@ fn run(parity: u64) {
     let number = |name: &str| std::env::var(name).ok().map(|text| text.parse::<u64>().unwrap());
     let seeds = number("AESP_SEED").map_or(1..=number("AESP_SEEDS").unwrap_or(10), |seed| seed..=seed);
     for seed in seeds.filter(|seed| seed % 2 == parity) {
-        println!("AESP_SEED={seed}");
-        Machines::run(seed, TICK, async move |machines| shake(machines, seed).await);
+        println!("AESP_SEED={seed}: {}", run_apart(seed));
     }
+}
+
+#[test]
+#[ignore = "the other tests start it"]
+fn one_seed_in_its_own_process() {
+    let seed = std::env::var(CHILD).unwrap().parse().unwrap();
+    Machines::run(seed, TICK, async move |machines| shake(machines, seed).await);
+}
+
+#[test]
+fn a_seed_gives_the_same_run_again() {
+    assert_eq!(run_apart(11), run_apart(11));
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::{
 };
 
 use aesp_cluster::{
-    Changed, Cluster, Context, Duties, Held, Load, MemberState, Metrics, Notice, ObserveNotices, Options,
+    Changed, Cluster, Context, NodeHooks, Held, Load, MemberState, Metrics, Notice, ObserveNotices, Options,
     RemoveError,
 };
 use aesp_proto::{Entropy, Incarnation, ShardId, SystemClock, TenantId};
@@ -440,7 +440,7 @@ async fn the_machine_s_own_clock_will_do() {
     }
     struct Idle;
     #[async_trait::async_trait]
-    impl Duties for Idle {
+    impl NodeHooks for Idle {
         async fn apply(&self, _: &Changed) -> Result<(), aesp_proto::Error> {
             Ok(())
         }

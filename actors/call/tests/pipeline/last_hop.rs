@@ -1,4 +1,5 @@
 //! What the pipeline makes of what the last hop says, and of what Runtimes tell where the session is not.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     sync::{Arc, atomic::Ordering},

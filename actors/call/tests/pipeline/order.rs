@@ -1,4 +1,5 @@
 //! Loads that overtake each other: what is loaded late, or was loaded before a change, is never what decides.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 

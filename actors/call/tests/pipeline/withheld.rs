@@ -1,4 +1,5 @@
 //! What is ready and may not go out any more: its session has ended, or the right to it is gone.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,5 +1,5 @@
 use std::{
-    sync::{Arc, MutexGuard, PoisonError},
+    sync::{Arc, MutexGuard, PoisonError, Weak},
     time::Duration,
 };
 
@@ -9,11 +9,13 @@ use aesp_proto::{
         DispatchAck, FulfilmentResync, FulfilmentVersion, RuntimeConnected, RuntimesTell, runtimes_tell::Tell,
     },
 };
+use aesp_supervision::{Job, JobError, Jobs, Schedule};
+use async_trait::async_trait;
 use bytes::Bytes;
 use prost::Message as _;
 use tokio::{
-    task::JoinHandle,
-    time::{Instant, sleep, timeout},
+    sync::Notify,
+    time::{Instant, sleep},
 };
 use tracing::{debug, warn};
 
@@ -31,39 +33,42 @@ const TICK: Duration = Duration::from_millis(200);
 /// After so many quiet ticks the version is told, for whoever missed the last change.
 const QUIET_TICKS: u32 = 5;
 
-/// The task that tells peers what has changed, and looks after the results that they left. Ends with the node's Runtimes.
-pub(super) struct Teller(JoinHandle<()>);
-
-impl Drop for Teller {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
-}
-
 /// Makes the node one of several.
-pub(crate) fn join(shared: &Arc<Shared>, own: Incarnation, peers: Arc<dyn Peers>) {
+pub(crate) fn join(shared: &Arc<Shared>, own: Incarnation, peers: Arc<dyn Peers>, jobs: &Jobs) {
     if shared.cluster.joined.set(Joined { own, peers }).is_err() {
         warn!("a node joins its cluster once");
         return;
     }
-    let (weak, changed) = (Arc::downgrade(shared), Arc::clone(&shared.cluster.changed));
-    let task = tokio::spawn(async move {
-        let mut quiet = 0;
-        loop {
-            if timeout(TICK, changed.notified()).await.is_ok() {
-                sleep(GATHER).await;
-            }
-            let Some(shared) = weak.upgrade() else { return };
-            passed::settle_abandoned(&shared);
-            quiet = if shared.cluster.flush(&shared) { 0 } else { quiet + 1 };
-            if quiet >= QUIET_TICKS {
-                quiet = 0;
-                shared.cluster.tell_version();
-            }
+    let (shared, changed) = (Arc::downgrade(shared), Arc::clone(&shared.cluster.changed));
+    let make = move || Announcer { shared: shared.clone(), changed: Arc::clone(&changed), quiet: 0 };
+    jobs.start(Schedule::new("runtime-announcements", TICK), make);
+}
+
+/// Sends changes of the fulfilment table to peers, and settles the results that they abandoned.
+struct Announcer {
+    shared: Weak<Shared>,
+    changed: Arc<Notify>,
+    /// Runs in a row that sent nothing.
+    quiet: u32,
+}
+
+#[async_trait]
+impl Job for Announcer {
+    async fn run(&mut self) -> Result<(), JobError> {
+        let Some(shared) = self.shared.upgrade() else { return Ok(()) };
+        passed::settle_abandoned(&shared);
+        self.quiet = if shared.cluster.flush(&shared) { 0 } else { self.quiet + 1 };
+        if self.quiet >= QUIET_TICKS {
+            self.quiet = 0;
+            shared.cluster.tell_version();
         }
-    });
-    // Joined once, so there is none yet.
-    let _ = shared.cluster.teller.set(Teller(task));
+        Ok(())
+    }
+
+    async fn woken(&mut self) {
+        self.changed.notified().await;
+        sleep(GATHER).await;
+    }
 }
 
 /// Follows a peer, and tells it everything.

@@ -35,27 +35,27 @@ struct Node {
 
 /// Where a call can go, if not here.
 pub(crate) enum Whither {
-    To(Place),
+    To(Slot),
     /// Somebody fulfils it, but everybody is full.
     Full,
     Nowhere,
 }
 
 /// A peer whose Runtimes fulfil a contract. Counts as one call there until it is dropped.
-pub(crate) struct Place {
+pub(crate) struct Slot {
     pub(crate) node: Incarnation,
     pub(crate) offer: Offer,
     own: Arc<AtomicU32>,
 }
 
-impl Place {
+impl Slot {
     fn take(node: Incarnation, offer: Offer, own: &Arc<AtomicU32>) -> Self {
         own.fetch_add(1, Ordering::Relaxed);
         Self { node, offer, own: Arc::clone(own) }
     }
 }
 
-impl Drop for Place {
+impl Drop for Slot {
     fn drop(&mut self) {
         self.own.fetch_sub(1, Ordering::Relaxed);
     }
@@ -161,14 +161,14 @@ impl Elsewhere {
             fitting.truncate(2);
         }
         match fitting.into_iter().min_by_key(|(_, each, ..)| *each) {
-            Some((_, _, node, offer, own)) => Whither::To(Place::take(node, offer.clone(), own)),
+            Some((_, _, node, offer, own)) => Whither::To(Slot::take(node, offer.clone(), own)),
             None if full => Whither::Full,
             None => Whither::Nowhere,
         }
     }
 
     /// Gives the calls for a contract to others for a while.
-    pub(crate) fn avoid(&self, place: &Place, now: Instant) {
+    pub(crate) fn avoid(&self, place: &Slot, now: Instant) {
         if let Some(node) = self.write().get_mut(&place.node)
             && let Some(seat) = node.followed.seat(&place.offer)
         {

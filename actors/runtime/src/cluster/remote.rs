@@ -14,12 +14,12 @@ use prost::Message as _;
 use tokio::{sync::watch, time::Instant};
 use tracing::debug;
 
-use super::{Place, Wanted, Whither, wire};
+use super::{Slot, Wanted, Whither, wire};
 use crate::{Attempt, Dispatch, LinkError, Lost, LostReason, PeerAnswer, Update, shared::Shared};
 
 /// A call that another node was asked to have run. Dropping it cancels.
 pub(crate) struct RemoteCall {
-    place: Place,
+    place: Slot,
     answer: PeerAnswer,
     /// The certificate identity of the Runtime that has it; whoever calls on behalf of the call waits for it.
     identity: watch::Sender<Option<Arc<str>>>,

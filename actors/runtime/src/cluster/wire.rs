@@ -13,7 +13,7 @@ use bytes::Bytes;
 use prost::Message as _;
 use tokio::time::Instant;
 
-use crate::{Dispatch, Enclosed, Failure, Lost, LostReason, Priority, Rights, Update};
+use crate::{Dispatch, Enclosed, Failure, Lost, LostReason, Priority, Revisions, Update};
 
 pub(super) fn to_wire(dispatch: &Dispatch, now: Instant) -> RemoteDispatch {
     let left = dispatch.deadline.saturating_duration_since(now).as_millis();
@@ -69,7 +69,7 @@ pub(super) fn from_wire(message: RemoteDispatch, now: Instant) -> Result<Dispatc
         depth: message.depth,
         priority,
         development: message.development,
-        rights: Rights {
+        rights: Revisions {
             tenant: Revision(message.tenant_revision),
             platform: Revision(message.platform_revision),
         },

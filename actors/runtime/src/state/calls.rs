@@ -49,10 +49,10 @@ struct Call<R> {
     deadline: Instant,
     streaming: bool,
     next_chunk: u64,
-    place: Place,
+    place: Slot,
 }
 
-enum Place {
+enum Slot {
     Waits(Ticket, Box<Dispatch>),
     Sent,
 }
@@ -107,8 +107,8 @@ impl<R> Calls<R> {
         self.left += 1;
         self.deadlines.remove(&(call.deadline, id));
         match &call.place {
-            Place::Waits(ticket, _) => self.queue.remove(*ticket),
-            Place::Sent => {
+            Slot::Waits(ticket, _) => self.queue.remove(*ticket),
+            Slot::Sent => {
                 self.outstanding -= 1;
                 self.remember(id);
             }
@@ -131,7 +131,7 @@ impl<R> Calls<R> {
         let ids: Vec<_> = self.open.keys().copied().collect();
         for id in ids {
             let Some(call) = self.remove(id) else { continue };
-            let sent = matches!(call.place, Place::Sent);
+            let sent = matches!(call.place, Slot::Sent);
             if sent {
                 effects.push(Effect::Open(id));
             }
@@ -177,14 +177,14 @@ impl<R> State<R> {
             deadline: dispatch.deadline,
             streaming: dispatch.streaming,
             next_chunk: 0,
-            place: Place::Sent,
+            place: Slot::Sent,
         };
         if self.calls.can_send() && self.calls.queue.len() == 0 {
             self.send_call(now, dispatch);
         } else {
             let queue = &mut self.calls.queue;
             match queue.push(dispatch.tenant, dispatch.priority, id, dispatch.args.len()) {
-                Ok(ticket) => call.place = Place::Waits(ticket, Box::new(dispatch)),
+                Ok(ticket) => call.place = Slot::Waits(ticket, Box::new(dispatch)),
                 Err(crate::queue::Full) => {
                     let Some(reply) = call.reply else { return };
                     self.calls.left += 1;
@@ -238,7 +238,7 @@ impl<R> State<R> {
         while self.phase == Phase::Serving && self.calls.can_send() {
             let Some(id) = self.calls.queue.pop() else { return };
             let withheld = match self.calls.open.get(&id) {
-                Some(Call { place: Place::Waits(_, dispatch), .. }) => self.withheld(dispatch),
+                Some(Call { place: Slot::Waits(_, dispatch), .. }) => self.withheld(dispatch),
                 _ => None,
             };
             if let Some(reason) = withheld {
@@ -248,7 +248,7 @@ impl<R> State<R> {
                 continue;
             }
             let Some(call) = self.calls.open.get_mut(&id) else { continue };
-            if let Place::Waits(_, dispatch) = std::mem::replace(&mut call.place, Place::Sent) {
+            if let Slot::Waits(_, dispatch) = std::mem::replace(&mut call.place, Slot::Sent) {
                 self.send_call(now, *dispatch);
             }
         }
@@ -257,7 +257,7 @@ impl<R> State<R> {
     pub(super) fn result(&mut self, now: Instant, result: ToolResult) {
         let Ok(id) = DispatchId::from_slice(&result.dispatch_id) else { return self.garbage(now) };
         match self.calls.open.get(&id) {
-            Some(call) if matches!(call.place, Place::Waits(..)) => return self.garbage(now),
+            Some(call) if matches!(call.place, Slot::Waits(..)) => return self.garbage(now),
             None if self.calls.ended.contains(&id) => {
                 self.effects.push(Effect::Count(Count::Duplicate));
                 return self.charge(now, NOISE);
@@ -304,7 +304,7 @@ impl<R> State<R> {
         let Ok(id) = DispatchId::from_slice(&chunk.dispatch_id) else { return self.garbage(now) };
         let limit_bytes = self.limits.answer_bytes;
         let (got, is_final, bytes) = (chunk.chunk_id, chunk.is_final, chunk.payload.len());
-        let Some(call) = self.calls.open.get_mut(&id).filter(|call| matches!(call.place, Place::Sent)) else {
+        let Some(call) = self.calls.open.get_mut(&id).filter(|call| matches!(call.place, Slot::Sent)) else {
             self.effects.push(Effect::Count(Count::Duplicate));
             return self.charge(now, NOISE);
         };
@@ -400,7 +400,7 @@ impl<R> State<R> {
     fn stop(&mut self, id: DispatchId, reason: String, update: impl FnOnce(bool) -> Update) {
         let Some(call) = self.calls.open.get_mut(&id) else { return };
         let Some(reply) = call.reply.take() else { return };
-        let sent = matches!(call.place, Place::Sent);
+        let sent = matches!(call.place, Slot::Sent);
         let deadline = call.deadline;
         self.calls.deadlines.remove(&(deadline, id));
         if sent {

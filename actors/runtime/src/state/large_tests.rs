@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use super::{Effect, Event, State, tests::limits};
 use crate::{
-    ContractChanges, Directory, Registration, Rights,
+    ContractChanges, Directory, Registration, Revisions,
     offers::Change,
     testing::{FakeDirectory, announcement, lease, peer, tenant},
 };
@@ -71,8 +71,8 @@ impl Directory for Catalog {
         Ok(reference(name.to_owned()))
     }
 
-    fn rights(&self, _: TenantId) -> Option<Rights> {
-        Some(Rights::default())
+    fn rights(&self, _: TenantId) -> Option<Revisions> {
+        Some(Revisions::default())
     }
 
     fn contracts(&self, _: TenantId) -> Vec<ContractReference> {

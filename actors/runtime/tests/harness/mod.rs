@@ -22,7 +22,7 @@ use aesp_proto::{
 };
 use aesp_runtime::{
     Admission, Directory, Dispatch, Enclosed, HostFrames, LateResults, Metrics, Options, PeerIdentity,
-    Priority, Registration, Rights, RuntimeSlot, Runtimes, Settled, Wiring,
+    Priority, Registration, Revisions, RuntimeSlot, Runtimes, Settled, Wiring,
 };
 use aesp_storage::{Kind, Range, Store, row_key};
 use aesp_supervision::Supervisor;
@@ -78,8 +78,8 @@ impl Directory for Snapshots {
         Ok(ContractReference { name: name.to_owned(), version, ..ContractReference::default() })
     }
 
-    fn rights(&self, _: TenantId) -> Option<Rights> {
-        Some(Rights { tenant: Revision(self.revision.load(Ordering::SeqCst)), ..Rights::default() })
+    fn rights(&self, _: TenantId) -> Option<Revisions> {
+        Some(Revisions { tenant: Revision(self.revision.load(Ordering::SeqCst)), ..Revisions::default() })
     }
 
     fn contracts(&self, _: TenantId) -> Vec<ContractReference> {
@@ -160,7 +160,7 @@ pub(crate) struct Node {
     pub(crate) store: Store,
     pub(crate) entropy: Entropy,
     pub(crate) registry: prometheus::Registry,
-    _duty: aesp_audit::Duty,
+    _duty: aesp_audit::Writers,
 }
 
 impl Node {
@@ -264,7 +264,7 @@ impl Node {
             depth: 1,
             priority: Priority::Normal,
             development: false,
-            rights: Rights::default(),
+            rights: Revisions::default(),
             enclosed: Enclosed::default(),
         }
     }

@@ -1,4 +1,5 @@
 //! Links between nodes in memory: in order, at most once, and cut when the test says so.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 #![expect(clippy::unwrap_used, reason = "a test")]
 
 use std::{
@@ -8,6 +9,7 @@ use std::{
 
 use aesp_proto::{Entropy, Incarnation};
 use aesp_runtime::{LinkError, PeerAnswer, Peers, Runtimes};
+use aesp_supervision::Jobs;
 use bytes::Bytes;
 use futures::{StreamExt as _, stream};
 use tokio::sync::mpsc;
@@ -60,8 +62,9 @@ impl Mesh {
     }
 
     /// Adds a node with links to all others.
-    pub(crate) fn join(self: &Arc<Self>, own: Incarnation, runtimes: &Runtimes) {
-        runtimes.join(own, Arc::new(MeshPeers { own, mesh: Arc::clone(self) }));
+    pub(crate) async fn join(self: &Arc<Self>, own: Incarnation, runtimes: &Runtimes) {
+        let jobs = Jobs::standalone(CancellationToken::new()).await.unwrap();
+        runtimes.join(own, Arc::new(MeshPeers { own, mesh: Arc::clone(self) }), &jobs);
         let others: Vec<_> = self.nodes.lock().unwrap().keys().copied().collect();
         self.nodes.lock().unwrap().insert(own, runtimes.clone());
         for other in others {

@@ -2,15 +2,15 @@
 
 use aesp_proto::Incarnation;
 
-use super::{Letter, World};
+use super::{QuotaMessage, World};
 use crate::{
-    home::{Effect, Home},
+    allocator::{Effect, Allocator},
     message::{Message, Term},
 };
 
 impl World {
     fn send(&mut self, from: Incarnation, to: Incarnation, message: Message) {
-        self.letters.push(Letter { from, to, message });
+        self.letters.push(QuotaMessage { from, to, message });
     }
 
     pub(super) fn report(&mut self, from: Incarnation, report: Option<crate::message::Report>) {
@@ -20,7 +20,7 @@ impl World {
     }
 
     fn effects(&mut self, effects: Vec<Effect>) {
-        let Some(term) = self.home.as_ref().map(Home::term) else { return };
+        let Some(term) = self.home.as_ref().map(Allocator::term) else { return };
         for effect in effects {
             match effect {
                 Effect::Tell(to, message) => self.send(self.at, to, message),
@@ -33,7 +33,7 @@ impl World {
         }
     }
 
-    pub(super) fn with_home(&mut self, act: impl FnOnce(&mut Home) -> Vec<Effect>) {
+    pub(super) fn with_home(&mut self, act: impl FnOnce(&mut Allocator) -> Vec<Effect>) {
         if let Some(home) = &mut self.home {
             let effects = act(home);
             self.effects(effects);
@@ -50,13 +50,13 @@ impl World {
             }
             self.instance += 1;
             let term = Term { epoch: self.epoch, instance: self.instance };
-            let (home, effects) = Home::new(term, self.row.clone(), &self.living(), self.now());
+            let (home, effects) = Allocator::new(term, self.row.clone(), &self.living(), self.now());
             self.home = Some(home);
             self.effects(effects);
         }
     }
 
-    pub(super) fn deliver(&mut self, Letter { from, to, message }: Letter) {
+    pub(super) fn deliver(&mut self, QuotaMessage { from, to, message }: QuotaMessage) {
         let (now, instant) = (self.now(), self.instant());
         if let Message::Report(report) = message {
             if to == self.at && self.nodes.contains_key(&to) {
@@ -112,7 +112,7 @@ impl World {
     fn tick(&mut self) {
         let (now, living) = (self.now(), self.living());
         self.with_home(|home| home.tick(&living, now));
-        if self.home.as_ref().is_some_and(Home::is_idle) {
+        if self.home.as_ref().is_some_and(Allocator::is_idle) {
             self.home = None;
         }
         let instant = self.instant();

@@ -20,7 +20,7 @@ use crate::{
     counts::Limit,
     gate::Gate,
     holder::Holder,
-    home::Home,
+    allocator::Allocator,
     message::{Message, Newest, Term},
 };
 
@@ -36,7 +36,7 @@ struct Node {
     creating: Vec<bool>,
 }
 
-struct Letter {
+struct QuotaMessage {
     from: Incarnation,
     to: Incarnation,
     message: Message,
@@ -55,12 +55,12 @@ struct World {
     late: u32,
     epoch: u64,
     at: Incarnation,
-    home: Option<Home>,
+    home: Option<Allocator>,
     instance: u64,
     row: Ceilings,
     sessions: u32,
     newest: Newest,
-    letters: Vec<Letter>,
+    letters: Vec<QuotaMessage>,
     writes: Vec<(Term, Ceilings)>,
     counts: Vec<(Term, Option<u64>)>,
     started: Vec<u64>,

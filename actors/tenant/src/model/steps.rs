@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use aesp_proto::{Incarnation, Revision};
 
-use super::{LONGEST, Letter, RATE, World, missing};
+use super::{LONGEST, QuotaMessage, RATE, World, missing};
 use crate::{Quotas, counts::Limit, message::Newest};
 
 impl World {
@@ -145,8 +145,8 @@ impl World {
         match self.below(10) {
             0 => drop(self.letters.swap_remove(at)),
             1 => {
-                let Letter { from, to, message } = self.letters[at];
-                self.deliver(Letter { from, to, message });
+                let QuotaMessage { from, to, message } = self.letters[at];
+                self.deliver(QuotaMessage { from, to, message });
             }
             _ => {
                 let letter = self.letters.swap_remove(at);

@@ -1,4 +1,5 @@
 //! The pipeline on a store of the test's own, with a Runtime in memory that answers every call with its arguments.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 #![expect(clippy::unwrap_used, reason = "helper of tests")]
 
 pub(crate) mod staged;
@@ -27,7 +28,7 @@ use aesp_proto::{
         host_frame::Frame as Host, runtime_frame::Frame,
     },
 };
-use aesp_runtime::{Admission, Directory, PeerIdentity, Registration, Rights, RuntimeSlot, Runtimes, Wiring};
+use aesp_runtime::{Admission, Directory, PeerIdentity, Registration, Revisions, RuntimeSlot, Runtimes, Wiring};
 use aesp_session::{NewSession, Origin, Sessions};
 use aesp_storage::{Kind, Range, Store, Transaction, row_key};
 use aesp_supervision::Supervisor;
@@ -66,7 +67,7 @@ pub(crate) struct Pipeline {
     pub(crate) dispatches: Arc<Mutex<Vec<DispatchId>>>,
     /// How often the Host has read all that the Runtime had sent of a stream, or of a call that was held.
     read: watch::Receiver<u32>,
-    _audit: aesp_audit::Duty,
+    _audit: aesp_audit::Writers,
 }
 
 impl Pipeline {
@@ -511,7 +512,7 @@ impl Directory for Everything {
         Ok(view.catalog.find(name, version).ok_or("no contract")?.contract().reference())
     }
 
-    fn rights(&self, tenant: TenantId) -> Option<Rights> {
+    fn rights(&self, tenant: TenantId) -> Option<Revisions> {
         let mut rights = self.0.peek(tenant)?.rights();
         rights.tenant.0 += self.1.load(Ordering::SeqCst);
         Some(rights)

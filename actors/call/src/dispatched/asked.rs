@@ -3,9 +3,6 @@
 //! The caller answers with another call, which passes every stage as the first did. Between the two nothing is kept: what the tool wants back, the
 //! caller brings, under a seal that holds for this session, tool and arguments alone.
 
-use std::sync::Arc;
-
-use aesp_identity::Subject;
 use aesp_proto::{Error, ErrorCode, v1::FunctionResult};
 use aesp_runtime::Enclosed;
 use aws_lc_rs::constant_time::verify_slices_are_equal;
@@ -13,16 +10,9 @@ use bytes::Bytes;
 use data_encoding::BASE64URL_NOPAD;
 use serde_json::Value;
 
-use crate::{
-    Calls,
-    dispatched::Running,
-    ending::Ending,
-    validated::{Standing, digest},
-};
+use crate::{dispatched::Running, ending::Ending, request::digest};
 
 const STATE: &str = "requestState";
-/// Begins the name of a credential that is not stored: the Host says who calls, to whoever the rest of it names.
-const AUDIENCE: &str = "audience:";
 
 impl Running<'_> {
     /// Returns what goes with the call beside its arguments.
@@ -99,48 +89,5 @@ impl Running<'_> {
         let sealed = [b"asked".as_slice(), session.as_bytes(), &call, state.as_bytes()].concat();
         let keys = self.calls.store().run(move |tx| Box::pin(async move { tx.tenant_keys(tenant).await }));
         Ok(keys.await.map_err(Error::from)?.digest(&sealed))
-    }
-}
-
-impl Standing {
-    /// Returns the name of the credential that the contract wants to go with each call.
-    fn wants_credential(&self) -> Option<&str> {
-        let traits = self.contract.contract().traits()?;
-        Some(traits.credential.as_str()).filter(|name| !name.is_empty())
-    }
-
-    /// Returns the caller's own credential, if the contract wants one: of an agent that acts for a person, the person's.
-    pub(crate) async fn credential(&self, calls: &Calls) -> Result<Option<Arc<str>>, Error> {
-        let Some(name) = self.wants_credential() else { return Ok(None) };
-        let caller = self.behalf.as_ref().unwrap_or(&self.caller);
-        let owner = caller.on_behalf_of().unwrap_or(caller.principal_id());
-        let (tenant, now, wanted) = (caller.tenant(), calls.access().clock.now(), name.to_owned());
-        if let Some(audience) = name.strip_prefix(AUDIENCE) {
-            let actor = caller.on_behalf_of().map(|_| caller.principal_id());
-            let subject = Subject { tenant, principal: owner, actor };
-            let token = calls.access().authenticator.tokens.issue_subject(subject, audience, now).map_err(
-                |error| {
-                    Error::new(
-                        ErrorCode::ConfigurationError,
-                        "no token can be made for the audience of the tool",
-                    )
-                    .remedy("have its contract name an audience that is not the Host's own")
-                    .because(error)
-                },
-            )?;
-            return Ok(Some(token.as_str().into()));
-        }
-        let found = calls.store().run(move |tx| {
-            let wanted = wanted.clone();
-            Box::pin(async move { aesp_identity::use_credential(tx, tenant, owner, &wanted, now).await })
-        });
-        let missing = || {
-            Error::new(
-                ErrorCode::AuthorizationDenied,
-                format!("the tool needs a credential of yours, {name:?}"),
-            )
-            .remedy(format!("give the Host one that is valid: aesp credential set {name}"))
-        };
-        Ok(Some(found.await?.ok_or_else(missing)?))
     }
 }

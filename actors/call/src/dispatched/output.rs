@@ -1,0 +1,59 @@
+//! What a running call does with its output: opening a stream, screening, and counting results that violate the contract.
+
+use aesp_proto::{
+    Error, actions,
+    v1::{EventType, Outcome},
+};
+use sha2::Digest;
+use tracing::warn;
+
+use super::Running;
+use crate::{ending::Ending, screened::ToolOutput};
+
+impl Running<'_> {
+    /// Makes the opening of the stream durable, once: without the closing record beside it, the log says that the stream broke off.
+    pub(crate) async fn open(&mut self) -> Result<(), Error> {
+        if self.streamed.opened {
+            return Ok(());
+        }
+        let event = self.calls.event(
+            self.permitted,
+            EventType::ToolInvocation,
+            actions::TOOL_STREAM,
+            Outcome::Success,
+        );
+        self.calls.append_past(event, self.fence, self.memory.as_ref()).await?;
+        self.streamed.opened = true;
+        Ok(())
+    }
+
+    /// Returns how the call ends, if what its tool said may not be passed on.
+    pub(crate) async fn screen(&mut self, said: ToolOutput) -> Option<Ending> {
+        let (calls, permitted) = (self.calls, &*self.permitted);
+        let contract = permitted.validated.contract.contract();
+        let screened = calls
+            .screen(contract, said, |kind, action, outcome| calls.event(permitted, kind, action, outcome));
+        let withheld = screened.await.transpose()?;
+        self.sent = true;
+        Some(withheld.map_or_else(|unrecorded| self.ended(unrecorded), Ending::Failed))
+    }
+
+    /// Notes whether what the Runtime answered to this call, all in all, satisfies the contract.
+    pub(crate) fn conforms(&self, conforms: bool) {
+        // Almost always there is nothing to forget.
+        if conforms && self.calls.drift().is_empty() {
+            return;
+        }
+        let Some(identity) = self.holder.as_ref().and_then(|holder| holder.identity()) else { return };
+        let validated = &self.permitted.validated;
+        let (tenant, contract) = (validated.admitted.caller.tenant(), validated.contract.contract());
+        if self.calls.drift().note(&identity, (tenant, *contract.digest().as_bytes()), conforms) {
+            let (calls, tool) = (self.calls.clone(), contract.name().to_owned());
+            self.calls.tasks().spawn(async move {
+                if let Err(error) = calls.quarantine(&identity, tenant, &tool).await {
+                    warn!(runtime = &*identity, tool, %error, "a Runtime that left its contract is not quarantined");
+                }
+            });
+        }
+    }
+}

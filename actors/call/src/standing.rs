@@ -1,0 +1,256 @@
+//! The permission of a running call, which is decided again whenever permissions change.
+
+use std::sync::Arc;
+
+use aesp_catalog::Compiled;
+use aesp_identity::Subject;
+use aesp_policy::{
+    CallName, Context, Decision, Demand, History, Inquiries, Pending, Permit, PolicyArguments, Remote,
+};
+use aesp_proto::{Error, ErrorCode, SessionId, actions, v1::InvokeRequest};
+use serde_json::Value;
+use sha2::Digest;
+
+use crate::{
+    Caller, Calls, View,
+    admitted::session_invalid,
+    request::{CallRequest, digest},
+};
+
+/// What the right to a call depends on: enough to decide it anew, wherever the call is at that moment.
+#[derive(Debug)]
+pub(crate) struct Authorization {
+    pub(crate) caller: Caller,
+    /// The caller for whom a Runtime acts.
+    pub(crate) behalf: Option<Caller>,
+    pub(crate) session: SessionId,
+    pub(crate) depth: u32,
+    pub(crate) contract: Arc<Compiled>,
+    /// The visible arguments that are recorded.
+    pub(crate) visible: PolicyArguments,
+    /// All of them: a policy that comes while the call runs may read others.
+    pub(crate) arguments: Arc<Value>,
+    /// What somebody has approved of it.
+    pub(crate) approved: Vec<Demand>,
+    /// What the session did before.
+    pub(crate) before: Option<Arc<History>>,
+    /// What remote decision points have said of it.
+    pub(crate) inquiries: Inquiries,
+}
+
+/// Why there is no permit.
+#[derive(Debug)]
+pub(crate) enum Refused {
+    Denied(Error),
+    /// Somebody must approve the call first.
+    Pending(Box<Pending>),
+}
+
+impl From<Error> for Refused {
+    fn from(error: Error) -> Self {
+        Self::Denied(error)
+    }
+}
+
+impl From<Refused> for Error {
+    fn from(refused: Refused) -> Self {
+        match refused {
+            Refused::Denied(error) => error,
+            Refused::Pending(wanted) => wanted.into_denied().into(),
+        }
+    }
+}
+
+impl Calls {
+    /// Tells whether this node, by its own view of the rights, may hand the caller a part of a call that another node makes for
+    /// it. Tools that exist for one session only, and calls on behalf of others, are known to that node alone.
+    ///
+    /// # Errors
+    /// The refusal; `SERVICE_UNAVAILABLE` when only the other node could tell.
+    pub async fn may_pass_on(&self, caller: &Caller, request: InvokeRequest) -> Result<(), Error> {
+        self.check_lease()?;
+        self.access().authenticator.recheck(caller).await?;
+        let request = CallRequest::parse(request, &caller.source().correlation_id)?;
+        let view = self.views().get(caller.tenant()).await?;
+        let found = view.catalog.find_for(request.session, &request.tool, request.version.as_deref());
+        let unknown = || {
+            Error::new(ErrorCode::ServiceUnavailable, "rights changed while the call ran")
+                .remedy("call again with the same invocation_id")
+        };
+        let contract = found.filter(|_| request.on_behalf_of.is_none()).ok_or_else(unknown)?;
+        let arguments = contract.check_arguments(&request.arguments)?;
+        let before = if view.policy.looks_back() {
+            let name = CallName::new(
+                request.invocation.as_str(),
+                &digest(contract.contract(), &arguments, &request.arguments, &request.inputs),
+            );
+            Some(self.stored_past(caller.tenant(), request.session, name).await?)
+        } else {
+            None
+        };
+        let standing = Authorization {
+            caller: caller.clone(),
+            behalf: None,
+            session: request.session,
+            depth: 0,
+            contract: Arc::clone(contract),
+            visible: contract.policy_arguments(&arguments)?,
+            arguments: Arc::new(arguments),
+            approved: Vec::new(),
+            before,
+            inquiries: Inquiries::default(),
+        };
+        match standing.decide(self, &view, standing.before.as_deref()).await {
+            // INVARIANT R1: a decision point may have taken its time.
+            Ok(_)
+                if view.policy.asks_others()
+                    && !self.views().get(caller.tenant()).await?.same_rights(&view) =>
+            {
+                Err(unknown())
+            }
+            Ok(_) => self.check_lease(),
+            // What was approved of it, the other node knows.
+            Err(Refused::Pending(_)) => Err(unknown()),
+            Err(Refused::Denied(error)) => Err(error),
+        }
+    }
+}
+
+impl Authorization {
+    /// Decides again if rights have changed since `view`; returns the new permit with the view that it was decided by.
+    pub(crate) async fn recheck(
+        &self,
+        calls: &Calls,
+        view: &View,
+    ) -> Result<Option<(Permit, Arc<View>)>, Error> {
+        let mut renewed: Option<(Permit, Arc<View>)> = None;
+        // Until nothing has changed while it was decided: that may wait for the store, and for decision points.
+        loop {
+            // INVARIANT S1, R1: a node without a lease neither knows whose the session is nor which rights are in force.
+            calls.check_lease()?;
+            // INVARIANT R1: nothing of a session goes out when its end has returned.
+            if !calls.sessions().lives(self.caller.tenant(), self.session).await? {
+                return Err(session_invalid());
+            }
+            let current = calls.views().get(self.caller.tenant()).await?;
+            if current.same_rights(renewed.as_ref().map_or(view, |(_, by)| by)) {
+                return Ok(renewed);
+            }
+            renewed = Some((Box::pin(self.renew(calls, &current)).await?, current));
+        }
+    }
+
+    /// Decides by `view`, of which nothing is known to be as it was.
+    pub(crate) async fn renew(&self, calls: &Calls, view: &View) -> Result<Permit, Error> {
+        calls.access().authenticator.recheck(&self.caller).await?;
+        if let Some(behalf) = &self.behalf {
+            calls.access().authenticator.recheck(behalf).await?;
+        }
+        let contract = self.contract.contract();
+        let offered = view.catalog.find(contract.name(), Some(&contract.version().to_string()));
+        if !self.contract.is_development()
+            && offered.is_none_or(|offered| offered.contract().digest() != contract.digest())
+        {
+            let error =
+                Error::new(ErrorCode::ToolNotFound, "the tool's contract was retired while the call ran");
+            return Err(error);
+        }
+        // Who takes a credential back, takes back what is done with it.
+        self.credential(calls).await?;
+        let (tenant, session) = (self.caller.tenant(), self.session);
+        // When it began, no policy may have looked at what the session did.
+        let now =
+            if self.before.is_none() { calls.past_of(&view.policy, tenant, session).await? } else { None };
+        Ok(self.decide(calls, view, self.before.as_deref().or(now.as_deref())).await?)
+    }
+
+    /// Decides `tool.invoke` by `view`.
+    pub(crate) async fn decide(
+        &self,
+        calls: &Calls,
+        view: &View,
+        before: Option<&History>,
+    ) -> Result<Permit, Refused> {
+        calls.consult(&view.policy, &self.inquiries, || drop(self.decide_now(calls, view, before))).await;
+        self.decide_now(calls, view, before)
+    }
+
+    /// Decides by what remote decision points have said so far.
+    fn decide_now(&self, calls: &Calls, view: &View, before: Option<&History>) -> Result<Permit, Refused> {
+        let resource = self.contract.resource(self.caller.tenant());
+        let ask = |caller: &Caller| {
+            let context = Context {
+                arguments: Some(&self.visible),
+                call: Some(self.contract.call_arguments(&self.arguments)),
+                history: before,
+                depth: self.depth,
+                approved: &self.approved,
+                remote: Remote::Asked(&self.inquiries),
+                ..calls.access().context(caller, Some(self.session))
+            };
+            match calls.access().decision_in(view, caller, &actions::TOOL_INVOKE, &resource, context)? {
+                Decision::Pending(pending) => Err(Refused::Pending(Box::new(pending))),
+                decision => Ok(decision.into_permit().map_err(Error::from)?),
+            }
+        };
+        let Some(behalf) = &self.behalf else { return ask(&self.caller) };
+        match (ask(behalf), ask(&self.caller)) {
+            (Err(Refused::Pending(wanted)), Err(Refused::Pending(other))) => {
+                Err(Refused::Pending(Box::new(wanted.and(*other))))
+            }
+            (Err(Refused::Pending(_)), Err(denied)) => Err(denied),
+            (Err(refused), _) => Err(refused),
+            // Of a permit that an emergency override gives, whoever's it is, the use is put on record.
+            (Ok(granted), Ok(own)) if own.emergency().is_none() && granted.emergency().is_some() => {
+                Ok(granted)
+            }
+            (Ok(_), own) => own,
+        }
+    }
+}
+
+/// Begins the name of a credential that is not stored: the Host says who calls, to whoever the rest of it names.
+const AUDIENCE: &str = "audience:";
+
+impl Authorization {
+    /// Returns the name of the credential that the contract wants to go with each call.
+    pub(crate) fn wants_credential(&self) -> Option<&str> {
+        let traits = self.contract.contract().traits()?;
+        Some(traits.credential.as_str()).filter(|name| !name.is_empty())
+    }
+
+    /// Returns the caller's own credential, if the contract wants one: of an agent that acts for a person, the person's.
+    pub(crate) async fn credential(&self, calls: &Calls) -> Result<Option<Arc<str>>, Error> {
+        let Some(name) = self.wants_credential() else { return Ok(None) };
+        let caller = self.behalf.as_ref().unwrap_or(&self.caller);
+        let owner = caller.on_behalf_of().unwrap_or(caller.principal_id());
+        let (tenant, now, wanted) = (caller.tenant(), calls.access().clock.now(), name.to_owned());
+        if let Some(audience) = name.strip_prefix(AUDIENCE) {
+            let actor = caller.on_behalf_of().map(|_| caller.principal_id());
+            let subject = Subject { tenant, principal: owner, actor };
+            let token = calls.access().authenticator.tokens.issue_subject(subject, audience, now).map_err(
+                |error| {
+                    Error::new(
+                        ErrorCode::ConfigurationError,
+                        "no token can be made for the audience of the tool",
+                    )
+                    .remedy("have its contract name an audience that is not the Host's own")
+                    .because(error)
+                },
+            )?;
+            return Ok(Some(token.as_str().into()));
+        }
+        let found = calls.store().run(move |tx| {
+            let wanted = wanted.clone();
+            Box::pin(async move { aesp_identity::use_credential(tx, tenant, owner, &wanted, now).await })
+        });
+        let missing = || {
+            Error::new(
+                ErrorCode::AuthorizationDenied,
+                format!("the tool needs a credential of yours, {name:?}"),
+            )
+            .remedy(format!("give the Host one that is valid: aesp credential set {name}"))
+        };
+        Ok(Some(found.await?.ok_or_else(missing)?))
+    }
+}
