@@ -1,4 +1,5 @@
 //! Measures a backup and a restore: `cargo run --release -p aesp-backup --example restore_rate -- [folder] [megabytes]`.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 #![expect(clippy::print_stdout, reason = "prints what it measures")]
 #![expect(clippy::unwrap_used, reason = "a measurement that can not go on ends")]
 

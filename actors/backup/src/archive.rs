@@ -1,15 +1,13 @@
 mod frame;
-mod history;
 mod keys;
 mod locks;
 pub(crate) mod name;
-mod objects;
-mod pace;
 mod plan;
 mod rows;
 
 use std::sync::{Arc, Mutex};
 
+pub(crate) use aesp_objects::{Digest, Objects, Pace, Put, aside};
 use aesp_proto::{Clock, SystemClock, Timestamp};
 use aesp_storage::KeyProvider;
 use bytes::Bytes;
@@ -20,8 +18,6 @@ use self::keys::Keys;
 pub(crate) use self::{
     frame::{FORMAT, Kind},
     name::{OfLine, OfSnapshot},
-    objects::{Digest, Objects, Put},
-    pace::{Pace, aside},
     plan::{Chain, LineState, Overview, info as snapshot_info},
     rows::{
         ChunkEnd, ChunkHead, LineHead, Manifest, ManifestChunk, SegmentHead, read_segment, write_segment,
@@ -151,7 +147,7 @@ impl Shared {
         let (number, key) = self.keys.current()?;
         let (cluster, owned) = (self.cluster.clone(), name.to_owned());
         let encode = move || {
-            let place = frame::Place { kind, cluster: &cluster, line, name: &owned };
+            let place = frame::FrameContext { kind, cluster: &cluster, line, name: &owned };
             frame::encode(place, (number, &key), &clear, &body)
         };
         let object = aside(encode).await?;
@@ -167,12 +163,12 @@ impl Shared {
         name: &str,
     ) -> Result<Opened<T>, Error> {
         let object = self.objects.get(name).await?;
-        let place = frame::Place { kind, cluster: &self.cluster, line, name };
+        let place = frame::FrameContext { kind, cluster: &self.cluster, line, name };
         let header = frame::header(place, &object)?;
         let key = self.keys.get(&self.objects, header.key).await?;
         let (cluster, name) = (self.cluster.clone(), name.to_owned());
         aside(move || {
-            let place = frame::Place { kind, cluster: &cluster, line, name: &name };
+            let place = frame::FrameContext { kind, cluster: &cluster, line, name: &name };
             let (clear, body) = frame::decode(place, &header, &key, &object)?;
             Ok(Opened { clear, body, digest: Digest::of(&object, Pace::Full), size: object.len() as u64 })
         })
@@ -197,7 +193,7 @@ impl std::fmt::Debug for Archive {
 /// Reads the front of an object that is said to be a segment, as far as it goes without a key.
 #[cfg(any(test, fuzzing))]
 pub(crate) fn read_header(cluster: &ClusterId, line: Line, object: &[u8]) {
-    let place = frame::Place { kind: Kind::Segment, cluster, line, name: "fuzzed" };
+    let place = frame::FrameContext { kind: Kind::Segment, cluster, line, name: "fuzzed" };
     // That it is refused is as good as that it is read.
     drop(frame::header(place, object));
 }

@@ -115,6 +115,21 @@ pub enum Error {
     Store(#[from] aesp_storage::Error),
 }
 
+impl From<aesp_objects::Error> for Error {
+    fn from(error: aesp_objects::Error) -> Self {
+        use aesp_objects::Error as Objects;
+        match error {
+            Objects::Target(what) => Self::Target(what),
+            Objects::NoFolder(folder) => Self::NoArchive(folder),
+            Objects::Damaged(object) => Self::damaged(object, "what was read back is not what was written"),
+            Objects::Missing { object } => Self::Missing { object },
+            Objects::Full => Self::Full,
+            Objects::Refused(why) => Self::Refused(why),
+            Objects::Unavailable(why) => Self::Unavailable(why),
+        }
+    }
+}
+
 impl Error {
     pub(crate) fn damaged(object: impl Into<String>, what: impl Into<String>) -> Self {
         Self::Damaged { object: object.into(), what: what.into() }

@@ -17,7 +17,8 @@ mod tests {
     /// The committed inputs, and everything that ever broke.
     #[test]
     fn the_corpus_does_no_harm() {
-        let corpus = std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/store_copy")).unwrap();
+        let corpus =
+            std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/store_copy")).unwrap();
         let inputs: Vec<_> = corpus.map(|entry| std::fs::read(entry.unwrap().path()).unwrap()).collect();
         assert!(!inputs.is_empty());
         inputs.iter().for_each(|input| super::store_copy(input));

@@ -4,25 +4,24 @@
 
 mod archive;
 mod error;
-mod files;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod info;
 pub mod logical;
+pub mod ops;
 mod point;
 mod progress;
-pub mod rebirth;
+pub mod restore_epoch;
 mod restore;
 mod retention;
 mod shipper;
 mod snapshotter;
-mod target;
 mod verify;
 mod writer;
 
+pub use aesp_objects::{Credentials, Target};
 pub use archive::{Archive, ArchiveKey};
 pub use error::Error;
-pub use files::Files;
 pub use info::{ArchiveInfo, LineInfo, SnapshotInfo};
 pub use point::{ClusterId, Line, Point, Scope, SnapshotId, Version};
 pub use progress::Progress;
@@ -30,6 +29,5 @@ pub use restore::Restored;
 pub use retention::{Removed, Retention};
 pub use shipper::{Shipped, Shipper};
 pub use snapshotter::{SnapshotOptions, SnapshotStep, Snapshotter};
-pub use target::{Credentials, Target};
 pub use verify::Report;
 pub use writer::Writer;

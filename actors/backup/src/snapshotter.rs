@@ -141,7 +141,7 @@ impl Snapshotter {
         let head = ChunkHead { snapshot: begun.id, index, version, time, rows, bytes };
         let end = ChunkEnd { next: chunk.next, tenants: chunk.tenants };
         let (object, changes) = (name::chunk(begun.id, index), chunk.changes);
-        let (body, end) = aside(move || Ok((end.before(&changes)?, end))).await?;
+        let (body, end) = aside(move || Ok::<_, Error>((end.before(&changes)?, end))).await?;
         let put = self.writer.0.archive.0.put((Kind::Chunk, line, &object), head, body).await?;
         match put {
             (Put::Written(digest), size) => {

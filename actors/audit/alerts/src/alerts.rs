@@ -1,4 +1,4 @@
-use std::{sync::Arc, time::Duration};
+use std::{convert::Infallible, sync::Arc, time::Duration};
 
 use aesp_audit::Recorder;
 use aesp_cluster::{Fence, Ownership};
@@ -7,16 +7,15 @@ use aesp_keys::Secrets;
 use aesp_outbound::{Cause, Failure};
 use aesp_proto::{Clock, Entropy, TenantId};
 use aesp_storage::Store;
+use aesp_supervision::{Jobs, Schedule};
 use async_trait::async_trait;
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
-use tokio_util::sync::CancellationToken;
 
 use crate::{
     Config, Error, Metrics, Options,
     config::Receiver,
-    courier::Courier,
-    home::Homes,
-    transport::{self, Letter, Means, Transport},
+    dispatcher::Dispatcher,
+    owned::OwnedTenants,
+    transport::{self, DirectMessage, Means, Transport},
     trim,
 };
 
@@ -40,8 +39,8 @@ pub struct Wiring {
     pub name: String,
     /// Bounds.
     pub options: Options,
-    /// Ends them.
-    pub closing: CancellationToken,
+    /// Runs deliveries and timers.
+    pub jobs: Jobs,
 }
 
 /// The alerts of the tenants whose home this node is, and what people do with alerts of any tenant. Cheap to clone.
@@ -51,12 +50,10 @@ pub struct Alerts {
 }
 
 pub(crate) struct Inner {
-    pub(crate) homes: Arc<Homes>,
+    pub(crate) homes: Arc<OwnedTenants>,
     pub(crate) receivers: Vec<(Receiver, Arc<dyn Transport>)>,
 }
 
-/// The pause after something has crashed.
-const RESTART: Duration = Duration::from_secs(1);
 /// How often metrics are told.
 const SHOW: Duration = Duration::from_secs(1);
 /// How often it is looked for what is too old to be kept.
@@ -78,7 +75,7 @@ impl Alerts {
         for receiver in &config.receivers {
             receivers.push((receiver.clone(), transport::open(receiver, &means)?));
         }
-        let homes = Arc::new(Homes::new(
+        let homes = Arc::new(OwnedTenants::new(
             wiring.store,
             wiring.recorder,
             wiring.ownership,
@@ -89,20 +86,24 @@ impl Alerts {
             wiring.options,
         ));
         for (receiver, transport) in &receivers {
-            let courier = Arc::new(Courier {
+            let courier = Arc::new(Dispatcher {
                 homes: Arc::clone(&homes),
                 receiver: receiver.clone(),
                 transport: Arc::clone(transport),
             });
-            spawn(wiring.closing.clone(), format!("alert receiver {}", receiver.name), move || {
-                let courier = Arc::clone(&courier);
-                async move { courier.run().await }
-            });
+            let schedule = Schedule::new("alert-delivery", SHOW).optional();
+            wiring.jobs.worker(schedule, courier, |courier| async move { courier.run().await });
         }
-        let ticking = Arc::clone(&homes);
-        spawn(wiring.closing, "alerts' times".to_owned(), move || {
-            let homes = Arc::clone(&ticking);
-            async move { tick(&homes).await }
+        let every = |name, period| Schedule::new(name, period).optional();
+        wiring.jobs.every(every("alert-timers", homes.options.tick), Arc::clone(&homes), run_timers);
+        wiring.jobs.every(every("alert-metrics", SHOW), Arc::clone(&homes), |homes| async move {
+            homes.drop_foreign();
+            homes.show(homes.clock.now());
+            Ok::<_, Infallible>(())
+        });
+        wiring.jobs.every(every("alert-cleanup", TRIM), Arc::clone(&homes), |homes| async move {
+            trim::trim_all(&homes, homes.clock.now()).await;
+            Ok::<_, Infallible>(())
         });
         Ok(Self { inner: Arc::new(Inner { homes, receivers }) })
     }
@@ -111,63 +112,27 @@ impl Alerts {
     ///
     /// # Errors
     /// Why it was not taken.
-    pub async fn write(&self, receiver: &str, letter: &Letter) -> Result<(), Failure> {
+    pub async fn write(&self, receiver: &str, letter: &DirectMessage) -> Result<(), Failure> {
         let found = self.inner.receivers.iter().find(|(known, _)| known.name == receiver);
         let (_, way) = found.ok_or_else(|| Failure::new(Cause::Refused, "there is no such receiver"))?;
         way.write(letter).await
     }
 }
 
-/// Runs a duty, and again after a crash, until it is told to end.
-fn spawn<F>(closing: CancellationToken, name: String, begin: impl Fn() -> F + Send + 'static)
-where
-    F: Future<Output = ()> + Send + 'static,
-{
-    tokio::spawn(async move {
-        loop {
-            let mut duty = tokio::spawn(begin());
-            tokio::select! {
-                () = closing.cancelled() => {
-                    duty.abort();
-                    return;
-                }
-                ended = &mut duty => {
-                    let error = ended.err().map_or_else(|| "it ended".to_owned(), |error| error.to_string());
-                    tracing::error!(duty = name, error, "a duty of alerts has crashed; it begins anew");
-                }
-            }
-            sleep(RESTART).await;
-        }
-    });
-}
-
-/// Looks after what time alone changes.
-async fn tick(homes: &Arc<Homes>) {
-    let mut ticks = interval(homes.options.tick);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let (mut shown, mut trimmed) = (Instant::now(), Instant::now());
-    loop {
-        ticks.tick().await;
-        let now = homes.clock.now();
-        for tenant in homes.due_looks(now) {
-            let Ok(fence) = homes.ownership.fence(tenant.as_bytes()) else {
-                homes.drop_slot(tenant);
-                continue;
-            };
-            if let Err(error) = homes.step(tenant, fence).await {
-                tracing::warn!(%tenant, %error, "a tenant's alerts were not looked at in time; tried again later");
-            }
-        }
-        if shown.elapsed() >= SHOW {
-            shown = Instant::now();
-            homes.drop_foreign();
-            homes.show(now);
-        }
-        if trimmed.elapsed() >= TRIM {
-            trimmed = Instant::now();
-            trim::trim_all(homes, now).await;
+/// Evaluates the alerts of the tenants that have a timer due.
+async fn run_timers(homes: Arc<OwnedTenants>) -> Result<(), aesp_follow::Error> {
+    let mut done = Ok(());
+    for tenant in homes.due_looks(homes.clock.now()) {
+        let Ok(fence) = homes.ownership.fence(tenant.as_bytes()) else {
+            homes.drop_slot(tenant);
+            continue;
+        };
+        if let Err(error) = homes.step(tenant, fence).await {
+            tracing::warn!(%tenant, %error, "failed to evaluate a tenant's alerts; will retry");
+            done = Err(error);
         }
     }
+    done
 }
 
 #[async_trait]

@@ -8,7 +8,7 @@ use lettre::message::Mailbox;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    desk::{Book, Open},
+    tenant_alerts::{Book, Open},
     note::{GroupBy, Manner},
     rule::is_name,
 };

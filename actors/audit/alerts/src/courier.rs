@@ -4,9 +4,9 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use aesp_audit::Event;
 use aesp_cluster::Fence;
-use aesp_outbound::{Backoff, Cause, Failure};
+use aesp_outbound::{Cause, Failure};
 use aesp_proto::{
-    DeliveryId, TenantId,
+    Backoff, DeliveryId, TenantId, actions,
     v1::{EventType, Outcome as Ended},
 };
 use tokio::time::{Instant, sleep};
@@ -14,8 +14,8 @@ use tokio::time::{Instant, sleep};
 use crate::{
     Alert,
     config::Receiver,
-    desk::Changes,
-    home::{Held, Homes},
+    tenant_alerts::Changes,
+    owned::{Held, OwnedTenants},
     note::{NoteKey, Tell},
     rows::{Delivery, Outcome},
     store::{NotWritten, Writing},
@@ -23,8 +23,8 @@ use crate::{
 };
 
 /// Tells one receiver.
-pub(crate) struct Courier {
-    pub(crate) homes: Arc<Homes>,
+pub(crate) struct Dispatcher {
+    pub(crate) homes: Arc<OwnedTenants>,
     pub(crate) receiver: Receiver,
     pub(crate) transport: Arc<dyn Transport>,
 }
@@ -37,7 +37,7 @@ const LOOK: Duration = Duration::from_secs(1);
 const NOTHING: Duration = Duration::from_millis(50);
 const JITTER_STEPS: u64 = 1 << 20;
 
-impl Courier {
+impl Dispatcher {
     /// Runs until it is dropped.
     pub(crate) async fn run(&self) {
         let mut backoff = Backoff::new(PAUSES.0, PAUSES.1);
@@ -210,8 +210,8 @@ impl Courier {
 
     fn event(&self, tenant: TenantId, delivery: &Delivery) -> Event {
         let (action, ended) = match delivery.outcome {
-            Outcome::Delivered => ("alert.delivered", Ended::Success),
-            Outcome::Failed | Outcome::Dead => ("alert.delivery_failed", Ended::Failure),
+            Outcome::Delivered => (actions::ALERT_DELIVERED, Ended::Success),
+            Outcome::Failed | Outcome::Dead => (actions::ALERT_DELIVERY_FAILED, Ended::Failure),
         };
         let mut event = Event::new(&self.homes.entropy, tenant, EventType::SystemEvent, action, ended);
         event.details.resource = format!("alert-receiver:{}", delivery.receiver);

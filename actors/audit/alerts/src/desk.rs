@@ -53,7 +53,7 @@ impl Book {
 
 /// A tenant's alerts at work.
 #[derive(Debug)]
-pub(crate) struct Desk {
+pub(crate) struct TenantAlerts {
     pub(crate) tenant: TenantId,
     pub(crate) rules: Arc<Rules>,
     pub(crate) book: Arc<Book>,
@@ -91,7 +91,7 @@ impl Changes {
     }
 }
 
-impl Desk {
+impl TenantAlerts {
     pub(crate) fn new(tenant: TenantId, rules: Arc<Rules>, book: Arc<Book>, now: Timestamp) -> Self {
         Self {
             tenant,

@@ -77,9 +77,8 @@ impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
         let code = error.code();
         match error {
-            Error::Rules(_) | Error::Tests { .. } => {
-                Self::new(code, error.to_string()).remedy("docs/guides/alerts.md describes rules and their tests")
-            }
+            Error::Rules(_) | Error::Tests { .. } => Self::new(code, error.to_string())
+                .remedy("docs/guides/alerts.md describes rules and their tests"),
             Error::OtherVersion(_) => Self::new(code, error.to_string())
                 .remedy("read them with aesp alert rules show, and give the version that you changed"),
             Error::Unknown(_) | Error::Invalid(_) => Self::new(code, error.to_string()),

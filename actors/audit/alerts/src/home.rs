@@ -10,7 +10,7 @@ use aesp_audit::{Event, ReadFrom, Recorder, Tail, tail};
 use aesp_cluster::{Fence, Ownership};
 use aesp_follow::Advance;
 use aesp_proto::{
-    AlertId, Clock, Entropy, TenantId, Timestamp,
+    Action, AlertId, Clock, Entropy, TenantId, Timestamp, actions,
     v1::{EventType, Outcome},
 };
 use aesp_storage::{Error as StoreError, Store};
@@ -21,7 +21,7 @@ use tokio::{
 
 use crate::{
     Metrics,
-    desk::{Book, Changes, Desk, News},
+    tenant_alerts::{Book, Changes, TenantAlerts, News},
     note::NoteKey,
     rows::{Cursor, Head},
     store::{Loaded, NotWritten, Writing, load},
@@ -58,7 +58,7 @@ impl Default for Options {
 }
 
 /// What homes work with.
-pub(crate) struct Homes {
+pub(crate) struct OwnedTenants {
     pub(crate) store: Store,
     pub(crate) recorder: Recorder,
     pub(crate) ownership: Ownership,
@@ -90,7 +90,7 @@ struct Due {
 
 /// A desk, as it is in the store but for what its next step changes.
 pub(crate) struct Held {
-    pub(crate) desk: Desk,
+    pub(crate) desk: TenantAlerts,
     fence: Fence,
     head: Head,
     cursor: Cursor,
@@ -113,7 +113,7 @@ const STEP_NEWS: usize = 100;
 /// Desks that are kept though nothing is at work on them.
 const IDLE_DESKS: usize = 1_000;
 
-impl Homes {
+impl OwnedTenants {
     pub(crate) fn new(
         store: Store,
         recorder: Recorder,
@@ -336,21 +336,23 @@ impl Homes {
     }
 
     fn event(&self, tenant: TenantId, news: &News) -> Event {
-        let new = |kind, action: &str, outcome| Event::new(&self.entropy, tenant, kind, action, outcome);
+        let new = |kind, action: Action, outcome| Event::new(&self.entropy, tenant, kind, action, outcome);
         let (mut event, alert) = match news {
-            News::Fired(alert) => (new(EventType::SecurityAlert, "alert.fired", Outcome::Success), alert),
+            News::Fired(alert) => {
+                (new(EventType::SecurityAlert, actions::ALERT_FIRED, Outcome::Success), alert)
+            }
             News::Resolved(alert) => {
-                let mut event = new(EventType::SystemEvent, "alert.resolved", Outcome::Success);
+                let mut event = new(EventType::SystemEvent, actions::ALERT_RESOLVED, Outcome::Success);
                 event.details.reason.clone_from(&alert.ended_because);
                 (event, alert)
             }
             News::Escalated(alert, receivers) => {
-                let mut event = new(EventType::SystemEvent, "alert.escalated", Outcome::Success);
+                let mut event = new(EventType::SystemEvent, actions::ALERT_ESCALATED, Outcome::Success);
                 event.details.fields.push(("receivers".into(), receivers.join(", ")));
                 (event, alert)
             }
             News::Undeliverable(alert, receiver, why) => {
-                let mut event = new(EventType::SystemEvent, "alert.undeliverable", Outcome::Failure);
+                let mut event = new(EventType::SystemEvent, actions::ALERT_UNDELIVERABLE, Outcome::Failure);
                 event.details.reason = (*why).to_owned();
                 event.details.fields.push(("receiver".into(), receiver.clone()));
                 (event, alert)

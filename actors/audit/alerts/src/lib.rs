@@ -11,12 +11,12 @@
 mod alert;
 mod alerts;
 mod config;
-mod courier;
-mod desk;
+mod dispatcher;
+mod tenant_alerts;
 mod document;
 mod error;
 mod group;
-mod home;
+mod owned;
 mod matching;
 mod metrics;
 mod note;
@@ -42,17 +42,17 @@ pub use alerts::{Alerts, Wiring};
 pub use config::{Config, Kind as ReceiverKind, Receiver};
 pub use document::{Became, Document, Escalation, Kind, RuleForm};
 pub use error::Error;
-pub use home::Options;
+pub use owned::Options;
 pub use matching::Match;
 pub use metrics::Metrics;
 pub use note::{GroupBy, Tell};
 pub use operate::{
-    Acknowledgement, Applied, DryRun, ListedAlert, PendingAlert, ReceiverTold, Ruling, SilenceDraft, Status,
+    Acknowledgement, Applied, DryRun, ListedAlert, PendingAlert, ReceiverTest, Ruling, SilenceDraft, Status,
     acknowledge, applied, apply, deliveries, expire_silence, list_alerts, list_pending, list_silences,
     roll_back, rule, rules, silence, version, versions,
 };
 pub use rows::{Delivery, Outcome, RulesRow};
 pub use silence::{LabelMatcher, Silence};
 pub use table::{Failed, Happening};
-pub use transport::Letter;
+pub use transport::DirectMessage;
 pub use wait::Wait;

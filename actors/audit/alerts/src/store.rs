@@ -10,7 +10,7 @@ use futures::future::try_join_all;
 
 use crate::{
     Alert, Document, Error, Silence,
-    desk::{Book, Changes, Desk},
+    tenant_alerts::{Book, Changes, TenantAlerts},
     group::{Group, Phase},
     note::{Note, NoteKey},
     rows::{self, Cursor, Delivery, GroupRow, Head, RulesRow, SinceRow},
@@ -25,7 +25,7 @@ const OTHER_RULES: &str = "the rule was changed, switched off or removed";
 
 /// A desk with what it was taken out with.
 pub(crate) struct Loaded {
-    pub(crate) desk: Desk,
+    pub(crate) desk: TenantAlerts,
     pub(crate) head: Head,
     pub(crate) cursor: Cursor,
     /// What taking it out has changed already.
@@ -74,7 +74,7 @@ pub(crate) async fn load(
             Rules::compile(tenant, &Document::default()).expect("the built-in rules are tested")
         }
     };
-    let mut desk = Desk::new(tenant, rules.into(), book, cursor.at);
+    let mut desk = TenantAlerts::new(tenant, rules.into(), book, cursor.at);
     let since = ages(tx, &mut desk, now).await?;
     let silences = tx.scan_all::<Silence>(tenant, Vec::new()).await?;
     desk.silences =
@@ -118,7 +118,7 @@ pub(crate) async fn load(
 }
 
 /// Gives rules for which it matters the time since when they are there; returns those that are new.
-async fn ages(tx: &Transaction, desk: &mut Desk, now: Timestamp) -> Result<Vec<SinceRow>, StoreError> {
+async fn ages(tx: &Transaction, desk: &mut TenantAlerts, now: Timestamp) -> Result<Vec<SinceRow>, StoreError> {
     let mut new = Vec::new();
     let mut known: BTreeMap<(String, String), Timestamp> = BTreeMap::new();
     if desk.trackers.iter().any(|tracker| tracker.rule.condition.needs_since()) {
@@ -180,7 +180,7 @@ impl From<aesp_audit::Error> for NotWritten {
 
 impl Writing {
     /// Copies what has changed.
-    pub(crate) fn of(desk: &Desk, changes: &Changes) -> Self {
+    pub(crate) fn of(desk: &TenantAlerts, changes: &Changes) -> Self {
         let group = |(place, key): &(usize, Key)| {
             let tracker = &desk.trackers[*place];
             let (rule, fingerprint) = (tracker.rule.name.clone(), tracker.rule.fingerprint.clone());

@@ -6,7 +6,7 @@ use aesp_proto::{AlertId, EventId, TenantId, Timestamp, v1::AuditEvent};
 
 use crate::{
     Wait,
-    desk::{Book, Changes, Desk, News},
+    tenant_alerts::{Book, Changes, TenantAlerts, News},
     document::{Became, EventForm, Expected, TestForm},
     matching::{event_type, outcome},
     rule::BASE_LABELS,
@@ -48,14 +48,14 @@ pub struct Failed {
 
 /// Plays events to fresh rules and collects what becomes of alerts.
 pub(crate) struct Play {
-    desk: Desk,
+    desk: TenantAlerts,
     next: u128,
     pub(crate) happened: Vec<Happening>,
 }
 
 impl Play {
     pub(crate) fn new(tenant: TenantId, rules: Rules, begin: Timestamp) -> Self {
-        let desk = Desk::new(tenant, rules.into(), Book::default().into(), begin);
+        let desk = TenantAlerts::new(tenant, rules.into(), Book::default().into(), begin);
         Self { desk, next: 0, happened: Vec::new() }
     }
 

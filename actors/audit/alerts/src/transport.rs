@@ -12,7 +12,6 @@ use aesp_outbound::{Cause, Failure, LateSecret};
 use aesp_proto::{Clock, Entropy, TenantId, Timestamp};
 use async_trait::async_trait;
 use serde_json::Value;
-use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use crate::{
     Alert, Error,
@@ -30,7 +29,7 @@ pub(crate) struct Message {
 
 /// Something that one person is told, by the way to a receiver and instead of it.
 #[derive(Clone, Debug)]
-pub struct Letter {
+pub struct DirectMessage {
     /// An address for e-mail.
     pub to: String,
     /// In one line.
@@ -50,7 +49,7 @@ pub(crate) trait Transport: Send + Sync + 'static {
     async fn deliver(&self, message: &Message) -> Result<Option<Failure>, Failure>;
 
     /// Tells one person, and waits until that was taken. In bounded time. Not every way leads to people.
-    async fn write(&self, _letter: &Letter) -> Result<(), Failure> {
+    async fn write(&self, _letter: &DirectMessage) -> Result<(), Failure> {
         Err(Failure::new(Cause::Refused, "receivers of this kind write to nobody"))
     }
 }
@@ -87,6 +86,5 @@ pub(crate) fn open(receiver: &Receiver, means: &Means) -> Result<Arc<dyn Transpo
 
 /// Writes a time as RFC 3339 has it, in UTC.
 pub(crate) fn rfc3339(at: Timestamp) -> String {
-    let time = OffsetDateTime::from_unix_timestamp_nanos(i128::from(at.0) * 1_000_000);
-    time.ok().and_then(|time| time.format(&Rfc3339).ok()).unwrap_or_default()
+    at.rfc3339().unwrap_or_default()
 }

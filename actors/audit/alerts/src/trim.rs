@@ -3,13 +3,13 @@
 use aesp_proto::{AlertId, DeliveryId, Id, SilenceId, TenantId, Timestamp};
 use aesp_storage::{Error, Scan, Transaction};
 
-use crate::{Alert, Silence, home::Homes, rows::Delivery};
+use crate::{Alert, Silence, owned::OwnedTenants, rows::Delivery};
 
 /// Rows that one transaction looks at.
 const ROWS: usize = 200;
 
 /// Clears away what is too old of every tenant that has alerts at this node.
-pub(crate) async fn trim_all(homes: &Homes, now: Timestamp) {
+pub(crate) async fn trim_all(homes: &OwnedTenants, now: Timestamp) {
     let keep = i64::try_from(homes.options.keep.as_millis()).unwrap_or(i64::MAX);
     let before = Timestamp(now.0.saturating_sub(keep));
     for tenant in homes.tenants() {

@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use aesp_proto::{TenantId, Timestamp};
+use aesp_proto::{Backoff, TenantId, Timestamp};
 use tokio::time::Instant;
 
 use crate::Advance;
@@ -83,7 +83,7 @@ impl Agenda {
             (Ended::Advanced(Advance::More), _) => self.wait(tenant, since, 0, now),
             (Ended::Advanced(Advance::Later(pause)), _) => self.wait(tenant, since, 0, now + pause),
             (Ended::Failed, _) => {
-                let pause = FIRST_PAUSE.saturating_mul(1 << failures.min(16)).min(LONGEST_PAUSE);
+                let pause = Backoff::new(FIRST_PAUSE, LONGEST_PAUSE).after(failures).step();
                 self.wait(tenant, since, failures.saturating_add(1), now + pause);
             }
         }

@@ -1,16 +1,16 @@
-use std::{any::Any, panic::AssertUnwindSafe, sync::Arc, time::Duration};
+use std::{panic::AssertUnwindSafe, sync::Arc, time::Duration};
 
 use aesp_audit::feed::{self, Cursor, Since};
 use aesp_cluster::Ownership;
 use aesp_proto::{Clock, ShardId, TenantId};
 use aesp_storage::{Store, shard_of};
+use aesp_supervision::{Jobs, Schedule, panic_text};
 use futures::FutureExt;
 use tokio::{
     sync::watch,
     task::JoinSet,
     time::{Instant, sleep_until, timeout},
 };
-use tokio_util::sync::CancellationToken;
 use tracing::{error, warn};
 
 use crate::{
@@ -51,8 +51,6 @@ impl Default for Options {
 
 /// Commits of the feed that one transaction reads.
 const FEED_ROWS: usize = 500;
-/// Tenants that one transaction finds.
-const TENANTS: usize = 256;
 
 /// The duty that has the followers look where there is news, until it is told to close.
 pub struct Following {
@@ -72,7 +70,7 @@ pub struct Following {
 }
 
 impl Following {
-    /// Begins, until `closing`; `commits` hears of the commits of this process.
+    /// Starts the job. `commits` signals the commits of this process.
     pub fn start(
         store: Store,
         ownership: Ownership,
@@ -81,7 +79,7 @@ impl Following {
         followers: Vec<Arc<dyn Follower>>,
         metrics: Metrics,
         options: Options,
-        closing: CancellationToken,
+        jobs: &Jobs,
     ) {
         let begin = move || Self {
             store: store.clone(),
@@ -96,17 +94,11 @@ impl Following {
             trimmed: None,
             blind: false,
         };
-        tokio::spawn(closing.run_until_cancelled_owned(async move {
-            let mut commits = commits;
-            // After a panic it begins anew, as on another node.
-            while let Err(panic) = AssertUnwindSafe(begin().run(&mut commits)).catch_unwind().await {
-                error!(
-                    panic = text(panic.as_ref()),
-                    "the duty behind the audit logs panicked; it begins anew"
-                );
-                tokio::time::sleep(options.look).await;
-            }
-        }));
+        // After a crash it starts from the store, as another node would.
+        let schedule = Schedule::new("audit-consumers", Duration::from_secs(1));
+        jobs.worker(schedule, (Arc::new(begin), commits), |(begin, mut commits)| async move {
+            begin().run(&mut commits).await;
+        });
     }
 
     async fn run(mut self, commits: &mut watch::Receiver<()>) {
@@ -197,20 +189,13 @@ impl Following {
 
     /// Looks once at every tenant of these shards.
     async fn find_tenants(&mut self, taken: &[ShardId]) -> Result<(), Error> {
-        let (mut last, at) = (None, self.clock.now());
-        loop {
-            let found = self.store.run(move |tx| Box::pin(tx.tenants_with_rows(last, TENANTS))).await?;
-            let now = Instant::now();
-            for tenant in &found {
-                if taken.contains(&shard_of(tenant.as_bytes())) {
-                    self.news(*tenant, at, now);
-                }
-            }
-            last = found.last().copied();
-            if found.len() < TENANTS {
-                return Ok(());
-            }
+        let at = self.clock.now();
+        let found = self.store.tenants_with_rows().await?;
+        let now = Instant::now();
+        for tenant in found.into_iter().filter(|tenant| taken.contains(&shard_of(tenant.as_bytes()))) {
+            self.news(tenant, at, now);
         }
+        Ok(())
     }
 
     fn news(&mut self, tenant: TenantId, at: aesp_proto::Timestamp, now: Instant) {
@@ -305,7 +290,7 @@ async fn step(follower: &dyn Follower, ownership: &Ownership, tenant: TenantId, 
             Ended::Failed
         }
         Ok(Err(panic)) => {
-            error!(follower = name, %tenant, panic = text(panic.as_ref()), "a follower panicked");
+            error!(follower = name, %tenant, panic = panic_text(panic.as_ref()), "a follower panicked");
             Ended::Failed
         }
         Err(_) => {
@@ -313,9 +298,4 @@ async fn step(follower: &dyn Follower, ownership: &Ownership, tenant: TenantId, 
             Ended::Failed
         }
     }
-}
-
-fn text(panic: &(dyn Any + Send)) -> &str {
-    let text = panic.downcast_ref::<&str>().copied();
-    text.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("no text")
 }

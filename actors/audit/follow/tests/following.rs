@@ -15,6 +15,7 @@ use aesp_proto::{
     v1::{EventType, Outcome},
 };
 use aesp_storage::{Store, shard_of};
+use aesp_supervision::Jobs;
 use async_trait::async_trait;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -58,18 +59,21 @@ struct World {
     entropy: Entropy,
     ownership: Ownership,
     closing: CancellationToken,
+    jobs: Jobs,
 }
 
 impl World {
     async fn new() -> Self {
         let store = Store::for_tests();
         let epochs = store.run(|tx| Box::pin(async move { tx.claim_shards(1).await })).await.unwrap();
+        let closing = CancellationToken::new();
         Self {
             store,
             clock: Arc::new(ManualClock::new(Timestamp(1_000_000))),
             entropy: Entropy::from_seed(7),
             ownership: Ownership::all(Incarnation(1), &epochs),
-            closing: CancellationToken::new(),
+            jobs: Jobs::standalone(closing.clone()).await.unwrap(),
+            closing,
         }
     }
 
@@ -80,7 +84,7 @@ impl World {
         tenant
     }
 
-    async fn recorder(&self) -> (Recorder, aesp_audit::Duty) {
+    async fn recorder(&self) -> (Recorder, aesp_audit::Writers) {
         let clock = Arc::<ManualClock>::clone(&self.clock);
         let started =
             Recorder::start(self.store.clone(), clock, self.entropy.clone(), aesp_audit::Options::default());
@@ -103,7 +107,7 @@ impl World {
             vec![Arc::<Counts>::clone(&follower)],
             Metrics::register(&prometheus::Registry::new()).unwrap(),
             Options { trim: Duration::from_millis(50), ..Options::default() },
-            self.closing.clone(),
+            &self.jobs,
         );
         follower
     }

@@ -2,15 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use aesp_proto::v1::AuditEvent;
-use time::{OffsetDateTime, format_description::BorrowedFormatItem, macros::format_description};
+use aesp_proto::{Timestamp, v1::AuditEvent};
 
 pub(crate) const VENDOR: &str = "AESP";
 pub(crate) const PRODUCT: &str = "AESP Host";
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
-
-const RFC3339_MS: &[BorrowedFormatItem<'_>] =
-    format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:3]Z");
 
 /// Returns the type's name, for example `TOOL_INVOCATION`.
 pub(crate) fn kind(event: &AuditEvent) -> &'static str {
@@ -32,9 +28,7 @@ pub(crate) fn time(event: &AuditEvent) -> String {
 /// Writes a time in milliseconds since 1970 as RFC 3339 has it, in UTC with milliseconds; the beginning of 1970 for what no calendar has.
 #[must_use]
 pub fn rfc3339(timestamp_ms: i64) -> String {
-    let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(timestamp_ms) * 1_000_000);
-    let at = at.ok().filter(|at| (0..=9_999).contains(&at.year())).unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    at.format(RFC3339_MS).unwrap_or_default()
+    Timestamp(timestamp_ms).rfc3339_millis().unwrap_or_else(|| "1970-01-01T00:00:00.000Z".to_owned())
 }
 
 /// Returns the metadata as a JSON object, sorted by name; empty without any.

@@ -89,7 +89,8 @@ async fn measure(engine: &str, store: &Store) -> Result<()> {
             units.cpu_us / UNIT_EVENTS as f64
         );
     }
-    Ok(duty.stop().await?)
+    duty.stop().await;
+Ok(())
 }
 
 struct Measured {

@@ -1,6 +1,7 @@
 //! Measures whether a long log slows today's writes: the durable append rate on an empty LMDB store, and on one with the keys of so
 //! many events of before, as a year leaves them:
 //! `EVENTS=100000000 cargo run --release -p aesp-audit --example year_of_log [folder]`. `VALUE_BYTES` (64) says how long their values are.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 #![expect(clippy::print_stdout, reason = "prints its measurement")]
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
@@ -108,7 +109,7 @@ async fn append(
         events += caller.await??;
     }
     let seconds = start.elapsed().as_secs_f64();
-    duty.stop().await?;
+    duty.stop().await;
     Ok(events as f64 / seconds)
 }
 

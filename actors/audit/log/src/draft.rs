@@ -10,7 +10,7 @@ use aesp_storage::{AuditKey, Store, TenantKeys};
 
 use crate::{
     Details, Error, Event,
-    leaf::{self, Place},
+    leaf::{self, LeafContext},
     retention::{self, RetentionPolicy},
 };
 
@@ -45,7 +45,7 @@ impl Draft {
     /// Returns the leaf, its details sealed under the key that the batch's transaction has found.
     pub(crate) fn leaf(
         &self,
-        place: Place,
+        place: LeafContext,
         keys: Option<(&TenantKeys, &AuditKey)>,
     ) -> Result<Vec<u8>, Error> {
         let event = &self.event;

@@ -4,11 +4,7 @@ use aesp_proto::TenantId;
 use aesp_storage::{Range, Transaction};
 use bytes::Bytes;
 
-use crate::{
-    Error,
-    rows::{self, Position},
-    shelf,
-};
+use crate::{Error, rows::{self, Position}, cold};
 
 /// Events that are read at once.
 const READ: usize = 512;
@@ -78,7 +74,7 @@ async fn read(
     let (mut out, mut read) = (Vec::new(), 0);
     while out.len() < events && read < bytes {
         let limit = READ.min(events - out.len());
-        let rows = shelf::range(tx, tenant, range.clone().limit(limit)).await?;
+        let rows = cold::range(tx, tenant, range.clone().limit(limit)).await?;
         let last = rows.len() < limit;
         for (key, leaf) in rows {
             let position = rows::position(&key).ok_or(Error::Damaged("an event's key"))?;

@@ -2,30 +2,14 @@ use std::collections::{BTreeMap, VecDeque};
 
 use aesp_audit_receipt::head;
 use aesp_merkle::{Hash, leaf_hash};
-use aesp_proto::{
-    Clock, TenantId, Timestamp, WriterId,
-    v1::{AuditBatch, AuditBatchProof, AuditLeaf},
-};
+use aesp_proto::{Clock, TenantId, Timestamp, WriterId, v1::{AuditBatch, AuditBatchProof, AuditLeaf}};
 use aesp_storage::{Range, Store, Transaction};
 use bytes::Bytes;
 use futures::{Stream, stream};
 use prost::Message;
 use serde::Serialize;
 
-use crate::{
-    Error, LogKey, PublicKey,
-    checkpoints::{self, Head, Kept},
-    key::{self, NodeKey},
-    line::{
-        self, Base64, BatchLine, ChainEnd, CheckpointLine, Digest, EventLine, Header, Line, RangeLine,
-        Trailer, View,
-    },
-    range_check::TimeRange,
-    resume::Resume,
-    rows::{self, Commit, Position, past_commit as past},
-    shelf,
-    view::{self, Keys},
-};
+use crate::{Error, LogKey, PublicKey, checkpoints::{self, Head, Kept}, key::{self, NodeKey}, line::{self, Base64, BatchLine, ChainEnd, CheckpointLine, Digest, EventLine, Header, Line, RangeLine, Trailer, View}, range_check::TimeRange, resume::Resume, rows::{self, Commit, Position, past_commit as past}, cold, view::{self, Keys}};
 
 /// Bytes of leaves read in one transaction before the next begins; a commit is read whole.
 const PART_BYTES: usize = 1_000_000;
@@ -145,7 +129,7 @@ impl Export {
                     let mut end = None;
                     for prefix in [rows::batches(tenant), rows::events(tenant)] {
                         let last = Range::prefix(&prefix).limit(1).reverse(true).snapshot(true);
-                        let last = shelf::range(tx, tenant, last).await?;
+                        let last = cold::range(tx, tenant, last).await?;
                         let last = last.first().and_then(|(key, _)| rows::commit(key));
                         end = end.max(last);
                     }
@@ -385,14 +369,14 @@ async fn read(
         None => prefix,
     };
     let batches = Range::new(from(rows::batches(tenant)), past(rows::batches(tenant), &end));
-    let batches = shelf::range(tx, tenant, batches.limit(PART_BATCHES).snapshot(true)).await?;
+    let batches = cold::range(tx, tenant, batches.limit(PART_BATCHES).snapshot(true)).await?;
     let last_part = batches.len() < PART_BATCHES;
     let mut start = from(rows::events(tenant));
     let (mut commits, mut bytes) = (Vec::new(), 0);
     for batch in batches {
         let commit = rows::commit(&batch.0).ok_or(Error::Damaged("a batch has a bad key"))?;
         let stop = past(rows::events(tenant), &commit);
-        let leaves = shelf::range(tx, tenant, Range::new(start, stop.as_slice()).snapshot(true)).await?;
+        let leaves = cold::range(tx, tenant, Range::new(start, stop.as_slice()).snapshot(true)).await?;
         start = stop;
         bytes += leaves.iter().map(|(_, leaf)| leaf.len()).sum::<usize>();
         let (own, strays) = leaves.into_iter().partition(|(key, _)| rows::commit(key) == Some(commit));
@@ -406,7 +390,7 @@ async fn read(
         let stop = past(rows::events(tenant), &end);
         if start < stop {
             let strays = Range::new(start, stop).limit(10_000).snapshot(true);
-            commits.push((None, shelf::range(tx, tenant, strays).await?));
+            commits.push((None, cold::range(tx, tenant, strays).await?));
         }
     }
     Ok((commits, !last_part))

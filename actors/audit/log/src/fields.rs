@@ -20,3 +20,13 @@ pub const VALUE_BYTES: usize = 4096;
 pub(crate) fn has_words(name: &str) -> bool {
     !matches!(name, TRACE_ID | PERMITTED_BY | ARGUMENTS_CONTENT | RESULT_CONTENT | STREAM_CONTENT)
 }
+
+/// The field of a call's record that has the arguments which policies may read, JSON of `PolicyArguments`: what is needed to decide
+/// again. Redacted ones are left out.
+pub const POLICY_ARGUMENTS: &str = "policy_arguments";
+/// The field that says how deep a call was nested; absent of an agent's own.
+pub const DEPTH: &str = "depth";
+/// The field that says how the caller had logged in, JSON of `aesp_identity::Proof`; absent where there is none.
+pub const AUTHENTICATION: &str = "authentication";
+/// The same of the caller for whom a Runtime made a nested call.
+pub const BEHALF_AUTHENTICATION: &str = "behalf_authentication";

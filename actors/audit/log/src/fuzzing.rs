@@ -50,7 +50,8 @@ mod tests {
     /// The committed inputs, and everything that ever broke.
     #[test]
     fn the_corpus_does_no_harm() {
-        let corpus = std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/audit_export")).unwrap();
+        let corpus =
+            std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/audit_export")).unwrap();
         let inputs: Vec<_> = corpus.map(|entry| std::fs::read(entry.unwrap().path()).unwrap()).collect();
         assert!(!inputs.is_empty());
         inputs.iter().for_each(|input| super::audit_export(input));

@@ -3,7 +3,7 @@
 use aesp_audit_receipt::{head, proven_root, signature_input};
 use aesp_merkle::leaf_hash;
 use aesp_proto::{
-    DecisionId, Entropy, EventId, PrincipalId, Revision, SessionId, TenantId, Timestamp, WriterId,
+    DecisionId, Entropy, EventId, PrincipalId, Revision, SessionId, TenantId, Timestamp, WriterId, actions,
     v1::{AuditLeaf, AuditSealed, EventType, Outcome},
 };
 use bytes::Bytes;
@@ -14,7 +14,7 @@ use crate::{
     Details, Event,
     batch::{self, Link},
     key::NodeKey,
-    leaf::{self, Place},
+    leaf::{self, LeafContext},
     line,
 };
 
@@ -23,7 +23,7 @@ const WRITER: WriterId = WriterId::from_bytes([7; 16]);
 
 fn event() -> Event {
     let kind = EventType::ToolInvocation;
-    let mut event = Event::new(&Entropy::from_seed(1), TENANT, kind, "tool.invoke", Outcome::Denied);
+    let mut event = Event::new(&Entropy::from_seed(1), TENANT, kind, actions::TOOL_INVOKE, Outcome::Denied);
     event.id = EventId::from_bytes([1; 16]);
     event.principal = Some(PrincipalId::from_bytes([3; 16]));
     event.session = Some(SessionId::from_bytes([4; 16]));
@@ -50,7 +50,7 @@ fn event() -> Event {
 }
 
 fn leaf_bytes() -> Vec<u8> {
-    let place = Place { writer: WRITER, sequence: 9, timestamp: Timestamp(1_700_000_000_000) };
+    let place = LeafContext { writer: WRITER, sequence: 9, timestamp: Timestamp(1_700_000_000_000) };
     leaf::encode(&event(), place, &[0xAA; 3], &[8; 16]).unwrap()
 }
 
@@ -75,7 +75,7 @@ fn leaf_and_its_hash() {
 fn an_event_of_one_without_anything_else_leaves_the_defaults_out() {
     let mut event = Event::new(&Entropy::from_seed(1), TENANT, EventType::SystemEvent, "a", Outcome::Success);
     event.id = EventId::from_bytes([1; 16]);
-    let place = Place { writer: WRITER, sequence: 1, timestamp: Timestamp(1) };
+    let place = LeafContext { writer: WRITER, sequence: 1, timestamp: Timestamp(1) };
     assert_hex(
         &leaf::encode(&event, place, &[], &[]).unwrap(),
         "08011210010101010101010101010101010101011a10020202020202020202020202020202022001280a320161380182\
@@ -154,7 +154,7 @@ proptest::proptest! {
         assert_eq!((&read.encode_to_vec(), &read.policy_violations), (&inside, &details.policy_violations));
         assert!(read.fields.into_iter().map(|field| (field.key, field.value)).eq(details.fields));
 
-        let place = Place { writer: WRITER, sequence, timestamp: Timestamp(at) };
+        let place = LeafContext { writer: WRITER, sequence, timestamp: Timestamp(at) };
         let whole = leaf::encode(&Event { count, ..event() }, place, &inside, &[]).unwrap();
         let read = AuditLeaf::decode(&*whole).unwrap();
         assert_eq!((read.encode_to_vec(), read.timestamp_ms, read.sealed), (whole, at, inside));

@@ -24,7 +24,7 @@ const LEAF_BYTES: usize = 65_535;
 
 /// Where in its chain a leaf stands.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Place {
+pub(crate) struct LeafContext {
     pub(crate) writer: WriterId,
     pub(crate) sequence: u64,
     pub(crate) timestamp: Timestamp,
@@ -51,7 +51,7 @@ pub(crate) fn seal(event: &Event, keys: &TenantKeys, key: &AuditKey) -> Result<V
 ///
 /// # Errors
 /// [`Error::EventTooLarge`] above the size of a leaf.
-pub(crate) fn encode(event: &Event, place: Place, sealed: &[u8], key_id: &[u8]) -> Result<Vec<u8>, Error> {
+pub(crate) fn encode(event: &Event, place: LeafContext, sealed: &[u8], key_id: &[u8]) -> Result<Vec<u8>, Error> {
     let mut leaf = Message(Vec::with_capacity(sealed.len() + 256));
     leaf.number(1, FORMAT.into());
     leaf.id(2, Some(event.id));

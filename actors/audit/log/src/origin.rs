@@ -2,23 +2,16 @@ use std::sync::Arc;
 
 use aesp_audit_receipt::head;
 use aesp_merkle::Checkpoint;
-use aesp_proto::{
-    Clock, Entropy, TenantId,
-    v1::{AuditBatchProof, EventType, Outcome},
-};
+use aesp_proto::{Action, Clock, Entropy, TenantId, actions, v1::{AuditBatchProof, EventType, Outcome}};
 use aesp_storage::{Error as StoreError, Range, Store, Transaction};
 use data_encoding::HEXLOWER;
 use futures::{StreamExt, TryStreamExt, stream};
 use prost::Message;
 
-use crate::{
-    Duty, Error, Event, Options, Recorder, checkpoints,
-    rows::{self, Commit},
-    shelf,
-};
+use crate::{Error, Event, Options, Recorder, Writers, checkpoints, rows::{self, Commit}, cold};
 
 /// What the first event of a log says that goes on in a restored store.
-const ACTION: &str = "store.restored";
+const ACTION: Action = actions::STORE_RESTORED;
 /// Tenants whose logs are opened at the same time.
 const AT_ONCE: usize = 256;
 
@@ -48,7 +41,7 @@ pub async fn open_origins(
     let (recorder, duty) = start(store, clock, entropy).await?;
     let opened = open_all(store, &recorder, entropy, origin).await;
     drop(recorder);
-    duty.stop().await?;
+    duty.stop().await;
     opened
 }
 
@@ -66,11 +59,15 @@ pub async fn open_origin(
     let (recorder, duty) = start(store, clock, entropy).await?;
     let opened = open(store, &recorder, entropy, origin, tenant).await;
     drop(recorder);
-    duty.stop().await?;
+    duty.stop().await;
     opened
 }
 
-async fn start(store: &Store, clock: Arc<dyn Clock>, entropy: &Entropy) -> Result<(Recorder, Duty), Error> {
+async fn start(
+    store: &Store,
+    clock: Arc<dyn Clock>,
+    entropy: &Entropy,
+) -> Result<(Recorder, Writers), Error> {
     let options = Options { writers: 1, ..Options::default() };
     Recorder::start(store.clone(), clock, entropy.clone(), options).await
 }
@@ -137,7 +134,7 @@ async fn end(tx: &Transaction, tenant: TenantId) -> Result<(End, Option<Checkpoi
     };
     let sealed = checkpoints::last(tx, tenant).await?.and_then(|kept| Checkpoint::glance(&kept.note));
     let last = Range::prefix(&rows::batches(tenant)).limit(1).reverse(true).snapshot(true);
-    let Some((key, proof)) = shelf::range(tx, tenant, last).await?.into_iter().next() else {
+    let Some((key, proof)) = cold::range(tx, tenant, last).await?.into_iter().next() else {
         return Ok((None, sealed, keys));
     };
     let commit = rows::commit(&key).ok_or(Error::Damaged("a batch has a bad key"))?;

@@ -1,18 +1,10 @@
 use std::time::Duration;
 
-use aesp_proto::{
-    TenantId, Timestamp,
-    v1::{AuditEvent, AuditLeaf},
-};
+use aesp_proto::{TenantId, Timestamp, v1::{AuditEvent, AuditLeaf}};
 use aesp_storage::{Range, Store, Transaction};
 use prost::Message;
 
-use crate::{
-    Error, Filter, cursor,
-    rows::{self, Position},
-    shelf, timeline,
-    view::{self, Keys},
-};
+use crate::{Error, Filter, cursor, rows::{self, Position}, cold, timeline, view::{self, Keys}};
 
 /// The most events on a page.
 const PAGE_EVENTS: usize = 1_000;
@@ -121,14 +113,14 @@ impl Query {
             (None, _) if !in_order => {}
             (None, true) => {
                 if let Some(end) = self.end {
-                    range.end = shelf::seek(tx, self.tenant, end.plus(DISORDER)).await?;
+                    range.end = cold::seek(tx, self.tenant, end.plus(DISORDER)).await?;
                 }
             }
             (None, false) => {
                 if let Some(start) = self.start {
                     let disorder = i64::try_from(DISORDER.as_millis()).unwrap_or(i64::MAX);
                     let at = Timestamp(start.0.saturating_sub(disorder));
-                    range.start = shelf::seek(tx, self.tenant, at).await?;
+                    range.start = cold::seek(tx, self.tenant, at).await?;
                 }
             }
         }
@@ -185,7 +177,7 @@ pub async fn query_in(tx: &Transaction, query: &Query, span: Span) -> Result<Pag
     }
     let (mut page, mut rows_read, mut bytes_read) = (Page::default(), 0, 0);
     while let Some(mut range) = ranges.pop() {
-        let rows = shelf::range(tx, query.tenant, range.clone().limit(READ_ROWS)).await?;
+        let rows = cold::range(tx, query.tenant, range.clone().limit(READ_ROWS)).await?;
         let last = rows.len() < READ_ROWS;
         let leaves = rows.iter().map(|(_, value)| AuditLeaf::decode(value.clone()));
         let leaves = leaves.collect::<Result<Vec<_>, _>>().map_err(|_| Error::Damaged("an event"))?;

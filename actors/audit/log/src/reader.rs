@@ -1,21 +1,12 @@
 //! The log for those who build something behind it: events in their order, with their places.
 
-use aesp_proto::{
-    TenantId, Timestamp,
-    v1::{AuditEvent, AuditLeaf},
-};
+use aesp_proto::{TenantId, Timestamp, v1::{AuditEvent, AuditLeaf}};
 use aesp_storage::{Range, Transaction};
 use bytes::Bytes;
 use futures::future::try_join_all;
 use prost::Message;
 
-use crate::{
-    Error, Query, Span,
-    query::DISORDER,
-    rows::{self, Position},
-    shelf, timeline,
-    view::{self, Keys},
-};
+use crate::{Error, Query, Span, query::DISORDER, rows::{self, Position}, cold, timeline, view::{self, Keys}};
 
 /// An event as it lies in its tenant's log.
 #[derive(Clone, Debug, PartialEq)]
@@ -87,7 +78,7 @@ pub async fn read_span(
 ) -> Result<Vec<Stored>, Error> {
     let mut range = Range::prefix(&rows::events(tenant)).limit(limit).snapshot(true);
     span.bound(tenant, &mut range);
-    shelf::range(tx, tenant, range).await?.iter().map(|(key, leaf)| stored(key, leaf)).collect()
+    cold::range(tx, tenant, range).await?.iter().map(|(key, leaf)| stored(key, leaf)).collect()
 }
 
 /// Returns the event at each of the places; none where there is none.
@@ -101,7 +92,7 @@ pub async fn read_at(
 ) -> Result<Vec<Option<Stored>>, Error> {
     let one = async |position: &Position| {
         let key = [rows::events(tenant).as_slice(), position].concat();
-        let Some(leaf) = shelf::get(tx, tenant, &key).await? else { return Ok(None) };
+        let Some(leaf) = cold::get(tx, tenant, &key).await? else { return Ok(None) };
         stored(&Bytes::from(key), &leaf).map(Some)
     };
     try_join_all(positions.iter().map(one)).await
@@ -123,7 +114,7 @@ pub async fn place_before(
         };
     }
     let disorder = i64::try_from(DISORDER.as_millis()).unwrap_or(i64::MAX);
-    let key = shelf::seek(tx, tenant, Timestamp(at.0.saturating_sub(disorder))).await?;
+    let key = cold::seek(tx, tenant, Timestamp(at.0.saturating_sub(disorder))).await?;
     match rows::position(&key) {
         Some(first) => Ok(u128::from_be_bytes(first).checked_sub(1).map(u128::to_be_bytes)),
         // Beyond all that there is, or there is nothing.
@@ -137,7 +128,7 @@ pub async fn place_before(
 /// The store's, or [`Error::Damaged`].
 pub async fn end_of_log(tx: &Transaction, tenant: TenantId) -> Result<Option<Position>, Error> {
     let last = Range::prefix(&rows::events(tenant)).limit(1).reverse(true).snapshot(true);
-    let last = shelf::range(tx, tenant, last).await?;
+    let last = cold::range(tx, tenant, last).await?;
     let place = |key: &Bytes| rows::position(key).ok_or(Error::Damaged("an event's key"));
     last.first().map(|(key, _)| place(key)).transpose()
 }

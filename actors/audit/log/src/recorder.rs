@@ -2,11 +2,12 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_proto::{Clock, Entropy, TenantId};
 use aesp_storage::{Store, Transaction};
+use aesp_supervision::Jobs;
 use futures::{TryFutureExt, future::BoxFuture};
-use tokio::{sync::watch, task::JoinHandle};
+use tokio::sync::watch;
 
 use crate::{
-    Error, Event, Metrics, PublicKey, Receipt, Refused,
+    Error, Event, Metrics, PublicKey, Receipt, Refused, Writers,
     draft::Draft,
     flush::Flusher,
     key::NodeKey,
@@ -38,6 +39,8 @@ pub struct Options {
     pub flush_every: Duration,
     /// Where it counts.
     pub metrics: Metrics,
+    /// The jobs that the writers report with; none outside a node.
+    pub jobs: Option<Jobs>,
 }
 
 impl Default for Options {
@@ -52,11 +55,12 @@ impl Default for Options {
             refusal_sorts: 4_096,
             flush_every: Duration::from_secs(1),
             metrics: Metrics::default(),
+            jobs: None,
         }
     }
 }
 
-/// Writes the audit log. Cheap to clone; the writers end when the last one is gone, or by [`Duty::stop`].
+/// Writes the audit log. Cheap to clone; the writers end when the last one is gone, or by [`Writers::stop`].
 #[derive(Clone)]
 pub struct Recorder {
     inner: Arc<Inner>,
@@ -72,14 +76,6 @@ struct Inner {
     committed: watch::Sender<()>,
 }
 
-/// The running writers.
-#[derive(Debug)]
-pub struct Duty {
-    writers: Vec<JoinHandle<()>>,
-    flusher: JoinHandle<()>,
-    closing: watch::Sender<bool>,
-}
-
 impl Recorder {
     /// Loads the audit key, or makes it in a store without one, and starts writers with chains of their own.
     ///
@@ -90,7 +86,7 @@ impl Recorder {
         clock: Arc<dyn Clock>,
         entropy: Entropy,
         options: Options,
-    ) -> Result<(Self, Duty), Error> {
+    ) -> Result<(Self, Writers), Error> {
         let key = Arc::new(NodeKey::load_or_create(&store).await?);
         // It changes only while no node has the store.
         let log_epoch = store.run(|tx| Box::pin(async move { tx.log_epoch().await })).await?;
@@ -98,31 +94,24 @@ impl Recorder {
         let limits = Limits { total: options.queue_units, per_tenant: options.tenant_units };
         let queues = Arc::new(Queues::new(options.writers, limits));
         let refusals = Arc::new(Refusals::new(options.refusal_sorts));
-        let (closing, closed) = watch::channel(false);
         let committed = watch::Sender::new(());
         let metrics = options.metrics.clone();
         let flusher = Flusher {
             queues: Arc::clone(&queues),
             refusals: Arc::clone(&refusals),
             entropy: entropy.clone(),
-            every: options.flush_every,
-            closed,
+            turn: Default::default(),
         };
         let write = |queue: &Arc<Queue>| {
             let (store, clock, entropy) = (store.clone(), Arc::clone(&clock), entropy.clone());
             let queues = (Arc::clone(queue), Arc::clone(&queues));
             let key = (Arc::clone(&key), log_epoch);
             let (options, committed) = (options.clone(), committed.clone());
-            let writer = Writer::new(store, queues, clock, entropy, key, options, committed);
-            tokio::spawn(writer.supervise())
+            Writer::new(store, queues, clock, entropy, key, options, committed)
         };
-        let duty = Duty {
-            writers: queues.iter().map(write).collect(),
-            flusher: tokio::spawn(flusher.run()),
-            closing,
-        };
+        let writers = Writers::start(queues.iter().map(write).collect(), flusher, &options).await?;
         let inner = Inner { store, clock, queues, refusals, public_key, metrics, committed };
-        Ok((Self { inner: Arc::new(inner) }, duty))
+        Ok((Self { inner: Arc::new(inner) }, writers))
     }
 
     /// Runs `change` in a batch's transaction and appends its events in the same commit: both are durable when this
@@ -262,27 +251,5 @@ impl Recorder {
 impl Drop for Inner {
     fn drop(&mut self) {
         self.queues.close();
-    }
-}
-
-impl Duty {
-    /// Writes what is counted and what waits, then ends. Later records are refused with [`Error::Stopped`].
-    ///
-    /// # Errors
-    /// [`Error::Lost`] if a writer died of a panic.
-    pub async fn stop(self) -> Result<(), Error> {
-        // Without a receiver the flusher has ended already.
-        self.closing.send_replace(true);
-        self.flusher.await.map_err(|_| Error::Lost)?;
-        for writer in self.writers {
-            writer.await.map_err(|_| Error::Lost)?;
-        }
-        Ok(())
-    }
-
-    /// Ends at once, as a crash would: what was not committed is lost. For tests.
-    pub fn kill(self) {
-        self.flusher.abort();
-        self.writers.iter().for_each(JoinHandle::abort);
     }
 }

@@ -8,7 +8,7 @@ use std::{
 };
 
 use aesp_proto::{
-    Entropy, TenantId,
+    Entropy, TenantId, actions,
     v1::{EventType, Outcome},
 };
 
@@ -75,7 +75,7 @@ impl Refused {
 /// What is counted when there are too many sorts.
 fn other() -> Refused {
     let reason = Cow::Borrowed("refusals from many sources, counted together");
-    Refused { source_ip: None, action: Cow::Borrowed("authentication.other"), reason, tenant: None }
+    Refused { source_ip: None, action: actions::AUTHENTICATION_OTHER.into(), reason, tenant: None }
 }
 
 fn network(address: IpAddr) -> IpAddr {

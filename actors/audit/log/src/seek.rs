@@ -3,11 +3,7 @@ use aesp_storage::{Range, Transaction};
 use bytes::Bytes;
 use prost::Message;
 
-use crate::{
-    Error,
-    rows::{self, Position},
-    shelf,
-};
+use crate::{Error, rows::{self, Position}, cold};
 
 /// Returns the key in `range` of about the first event at or after `at`, or the range's end: by halving, for times grow
 /// along the log but for the little that several writers put them out of order. Looks at the shelf of `shelved`, too.
@@ -51,7 +47,7 @@ async fn read(
     range: Range,
 ) -> Result<Vec<(Bytes, Bytes)>, Error> {
     match shelved {
-        Some(tenant) => shelf::range(tx, tenant, range).await,
+        Some(tenant) => cold::range(tx, tenant, range).await,
         None => Ok(tx.range_raw(range).await?),
     }
 }

@@ -4,22 +4,13 @@ use std::collections::BTreeMap;
 
 use aesp_audit_receipt::head;
 use aesp_merkle::{Hash, Tree, leaf_hash};
-use aesp_proto::{
-    TenantId, WriterId,
-    v1::{AuditBatch, AuditBatchProof},
-};
+use aesp_proto::{TenantId, WriterId, v1::{AuditBatch, AuditBatchProof}};
 use aesp_storage::{Range, Transaction};
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
 use prost::Message;
 
-use crate::{
-    Error, PublicKey, batch_keys,
-    chain_check::check_signature,
-    events,
-    rows::{self, Commit, Position},
-    shelf,
-};
+use crate::{Error, PublicKey, batch_keys, chain_check::check_signature, events, rows::{self, Commit, Position}, cold};
 
 /// What the batches add to the chain of one writer.
 #[derive(Clone, Debug)]
@@ -55,7 +46,7 @@ pub async fn check(
         None => rows::before_stamp(rows::batches(tenant), events::log_epoch(&first)),
     };
     let batches = Range::new(start, rows::past_commit(rows::batches(tenant), &commit(&last)));
-    let batches = shelf::range(tx, tenant, batches.limit(leaves.len() + 1).snapshot(true)).await?;
+    let batches = cold::range(tx, tenant, batches.limit(leaves.len() + 1).snapshot(true)).await?;
     // A signature is of a whole commit, and the leaves may begin and end within one.
     let prefix = rows::events(tenant);
     let mut whole = Vec::new();
@@ -72,7 +63,7 @@ pub async fn check(
 
 async fn hashes(tx: &Transaction, tenant: TenantId, range: Range) -> Result<Vec<(Position, Hash)>, Error> {
     let mut hashes = Vec::new();
-    for (key, leaf) in shelf::range(tx, tenant, range.snapshot(true)).await? {
+    for (key, leaf) in cold::range(tx, tenant, range.snapshot(true)).await? {
         hashes.push((rows::position(&key).ok_or(Error::Damaged("an event's key"))?, leaf_hash(&leaf)));
     }
     Ok(hashes)

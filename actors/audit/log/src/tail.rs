@@ -131,7 +131,7 @@ mod tests {
             };
             recorder.append(names.iter().map(event).collect()).await.unwrap();
         }
-        duty.stop().await.unwrap();
+        duty.stop().await;
         assert_eq!(read_all(&store, ReadFrom::Beginning, 1_000, usize::MAX).await, (names.clone(), 1));
         assert_eq!(read_all(&store, ReadFrom::Beginning, 100, usize::MAX).await, (names.clone(), 8));
         let (all, reads) = read_all(&store, ReadFrom::Beginning, 1_000, 1).await;

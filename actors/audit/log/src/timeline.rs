@@ -7,12 +7,7 @@ use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Kind, Range, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    DISORDER, Error, Span,
-    rows::{self, Position},
-    seek::seek,
-    shelf,
-};
+use crate::{DISORDER, Error, Span, rows::{self, Position}, seek::seek, cold};
 
 /// Runs that are told apart: two nodes that disagree about the time begin one with every other commit.
 const RUNS: usize = 32;
@@ -137,7 +132,7 @@ async fn narrow(
     if range.start >= range.end {
         return Ok(None);
     }
-    let last = shelf::range(tx, tenant, range.limit(1).reverse(true)).await?;
+    let last = cold::range(tx, tenant, range.limit(1).reverse(true)).await?;
     let Some((key, _)) = last.first() else { return Ok(None) };
     span.upto = Some(rows::position(key).ok_or(Error::Damaged("an event's key"))?);
     Ok(Some(span))

@@ -4,6 +4,7 @@ use std::{
 };
 
 use aesp_storage::Transaction;
+use aesp_supervision::panic_text;
 use futures::{FutureExt, future::BoxFuture};
 use tokio::sync::oneshot;
 
@@ -157,10 +158,4 @@ impl Unit for Events {
     fn fail(&self, error: Error) {
         self.with(|progress| progress.answer(Err(error)));
     }
-}
-
-/// Returns what a panic said.
-pub(crate) fn panic_text(panic: &(dyn std::any::Any + Send)) -> String {
-    let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
-    text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "no text".to_owned())
 }

@@ -1,13 +1,12 @@
-use std::{collections::HashMap, panic::AssertUnwindSafe, sync::Arc, time::Duration};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
-use aesp_proto::{Clock, Entropy, Timestamp, WriterId};
+use aesp_proto::{Backoff, Clock, Entropy, Timestamp, WriterId};
 use aesp_storage::{Error as StoreError, Store};
-use futures::FutureExt;
 use tokio::{
     sync::watch,
     time::{Instant, timeout},
 };
-use tracing::{error, info, warn};
+use tracing::{info, warn};
 
 use crate::{
     DISORDER, Error, Metrics, Options,
@@ -15,12 +14,11 @@ use crate::{
     key::NodeKey,
     queue::Queue,
     queues::Queues,
-    unit::{Unit, panic_text},
+    unit::Unit,
 };
 
 /// How long new units are refused after a failed commit: doubles up to the last.
-const PARK_FIRST: Duration = Duration::from_millis(50);
-const PARK_LAST: Duration = Duration::from_secs(1);
+const PARK: Backoff = Backoff::new(Duration::from_millis(50), Duration::from_secs(1));
 
 /// Commits batch after batch; while one commits, the next gathers in the queue.
 pub(crate) struct Writer {
@@ -36,7 +34,9 @@ pub(crate) struct Writer {
     /// Told of each commit.
     committed: watch::Sender<()>,
     chains: Arc<Chains>,
-    park: Duration,
+    park: Backoff,
+    /// Whether it ran before, and so crashed.
+    started: bool,
     /// Whether the last commit did not fit into the store.
     full: bool,
 }
@@ -58,7 +58,6 @@ impl Writer {
         committed: watch::Sender<()>,
     ) -> Self {
         let chains = Arc::new(new_chains(&entropy, Timestamp::default()));
-        let park = PARK_FIRST;
         Self {
             store,
             queue,
@@ -70,17 +69,19 @@ impl Writer {
             options,
             committed,
             chains,
-            park,
+            park: PARK,
+            started: false,
             full: false,
         }
     }
 
-    /// Runs until the queue is closed and empty. A panic costs the batch in hand, whose callers hear that it is lost.
-    pub(crate) async fn supervise(mut self) {
-        while let Err(panic) = AssertUnwindSafe(self.run()).catch_unwind().await {
-            error!(panic = panic_text(panic.as_ref()), "audit writer panicked; its chains begin anew");
+    /// Runs until the queue is closed and empty. A panic costs the batch in hand, whose callers get [`Error::Lost`].
+    pub(crate) async fn resume(&mut self) {
+        if std::mem::replace(&mut self.started, true) {
+            // Its last commit may or may not have landed.
             self.retire();
         }
+        self.run().await;
         info!("audit writer stopped");
     }
 
@@ -171,7 +172,7 @@ impl Writer {
         chains.links.extend(appended.links.iter().copied());
         chains.last_timestamp = appended.timestamp;
         chains.begun |= appended.events > 0;
-        self.park = PARK_FIRST;
+        self.park.reset();
         self.full = false;
         let metrics = self.metrics();
         metrics.commits.inc();
@@ -185,9 +186,9 @@ impl Writer {
     /// the chains end here and new ones begin: a second batch after the same head would look like a fork.
     fn fail(&mut self, mut units: Units, error: &Error) {
         self.retire();
-        units.append(&mut self.queue.park(Instant::now() + self.park));
-        warn!(units = units.len(), park_ms = self.park.as_millis(), %error, "audit batch failed");
-        self.park = (self.park * 2).min(PARK_LAST);
+        let delay = self.park.step();
+        units.append(&mut self.queue.park(Instant::now() + delay));
+        warn!(units = units.len(), park_ms = delay.as_millis(), %error, "audit batch failed");
         self.metrics().commit_failures.inc();
         units.iter().for_each(|unit| unit.fail(error.clone()));
     }

@@ -3,8 +3,8 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_audit::shelf::{self, Objects, Packed, Shelf};
-use aesp_backup::Files;
 use aesp_cluster::Fence;
+use aesp_objects::Files;
 use aesp_proto::{Clock, TenantId, Timestamp};
 use aesp_storage::{Store, Transaction};
 use async_trait::async_trait;

@@ -3,15 +3,16 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use aesp_audit::{Event, Recorder};
 use aesp_cluster::{Fence, Ownership};
 use aesp_proto::{
-    Clock, Entropy, TenantId,
+    Action, Clock, Entropy, TenantId, actions,
     v1::{EventType, Outcome},
 };
 use aesp_storage::Store;
+use aesp_supervision::{Job, JobError, Jobs, Schedule};
+use async_trait::async_trait;
 use tokio::{
     sync::Notify,
-    time::{Instant, sleep, timeout},
+    time::{Instant, sleep},
 };
-use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use crate::{
@@ -26,12 +27,10 @@ const LOOK: Duration = Duration::from_secs(5);
 const DUE: Duration = Duration::from_secs(600);
 /// How long one tenant's old events may be moved before others get their turn.
 const ARCHIVING: Duration = Duration::from_secs(60);
-/// Tenants that one transaction finds.
-const TENANTS: usize = 256;
 /// The pause after a step is as long as the step, and no shorter than that: what runs comes first.
 const SHORTEST_PAUSE: Duration = Duration::from_millis(5);
 /// What the event of a destroyed partition is called.
-const ACTION: &str = "audit.key_destroyed";
+const ACTION: Action = actions::AUDIT_KEY_DESTROYED;
 
 /// What the duty works with.
 pub struct Wiring {
@@ -55,12 +54,12 @@ pub struct Wiring {
 
 /// Destroys what is due at the tenants whose home the node is, and goes through their logs afterwards. Cheap to clone.
 #[derive(Clone)]
-pub struct Duty {
+pub struct Enforcer {
     work: Arc<Wiring>,
     wake: Arc<Notify>,
 }
 
-impl Duty {
+impl Enforcer {
     /// Makes the duty; [`start`](Self::start) begins it.
     #[must_use]
     pub fn new(wiring: Wiring) -> Self {
@@ -92,61 +91,61 @@ impl Duty {
         self.wake.notify_one();
     }
 
-    /// Begins, until `closing`.
-    pub fn start(&self, closing: CancellationToken) {
-        let (work, wake) = (Arc::clone(&self.work), Arc::clone(&self.wake));
-        tokio::spawn(closing.clone().run_until_cancelled_owned(async move {
-            let mut looked: Option<Instant> = None;
-            loop {
-                if looked.is_none_or(|at| at.elapsed() >= DUE) {
-                    looked = Some(Instant::now());
-                    if let Err(error) = work.destroy_all().await {
-                        work.metrics.failures.inc();
-                        warn!(%error, "the tenants whose events may be due were not found; tried again later");
-                    }
-                }
-                if let Err(error) = work.sweep_all().await {
-                    work.metrics.failures.inc();
-                    warn!(%error, "erased events were not looked for; tried again later");
-                }
-                // Looks also when nobody wakes it: another node has erased something, or its home has moved here.
-                if timeout(LOOK, wake.notified()).await.is_ok() {
-                    looked = None;
-                }
-            }
-        }));
+    /// Starts the job.
+    pub fn start(&self, jobs: &Jobs) {
+        let retention = self.clone();
+        let make = move || RetentionJob { retention: retention.clone(), destroyed: None };
+        jobs.start(Schedule::new("audit-retention", LOOK).optional(), make);
+    }
+}
+
+struct RetentionJob {
+    retention: Enforcer,
+    /// When it last searched for keys that are due.
+    destroyed: Option<Instant>,
+}
+
+#[async_trait]
+impl Job for RetentionJob {
+    async fn run(&mut self) -> Result<(), JobError> {
+        let work = &self.retention.work;
+        let mut done = Ok(());
+        if self.destroyed.is_none_or(|at| at.elapsed() >= DUE) {
+            self.destroyed = Some(Instant::now());
+            done = work.destroy_all().await;
+        }
+        Ok(done.and(work.sweep_all().await).inspect_err(|_| work.metrics.failures.inc())?)
+    }
+
+    async fn woken(&mut self) {
+        self.retention.wake.notified().await;
+        self.destroyed = None;
     }
 }
 
 impl Wiring {
     /// Destroys what is due at every tenant whose home this is.
     async fn destroy_all(&self) -> Result<(), Error> {
-        let (mut last, mut held) = (None, 0);
-        loop {
-            let found = self.store.run(move |tx| Box::pin(tx.tenants_with_rows(last, TENANTS))).await?;
-            for tenant in &found {
-                let Ok(fence) = self.ownership.fence(tenant.as_bytes()) else { continue };
-                if let Err(error) = self.archive(*tenant, fence).await
-                    && !error.is_fenced()
-                {
-                    self.metrics.failures.inc();
-                    warn!(%tenant, %error, "a tenant's old events were not moved to the archive; tried again later");
-                }
-                match self.destroy(*tenant, fence).await {
-                    Ok(holds) => held += holds,
-                    Err(error) if error.is_fenced() || is_gone(&error) => {}
-                    Err(error) => {
-                        self.metrics.failures.inc();
-                        warn!(%tenant, %error, "a tenant's keys that are due were not destroyed; tried again later");
-                    }
-                }
+        let mut held = 0;
+        for tenant in &self.store.tenants_with_rows().await? {
+            let Ok(fence) = self.ownership.fence(tenant.as_bytes()) else { continue };
+            if let Err(error) = self.archive(*tenant, fence).await
+                && !error.is_fenced()
+            {
+                self.metrics.failures.inc();
+                warn!(%tenant, %error, "a tenant's old events were not moved to the archive; tried again later");
             }
-            last = found.last().copied();
-            if found.len() < TENANTS {
-                self.metrics.held.set(i64::try_from(held).unwrap_or(i64::MAX));
-                return Ok(());
+            match self.destroy(*tenant, fence).await {
+                Ok(holds) => held += holds,
+                Err(error) if error.is_fenced() || is_gone(&error) => {}
+                Err(error) => {
+                    self.metrics.failures.inc();
+                    warn!(%tenant, %error, "a tenant's keys that are due were not destroyed; tried again later");
+                }
             }
         }
+        self.metrics.held.set(i64::try_from(held).unwrap_or(i64::MAX));
+        Ok(())
     }
 
     /// Moves what is old of one tenant.
@@ -247,8 +246,8 @@ fn is_gone(error: &Error) -> bool {
     matches!(error, Error::Store(aesp_storage::Error::KeyDestroyed { .. }))
 }
 
-impl std::fmt::Debug for Duty {
+impl std::fmt::Debug for Enforcer {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Duty")
+        f.write_str("Enforcer")
     }
 }

@@ -28,7 +28,7 @@ pub enum Error {
     NoArchive,
     /// The object store did not take a bundle.
     #[error("the archive of audit events does not take a bundle")]
-    Objects(#[source] Arc<aesp_backup::Error>),
+    Objects(#[source] Arc<aesp_objects::Error>),
     /// An object of this name is there already, and is another.
     #[error("object {0} of the audit archive is another than the one that is to be written")]
     Taken(String),

@@ -3,12 +3,12 @@
 //! What is sensitive of an event is sealed under a key that belongs to a stretch of time and a class of retention, and to the person
 //! whom the event is about. Events are erased by destroying keys: the log, its tree and its proofs stay whole. [`set_policy`] says how
 //! long which events are kept, [`place_hold`] keeps what a court may ask for, [`erase`] destroys the key of one person, and the
-//! [`Duty`] destroys the keys whose time is over, at each tenant's home, and has the index forget what they sealed.
+//! [`Enforcer`] destroys the keys whose time is over, at each tenant's home, and has the index forget what they sealed.
 
 mod archive;
 mod decision;
 mod destroy;
-mod duty;
+mod enforcer;
 mod error;
 mod hold;
 mod metrics;
@@ -19,7 +19,7 @@ mod sweep;
 pub use archive::{Archive, Moved, shelf};
 pub use decision::{Limits, Verdict, hold_on_all, hold_on_subject, verdict};
 pub use destroy::{Due, Erased, destroy_due, due, erase};
-pub use duty::{Duty, Wiring};
+pub use enforcer::{Enforcer, Wiring};
 pub use error::Error;
 pub use hold::{Hold, HoldScope, NewHold, Released, holds, place_hold, release_hold};
 pub use metrics::Metrics;

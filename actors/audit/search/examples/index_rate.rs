@@ -1,5 +1,6 @@
 //! Measures how far behind the log the index is while the log grows at a steady rate, on LMDB:
 //! `cargo run --release -p aesp-search --example index_rate [events a second] [seconds] [folder]`, by default 20,000 for 20 seconds.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 #![expect(clippy::print_stdout, reason = "prints its measurement")]
 
 mod made;
@@ -71,6 +72,6 @@ async fn main() -> Result<(), Box<dyn Error>> {
         behind.get(behind.len() / 2).copied().unwrap_or_default(),
         (cpu_seconds()? - cpu) * 1e6 / events as f64
     );
-    duty.stop().await?;
+    duty.stop().await;
     Ok(())
 }

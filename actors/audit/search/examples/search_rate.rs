@@ -45,7 +45,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         number += UNIT_EVENTS * UNITS_AT_ONCE;
         clock.set(Timestamp(START + i64::try_from(number * DAYS * 86_400_000 / events)?));
     }
-    duty.stop().await?;
+    duty.stop().await;
     println!("{events} events written in {:.1} s", begun.elapsed().as_secs_f64());
 
     let index = Index::new(made.store.clone(), Metrics::unregistered()?);

@@ -11,7 +11,7 @@ use aesp_storage::{Error as StoreError, Store, Transaction};
 use crate::{
     Error, Metrics, block,
     ordinals::SEGMENT_EVENTS,
-    rows::{self, Place, StateRow},
+    rows::{self, Location, StateRow},
     segment,
 };
 
@@ -269,7 +269,7 @@ impl From<Option<StateRow>> for Status {
     fn from(state: Option<StateRow>) -> Self {
         let usable = state.is_some();
         let StateRow { segments, last, events, newest } = state.unwrap_or_default();
-        Self { segments, events, newest, last: last.map(|Place(position)| position), usable }
+        Self { segments, events, newest, last: last.map(|Location(position)| position), usable }
     }
 }
 

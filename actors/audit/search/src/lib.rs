@@ -15,7 +15,7 @@ mod index;
 mod locate;
 mod metrics;
 mod ordinals;
-mod places;
+mod locations;
 mod postings;
 mod rows;
 mod search;

@@ -15,7 +15,7 @@ pub(crate) struct StateRow {
     /// Segments are numbered 0, 1, 2 …; how many there are.
     pub(crate) segments: u64,
     /// The last event in them.
-    pub(crate) last: Option<Place>,
+    pub(crate) last: Option<Location>,
     /// Events in them.
     pub(crate) events: u64,
     /// The time of the newest event in them.
@@ -32,9 +32,9 @@ impl Row for StateRow {
 #[serde(deny_unknown_fields)]
 pub(crate) struct SegmentRow {
     /// The last event before it.
-    pub(crate) after: Option<Place>,
+    pub(crate) after: Option<Location>,
     /// Its last event.
-    pub(crate) last: Place,
+    pub(crate) last: Location,
     pub(crate) events: u32,
     pub(crate) oldest: Timestamp,
     pub(crate) newest: Timestamp,
@@ -47,12 +47,12 @@ impl Row for SegmentRow {
     type Key = u64;
 }
 
-/// Where the events of a segment stand ([`places`](crate::places)).
+/// Where the events of a segment stand ([`places`](crate::locations)).
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct PlacesRow(pub(crate) Packed);
+pub(crate) struct LocationsRow(pub(crate) Packed);
 
-impl Row for PlacesRow {
+impl Row for LocationsRow {
     const KIND: Kind = Kind::SEARCH_PLACES;
     type Key = u64;
 }
@@ -136,15 +136,15 @@ impl<'de> Deserialize<'de> for Packed {
 
 /// A place in the log, in base 64 within the JSON of a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Place(pub(crate) Position);
+pub(crate) struct Location(pub(crate) Position);
 
-impl Serialize for Place {
+impl Serialize for Location {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&BASE64.encode(&self.0))
     }
 }
 
-impl<'de> Deserialize<'de> for Place {
+impl<'de> Deserialize<'de> for Location {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let bytes = Packed::deserialize(deserializer)?.0;
         bytes.try_into().map(Self).map_err(|_| D::Error::custom("a place has 16 bytes"))

@@ -2,13 +2,7 @@ use aesp_audit::{Opener, Page, Position, Query, Span, query_in, read_at};
 use aesp_proto::TenantId;
 use aesp_storage::Transaction;
 
-use crate::{
-    Error, Index, Status, locate, places,
-    postings::candidates,
-    rows,
-    segment::{header, positions},
-    terms,
-};
+use crate::{Error, Index, Status, locate, locations, postings::candidates, rows, segment::{header, positions}, terms};
 
 /// Segments that are looked at first; the next times twice as many, so that a page of what is frequent reads little.
 const FIRST_SEGMENTS: u64 = 8;
@@ -154,7 +148,7 @@ impl Reading<'_> {
             return Ok(header(self.tx, tenant, part.end - 1).await?.last.0);
         }
         let before = header(self.tx, tenant, part.start).await?.after;
-        Ok(before.map_or([0; 16], |place| places::next(&place.0)))
+        Ok(before.map_or([0; 16], |place| locations::next(&place.0)))
     }
 
     /// Adds the events of one segment that the log confirms; tells whether there is room for more.

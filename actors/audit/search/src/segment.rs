@@ -4,13 +4,7 @@ use aesp_audit::{Opener, Position, Stored};
 use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Error as StoreError, Row, Transaction};
 
-use crate::{
-    Error, block, bucket,
-    cells::{Cells, Counter},
-    places,
-    rows::{CountsRow, Packed, Place, PlacesRow, SegmentRow, TermsKey, TermsRow},
-    terms::Terms,
-};
+use crate::{Error, block, bucket, cells::{Cells, Counter}, locations, rows::{CountsRow, Packed, Location, LocationsRow, SegmentRow, TermsKey, TermsRow}, terms::Terms};
 
 /// Events that are worked off before others get their turn on the thread.
 const TURN_EVENTS: usize = 256;
@@ -43,13 +37,13 @@ pub(crate) async fn write(
     }
     block::discard(tx, tenant, number).await?;
     let positions: Vec<Position> = events.iter().map(|stored| stored.position).collect();
-    tx.put(tenant, &number, &PlacesRow(Packed(places::pack(&positions)))).await?;
+    tx.put(tenant, &number, &LocationsRow(Packed(locations::pack(&positions)))).await?;
     let (coarse, fine) = counter.finish();
     tx.put(tenant, &number, &CountsRow(Packed(fine))).await?;
     let times = || events.iter().map(|stored| Timestamp(stored.leaf.timestamp_ms));
     let segment = SegmentRow {
-        after: after.map(Place),
-        last: Place(positions.last().copied().unwrap_or_default()),
+        after: after.map(Location),
+        last: Location(positions.last().copied().unwrap_or_default()),
         events: u32::try_from(events.len()).expect("a segment has at most 4,096 events"),
         oldest: times().min().unwrap_or_default(),
         newest: times().max().unwrap_or_default(),
@@ -78,8 +72,8 @@ pub(crate) async fn positions(
     segment: &SegmentRow,
     ordinals: &[usize],
 ) -> Result<Vec<Position>, Error> {
-    let PlacesRow(Packed(packed)) = row(tx, tenant, number).await?;
-    places::pick(&packed, segment.events as usize, ordinals).map_err(|_| Error::Segment(number))
+    let LocationsRow(Packed(packed)) = row(tx, tenant, number).await?;
+    locations::pick(&packed, segment.events as usize, ordinals).map_err(|_| Error::Segment(number))
 }
 
 /// Reads how many events of a segment are of each sort, by principals and tools, too.

@@ -270,7 +270,7 @@ impl Counted {
 
 /// Returns the first place that may be in the segment.
 fn first_place(segment: &SegmentRow) -> Position {
-    segment.after.map_or([0; 16], |place| crate::places::next(&place.0))
+    segment.after.map_or([0; 16], |place| crate::locations::next(&place.0))
 }
 
 /// Tells whether all events of the segment are in the time of the query.

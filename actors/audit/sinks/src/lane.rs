@@ -50,7 +50,7 @@ impl Inbox {
 
 /// How a lane fares, for everybody to see.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Seen {
+pub(crate) struct Progress {
     pub(crate) pending: u64,
     pub(crate) lag: Duration,
     pub(crate) trouble: Option<Failure>,
@@ -64,7 +64,7 @@ pub(crate) struct Totals {
 }
 
 /// One lane of a sink.
-pub(crate) struct Lane {
+pub(crate) struct Worker {
     pub(crate) sink: String,
     pub(crate) id: Blind,
     pub(crate) reader: Arc<Reader>,
@@ -73,7 +73,7 @@ pub(crate) struct Lane {
     pub(crate) entropy: Entropy,
     pub(crate) metrics: Metrics,
     pub(crate) inbox: Arc<Inbox>,
-    pub(crate) seen: watch::Sender<Seen>,
+    pub(crate) seen: watch::Sender<Progress>,
     pub(crate) totals: Arc<Totals>,
 }
 
@@ -82,7 +82,7 @@ const JITTER_STEPS: u64 = 1 << 20;
 const LOOK: Duration = Duration::from_millis(500);
 const TELL: Duration = Duration::from_millis(100);
 
-impl Lane {
+impl Worker {
     /// Runs until it is dropped.
     pub(crate) async fn run(self: Arc<Self>) {
         let mut state = State::new(self.reader.limits.clone());
@@ -114,7 +114,7 @@ impl Lane {
                 continue;
             }
             told = Instant::now();
-            self.seen.send_replace(Seen {
+            self.seen.send_replace(Progress {
                 pending: state.pending() as u64,
                 lag: state.lag(Instant::now(), self.clock.now()),
                 trouble: state.trouble().cloned(),
@@ -184,6 +184,7 @@ impl Lane {
     }
 
     /// Puts on record what befell the sink, in the platform's log.
+    #[expect(clippy::disallowed_methods, reason = "one audit event, which must not delay deliveries")]
     fn tell(&self, what: &str, outcome: Outcome, reason: &str, fields: &[(&str, String)]) {
         let action = format!("{}{what}", crate::read::ABOUT_SINKS);
         let kind = EventType::SystemEvent;

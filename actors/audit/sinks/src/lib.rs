@@ -11,7 +11,7 @@ mod delivery;
 mod error;
 mod filter;
 mod format;
-mod lane;
+mod worker;
 mod metrics;
 mod operate;
 mod parcel;

@@ -6,22 +6,21 @@ use std::{
 
 use aesp_audit::{Event, Recorder};
 use aesp_cluster::Fence;
+use aesp_follow::{Advance, Follower};
 use aesp_keys::Secrets;
 use aesp_outbound::LateSecret;
 use aesp_proto::{
-    Clock, Entropy, Incarnation, TenantId,
+    Clock, Entropy, Incarnation, TenantId, actions,
     v1::{EventType, Outcome},
 };
 use aesp_storage::{Blind, Scan, Store};
-use tokio::{
-    sync::watch,
-    time::{Instant, MissedTickBehavior, interval},
-};
-use tokio_util::sync::CancellationToken;
+use aesp_supervision::{Job, JobError, Jobs, Schedule};
+use async_trait::async_trait;
+use tokio::{sync::watch, time::Instant};
 
 use crate::{
     Config, Error, Metrics, Report, SinkRow, Start,
-    lane::{Inbox, Lane, Seen, Totals},
+    worker::{Inbox, Worker, Progress, Totals},
     read::Reader,
     rows,
     transport::{self, Means, Transport},
@@ -45,8 +44,8 @@ pub struct Wiring {
     pub node: Incarnation,
     /// This node's name, which stands in events.
     pub name: String,
-    /// Ends them.
-    pub closing: CancellationToken,
+    /// Runs their workers.
+    pub jobs: Jobs,
 }
 
 /// The sinks of this node. Cheap to clone.
@@ -75,7 +74,7 @@ pub(crate) struct Sink {
     pub(crate) id: Blind,
     /// For what an operator orders; lanes have their own.
     pub(crate) transport: Arc<dyn Transport>,
-    lanes: Vec<(Arc<Inbox>, watch::Receiver<Seen>)>,
+    lanes: Vec<(Arc<Inbox>, watch::Receiver<Progress>)>,
     totals: Arc<Totals>,
 }
 
@@ -87,8 +86,6 @@ const OLD: Duration = Duration::from_secs(60);
 /// From when on a sink is said to lag behind, and no more.
 const LAGS: Duration = Duration::from_secs(60);
 const CAUGHT_UP: Duration = Duration::from_secs(10);
-/// The pause after a lane has crashed.
-const RESTART: Duration = Duration::from_secs(1);
 
 impl Sinks {
     /// Makes the sinks of the configuration and begins to serve them: nothing is sent before [`news`](Self::news) comes.
@@ -116,13 +113,18 @@ impl Sinks {
         });
         for (at, lanes) in lanes.into_iter().enumerate() {
             for (number, lane) in lanes.into_iter().enumerate() {
-                let supervised = supervise(Arc::clone(&inner), at, number, Arc::new(lane));
-                let closing = wiring.closing.clone();
-                tokio::spawn(async move { closing.run_until_cancelled(supervised).await });
+                let schedule = Schedule::new("audit-sink", LOOK).optional();
+                wiring.jobs.worker(schedule, (Arc::clone(&inner), at, number, Arc::new(lane)), deliver);
             }
         }
-        let looking = look(Arc::clone(&inner));
-        tokio::spawn(async move { wiring.closing.run_until_cancelled(looking).await });
+        if !inner.sinks.is_empty() {
+            let inner = Arc::clone(&inner);
+            wiring.jobs.start(Schedule::new("audit-sink-status", LOOK).optional(), move || StatusJob {
+                lagging: vec![false; inner.sinks.len()],
+                reported: None,
+                inner: Arc::clone(&inner),
+            });
+        }
         Ok(Self { inner })
     }
 
@@ -181,7 +183,7 @@ impl Sinks {
     }
 }
 
-async fn prepare(config: &Config, wiring: &Wiring) -> Result<(Sink, Vec<Lane>), Error> {
+async fn prepare(config: &Config, wiring: &Wiring) -> Result<(Sink, Vec<Worker>), Error> {
     let (name, now) = (config.name.clone(), wiring.clock.now());
     let known = wiring.store.run(move |tx| {
         let name = name.clone();
@@ -206,10 +208,10 @@ async fn prepare(config: &Config, wiring: &Wiring) -> Result<(Sink, Vec<Lane>), 
             limits: config.limits(),
             transport: transport::open(config, means.clone())?,
         };
-        let (seen, receiver) = watch::channel(Seen::default());
+        let (seen, receiver) = watch::channel(Progress::default());
         let inbox = Arc::<Inbox>::default();
         ends.push((Arc::clone(&inbox), receiver));
-        lanes.push(Lane {
+        lanes.push(Worker {
             sink: config.name.clone(),
             id,
             reader: Arc::new(reader),
@@ -227,35 +229,15 @@ async fn prepare(config: &Config, wiring: &Wiring) -> Result<(Sink, Vec<Lane>), 
     Ok((sink, lanes))
 }
 
-/// Runs a lane, and again after a crash, with all the tenants that it had.
-async fn supervise(inner: Arc<Inner>, at: usize, number: usize, lane: Arc<Lane>) {
-    loop {
-        let ended = tokio::spawn(Arc::clone(&lane).run());
-        let ended = AbortOnDrop(ended).ended().await;
-        let sink = &inner.sinks[at];
-        tracing::error!(sink = sink.config.name, error = ended, "a lane of an audit sink has crashed");
-        tokio::time::sleep(RESTART).await;
-        let homes = inner.homes.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        for (tenant, fence) in homes {
-            if sink.place_of(tenant) == number {
-                lane.inbox.put(tenant, fence);
-            }
+/// Runs one worker of a sink. After a crash it gets back all the tenants that it had.
+async fn deliver((inner, sink, number, lane): (Arc<Inner>, usize, usize, Arc<Worker>)) {
+    let homes = inner.homes.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    for (tenant, fence) in homes {
+        if inner.sinks[sink].place_of(tenant) == number {
+            lane.inbox.put(tenant, fence);
         }
     }
-}
-
-struct AbortOnDrop(tokio::task::JoinHandle<()>);
-
-impl AbortOnDrop {
-    async fn ended(mut self) -> String {
-        (&mut self.0).await.err().map_or_else(|| "it ended".to_owned(), |error| error.to_string())
-    }
-}
-
-impl Drop for AbortOnDrop {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
+    lane.run().await;
 }
 
 impl Sink {
@@ -268,7 +250,7 @@ impl Sink {
     }
 
     fn report(&self, clock: &dyn Clock) -> Report {
-        let seen: Vec<Seen> = self.lanes.iter().map(|(_, seen)| seen.borrow().clone()).collect();
+        let seen: Vec<Progress> = self.lanes.iter().map(|(_, seen)| seen.borrow().clone()).collect();
         let lag = seen.iter().map(|seen| seen.lag).max().unwrap_or_default();
         let trouble = seen.iter().find_map(|seen| seen.trouble.clone());
         Report {
@@ -283,21 +265,24 @@ impl Sink {
     }
 }
 
-/// Tells metrics each second, and the store now and then, how the sinks fare here.
-async fn look(inner: Arc<Inner>) {
-    let mut ticks = interval(LOOK);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut reported: Option<Instant> = None;
-    let mut lagging = vec![false; inner.sinks.len()];
-    loop {
-        ticks.tick().await;
+/// Updates the sinks' metrics each second, and their status in the store less often.
+struct StatusJob {
+    inner: Arc<Inner>,
+    reported: Option<Instant>,
+    lagging: Vec<bool>,
+}
+
+#[async_trait]
+impl Job for StatusJob {
+    async fn run(&mut self) -> Result<(), JobError> {
+        let Self { inner, reported, lagging } = self;
         let reports: Vec<_> = inner.sinks.iter().map(|sink| (sink, sink.report(&*inner.clock))).collect();
-        for ((sink, report), lags) in reports.iter().zip(&mut lagging) {
+        for ((sink, report), lags) in reports.iter().zip(lagging) {
             let lag = Duration::from_millis(report.lag_ms);
             // Between the two it stays what it was said to be.
             if !*lags && lag >= LAGS || *lags && lag <= CAUGHT_UP {
                 *lags = !*lags;
-                tell_lag(&inner, sink, *lags, lag);
+                tell_lag(inner, sink, *lags, lag);
             }
             let label = [sink.config.name.as_str()];
             let metrics = &inner.metrics;
@@ -305,10 +290,10 @@ async fn look(inner: Arc<Inner>) {
             metrics.pending.with_label_values(&label).set(i64::try_from(report.pending).unwrap_or(i64::MAX));
             metrics.blocked.with_label_values(&label).set((!report.cause.is_empty()).into());
         }
-        if reports.is_empty() || reported.is_some_and(|at| at.elapsed() < REPORT) {
-            continue;
+        if reported.is_some_and(|at| at.elapsed() < REPORT) {
+            return Ok(());
         }
-        reported = Some(Instant::now());
+        *reported = Some(Instant::now());
         let (node, now) = (inner.node, inner.clock.now());
         let told: Vec<_> = reports.into_iter().map(|(sink, report)| (sink.id, report)).collect();
         let written = inner.store.run(move |tx| {
@@ -321,16 +306,18 @@ async fn look(inner: Arc<Inner>) {
                 Ok::<_, aesp_storage::Error>(())
             })
         });
-        if let Err(error) = written.await {
-            tracing::debug!(%error, "how audit sinks fare is not reported");
-        }
+        Ok(written.await?)
     }
 }
 
 /// Puts on record that this node's part of a sink lags behind, or does no more.
+#[expect(clippy::disallowed_methods, reason = "one audit event, which must not delay the status")]
 fn tell_lag(inner: &Inner, sink: &Sink, lags: bool, lag: Duration) {
-    let (action, outcome) =
-        if lags { ("sink.lagging", Outcome::Failure) } else { ("sink.caught_up", Outcome::Success) };
+    let (action, outcome) = if lags {
+        (actions::SINK_LAGGING, Outcome::Failure)
+    } else {
+        (actions::SINK_CAUGHT_UP, Outcome::Success)
+    };
     let mut event = Event::new(&inner.entropy, TenantId::PLATFORM, EventType::SystemEvent, action, outcome);
     event.details.resource = format!("audit-sink:{}", sink.config.name);
     event.details.fields =
@@ -346,5 +333,18 @@ fn tell_lag(inner: &Inner, sink: &Sink, lags: bool, lag: Duration) {
 impl std::fmt::Debug for Sinks {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Sinks")
+    }
+}
+
+/// Sinks have cursors of their own: one that is blocked must not hold up the others, so nothing is waited for.
+#[async_trait]
+impl Follower for Sinks {
+    fn name(&self) -> &'static str {
+        "sinks"
+    }
+
+    async fn advance(&self, tenant: TenantId, fence: Fence) -> Result<Advance, aesp_follow::Error> {
+        self.news(tenant, fence);
+        Ok(Advance::AtEnd)
     }
 }

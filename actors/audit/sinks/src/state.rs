@@ -6,8 +6,8 @@ use std::{
 
 use aesp_audit::Position;
 use aesp_cluster::Fence;
-use aesp_outbound::{Backoff, Failure};
-use aesp_proto::{TenantId, Timestamp};
+use aesp_outbound::Failure;
+use aesp_proto::{Backoff, TenantId, Timestamp};
 use tokio::time::Instant;
 
 use crate::{

@@ -1,5 +1,6 @@
 //! Measures how fast a backlog is sealed on LMDB, one tenant and many, and how long events wait while a log grows steadily:
 //! `cargo run --release -p aesp-transparency --example seal_rate [events]`.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 #![expect(clippy::print_stdout, reason = "it is a command-line program")]
 #![expect(clippy::unwrap_used, reason = "a measurement stops at the first surprise")]
 

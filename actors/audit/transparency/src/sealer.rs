@@ -5,15 +5,15 @@ use std::{
 };
 
 use aesp_audit::{
-    Event, Recorder, checkpoints,
-    checkpoints::{Head, Kept},
+    Event, Recorder,
+    checkpoints::{self, Head, Kept},
     events, timeline,
 };
 use aesp_cluster::Fence;
 use aesp_follow::{Advance, Follower};
 use aesp_merkle::{Checkpoint, Edge};
 use aesp_proto::{
-    Clock, Entropy, TenantId, Timestamp,
+    Clock, Entropy, TenantId, Timestamp, actions,
     v1::{EventType, Outcome},
 };
 use aesp_storage::{Store, Transaction};
@@ -105,7 +105,7 @@ impl Sealer {
         }
         error!(%tenant, what, "the stored log is not what was signed: nothing more is sealed of it");
         let (kind, outcome) = (EventType::SecurityAlert, Outcome::Failure);
-        let mut event = Event::new(&self.entropy, TenantId::PLATFORM, kind, "log.damaged", outcome);
+        let mut event = Event::new(&self.entropy, TenantId::PLATFORM, kind, actions::LOG_DAMAGED, outcome);
         event.details.resource = format!("tenant:{tenant}");
         event.details.reason = what.clone();
         if let Err(error) = self.recorder.append(vec![event]).await {

@@ -1,10 +1,10 @@
 use std::{sync::Arc, time::Duration};
 
-use aesp_backup::{Credentials, Error as StoreError, Files};
 use aesp_cluster::Fence;
 use aesp_keys::Secrets;
 use aesp_merkle::sha256;
-use aesp_proto::{Clock, TenantId, Timestamp};
+use aesp_objects::{Credentials, Error as StoreError, Files};
+use aesp_proto::{Clock, TenantId, Timestamp, actions};
 use aesp_storage::{Kind, Row, Store};
 use aesp_transparency::platform::Status;
 use data_encoding::HEXLOWER;
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use tracing::{info, warn};
 use zeroize::Zeroizing;
 
-use crate::{Anchor, Metrics, teller::Teller};
+use crate::{Anchor, Metrics, reporter::Reporter};
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
 /// How long the log may grow without a newer checkpoint with its quorum before the newest is anchored with what cosignatures there are.
@@ -46,7 +46,7 @@ pub struct Anchors {
     pub(crate) secrets: Secrets,
     pub(crate) store: Store,
     pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) teller: Teller,
+    pub(crate) teller: Reporter,
     pub(crate) metrics: Metrics,
     /// What failed last: it is on record once.
     pub(crate) failing: Option<String>,
@@ -92,7 +92,7 @@ impl Anchors {
                 self.metrics.anchor_failures.inc();
                 if self.failing.as_ref() != Some(&why) {
                     warn!(why, "a checkpoint is not anchored; tried again until it is");
-                    self.teller.alert("log.anchor_failed", "platform-log", &why, &[]).await;
+                    self.teller.alert(actions::LOG_ANCHOR_FAILED, "platform-log", &why, &[]).await;
                     self.failing = Some(why);
                 }
                 return;
@@ -104,7 +104,7 @@ impl Anchors {
             ("checkpoint", note.clone()),
             ("object", object.clone()),
         ];
-        if !self.teller.well("log.anchored", "platform-log", &fields).await {
+        if !self.teller.well(actions::LOG_ANCHORED, "platform-log", &fields).await {
             return;
         }
         if self.failing.take().is_some() {

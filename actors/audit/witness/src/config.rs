@@ -119,7 +119,7 @@ impl Anchor {
         if !(1..=86_400).contains(&self.every_seconds) {
             return Err(("every_seconds", "1 to 86400"));
         }
-        if !self.target.is_empty() && self.at(aesp_backup::Credentials::default()).is_err() {
+        if !self.target.is_empty() && self.at(aesp_objects::Credentials::default()).is_err() {
             return Err((
                 "target",
                 "file:///PATH, s3://BUCKET/PREFIX, az://ACCOUNT/CONTAINER/PREFIX or gs://BUCKET/PREFIX; object_lock_days for s3 alone",
@@ -131,9 +131,9 @@ impl Anchor {
     /// Returns the target with its object lock.
     pub(crate) fn at(
         &self,
-        credentials: aesp_backup::Credentials,
-    ) -> Result<aesp_backup::Target, aesp_backup::Error> {
-        let target = aesp_backup::Target::parse(&self.target, credentials)?;
+        credentials: aesp_objects::Credentials,
+    ) -> Result<aesp_objects::Target, aesp_objects::Error> {
+        let target = aesp_objects::Target::parse(&self.target, credentials)?;
         match self.object_lock_days {
             0 => Ok(target),
             days => target.with_object_lock(days),

@@ -6,7 +6,7 @@ use std::{
 
 use aesp_cluster::Fence;
 use aesp_merkle::{CosignatureError, Cosigned, Cosigner, witness::AddCheckpoint};
-use aesp_proto::{Clock, Entropy, Timestamp};
+use aesp_proto::{Backoff, Clock, Entropy, Timestamp, actions};
 use aesp_storage::Store;
 use aesp_transparency::{
     Error as LogError,
@@ -20,9 +20,8 @@ use tracing::{error, info, warn};
 
 use crate::{
     Config, Metrics, WitnessRow,
-    backoff::Backoff,
     client::{Answer, Client, Trouble},
-    teller::Teller,
+    reporter::Reporter,
 };
 
 /// How often a lane looks by itself.
@@ -39,40 +38,40 @@ pub(crate) struct Shared {
     pub(crate) log: PlatformLog,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) entropy: Entropy,
-    pub(crate) teller: Teller,
+    pub(crate) teller: Reporter,
     pub(crate) metrics: Metrics,
     pub(crate) cosigners: Arc<[Cosigner]>,
     pub(crate) quorum: usize,
-    pub(crate) standing: Standings,
+    pub(crate) standing: Statuses,
 }
 
 /// How the witnesses stand, by their names.
 #[derive(Clone, Default)]
-pub(crate) struct Standings(Arc<Mutex<BTreeMap<String, Standing>>>);
+pub(crate) struct Statuses(Arc<Mutex<BTreeMap<String, WitnessStatus>>>);
 
 /// How a witness stands.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Standing {
+pub(crate) struct WitnessStatus {
     /// Since when there is a checkpoint that it has not cosigned.
     pub(crate) behind_since: Option<Timestamp>,
     /// Whether it is sent nothing.
     pub(crate) contradicts: bool,
 }
 
-impl Standings {
-    pub(crate) fn all(&self) -> Vec<(String, Standing)> {
+impl Statuses {
+    pub(crate) fn all(&self) -> Vec<(String, WitnessStatus)> {
         let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.iter().map(|(name, standing)| (name.clone(), *standing)).collect()
     }
 
-    pub(crate) fn note(&self, name: &str, change: impl FnOnce(&mut Standing)) {
+    pub(crate) fn note(&self, name: &str, change: impl FnOnce(&mut WitnessStatus)) {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         change(all.entry(name.to_owned()).or_default());
     }
 }
 
 /// Brings one witness each new checkpoint, for as long as this node is the platform's home.
-pub(crate) struct Lane {
+pub(crate) struct Worker {
     pub(crate) config: Config,
     pub(crate) cosigner: Cosigner,
     pub(crate) client: Client,
@@ -110,10 +109,10 @@ fn other_root(size: u64) -> Verdict {
     ))
 }
 
-impl Lane {
+impl Worker {
     /// Goes on until it is dropped, or another node is the home.
     pub(crate) async fn run(self, fence: Fence, mut heads: watch::Receiver<u64>) {
-        let mut backoff = Backoff::default();
+        let mut backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(60));
         loop {
             heads.mark_unchanged();
             match self.attempt(fence).await {
@@ -126,7 +125,7 @@ impl Lane {
                 Attempt::Contradicts => sleep(LOOK).await,
                 Attempt::Failed => {
                     let jitter = f64::from(self.shared.entropy.bytes()[0]) / 256.0;
-                    sleep(backoff.fail(jitter)).await;
+                    sleep(backoff.fail(jitter, None)).await;
                 }
             }
         }
@@ -300,7 +299,8 @@ impl Lane {
                     witness = name,
                     why, "a witness remembers another history of the platform log: it is sent nothing more"
                 );
-                if !self.shared.teller.critical("witness.contradicted", &resource, &why, &about).await {
+                if !self.shared.teller.critical(actions::WITNESS_CONTRADICTED, &resource, &why, &about).await
+                {
                     return Attempt::Failed;
                 }
                 self.keep(fence, WitnessRow { contradiction: Some(why), ..row }).await;
@@ -311,7 +311,7 @@ impl Lane {
                 let new = row.cause != reason;
                 if new {
                     warn!(witness = name, reason, why, "a cosignature is not believed");
-                    self.shared.teller.alert("witness.refused", &resource, &why, &about).await;
+                    self.shared.teller.alert(actions::WITNESS_REFUSED, &resource, &why, &about).await;
                 }
                 let refused = row.refused + 1;
                 self.failing(fence, WitnessRow { refused, ..row }, reason, why).await

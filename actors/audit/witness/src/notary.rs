@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 /// Why a witness can't go on.
 #[derive(Debug, thiserror::Error)]
-pub enum NotaryError {
+pub enum WitnessServerError {
     /// Its memory can't be read or written. It answers nothing: what it does not remember it must not cosign.
     #[error("{path} can't be used as the witness's memory: {why}")]
     Memory {
@@ -61,7 +61,7 @@ impl Reply {
 }
 
 /// A witness: its key, the logs that it looks at, and what it remembers of each.
-pub struct Notary {
+pub struct WitnessServer {
     cosigner: Cosigner,
     pair: Ed25519KeyPair,
     logs: Vec<Verifier>,
@@ -71,18 +71,18 @@ pub struct Notary {
     _lock: fs::File,
 }
 
-impl Notary {
+impl WitnessServer {
     /// Takes up the memory in this file, which is made where there is none. A log may have several keys.
     ///
     /// # Errors
-    /// [`NotaryError::Memory`], also while another process has it.
+    /// [`WitnessServerError::Memory`], also while another process has it.
     pub fn open(
         cosigner: Cosigner,
         pair: Ed25519KeyPair,
         logs: Vec<Verifier>,
         path: &Path,
-    ) -> Result<Self, NotaryError> {
-        let bad = |why: String| NotaryError::Memory { path: path.to_owned(), why };
+    ) -> Result<Self, WitnessServerError> {
+        let bad = |why: String| WitnessServerError::Memory { path: path.to_owned(), why };
         let lock = fs::File::create(path.with_extension("lock")).map_err(|error| bad(error.to_string()))?;
         lock.try_lock().map_err(|error| bad(format!("another witness uses it: {error}")))?;
         let known: BTreeMap<String, Known> = match fs::read(path) {
@@ -176,7 +176,7 @@ impl Notary {
     }
 
     /// Replaces the memory: another file, synced, renamed over it, and the folder synced.
-    fn write(&self, known: &BTreeMap<String, Known>) -> Result<(), NotaryError> {
+    fn write(&self, known: &BTreeMap<String, Known>) -> Result<(), WitnessServerError> {
         let write = || -> std::io::Result<()> {
             let beside = self.path.with_extension("new");
             let mut file = fs::File::create(&beside)?;
@@ -186,7 +186,7 @@ impl Notary {
             let folder = self.path.parent().filter(|folder| !folder.as_os_str().is_empty());
             fs::File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
         };
-        write().map_err(|error| NotaryError::Memory { path: self.path.clone(), why: error.to_string() })
+        write().map_err(|error| WitnessServerError::Memory { path: self.path.clone(), why: error.to_string() })
     }
 }
 
@@ -219,9 +219,9 @@ mod tests {
         pair(seed).public_key().as_ref().try_into().unwrap()
     }
 
-    fn notary(path: &Path) -> Result<Notary, NotaryError> {
+    fn notary(path: &Path) -> Result<WitnessServer, WitnessServerError> {
         let cosigner = Cosigner::new("witness", public(1)).unwrap();
-        Notary::open(cosigner, pair(1), vec![Verifier::new(ORIGIN, public(2)).unwrap()], path)
+        WitnessServer::open(cosigner, pair(1), vec![Verifier::new(ORIGIN, public(2)).unwrap()], path)
     }
 
     fn ask(old: u64, size: u64, root: u8, key: u8, origin: &str) -> Vec<u8> {
@@ -279,7 +279,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let cosigner = Cosigner::new("witness", public(1)).unwrap();
         let keys = [2, 3].map(|seed| Verifier::new(ORIGIN, public(seed)).unwrap()).to_vec();
-        let witness = Notary::open(cosigner, pair(1), keys, &folder.path().join("memory.json")).unwrap();
+        let witness = WitnessServer::open(cosigner, pair(1), keys, &folder.path().join("memory.json")).unwrap();
         let good = String::from_utf8(ask(0, 7, 7, 2, ORIGIN)).unwrap();
         let below = |other: Vec<u8>| {
             let other = String::from_utf8(other).unwrap();

@@ -1,13 +1,13 @@
 use aesp_audit::{Event, Recorder};
 use aesp_proto::{
-    Entropy, TenantId,
+    Action, Entropy, TenantId,
     v1::{EventType, Outcome},
 };
 use tracing::warn;
 
 /// Puts on record what happens around the platform log.
 #[derive(Clone)]
-pub(crate) struct Teller {
+pub(crate) struct Reporter {
     pub(crate) recorder: Recorder,
     pub(crate) entropy: Entropy,
 }
@@ -15,16 +15,16 @@ pub(crate) struct Teller {
 /// The risk of what an operator must look at now: critical in every format.
 const CRITICAL: f64 = 1.0;
 
-impl Teller {
+impl Reporter {
     /// Something went as it should.
-    pub(crate) async fn well(&self, action: &str, resource: &str, fields: &[(&str, String)]) -> bool {
+    pub(crate) async fn well(&self, action: Action, resource: &str, fields: &[(&str, String)]) -> bool {
         self.tell((EventType::SystemEvent, Outcome::Success, 0.0), action, (resource, ""), fields).await
     }
 
     /// Something failed, or was refused.
     pub(crate) async fn alert(
         &self,
-        action: &str,
+        action: Action,
         resource: &str,
         reason: &str,
         fields: &[(&str, String)],
@@ -35,7 +35,7 @@ impl Teller {
     /// The log was rewritten, or a witness is wrong.
     pub(crate) async fn critical(
         &self,
-        action: &str,
+        action: Action,
         resource: &str,
         reason: &str,
         fields: &[(&str, String)],
@@ -48,7 +48,7 @@ impl Teller {
     async fn tell(
         &self,
         (kind, outcome, risk): (EventType, Outcome, f64),
-        action: &str,
+        action: Action,
         (resource, reason): (&str, &str),
         fields: &[(&str, String)],
     ) -> bool {
@@ -60,7 +60,7 @@ impl Teller {
             fields.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect();
         let told = self.recorder.append(vec![event]).await;
         if let Err(error) = &told {
-            warn!(%error, action, "an event of the platform log is not on record");
+            warn!(%error, %action, "an event of the platform log is not on record");
         }
         told.is_ok()
     }

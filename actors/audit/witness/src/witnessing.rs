@@ -6,25 +6,21 @@ use std::{
 use aesp_audit::Recorder;
 use aesp_cluster::{Fence, Ownership};
 use aesp_keys::Secrets;
-use aesp_proto::{Clock, Entropy, TenantId};
+use aesp_proto::{Clock, Entropy, TenantId, actions};
 use aesp_storage::{Store, Transaction};
+use aesp_supervision::{Jobs, Schedule};
 use aesp_transparency::{
     Error as LogError,
     platform::{Grower, Options, PlatformLog, Status},
 };
-use tokio::{
-    sync::watch,
-    task::JoinSet,
-    time::{MissedTickBehavior, interval, sleep},
-};
-use tokio_util::sync::CancellationToken;
+use tokio::{sync::watch, task::JoinSet, time::sleep};
 use tracing::{error, warn};
 
 use crate::{
     Anchor, AnchorRow, Anchors, Config, Error, Metrics, WitnessRow,
     client::Client,
-    lane::{Lane, Shared, Standing, Standings},
-    teller::Teller,
+    worker::{Worker, Shared, WitnessStatus, Statuses},
+    reporter::Reporter,
 };
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
@@ -116,20 +112,17 @@ impl Witnessing {
         Ok(WitnessRow { name: name.to_owned(), ..WitnessRow::default() }.put(tx).await?)
     }
 
-    /// Begins the duty, until `closing`: whenever this node is the home of the platform's shard it looks after the log.
-    pub fn start(&self, closing: CancellationToken) {
-        let own = self.clone();
-        tokio::spawn(closing.run_until_cancelled_owned(async move {
-            let mut ticks = interval(TURN);
-            ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    /// Starts the job that grows the platform log, gets it cosigned and anchors it, whenever this node owns the platform's shard.
+    pub fn start(&self, jobs: &Jobs) {
+        jobs.worker(Schedule::new("platform-log", TURN).optional(), self.clone(), |own| async move {
             loop {
-                ticks.tick().await;
-                if let Ok(fence) = own.fence() {
-                    own.lead(fence).await;
-                    own.0.wiring.metrics.step_down();
+                own.0.wiring.metrics.step_down();
+                match own.fence() {
+                    Ok(fence) => own.lead(fence).await,
+                    Err(_) => sleep(TURN).await,
                 }
             }
-        }));
+        });
     }
 
     fn fence(&self) -> Result<Fence, aesp_cluster::Error> {
@@ -139,9 +132,9 @@ impl Witnessing {
     /// Looks after the log for as long as this node is the home.
     async fn lead(&self, fence: Fence) {
         let Inner { wiring, log, .. } = &*self.0;
-        let teller = Teller { recorder: wiring.recorder.clone(), entropy: wiring.entropy.clone() };
+        let teller = Reporter { recorder: wiring.recorder.clone(), entropy: wiring.entropy.clone() };
         let (heads, heard) = watch::channel(0);
-        let standing = Standings::default();
+        let standing = Statuses::default();
         let mut work = JoinSet::new();
         for lane in self.lanes(&teller, &standing) {
             work.spawn(lane.run(fence, heard.clone()));
@@ -165,13 +158,14 @@ impl Witnessing {
         });
         let (reads, quorum) = (log.clone(), self.0.quorum > 0);
         work.spawn(async move { anchor(anchors, reads, fence, quorum).await });
-        let mut ticks = interval(TURN);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
-                _ = ticks.tick() => {}
-                // Nothing ends by itself while this node leads, unless it panicked: it begins anew.
-                _ = work.join_next() => return,
+                () = sleep(TURN) => {}
+                Some(ended) = work.join_next() => match ended {
+                    Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
+                    // It was fenced.
+                    _ => return sleep(TURN).await,
+                },
             }
             if self.fence().ok() != Some(fence) {
                 return;
@@ -180,7 +174,7 @@ impl Witnessing {
         }
     }
 
-    fn lanes(&self, teller: &Teller, standing: &Standings) -> Vec<Lane> {
+    fn lanes(&self, teller: &Reporter, standing: &Statuses) -> Vec<Worker> {
         let Inner { wiring, log, configs, quorum, .. } = &*self.0;
         let shared = Shared {
             store: wiring.store.clone(),
@@ -195,7 +189,7 @@ impl Witnessing {
         };
         let lane = |config: &Config| match (config.cosigner(), Client::new(config)) {
             (Some(cosigner), Ok(client)) => {
-                Some(Lane { config: config.clone(), cosigner, client, shared: shared.clone() })
+                Some(Worker { config: config.clone(), cosigner, client, shared: shared.clone() })
             }
             (_, client) => {
                 let why = client.err();
@@ -208,7 +202,7 @@ impl Witnessing {
     }
 
     /// Shows how the witnesses stand, and tells when too few cosign, or enough again.
-    async fn count(&self, standing: &[(String, Standing)], teller: &Teller) {
+    async fn count(&self, standing: &[(String, WitnessStatus)], teller: &Reporter) {
         let Inner { wiring, configs, quorum, missing, .. } = &*self.0;
         let now = wiring.clock.now();
         let mut well = configs.len();
@@ -234,9 +228,9 @@ impl Witnessing {
         let on_record = if is_missing {
             let why = format!("{well} of {} witnesses cosign, {quorum} must", configs.len());
             warn!(why, "the platform log lacks its quorum of witnesses");
-            teller.alert("witness.quorum_lost", "platform-log", &why, &fields).await
+            teller.alert(actions::WITNESS_QUORUM_LOST, "platform-log", &why, &fields).await
         } else {
-            teller.well("witness.quorum_regained", "platform-log", &fields).await
+            teller.well(actions::WITNESS_QUORUM_REGAINED, "platform-log", &fields).await
         };
         if on_record {
             *missing.lock().unwrap_or_else(PoisonError::into_inner) = is_missing;
@@ -245,7 +239,7 @@ impl Witnessing {
 }
 
 /// Appends what waits; lets the lanes know.
-async fn grow(grower: Grower, fence: Fence, heads: watch::Sender<u64>, metrics: Metrics, teller: Teller) {
+async fn grow(grower: Grower, fence: Fence, heads: watch::Sender<u64>, metrics: Metrics, teller: Reporter) {
     let mut damaged = false;
     loop {
         match grower.step(fence).await {
@@ -265,7 +259,7 @@ async fn grow(grower: Grower, fence: Fence, heads: watch::Sender<u64>, metrics: 
                         what,
                         "the stored platform log is not what was signed: nothing more is signed of it"
                     );
-                    damaged = teller.critical("log.damaged", "platform-log", &what, &[]).await;
+                    damaged = teller.critical(actions::LOG_DAMAGED, "platform-log", &what, &[]).await;
                 }
                 sleep(TURN).await;
             }

@@ -1,5 +1,6 @@
-//! What a home makes of witnesses' answers. The right ones come from a real [`Notary`]; the wrong ones from a stub that turns its answers
+//! What a home makes of witnesses' answers. The right ones come from a real [`WitnessServer`]; the wrong ones from a stub that turns its answers
 //! into others, which no honest program gives.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking, also outside of its function")]
 
 use std::{
@@ -17,8 +18,9 @@ use aesp_proto::{
     v1::{AuditEvent, EventType, Outcome},
 };
 use aesp_storage::Store;
+use aesp_supervision::Jobs;
 use aesp_transparency::{LogKeys, Sealer};
-use aesp_witness::{Anchor, Config, Metrics, Notary, Wiring, WitnessRow, Witnessing};
+use aesp_witness::{Anchor, Config, Metrics, WitnessServer, Wiring, WitnessRow, Witnessing};
 use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
 use axum::{Router, body::Bytes, extract::State, http::StatusCode, response::IntoResponse, routing::post};
 use tokio::time::{Instant, sleep};
@@ -44,7 +46,7 @@ enum Lie {
 
 struct Stub {
     lie: Mutex<Lie>,
-    notary: Mutex<Option<Notary>>,
+    notary: Mutex<Option<WitnessServer>>,
     asked: Mutex<Vec<u64>>,
 }
 
@@ -94,7 +96,7 @@ struct World {
     stub: Arc<Stub>,
     closing: CancellationToken,
     folder: tempfile::TempDir,
-    _duty: aesp_audit::Duty,
+    _duty: aesp_audit::Writers,
 }
 
 impl World {
@@ -147,7 +149,7 @@ impl World {
         anchor.check().unwrap();
         let witnessing = Witnessing::new(vec![config], 1, Some(anchor), wiring);
         let closing = CancellationToken::new();
-        witnessing.start(closing.clone());
+        witnessing.start(&Jobs::standalone(closing.clone()).await.unwrap());
         let world = Self {
             store,
             recorder,
@@ -167,7 +169,7 @@ impl World {
         let keys = world.store.run(|tx| Box::pin(LogKeys::all(tx))).await.unwrap();
         let log = Verifier::new(log.head.origin, keys[0].public.0).unwrap();
         let memory = world.folder.path().join("memory.json");
-        let notary = Notary::open(cosigner(7), pair(7), vec![log], &memory).unwrap();
+        let notary = WitnessServer::open(cosigner(7), pair(7), vec![log], &memory).unwrap();
         *world.stub.notary.lock().unwrap() = Some(notary);
         world
     }

@@ -38,7 +38,7 @@ impl Kind {
 
 /// What an object is and where it lies.
 #[derive(Clone, Copy)]
-pub(crate) struct Place<'a> {
+pub(crate) struct FrameContext<'a> {
     pub(crate) kind: Kind,
     pub(crate) cluster: &'a ClusterId,
     pub(crate) line: Line,
@@ -47,7 +47,7 @@ pub(crate) struct Place<'a> {
 
 /// Builds an object.
 pub(crate) fn encode(
-    place: Place<'_>,
+    place: FrameContext<'_>,
     (number, key): (u32, &BackupKey),
     clear: &impl Serialize,
     body: &[u8],
@@ -94,7 +94,7 @@ pub(crate) struct Header {
 }
 
 /// Reads what stands in front.
-pub(crate) fn header(place: Place<'_>, object: &[u8]) -> Result<Header, Error> {
+pub(crate) fn header(place: FrameContext<'_>, object: &[u8]) -> Result<Header, Error> {
     let damaged = |what: &str| Error::damaged(place.name, what);
     let cut = || damaged("it ends too early");
     let mut at = 0;
@@ -136,7 +136,7 @@ fn be32(bytes: &[u8]) -> u32 {
 
 /// Opens an object: its clear part and its body.
 pub(crate) fn decode<T: DeserializeOwned>(
-    place: Place<'_>,
+    place: FrameContext<'_>,
     header: &Header,
     key: &Arc<BackupKey>,
     object: &[u8],

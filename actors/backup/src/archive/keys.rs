@@ -7,10 +7,7 @@ use aesp_storage::BackupKey;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    ArchiveKey, name,
-    objects::{Objects, Put},
-};
+use super::{ArchiveKey, Objects, Put, name};
 use crate::{ClusterId, Error};
 
 /// The backup keys of an archive, unwrapped as they are needed.

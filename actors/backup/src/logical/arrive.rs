@@ -14,7 +14,7 @@ use super::{
     Error, Exported, TenantHeader,
     import::{check, load},
 };
-use crate::rebirth::{self, Arrival, GAP, Stage};
+use crate::restore_epoch::{self, Arrival, GAP, Stage};
 
 /// What takes a tenant in whose rows are there: makes it known to the platform. Runs in a transaction, so perhaps several times.
 pub type Adopt<'a> =
@@ -48,7 +48,7 @@ pub async fn import_tenant(
     let exported = check(file, provider).await?;
     let Some(header) = exported.header.tenant.clone() else { return Err(Error::WholeStore) };
     let keys = audit_keys(&header)?;
-    rebirth::quiet(store, patience).await?;
+    restore_epoch::quiet(store, patience).await?;
     let mac = exported.manifest.mac.as_str();
     let arrival = store.run_borrowing(|tx| Box::pin(claim(tx, header.id, mac))).await?;
     let tenant = header.id;
@@ -90,11 +90,11 @@ fn audit_keys(header: &TenantHeader) -> Result<Vec<PublicKey>, Error> {
 async fn claim(tx: &Transaction, tenant: TenantId, mac: &str) -> Result<Arrival, Error> {
     if let Some(begun) = Arrival::load(tx).await? {
         if begun.tenant != tenant || begun.export != mac {
-            return Err(rebirth::Error::Arriving { tenant: begun.tenant }.into());
+            return Err(restore_epoch::Error::Arriving { tenant: begun.tenant }.into());
         }
         return Ok(begun);
     }
-    rebirth::check_in(tx).await?;
+    restore_epoch::check_in(tx).await?;
     if tenant == TenantId::PLATFORM || !tx.range_raw(rows_of(tenant).limit(1)).await?.is_empty() {
         return Err(Error::TenantExists(tenant));
     }

@@ -1,6 +1,6 @@
 use aesp_proto::{ErrorCode, TenantId};
 
-use crate::rebirth;
+use crate::restore_epoch;
 
 /// Why an export was not written or not imported.
 #[derive(Debug, thiserror::Error)]
@@ -61,7 +61,7 @@ pub enum Error {
     Store(#[from] aesp_storage::Error),
     /// The imported store can't begin its life.
     #[error(transparent)]
-    Rebirth(#[from] rebirth::Error),
+    Rebirth(#[from] restore_epoch::Error),
     /// The tenant's audit log can't go on.
     #[error("audit log")]
     Audit(#[from] aesp_audit::Error),

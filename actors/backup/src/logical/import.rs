@@ -1,8 +1,4 @@
-use std::{
-    io::{Read, Seek, SeekFrom},
-    sync::Arc,
-    time::Duration,
-};
+use std::{io::{Read, Seek, SeekFrom}, sync::Arc, time::Duration};
 
 use aesp_proto::{Clock, Entropy};
 use aesp_storage::{KeyProvider, Range, Store, Transaction};
@@ -10,13 +6,8 @@ use aws_lc_rs::hmac;
 use data_encoding::HEXLOWER;
 use zeroize::Zeroizing;
 
-use super::{
-    Error, Exported,
-    export::MAC_AAD,
-    frame::{HEADER, MANIFEST, ROWS, Reader, take_row},
-    manifest::{Count, Header, Manifest},
-};
-use crate::rebirth::{self, Descent, Reborn, rebirth};
+use crate::restore_epoch::{self, Descent, Reborn, restore_epoch};
+use super::{Error, Exported, export::MAC_AAD, frame::{HEADER, MANIFEST, ROWS, Reader, take_row}, manifest::{Count, Header, Manifest}};
 
 /// What one transaction writes, about: a good deal below its limit.
 const COMMIT_BYTES: usize = 2 << 20;
@@ -137,7 +128,7 @@ async fn claim(tx: &Transaction) -> Result<(), Error> {
     if !tx.range_raw(all.limit(1)).await?.is_empty() {
         return Err(Error::NotEmpty);
     }
-    Ok(rebirth::keep_away(tx, "import").await?)
+    Ok(restore_epoch::keep_away(tx, "import").await?)
 }
 
 async fn write(store: &Store, rows: Rows) -> Result<u64, Error> {

@@ -1,22 +1,12 @@
-use std::{
-    io::Cursor,
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering},
-    },
-    time::Duration,
-};
+use std::{io::Cursor, sync::{Arc, atomic::{AtomicU64, Ordering}}, time::Duration};
 
 use aesp_proto::{Clock, Entropy, ManualClock, SystemClock, TenantId, Timestamp};
-use aesp_storage::{
-    Commit, Engine, FileKeyProvider, KeyProvider, Kind, LmdbEngine, LmdbOptions, MemoryEngine, MemoryOptions,
-    Mutation, Snapshot, Store, Versionstamp, Watch, row_key,
-};
+use aesp_storage::{Commit, Engine, FileKeyProvider, KeyProvider, Kind, LmdbEngine, LmdbOptions, MemoryEngine, MemoryOptions, Mutation, Snapshot, Store, Versionstamp, Watch, row_key};
 use async_trait::async_trait;
 use tempfile::TempDir;
 
+use crate::{ArchiveKey, ClusterId, restore_epoch};
 use super::*;
-use crate::{ArchiveKey, ClusterId, rebirth};
 
 const TENANT: TenantId = TenantId::from_bytes([7; 16]);
 const CHANGED: [u8; 18] = [9; 18];
@@ -91,7 +81,7 @@ async fn import_into(
     file: &[u8],
     engine: &Arc<dyn Engine>,
     key: &Arc<FileKeyProvider>,
-) -> Result<rebirth::Reborn, Error> {
+) -> Result<restore_epoch::Reborn, Error> {
     let clock = Arc::new(ManualClock::new(Timestamp(1_800_000_100_000))) as Arc<dyn Clock>;
     let (store, entropy) = (on(engine, key), Entropy::from_seed(4));
     let mut file = Cursor::new(file);
@@ -129,7 +119,7 @@ async fn an_export_is_a_store_on_any_engine_under_any_key() {
     let reborn = import_into(&file, &engine, &other).await.unwrap();
     assert_eq!((reborn.tenants, reborn.nodes), (2, 0));
     sealed_rows_open(&engine, &other).await;
-    rebirth::check(&on(&engine, &other)).await.unwrap();
+    restore_epoch::check(&on(&engine, &other)).await.unwrap();
 
     let engine = memory();
     let refused = import_into(&file, &engine, &world.key).await;

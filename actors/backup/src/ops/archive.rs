@@ -1,16 +1,16 @@
 use std::{fs, os::unix::fs::PermissionsExt, path::Path, sync::Arc};
 
-use aesp_backup::{ArchiveKey, Credentials, Error as ArchiveError, Files, Target};
 use aesp_keys::{SecretRef, SecretText};
+use aesp_objects::{Error as ObjectsError, Files};
 use aesp_outbound::{Cause, LateSecret};
-use aesp_storage::{KeyProvider, LmdbOptions};
+use aesp_storage::KeyProvider;
 
 use super::Error;
-use crate::Config;
+use crate::{ArchiveKey, Credentials, Target, ops::Settings};
 
 /// Where the archive is, and what opens it.
 #[derive(Clone)]
-pub(crate) struct Place {
+pub struct Location {
     pub(crate) target: Target,
     pub(crate) key: ArchiveKey,
     /// Where the old audit events lie, which are in no backup.
@@ -22,21 +22,21 @@ const ID: &[&str] = &["AWS_ACCESS_KEY_ID"];
 const SECRET: &[&str] = &["AWS_SECRET_ACCESS_KEY", "AZURE_STORAGE_ACCOUNT_KEY", "GOOGLE_SERVICE_ACCOUNT_KEY"];
 const SESSION_TOKEN: &[&str] = &["AWS_SESSION_TOKEN"];
 
-impl Place {
+impl Location {
     /// Reads the section and the files that it names.
     ///
     /// # Errors
     /// [`Error::Unconfigured`], [`Error::Credentials`], or that the target can't be one.
-    pub(crate) fn of(config: &Config, provider: Arc<dyn KeyProvider>) -> Result<Self, Error> {
-        let section = config.backup.as_ref().ok_or(Error::Unconfigured)?;
+    pub fn of(settings: &Settings, provider: Arc<dyn KeyProvider>) -> Result<Self, Error> {
+        let section = settings.backup.as_ref().ok_or(Error::Unconfigured)?;
         let files = (section.credentials_file.as_deref(), section.ca.as_deref());
-        let secret = late_secret(config, section.credentials.as_ref())?;
+        let secret = late_secret(settings, section.credentials.as_ref());
         let mut target = following(target(&section.target, files)?, "backup.credentials", secret);
         if section.object_lock_days > 0 {
             target = target.with_object_lock(section.object_lock_days)?;
         }
         let description = provider.describe();
-        Ok(Self { target, key: ArchiveKey { provider, description }, audit: audit_archive(config)? })
+        Ok(Self { target, key: ArchiveKey { provider, description }, audit: audit_archive(settings)? })
     }
 }
 
@@ -44,10 +44,10 @@ impl Place {
 ///
 /// # Errors
 /// [`Error::Credentials`], or that the target can't be one.
-pub(crate) fn audit_archive(config: &Config) -> Result<Option<aesp_retention::Archive>, Error> {
-    let Some(section) = &config.audit.archive else { return Ok(None) };
+pub fn audit_archive(settings: &Settings) -> Result<Option<aesp_retention::Archive>, Error> {
+    let Some(section) = &settings.audit_archive else { return Ok(None) };
     let files = (section.credentials_file.as_deref(), section.ca.as_deref());
-    let secret = late_secret(config, section.credentials.as_ref())?;
+    let secret = late_secret(settings, section.credentials.as_ref());
     let target = following(target(&section.target, files)?, "audit.archive.credentials", secret);
     Ok(Some(aesp_retention::Archive::new(Files::open(&target)?, section.after())))
 }
@@ -69,19 +69,15 @@ fn target(url: &str, (file, ca): (Option<&Path>, Option<&Path>)) -> Result<Targe
 }
 
 /// Prepares to read a secret when it is first needed: a place of secrets that is away holds up what needs it and not the node.
-pub(super) fn late_secret(
-    config: &Config,
-    reference: Option<&SecretRef>,
-) -> Result<Option<LateSecret>, Error> {
-    let Some(reference) = reference else { return Ok(None) };
-    Ok(Some(LateSecret::new(crate::sinks::secrets(&config.keys)?, Some(reference.clone()))))
+pub(super) fn late_secret(settings: &Settings, reference: Option<&SecretRef>) -> Option<LateSecret> {
+    reference.map(|reference| LateSecret::new(settings.secrets.clone(), Some(reference.clone())))
 }
 
 /// Returns the newest value of the secret that `key` of the configuration names.
-pub(super) async fn read_secret(key: &str, secret: &LateSecret) -> Result<SecretText, ArchiveError> {
+pub(super) async fn read_secret(key: &str, secret: &LateSecret) -> Result<SecretText, ObjectsError> {
     secret.needed().await.map_err(|failure| match failure.cause {
-        Cause::Unreachable => ArchiveError::Unavailable(failure.why.into()),
-        _ => ArchiveError::Target(format!("{key}: {}", failure.why)),
+        Cause::Unreachable => ObjectsError::Unavailable(failure.why.into()),
+        _ => ObjectsError::Target(format!("{key}: {}", failure.why)),
     })
 }
 
@@ -91,8 +87,8 @@ fn following(target: Target, key: &'static str, secret: Option<LateSecret>) -> T
     target.with_rotation(move || Box::pin(newest(key, Arc::clone(&secret))))
 }
 
-async fn newest(key: &str, secret: Arc<LateSecret>) -> Result<Credentials, ArchiveError> {
-    let wrong = |why: &str| ArchiveError::Target(format!("{key}: {why}"));
+async fn newest(key: &str, secret: Arc<LateSecret>) -> Result<Credentials, ObjectsError> {
+    let wrong = |why: &str| ObjectsError::Target(format!("{key}: {why}"));
     let text = read_secret(key, &secret).await?;
     let credentials = parse(text.expose()).map_err(|(line, what)| wrong(&format!("line {line}: {what}")))?;
     // Without one the machine's own identity would be shown, which nobody asked for.
@@ -100,11 +96,6 @@ async fn newest(key: &str, secret: Arc<LateSecret>) -> Result<Credentials, Archi
         return Err(wrong(&format!("it has none of {}", SECRET.join(", "))));
     }
     Ok(credentials)
-}
-
-/// Returns how the store of this configuration is opened, where it is lmdb's.
-pub(crate) fn map_size(config: &Config) -> LmdbOptions {
-    LmdbOptions { map_size_bytes: (config.store.map_size_gib as usize) << 30, ..LmdbOptions::default() }
 }
 
 /// Takes the credentials that `ask` knows.

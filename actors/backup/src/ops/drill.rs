@@ -1,38 +1,39 @@
 use std::{fs, path::Path, sync::Arc, time::Duration};
 
-use aesp_backup::{Archive, Point, Scope};
-use aesp_proto::{Clock, Entropy, TenantId, Timestamp, chain, v1};
+use aesp_proto::{Clock, Entropy, TenantId, Timestamp, actions, chain, v1};
 use aesp_storage::LmdbOptions;
 use tokio::time::Instant;
 
 use super::{
-    DrillRow, Error, Place, Wanted,
+    DrillRow, Error, Location, Wanted,
     logs::Logs,
     restore::{Step, restore},
 };
+use crate::{Archive, Point, Scope};
 
 /// What a drill found.
-pub(crate) struct Drilled {
-    pub(crate) row: DrillRow,
+pub struct Drilled {
+    /// The result, as it is stored.
+    pub row: DrillRow,
     /// What was restored and is in order; nothing for a drill that failed.
-    pub(crate) found: Option<Found>,
+    pub found: Option<Found>,
     /// Why it failed.
-    pub(crate) error: Option<Error>,
+    pub error: Option<Error>,
 }
 
 /// What a drill restored.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Found {
-    pub(crate) rows: u64,
-    pub(crate) bytes: u64,
-    pub(crate) logs: Logs,
+pub struct Found {
+    pub rows: u64,
+    pub bytes: u64,
+    pub logs: Logs,
 }
 
 /// Restores the end of the archive into a scratch folder, checks everything there is to check, and removes the folder. The
 /// archive's objects, their chain and the restored rows are compared with the manifests' digests; every tenant's audit log is
 /// verified.
-pub(crate) async fn drill(
-    place: &Place,
+pub async fn drill(
+    place: &Location,
     scratch: &Path,
     options: LmdbOptions,
     clock: Arc<dyn Clock>,
@@ -46,7 +47,7 @@ pub(crate) async fn drill(
 }
 
 async fn attempt(
-    place: &Place,
+    place: &Location,
     scratch: &Path,
     options: LmdbOptions,
     clock: Arc<dyn Clock>,
@@ -104,7 +105,8 @@ impl Drilled {
     pub(crate) fn event(&self, entropy: &Entropy) -> aesp_audit::Event {
         let outcome = if self.row.passed { v1::Outcome::Success } else { v1::Outcome::Failure };
         let kind = v1::EventType::SystemEvent;
-        let mut event = aesp_audit::Event::new(entropy, TenantId::PLATFORM, kind, "backup.drill", outcome);
+        let mut event =
+            aesp_audit::Event::new(entropy, TenantId::PLATFORM, kind, actions::BACKUP_DRILL, outcome);
         event.details.resource = "store".into();
         event.details.reason.clone_from(&self.row.reason);
         let mut tell = |name: &str, value: u64| event.details.fields.push((name.into(), value.to_string()));
@@ -124,7 +126,7 @@ impl Drilled {
     ///
     /// # Errors
     /// The audit log's or the store's.
-    pub(crate) async fn record(
+    pub async fn record(
         &self,
         recorder: &aesp_audit::Recorder,
         entropy: &Entropy,

@@ -1,9 +1,9 @@
 use std::time::Duration;
 
-use aesp_backup::{Line, SnapshotInfo};
 use aesp_proto::Timestamp;
 
 use super::rows::{DrillRow, OrderRow};
+use crate::{Line, SnapshotInfo};
 
 /// Snapshots of a line, as far as they decide whether another one is due.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

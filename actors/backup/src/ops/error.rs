@@ -4,7 +4,7 @@ use aesp_proto::{ErrorCode, chain};
 
 /// Why something about backups could not be done. The variants say what the operator does next.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Error {
+pub enum Error {
     /// Add the section.
     #[error("the configuration has no [backup] section: there are no backups of this store")]
     Unconfigured,
@@ -40,10 +40,10 @@ pub(crate) enum Error {
     },
     /// See the archive's own text.
     #[error(transparent)]
-    Archive(#[from] aesp_backup::Error),
+    Archive(#[from] crate::Error),
     /// See the text.
     #[error(transparent)]
-    Rebirth(#[from] aesp_backup::rebirth::Error),
+    Rebirth(#[from] crate::restore_epoch::Error),
     /// Install FoundationDB's programs, or correct the section.
     #[error("can't run {}", program.display())]
     Program {
@@ -167,7 +167,8 @@ impl Error {
         Self::Program { program: program.to_owned(), source }
     }
 
-    pub(crate) fn code(&self) -> ErrorCode {
+    /// Returns the code that clients get.
+    pub fn code(&self) -> ErrorCode {
         match self {
             Self::Unconfigured
             | Self::Occupied(_)
@@ -196,8 +197,8 @@ impl Error {
     }
 
     /// Says what an operator does about it.
-    pub(crate) fn next(&self) -> Option<&'static str> {
-        use aesp_backup::Error as Archive;
+    pub fn next(&self) -> Option<&'static str> {
+        use crate::Error as Archive;
         Some(match self {
             Self::Unconfigured => "write a [backup] section: aesp config default explains it",
             Self::Credentials { .. } => "correct the file; docs/operations/backup.md lists the names",
@@ -235,7 +236,7 @@ impl Error {
                 "name another with --prefix, or remove what is there: docs/operations/foundationdb.md"
             }
             Self::NoDrillCluster => "set backup.fdb.drill_cluster: docs/operations/backup.md",
-            Self::Rebirth(aesp_backup::rebirth::Error::Serving) => "stop every node that uses the store",
+            Self::Rebirth(crate::restore_epoch::Error::Serving) => "stop every node that uses the store",
             Self::Rebirth(_) => "restore again, into an empty folder",
             Self::Archive(error) => match error {
                 Archive::Target(_) => "correct backup.target or the credentials: docs/operations/backup.md",
@@ -262,6 +263,12 @@ impl Error {
             },
             Self::Store(_) | Self::Audit(_) | Self::Transparency(_) | Self::Crashed(_) => return None,
         })
+    }
+}
+
+impl From<aesp_objects::Error> for Error {
+    fn from(error: aesp_objects::Error) -> Self {
+        Self::Archive(error.into())
     }
 }
 

@@ -1,26 +1,26 @@
 use std::{sync::Arc, time::Duration};
 
-use aesp_backup::{
-    Archive, Error as ArchiveError, Retention, Shipped, Shipper, SnapshotInfo, SnapshotOptions, SnapshotStep,
-    Snapshotter, Writer,
-};
-use aesp_proto::v1::Outcome;
+use aesp_proto::{actions, v1::Outcome};
+use aesp_supervision::Jobs;
 use futures::FutureExt;
 use tokio::{
     task::JoinSet,
     time::{Instant, MissedTickBehavior, interval, sleep},
 };
-use tokio_util::sync::CancellationToken;
 
 use super::{
-    Backups, Error,
+    Error,
     drill::drill,
     due::Snapshots,
-    lead::{LOOK, Lead, PAUSE},
+    leader::{LOOK, Leader, PAUSE},
     live::Live,
     rows,
 };
-use crate::services::Context;
+use crate::{
+    Archive, Error as ArchiveError, Retention, Shipped, Shipper, SnapshotInfo, SnapshotOptions, SnapshotStep,
+    Snapshotter, Writer,
+    ops::{Wiring, leader},
+};
 
 /// The fewest rows that one chunk of a snapshot takes. Calls wait while one is copied, sealed and, on their disk, synced; a smaller one
 /// is synced no faster, only more often.
@@ -32,33 +32,31 @@ const LEAST_SNAPSHOTS: usize = 2;
 /// How much older than a segment the archive's end may be before somebody is told.
 const LATE: Duration = Duration::from_secs(15);
 
-/// Takes backups whenever this node owns the platform's shard, until `closing`. The archive lets one writer in: one that was
+/// Takes backups whenever this node owns the platform's shard. The archive lets one writer in: one that was
 /// overtaken is refused there, whatever it believes.
-pub(crate) fn start(context: &Context, closing: CancellationToken) {
-    let Backups::Live(live) = &context.backups else { return };
-    let late = live.watched.section.segment() + LATE;
-    let lead = Lead { watched: Arc::clone(&live.watched), context: context.clone(), late };
-    let duty = Duty { live: Arc::clone(live), lead };
-    tokio::spawn(async move {
+pub(in crate::ops) fn start(jobs: &Jobs, live: &Arc<Live>, wiring: Wiring) {
+    let leader =
+        Leader { watched: Arc::clone(&live.watched), wiring, late: live.watched.section.segment() + LATE };
+    jobs.worker(leader::SCHEDULE, BackupJob { live: Arc::clone(live), leader }, |job| async move {
         let work = || {
-            let duty = duty.clone();
-            async move { duty.work().await }.boxed()
+            let job = job.clone();
+            async move { job.work().await }.boxed()
         };
-        closing.run_until_cancelled(duty.lead.run(work)).await
+        job.leader.run(work).await;
     });
 }
 
 #[derive(Clone)]
-struct Duty {
+struct BackupJob {
     live: Arc<Live>,
-    lead: Lead,
+    leader: Leader,
 }
 
-impl Duty {
+impl BackupJob {
     /// Ships, takes snapshots and makes drills until one of them can't go on.
     async fn work(&self) -> Error {
         let begun = async {
-            let archive = self.live.archive(self.lead.context.cluster.id()).await?.clone();
+            let archive = self.live.archive(&self.leader.wiring.cluster).await?.clone();
             let limit = u64::from(self.live.watched.section.journal_max_mib) << 20;
             let writer = archive.claim(&self.live.engine, limit).await?;
             Ok::<_, Error>((archive, writer))
@@ -67,7 +65,7 @@ impl Duty {
             Ok(begun) => begun,
             Err(error) => return error,
         };
-        self.lead.well("archive").await;
+        self.leader.well("archive").await;
         // Tasks of their own, so that a snapshot or a drill does not hold up the journal. They end with the set.
         let mut working = JoinSet::new();
         working.spawn(self.clone().ship(Shipper::new(writer.clone())));
@@ -88,9 +86,9 @@ impl Duty {
             match shipper.step().await {
                 Ok(shipped) => {
                     self.shipped(shipped);
-                    self.lead.well("ship").await;
+                    self.leader.well("ship").await;
                 }
-                Err(error) if error.is_retryable() => self.lead.failed("ship", &error.into()).await,
+                Err(error) if error.is_retryable() => self.leader.failed("ship", &error.into()).await,
                 Err(error) => return error.into(),
             }
         }
@@ -111,13 +109,13 @@ impl Duty {
         let mut known = None;
         loop {
             match self.snapshot_if_due(&archive, &writer, &mut known).await {
-                Ok(()) => self.lead.well("snapshot").await,
+                Ok(()) => self.leader.well("snapshot").await,
                 Err(Error::Archive(error)) if error.is_retryable() => {
                     self.live.watched.note(|seen| seen.snapshot_running = false);
-                    self.lead.failed("snapshot", &error.into()).await;
+                    self.leader.failed("snapshot", &error.into()).await;
                     sleep(PAUSE).await;
                 }
-                Err(Error::Store(error)) => self.lead.failed("snapshot", &error.into()).await,
+                Err(Error::Store(error)) => self.leader.failed("snapshot", &error.into()).await,
                 Err(error) => return error,
             }
             sleep(LOOK).await;
@@ -130,7 +128,7 @@ impl Duty {
         writer: &Writer,
         known: &mut Option<Snapshots>,
     ) -> Result<(), Error> {
-        let order = self.lead.context.store.run(|tx| Box::pin(rows::order(tx))).await?;
+        let order = self.leader.wiring.store.run(|tx| Box::pin(rows::order(tx))).await?;
         let snapshots = match *known {
             Some(snapshots) => snapshots,
             None => {
@@ -140,7 +138,8 @@ impl Duty {
             }
         };
         *known = Some(snapshots);
-        if !snapshots.due(self.live.watched.section.snapshot(), order.number, self.lead.context.clock.now()) {
+        if !snapshots.due(self.live.watched.section.snapshot(), order.number, self.leader.wiring.clock.now())
+        {
             return Ok(());
         }
         let complete = self.snapshot(writer).await?;
@@ -176,13 +175,13 @@ impl Duty {
             ("bytes", complete.bytes.to_string()),
             ("chunks", complete.chunks.to_string()),
         ];
-        self.lead.tell("backup.snapshot", Outcome::Success, "", &fields).await;
+        self.leader.tell(actions::BACKUP_SNAPSHOT, Outcome::Success, "", &fields).await;
         Ok(complete)
     }
 
     async fn retain(&self, archive: &Archive) -> Result<(), Error> {
         let policy = Retention { keep: self.live.watched.section.keep(), least_snapshots: LEAST_SNAPSHOTS };
-        let removed = archive.retain(&policy, self.lead.context.clock.now()).await?;
+        let removed = archive.retain(&policy, self.leader.wiring.clock.now()).await?;
         if removed.objects == 0 && removed.locked == 0 {
             return Ok(());
         }
@@ -192,7 +191,7 @@ impl Duty {
             ("objects", removed.objects.to_string()),
             ("locked", removed.locked.to_string()),
         ];
-        self.lead.tell("backup.retain", Outcome::Success, "", &fields).await;
+        self.leader.tell(actions::BACKUP_RETAIN, Outcome::Success, "", &fields).await;
         Ok(())
     }
 
@@ -204,14 +203,14 @@ impl Duty {
             seen.snapshot.as_ref().is_some_and(|snapshot| to.is_some_and(|to| snapshot.from <= to))
         };
         let make = || {
-            let (live, context) = (Arc::clone(&self.live), self.lead.context.clone());
+            let (live, wiring) = (Arc::clone(&self.live), self.leader.wiring.clone());
             async move {
-                let (clock, scratch) = (Arc::clone(&context.clock), &live.watched.section.scratch_dir);
-                drill(&live.place, scratch, live.options.clone(), clock, &context.entropy, &mut |_| {}).await
+                let (clock, scratch) = (Arc::clone(&wiring.clock), &live.watched.section.scratch_dir);
+                drill(&live.place, scratch, live.options.clone(), clock, &wiring.entropy, &mut |_| {}).await
             }
             .boxed()
         };
-        self.lead.drills(ready, make).await
+        self.leader.drills(ready, make).await
     }
 }
 

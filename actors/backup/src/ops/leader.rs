@@ -1,37 +1,59 @@
 use std::{sync::Arc, time::Duration};
 
+use aesp_audit::Recorder;
+use aesp_cluster::Ownership;
+use aesp_proto::{
+    Action, Clock, Entropy, TenantId, actions, chain,
+    v1::{EventType, Outcome},
+};
+use aesp_storage::Store;
+use aesp_supervision::Schedule;
 use futures::future::BoxFuture;
 use tokio::time::{MissedTickBehavior, interval, sleep};
 use tracing::{info, warn};
-
-use aesp_backup::Error as ArchiveError;
-use aesp_proto::{
-    TenantId, chain,
-    v1::{EventType, Outcome},
-};
 
 use super::{
     DrillRow, Drilled, Error, Watched,
     due::{drill_due, drill_trouble},
     rows,
 };
-use crate::services::Context;
+use crate::Error as ArchiveError;
 
 /// How often it is looked whose turn it is, what is due, and how old the end of the backups is.
 pub(super) const LOOK: Duration = Duration::from_secs(1);
 /// After how long what failed is tried again.
 pub(super) const PAUSE: Duration = Duration::from_secs(2);
 
+/// Failing backups never stop a node.
+pub(super) const SCHEDULE: Schedule = Schedule::new("backup", LOOK).optional();
+
+/// What the backup job needs of the node.
+#[derive(Clone)]
+pub struct Wiring {
+    /// The store that is backed up.
+    pub store: Store,
+    /// The id of the cluster, which its archive is bound to.
+    pub cluster: String,
+    /// Says whether this node owns the platform's shard.
+    pub ownership: Ownership,
+    /// Records snapshots, drills and failures.
+    pub recorder: Recorder,
+    /// The wall clock.
+    pub clock: Arc<dyn Clock>,
+    /// For the ids of events.
+    pub entropy: Entropy,
+}
+
 /// The leading of backups, whatever the store: whose turn it is, what is told of it, when drills are due.
 #[derive(Clone)]
-pub(super) struct Lead {
+pub(super) struct Leader {
     pub(super) watched: Arc<Watched>,
-    pub(super) context: Context,
+    pub(super) wiring: Wiring,
     /// How old the end of the backups may be before somebody is told.
     pub(super) late: Duration,
 }
 
-impl Lead {
+impl Leader {
     /// Runs `work`, again and again, whenever this node owns the platform's shard.
     pub(super) async fn run(&self, work: impl Fn() -> BoxFuture<'static, Error>) {
         let mut ticks = interval(LOOK);
@@ -59,7 +81,7 @@ impl Lead {
     }
 
     fn leads(&self) -> bool {
-        self.context.ownership.fence(TenantId::PLATFORM.as_bytes()).is_ok()
+        self.wiring.ownership.fence(TenantId::PLATFORM.as_bytes()).is_ok()
     }
 
     /// Looks after what grows old by itself, for as long as it is this node's turn.
@@ -67,7 +89,7 @@ impl Lead {
         let mut ticks = interval(LOOK);
         while self.leads() {
             ticks.tick().await;
-            let (now, every) = (self.context.clock.now(), self.watched.section.drill());
+            let (now, every) = (self.wiring.clock.now(), self.watched.section.drill());
             let mut age = None;
             self.watched.note(|seen| {
                 seen.drill_trouble = drill_trouble(seen.drill.as_ref(), every, now);
@@ -123,7 +145,7 @@ impl Lead {
         drill: impl Fn() -> BoxFuture<'static, Drilled>,
     ) -> Error {
         loop {
-            match self.context.store.run(|tx| Box::pin(rows::last_drill(tx))).await {
+            match self.wiring.store.run(|tx| Box::pin(rows::last_drill(tx))).await {
                 Ok(last) => self.drill_if_due(last, &ready, &drill).await,
                 Err(error) => self.failed("drill", &error.into()).await,
             }
@@ -144,7 +166,7 @@ impl Lead {
             metrics.drill_rpo_seconds.set(row.rpo_ms as f64 / 1_000.0);
             metrics.drill_rto_seconds.set(row.rto_ms as f64 / 1_000.0);
         }
-        let due = drill_due(last.as_ref(), self.watched.section.drill(), self.context.clock.now());
+        let due = drill_due(last.as_ref(), self.watched.section.drill(), self.wiring.clock.now());
         self.watched.note(|seen| seen.drill = last);
         if !due || !ready() {
             return;
@@ -154,7 +176,7 @@ impl Lead {
             metrics.failures.with_label_values(&["drill"]).inc();
             warn!(reason = %drilled.row.reason, "the recovery drill failed");
         }
-        if let Err(error) = drilled.record(&self.context.recorder, &self.context.entropy).await {
+        if let Err(error) = drilled.record(&self.wiring.recorder, &self.wiring.entropy).await {
             warn!(%error, "the recovery drill is not on record; it is made again");
         }
     }
@@ -171,7 +193,7 @@ impl Lead {
         self.watched.note(|seen| new = seen.trouble.insert(what, text.clone()).is_none());
         if new {
             warn!(what, error = %text, "backups fail; tried again until they succeed");
-            self.tell("backup.failed", Outcome::Failure, &text, &[("what", what.to_owned())]).await;
+            self.tell(actions::BACKUP_FAILED, Outcome::Failure, &text, &[("what", what.to_owned())]).await;
         }
     }
 
@@ -181,20 +203,26 @@ impl Lead {
         self.watched.note(|seen| failed = seen.trouble.remove(what).is_some());
         if failed {
             info!(what, "backups work again");
-            self.tell("backup.recovered", Outcome::Success, "", &[("what", what.to_owned())]).await;
+            self.tell(actions::BACKUP_RECOVERED, Outcome::Success, "", &[("what", what.to_owned())]).await;
         }
     }
 
-    pub(super) async fn tell(&self, action: &str, outcome: Outcome, reason: &str, fields: &[(&str, String)]) {
-        let entropy = &self.context.entropy;
+    pub(super) async fn tell(
+        &self,
+        action: Action,
+        outcome: Outcome,
+        reason: &str,
+        fields: &[(&str, String)],
+    ) {
+        let entropy = &self.wiring.entropy;
         let kind = EventType::SystemEvent;
         let mut event = aesp_audit::Event::new(entropy, TenantId::PLATFORM, kind, action, outcome);
         event.details.resource = "store".into();
         event.details.reason = reason.to_owned();
         event.details.fields =
             fields.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect();
-        if let Err(error) = self.context.recorder.append(vec![event]).await {
-            warn!(%error, action, "an event of the backups is not on record");
+        if let Err(error) = self.wiring.recorder.append(vec![event]).await {
+            warn!(%error, %action, "an event of the backups is not on record");
         }
     }
 }

@@ -1,15 +1,15 @@
 use std::sync::Arc;
 
-use aesp_backup::{Archive, ClusterId};
 use aesp_storage::{KeyProvider, LmdbEngine};
+use aesp_supervision::Jobs;
 use tokio::sync::OnceCell;
 
-use super::{Error, FdbLive, Metrics, Place, Watched, map_size};
-use crate::{Config, config};
+use super::{Error, FdbLive, Location, Metrics, Watched, Wiring, fdb, job};
+use crate::{Archive, ClusterId, ops::Settings};
 
 /// How this node stands to backups. Cheap to clone.
 #[derive(Clone)]
-pub(crate) enum Backups {
+pub enum Backups {
     /// Nobody wants any.
     Unconfigured,
     /// It takes them when it is its turn.
@@ -19,8 +19,8 @@ pub(crate) enum Backups {
 }
 
 /// The backups of an lmdb store.
-pub(crate) struct Live {
-    pub(crate) place: Place,
+pub struct Live {
+    pub(crate) place: Location,
     pub(crate) engine: LmdbEngine,
     pub(crate) options: aesp_storage::LmdbOptions,
     archive: OnceCell<Archive>,
@@ -32,30 +32,34 @@ impl Backups {
     ///
     /// # Errors
     /// When the target or its credentials can't be used, the store can't be opened, or a program is not there.
-    pub(crate) async fn prepare(
-        config: &Config,
+    pub async fn prepare(
+        settings: &Settings,
         provider: Arc<dyn KeyProvider>,
         registry: &prometheus::Registry,
     ) -> anyhow::Result<Self> {
-        let Some(section) = config.backup.clone() else { return Ok(Self::Unconfigured) };
-        match config.store.engine() {
-            Some(config::Engine::Fdb(_)) => {
-                let live = FdbLive::new(config, section, provider, Metrics::register(registry)?);
-                Ok(Self::Fdb(Arc::new(live.map_err(aesp_proto::Error::from)?)))
-            }
-            Some(config::Engine::Lmdb(path)) => {
-                let options = map_size(config);
-                let live = Live {
-                    place: Place::of(config, provider).map_err(aesp_proto::Error::from)?,
-                    // The same as the store's: two engines of one process on one environment are one.
-                    engine: LmdbEngine::open(&path, options.clone()).await?,
-                    options,
-                    archive: OnceCell::new(),
-                    watched: Arc::new(Watched::new(section, Metrics::register(registry)?)),
-                };
-                Ok(Self::Live(Arc::new(live)))
-            }
-            _ => Ok(Self::Unconfigured),
+        let Some(section) = settings.backup.clone() else { return Ok(Self::Unconfigured) };
+        if settings.fdb.is_some() {
+            let live = FdbLive::new(settings, section, provider, Metrics::register(registry)?);
+            return Ok(Self::Fdb(Arc::new(live.map_err(aesp_proto::Error::from)?)));
+        }
+        let Some(path) = &settings.lmdb_path else { return Ok(Self::Unconfigured) };
+        let live = Live {
+            place: Location::of(settings, provider).map_err(aesp_proto::Error::from)?,
+            // The same as the store's: two engines of one process on one environment are one.
+            engine: LmdbEngine::open(path, settings.lmdb.clone()).await?,
+            options: settings.lmdb.clone(),
+            archive: OnceCell::new(),
+            watched: Arc::new(Watched::new(section, Metrics::register(registry)?)),
+        };
+        Ok(Self::Live(Arc::new(live)))
+    }
+
+    /// Starts the job that takes backups whenever this node owns the platform's shard.
+    pub fn start(&self, jobs: &Jobs, wiring: Wiring) {
+        match self {
+            Self::Unconfigured => {}
+            Self::Live(live) => job::start(jobs, live, wiring),
+            Self::Fdb(live) => fdb::start(jobs, live, wiring),
         }
     }
 
@@ -63,7 +67,7 @@ impl Backups {
     ///
     /// # Errors
     /// [`Error::Unconfigured`].
-    pub(crate) fn watched(&self) -> Result<&Arc<Watched>, Error> {
+    pub fn watched(&self) -> Result<&Arc<Watched>, Error> {
         match self {
             Self::Unconfigured => Err(Error::Unconfigured),
             Self::Live(live) => Ok(&live.watched),
@@ -72,7 +76,7 @@ impl Backups {
     }
 
     /// Returns where the backups are, without credentials.
-    pub(crate) fn target(&self) -> String {
+    pub fn target(&self) -> String {
         match self {
             Self::Unconfigured => String::new(),
             Self::Live(live) => live.place.target.to_string(),
@@ -81,14 +85,14 @@ impl Backups {
     }
 
     /// Tells whether backups do what they should, as far as this node takes them.
-    pub(crate) fn state(&self) -> Option<Result<(), String>> {
+    pub fn state(&self) -> Option<Result<(), String>> {
         Some(self.watched().ok()?.state())
     }
 }
 
 impl Live {
     /// Returns the archive, which is begun if there is none.
-    pub(crate) async fn archive(&self, cluster: &str) -> Result<&Archive, Error> {
+    pub async fn archive(&self, cluster: &str) -> Result<&Archive, Error> {
         let cluster = ClusterId(cluster.to_owned());
         let open = || Archive::open(&self.place.target, &cluster, self.place.key.clone());
         Ok(self.archive.get_or_try_init(open).await?)

@@ -14,18 +14,16 @@ use super::Error;
 
 /// Parts of an export that wait for the verifier.
 const AHEAD: usize = 4;
-/// Tenants that are listed at once.
-const TENANTS_AT_ONCE: usize = 256;
 
 /// What the audit logs of a store hold.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Logs {
-    pub(crate) tenants: u64,
-    pub(crate) events: u64,
+pub struct Logs {
+    pub tenants: u64,
+    pub events: u64,
 }
 
 /// Lets a store read the events that were moved to the audit archive: no log goes on or verifies without them.
-pub(crate) fn attach_shelf(store: &Store, archive: Option<&aesp_retention::Archive>) {
+pub fn attach_shelf(store: &Store, archive: Option<&aesp_retention::Archive>) {
     if let Some(archive) = archive {
         store.attach(Arc::new(aesp_retention::shelf(archive)));
     }
@@ -40,17 +38,13 @@ pub(super) async fn check(
     clock: &dyn Clock,
     told: &mut (dyn FnMut(Logs) + Send),
 ) -> Result<Logs, Error> {
-    let (mut last, mut logs) = (None, Logs::default());
-    loop {
-        let tenants = store.run(move |tx| Box::pin(tx.tenants_with_rows(last, TENANTS_AT_ONCE))).await?;
-        let Some(end) = tenants.last().copied() else { return Ok(logs) };
-        for tenant in tenants {
-            logs.events += of(store, clock, tenant).await?.events;
-            logs.tenants += 1;
-            told(logs);
-        }
-        last = Some(end);
+    let mut logs = Logs::default();
+    for tenant in store.tenants_with_rows().await? {
+        logs.events += of(store, clock, tenant).await?.events;
+        logs.tenants += 1;
+        told(logs);
     }
+    Ok(logs)
 }
 
 async fn of(store: &Store, clock: &dyn Clock, tenant: TenantId) -> Result<Report, Error> {

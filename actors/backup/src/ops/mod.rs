@@ -1,35 +1,31 @@
-//! Backups of this node's store: the duty of the one node that takes them, drills, and restoring offline.
+//! Operating backups: the job of the node that takes them, recovery drills, and offline restores.
 
 mod archive;
 mod drill;
 mod due;
-mod duty;
 mod error;
 mod fdb;
-mod lead;
+mod job;
+mod leader;
 mod live;
 mod logs;
 mod metrics;
 mod restore;
 mod rows;
+mod settings;
 mod watched;
 
-pub(crate) use self::{
-    archive::{Place, audit_archive, map_size},
+use self::metrics::Metrics;
+pub use self::{
+    archive::{Location, audit_archive},
     drill::{Drilled, drill},
     error::Error,
     fdb::{Destination, FdbLive, drill as drill_fdb, restore as restore_fdb},
+    leader::Wiring,
     live::Backups,
     logs::attach_shelf,
-    metrics::Metrics,
     restore::{Step, Wanted, restore},
     rows::{DrillRow, last_drill, order_snapshot},
+    settings::{AuditArchive, Backup, BackupFdb, Settings},
     watched::{Seen, Taken, Watched},
 };
-use crate::services::Context;
-
-/// Takes backups whenever this node owns the platform's shard, until `closing`.
-pub(crate) fn start(context: &Context, closing: tokio_util::sync::CancellationToken) {
-    duty::start(context, closing.clone());
-    fdb::start(context, closing);
-}

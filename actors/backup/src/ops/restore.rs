@@ -1,35 +1,26 @@
-use std::{
-    fs::{self, File},
-    io,
-    path::{Path, PathBuf},
-    sync::Arc,
-    time::Duration,
-};
+use std::{fs::{self, File}, io, path::{Path, PathBuf}, sync::Arc, time::Duration};
 
-use aesp_backup::{
-    Archive, Point, Progress, Restored, Scope,
-    rebirth::{Descent, Reborn, rebirth},
-};
 use aesp_proto::{Clock, Entropy};
 use aesp_storage::{LmdbEngine, LmdbOptions, Store};
 
-use super::{
-    Error, Place,
-    logs::{self, Logs},
-};
+use crate::{Archive, Point, Progress, Restored, Scope, restore_epoch::{Descent, Reborn, restore_epoch}};
+use super::{Error, Location, logs::{self, Logs}};
 
 /// What to restore, and where to.
-pub(crate) struct Wanted<'a> {
-    pub(crate) at: Point,
-    pub(crate) scope: Scope,
+pub struct Wanted<'a> {
+    /// The point in time.
+    pub at: Point,
+    /// Everything, or one tenant.
+    pub scope: Scope,
     /// Must not be there, or be empty. It is there only when everything has succeeded.
-    pub(crate) into: &'a Path,
-    pub(crate) options: LmdbOptions,
+    pub into: &'a Path,
+    /// How the new store is opened.
+    pub options: LmdbOptions,
 }
 
 /// How far a restore has come.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Step {
+pub enum Step {
     /// Objects of the archive are read.
     Reading(Progress),
     /// Audit logs are verified.
@@ -37,11 +28,11 @@ pub(crate) enum Step {
 }
 
 /// A store that a node may start on.
-pub(crate) struct Outcome {
-    pub(crate) cluster: String,
-    pub(crate) restored: Restored,
-    pub(crate) reborn: Reborn,
-    pub(crate) logs: Logs,
+pub struct Outcome {
+    pub cluster: String,
+    pub restored: Restored,
+    pub reborn: Reborn,
+    pub logs: Logs,
 }
 
 /// Restores a store, gives it its new life and verifies its audit logs; only then it appears in its folder.
@@ -49,8 +40,8 @@ pub(crate) struct Outcome {
 /// # Errors
 /// [`Error::Occupied`] and [`Error::Folder`] about the folder, or what is wrong with the archive. A store whose audit log does not
 /// verify is left in a folder beside it, whose name ends in `.restoring`; of all other failures nothing is left.
-pub(crate) async fn restore(
-    place: &Place,
+pub async fn restore(
+    place: &Location,
     wanted: Wanted<'_>,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
@@ -70,7 +61,7 @@ pub(crate) async fn restore(
 
 async fn make(
     archive: &Archive,
-    place: &Place,
+    place: &Location,
     wanted: &Wanted<'_>,
     draft: &Path,
     clock: Arc<dyn Clock>,

@@ -6,14 +6,19 @@ use serde::{Deserialize, Serialize};
 
 /// The last drill.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct DrillRow {
-    pub(crate) at: Timestamp,
-    pub(crate) passed: bool,
+pub struct DrillRow {
+    /// When it ran.
+    pub at: Timestamp,
+    /// Whether the restored store passed every check.
+    pub passed: bool,
     /// Why it failed.
-    pub(crate) reason: String,
-    pub(crate) rpo_ms: u64,
-    pub(crate) rto_ms: u64,
-    pub(crate) version: u64,
+    pub reason: String,
+    /// How old the end of the backup was.
+    pub rpo_ms: u64,
+    /// How long the restore took.
+    pub rto_ms: u64,
+    /// The version that was restored.
+    pub version: u64,
 }
 
 /// Asks for a snapshot.
@@ -47,7 +52,7 @@ impl DrillRow {
 }
 
 /// Returns the last drill that anybody made.
-pub(crate) async fn last_drill(tx: &Transaction) -> Result<Option<DrillRow>, Error> {
+pub async fn last_drill(tx: &Transaction) -> Result<Option<DrillRow>, Error> {
     tx.get(TenantId::PLATFORM, &DRILL.to_owned()).await
 }
 
@@ -58,7 +63,7 @@ pub(super) async fn order(tx: &Transaction) -> Result<OrderRow, Error> {
 }
 
 /// Asks the node that takes the backups for a snapshot.
-pub(crate) async fn order_snapshot(tx: &Transaction, now: Timestamp) -> Result<(), Error> {
+pub async fn order_snapshot(tx: &Transaction, now: Timestamp) -> Result<(), Error> {
     let order = OrderRow { number: order(tx).await?.number + 1, at: now };
     tx.put(TenantId::PLATFORM, &ORDER.to_owned(), &order).await
 }

@@ -1,42 +1,48 @@
-use aesp_backup::SnapshotInfo;
 use aesp_proto::Timestamp;
 use tokio::sync::watch;
 
 use super::{DrillRow, Metrics};
-use crate::config;
+use crate::{SnapshotInfo, ops::Backup};
 
 /// The backups of a store: what is wanted, and what this node sees and counts of them.
-pub(crate) struct Watched {
-    pub(crate) section: config::Backup,
-    pub(crate) seen: watch::Sender<Seen>,
+pub struct Watched {
+    /// The section `[backup]`.
+    pub section: Backup,
+    /// The current state.
+    pub seen: watch::Sender<Seen>,
     pub(crate) metrics: Metrics,
 }
 
 /// What this node knows of the backups that it takes.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Seen {
+pub struct Seen {
     /// Whether it takes them.
-    pub(crate) leads: bool,
+    pub leads: bool,
     /// Until when and up to which version everything is in the archive.
-    pub(crate) restorable_to: Option<(Timestamp, u64)>,
-    pub(crate) journal_bytes: u64,
-    pub(crate) snapshot: Option<Taken>,
-    pub(crate) snapshot_running: bool,
+    pub restorable_to: Option<(Timestamp, u64)>,
+    /// The size of the store's journal.
+    pub journal_bytes: u64,
+    /// The last complete snapshot.
+    pub snapshot: Option<Taken>,
+    /// Whether a snapshot is being taken.
+    pub snapshot_running: bool,
     pub(crate) drill: Option<DrillRow>,
     pub(crate) drill_trouble: Option<String>,
     /// Why they fail, by what fails.
-    pub(crate) trouble: std::collections::BTreeMap<&'static str, String>,
+    pub trouble: std::collections::BTreeMap<&'static str, String>,
 }
 
 /// A complete snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Taken {
-    pub(crate) id: String,
+pub struct Taken {
+    /// Its id in the archive.
+    pub id: String,
     /// When it was begun.
-    pub(crate) began: Timestamp,
+    pub began: Timestamp,
     /// The first version that can be restored from it.
-    pub(crate) from: u64,
-    pub(crate) bytes: u64,
+    pub from: u64,
+    /// Its size.
+    pub bytes: u64,
 }
 
 impl From<SnapshotInfo> for Taken {
@@ -46,7 +52,7 @@ impl From<SnapshotInfo> for Taken {
 }
 
 impl Watched {
-    pub(super) fn new(section: config::Backup, metrics: Metrics) -> Self {
+    pub(super) fn new(section: Backup, metrics: Metrics) -> Self {
         Self { section, seen: watch::Sender::default(), metrics }
     }
 

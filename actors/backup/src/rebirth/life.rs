@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// The last new life that the store was given.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Life {
+pub(super) struct RestoreEpoch {
     pub(super) descent: String,
     pub(super) stage: Stage,
     pub(super) log_epoch: u32,
@@ -19,7 +19,7 @@ pub(crate) enum Stage {
     Done,
 }
 
-impl Row for Life {
+impl Row for RestoreEpoch {
     const KIND: Kind = Kind::CLUSTER;
     const SEALED: bool = false;
     type Key = String;
@@ -67,7 +67,7 @@ pub fn key() -> Vec<u8> {
     row_key(TenantId::PLATFORM, Kind::CLUSTER, &encode(&NAME.to_owned()))
 }
 
-impl Life {
+impl RestoreEpoch {
     pub(super) async fn load(tx: &Transaction) -> Result<Option<Self>, Error> {
         tx.get(TenantId::PLATFORM, &NAME.to_owned()).await
     }

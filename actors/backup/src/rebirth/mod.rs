@@ -2,7 +2,7 @@
 //! the new one, nor be given out again, also not what came after the restored point.
 
 mod error;
-mod life;
+mod epoch;
 #[cfg(test)]
 mod tests;
 
@@ -13,9 +13,9 @@ use aesp_proto::{Clock, Entropy, TenantId, Timestamp};
 use aesp_storage::{Kind, Range, Store, Transaction, row_key};
 use tokio::time::sleep;
 
-use self::life::Life;
-pub(crate) use self::life::{Arrival, Stage};
-pub use self::{error::Error, life::key as life_key};
+use self::epoch::RestoreEpoch;
+pub(crate) use self::epoch::{Arrival, Stage};
+pub use self::{error::Error, epoch::key as life_key};
 
 /// More than anybody can have counted in what is lost after the restored point: revisions, changes of rights, epochs of shards,
 /// nodes. So nobody has to know what was.
@@ -92,7 +92,7 @@ pub async fn rebirth(
     ];
     let origin = Origin { log_epoch: life.log_epoch, told };
     reborn.origins = open_origins(store, clock, entropy, &origin).await?;
-    let done = Life { stage: Stage::Done, ..life };
+    let done = RestoreEpoch { stage: Stage::Done, ..life };
     store.run_borrowing(|tx| Box::pin(done.keep(tx))).await?;
     Ok(reborn)
 }
@@ -106,7 +106,7 @@ pub async fn check(store: &Store) -> Result<(), Error> {
 }
 
 pub(crate) async fn check_in(tx: &Transaction) -> Result<(), Error> {
-    if let Some(Life { stage: Stage::Begun, .. }) = Life::load(tx).await? {
+    if let Some(RestoreEpoch { stage: Stage::Begun, .. }) = RestoreEpoch::load(tx).await? {
         return Err(Error::Unfinished);
     }
     match Arrival::load(tx).await? {
@@ -125,7 +125,7 @@ pub(crate) async fn quiet(store: &Store, patience: Duration) -> Result<(), Error
 /// # Errors
 /// The store's.
 pub async fn keep_away(tx: &Transaction, why: &str) -> Result<(), aesp_storage::Error> {
-    let filling = Life { descent: format!("{why}, unfinished"), stage: Stage::Begun, log_epoch: 0, nodes: 0 };
+    let filling = RestoreEpoch { descent: format!("{why}, unfinished"), stage: Stage::Begun, log_epoch: 0, nodes: 0 };
     filling.keep(tx).await
 }
 
@@ -148,8 +148,8 @@ async fn watch(store: &Store, patience: Duration) -> Result<Rows, Error> {
 }
 
 /// Changes what is the platform's.
-async fn begin(tx: &Transaction, descent: &Descent, seen: Rows, now: Timestamp) -> Result<Life, Error> {
-    let known = Life::load(tx).await?.filter(|life| life.descent == descent.life);
+async fn begin(tx: &Transaction, descent: &Descent, seen: Rows, now: Timestamp) -> Result<RestoreEpoch, Error> {
+    let known = RestoreEpoch::load(tx).await?.filter(|life| life.descent == descent.life);
     if let Some(life) = known {
         return Ok(life);
     }
@@ -166,7 +166,7 @@ async fn begin(tx: &Transaction, descent: &Descent, seen: Rows, now: Timestamp) 
         clear(tx, TenantId::PLATFORM, kind)?;
     }
     let life =
-        Life { descent: descent.life.clone(), stage: Stage::Begun, log_epoch, nodes: seen.len() as u64 };
+        RestoreEpoch { descent: descent.life.clone(), stage: Stage::Begun, log_epoch, nodes: seen.len() as u64 };
     life.keep(tx).await?;
     Ok(life)
 }

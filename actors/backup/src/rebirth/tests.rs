@@ -46,7 +46,7 @@ impl World {
         let event =
             Event::new(&world.entropy, tenant, EventType::ToolInvocation, "tool.invoke", Outcome::Success);
         recorder.append(vec![event]).await.unwrap();
-        duty.stop().await.unwrap();
+        duty.stop().await;
         world
     }
 

@@ -168,8 +168,7 @@ async fn half_a_restore_is_no_store() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_disk_that_fills_during_a_snapshot() {
     let Some(disk) = SmallDisk::mount(Path::new("/tmp")) else {
-        assert!(std::env::var("CI").as_deref() != Ok("true"), "skipped in CI: no tmpfs can be mounted");
-        return println!("SKIPPED: only root can mount a tmpfs");
+        return aesp_counterpart::skip("only root can mount a tmpfs");
     };
     let fixture = Fixture::new().await;
     for n in 0..40 {

@@ -1,13 +1,15 @@
 //! On a stub of Google Cloud Storage: the usual emulator, fake-gcs-server, takes no uploads by the XML API (its issue 331).
 //!
 //! Source: Cloud Storage XML API (PUT, GET and DELETE Object, List Objects, `x-goog-if-generation-match`); AIP-4111 (self-signed JWT).
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex},
 };
 
-use aesp_backup::{Credentials, Files, Target};
+use aesp_backup::{Credentials, Target};
+use aesp_objects::Files;
 use aws_lc_rs::{
     encoding::{AsDer, Pkcs8V1Der},
     rsa::{KeyPair, KeySize},

@@ -1,8 +1,10 @@
 //! Against a stub of what gives pods their credentials (AWS STS, the EKS Pod Identity agent, Entra ID) and of an object store with one file.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::fs;
 
-use aesp_backup::{Credentials, Files, Target};
+use aesp_backup::{Credentials, Target};
+use aesp_objects::Files;
 use axum::{
     Router,
     extract::RawQuery,

@@ -2,8 +2,9 @@
 
 use std::{net::TcpListener, time::Duration};
 
-use aesp_backup::{Archive, Credentials, Error, Files, Point, Target};
+use aesp_backup::{Archive, Credentials, Error, Point, Target};
 use aesp_counterpart::{Seaweed, program, reserve_port};
+use aesp_objects::Files;
 
 use crate::{
     everything,

@@ -107,7 +107,7 @@ async fn a_listing_of_versions_goes_on_beyond_its_first_page() {
         server.request("PUT", &format!("/many/{number:04}"), &[]).await.unwrap();
     }
     server.request("DELETE", "/many/0999", &[]).await.unwrap();
-    let files = aesp_backup::Files::open_to_read(&target(&server, "many", Seaweed::SECRET)).unwrap();
+    let files = aesp_objects::Files::open_to_read(&target(&server, "many", Seaweed::SECRET)).unwrap();
     assert_eq!(
         files.list().await.unwrap(),
         (0..1_003).map(|number| format!("{number:04}")).collect::<Vec<_>>()

@@ -124,7 +124,8 @@ mod tests {
             ("possession", super::possession),
         ];
         for (name, target) in targets {
-            let corpus = std::fs::read_dir(format!("{}/tests/fuzz/corpus/{name}", env!("AESP_REPOSITORY"))).unwrap();
+            let corpus =
+                std::fs::read_dir(format!("{}/tests/fuzz/corpus/{name}", env!("AESP_REPOSITORY"))).unwrap();
             let inputs: Vec<_> = corpus.map(|entry| std::fs::read(entry.unwrap().path()).unwrap()).collect();
             assert!(!inputs.is_empty());
             inputs.iter().for_each(|input| target(input));

@@ -13,7 +13,7 @@ use crate::{
     dialogue::Dialogue,
     entry::Entry,
     message::Request,
-    room::Room,
+    budget::Budget,
     verdict::{Verdict, verdict},
     wire,
 };
@@ -89,6 +89,7 @@ impl Connection {
     }
 
     /// Hands the connection to the library, and returns a handle for searches that stay open beside its own.
+    #[expect(clippy::disallowed_methods, reason = "the task ends with the connection")]
     pub(crate) async fn share(self) -> Result<(Self, Ldap), Failure> {
         let Self { line: Line::Own(dialogue), settings, server, answered } = self else {
             return Err(shared());
@@ -180,7 +181,7 @@ impl Connection {
     /// Fetches the rest of the members of groups that came with the first ones only.
     async fn add_ranges(&mut self, search: &Search<'_>, entries: &mut [Entry]) -> Result<(), Failure> {
         let members = self.settings.member_attribute().to_owned();
-        let mut room = Room::for_page();
+        let mut room = Budget::for_page();
         for entry in entries {
             let mut next = entry.rest_from(&members);
             while let Some(from) = next {
@@ -266,7 +267,7 @@ impl Line {
                     search.attributes.to_vec(),
                 ));
                 let mut answer = Box::new(asked.await.map_err(failure)?);
-                let (mut found, mut room) = (Vec::new(), Room::for_page());
+                let (mut found, mut room) = (Vec::new(), Budget::for_page());
                 while let Some(part) = Box::pin(answer.next()).await.map_err(failure)? {
                     room.take(&part.0)?;
                     if !part.is_ref() && !part.is_intermediate() {

@@ -4,9 +4,9 @@ use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use aesp_audit::Event;
 use aesp_cluster::Fence;
-use aesp_outbound::{Backoff, Failure};
+use aesp_outbound::Failure;
 use aesp_proto::{
-    TenantId, Timestamp,
+    Action, Backoff, TenantId, Timestamp, actions,
     v1::{EventType, Outcome},
 };
 use aesp_storage::{Blind, Row as _, Scan, encode};
@@ -26,7 +26,7 @@ use crate::{
     feed::{self, Cookies, News},
     mirror::{Mirror, Sort},
     operate::key_of,
-    people::People,
+    known_users::KnownUsers,
     pool::Pool,
     record::Record,
     rows::EntryRow,
@@ -45,7 +45,7 @@ const REGROUPED: Duration = Duration::from_secs(5);
 const NOTED: Duration = Duration::from_secs(10);
 
 /// One directory as its tenant's home follows it: what it tells is kept in rows, and people who are principals are brought up to date.
-pub(crate) struct Lane {
+pub(crate) struct Worker {
     work: Arc<Inner>,
     pool: Arc<Pool>,
     settle: Arc<dyn Settle>,
@@ -63,12 +63,12 @@ pub(crate) struct Lane {
     /// Whether a group has changed that a filter on `memberOf` may read, under RFC 4533. DirSync sees to that by itself.
     refilter: bool,
     regrouped: Option<Instant>,
-    people: People,
+    people: KnownUsers,
     compared: Compared,
     noted: Instant,
 }
 
-impl Lane {
+impl Worker {
     /// Follows a directory until the tenant has another home.
     ///
     /// # Errors
@@ -149,13 +149,14 @@ impl Lane {
             moved: HashSet::new(),
             refilter: false,
             regrouped: None,
-            people: People::default(),
+            people: KnownUsers::default(),
             compared: Compared::default(),
             noted: Instant::now(),
         })
     }
 
     /// Takes what the directory tells, until that breaks off; without a failure if groups are to be told anew.
+    #[expect(clippy::disallowed_methods, reason = "the worker owns the task and awaits its end")]
     async fn listen(&mut self) -> Result<Option<Failure>, Error> {
         self.current = false;
         let cookies =
@@ -242,7 +243,7 @@ impl Lane {
                     self.current = true;
                     self.state.current_at = self.now();
                     if !std::mem::take(&mut self.state.trouble).is_empty() {
-                        self.say("directory.back", Outcome::Success, String::new()).await?;
+                        self.say(actions::DIRECTORY_BACK, Outcome::Success, String::new()).await?;
                     }
                 }
             }
@@ -297,7 +298,7 @@ impl Lane {
         warn!(tenant = %self.tenant, directory = %self.directory.name, %failure, "a directory can't be followed; tried again soon");
         let why = failure.to_string();
         if self.state.trouble.is_empty() {
-            self.say("directory.away", Outcome::Failure, why.clone()).await?;
+            self.say(actions::DIRECTORY_AWAY, Outcome::Failure, why.clone()).await?;
         }
         if self.state.trouble != why {
             self.state.trouble = why;
@@ -306,8 +307,9 @@ impl Lane {
         Ok(())
     }
 
-    async fn say(&self, action: &str, outcome: Outcome, why: String) -> Result<(), Error> {
-        let kind = if action == "directory.held" { EventType::SecurityAlert } else { EventType::SystemEvent };
+    async fn say(&self, action: Action, outcome: Outcome, why: String) -> Result<(), Error> {
+        let kind =
+            if action == actions::DIRECTORY_HELD { EventType::SecurityAlert } else { EventType::SystemEvent };
         let mut event = Event::new(&self.work.wiring.entropy, self.tenant, kind, action, outcome);
         event.details.resource = format!("directory:{}", self.directory.name);
         event.details.reason = why;

@@ -8,7 +8,7 @@ use crate::Error;
 
 /// The people of one directory who are principals, or may be again if they are shut out, as the store has them.
 #[derive(Debug, Default)]
-pub(crate) struct People {
+pub(crate) struct KnownUsers {
     /// By the ids of their entries.
     pub(crate) known: HashMap<String, Person>,
     /// People whom only other systems have told of so far.
@@ -18,7 +18,7 @@ pub(crate) struct People {
     mark: Option<Mark>,
 }
 
-impl People {
+impl KnownUsers {
     /// Reads the principals that were written since the last time, and returns the ids of their entries.
     pub(crate) async fn catch_up(
         &mut self,

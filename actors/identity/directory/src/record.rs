@@ -33,13 +33,13 @@ pub(crate) struct User {
     email: Option<String>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     attributes: BTreeMap<String, String>,
-    standing: Standing,
+    standing: AccountState,
 }
 
 /// Whether an account may be used, by what stands in its entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Standing {
+pub(crate) enum AccountState {
     Good,
     Disabled,
     /// Good until then.
@@ -55,7 +55,7 @@ pub(crate) struct Group {
     pub(crate) members: Keys,
 }
 
-impl Standing {
+impl AccountState {
     pub(crate) fn allows(self, now: Timestamp) -> bool {
         match self {
             Self::Good => true,
@@ -80,7 +80,7 @@ impl User {
 
     /// Returns when the account ends by itself.
     pub(crate) fn end(&self) -> Option<Timestamp> {
-        if let Standing::Until(end) = self.standing { Some(end) } else { None }
+        if let AccountState::Until(end) = self.standing { Some(end) } else { None }
     }
 
     pub(crate) fn allowed(&self, now: Timestamp) -> bool {
@@ -208,19 +208,19 @@ impl Settings {
     }
 
     /// Sources: MS-ADTS 2.2.16 (userAccountControl), MS-ADA1 2.1 (accountExpires); slapo-ppolicy(5); 389 Directory Server (nsAccountLock).
-    fn standing(&self, entry: &Entry) -> Standing {
+    fn standing(&self, entry: &Entry) -> AccountState {
         if !self.is_active_directory() {
             let locked = entry.text("pwdAccountLockedTime") == Some(LOCKED_FOR_EVER)
                 || entry.text("nsAccountLock").is_some_and(|locked| locked.eq_ignore_ascii_case("true"));
-            return if locked { Standing::Disabled } else { Standing::Good };
+            return if locked { AccountState::Disabled } else { AccountState::Good };
         }
         // What does not say that it is good is not.
         if entry.number("userAccountControl").is_none_or(|flags| flags & ACCOUNT_DISABLED != 0) {
-            return Standing::Disabled;
+            return AccountState::Disabled;
         }
         match entry.number("accountExpires") {
-            Some(at) if !NEVER.contains(&at) => Standing::Until(Timestamp(at / 10_000 - EPOCHS_MS)),
-            _ => Standing::Good,
+            Some(at) if !NEVER.contains(&at) => AccountState::Until(Timestamp(at / 10_000 - EPOCHS_MS)),
+            _ => AccountState::Good,
         }
     }
 }

@@ -38,9 +38,9 @@ impl Reading {
 }
 
 /// How many more bytes of memory one answer may take.
-pub(crate) struct Room(usize);
+pub(crate) struct Budget(usize);
 
-impl Room {
+impl Budget {
     /// Holds a page of groups with two million members together.
     pub(crate) fn for_page() -> Self {
         Self(512 << 20)
@@ -81,7 +81,7 @@ mod tests {
     fn a_page_without_end_is_given_up() {
         let tag = |payload| StructureTag { class: TagClass::Universal, id: 4, payload };
         let entry = tag(PL::C(vec![tag(PL::P(vec![0; 1 << 20]))]));
-        let mut room = Room::for_page();
+        let mut room = Budget::for_page();
         assert_eq!((0..1_000).take_while(|_| room.take(&entry).is_ok()).count(), 511);
     }
 
@@ -94,7 +94,7 @@ mod tests {
         for (length, taken) in [(0, 8_192), (1 << 20, 511)] {
             let value = vec![0_u8; length];
             let part = Entry::of("cn=g", &[("member;range=1-1", &[value.as_slice()])]);
-            let mut room = Room::for_page();
+            let mut room = Budget::for_page();
             assert_eq!((0..50_000).take_while(|_| room.take_range(&part).is_ok()).count(), taken);
         }
     }

@@ -107,26 +107,26 @@ fn etag(version: u64) -> String {
 }
 
 /// Where an address leads to.
-enum Place<'a> {
+enum Collection<'a> {
     All(Schema),
     One(Schema, &'a str),
     Search(Schema),
     Described(Value),
 }
 
-fn place<'a>(path: &'a str, base: &str) -> Result<Place<'a>, Refusal> {
+fn place<'a>(path: &'a str, base: &str) -> Result<Collection<'a>, Refusal> {
     let (first, rest) = path.split_once('/').map_or((path, None), |(first, rest)| (first, Some(rest)));
     let listed = |all: Vec<Value>| match rest {
-        None => Ok(Place::Described(list(&all, all.len(), 1))),
+        None => Ok(Collection::Described(list(&all, all.len(), 1))),
         Some(id) => {
-            all.into_iter().find(|one| one["id"] == id).map(Place::Described).ok_or(Refusal::NotFound)
+            all.into_iter().find(|one| one["id"] == id).map(Collection::Described).ok_or(Refusal::NotFound)
         }
     };
     let schema = match first {
         "Users" => Schema::USERS,
         "Groups" => Schema::GROUPS,
         "ServiceProviderConfig" if rest.is_none() => {
-            return Ok(Place::Described(service_provider_config(base, MOST)));
+            return Ok(Collection::Described(service_provider_config(base, MOST)));
         }
         "ResourceTypes" => return listed(resource_types(base)),
         "Schemas" => return listed(schemas(base)),
@@ -136,9 +136,9 @@ fn place<'a>(path: &'a str, base: &str) -> Result<Place<'a>, Refusal> {
         _ => return Err(Refusal::NotFound),
     };
     Ok(match rest {
-        None | Some("") => Place::All(schema),
-        Some(".search") => Place::Search(schema),
-        Some(id) => Place::One(schema, id),
+        None | Some("") => Collection::All(schema),
+        Some(".search") => Collection::Search(schema),
+        Some(id) => Collection::One(schema, id),
     })
 }
 
@@ -158,12 +158,12 @@ fn list(resources: &[Value], total: usize, start: usize) -> Value {
 /// [`Error::Scim`]; the store's.
 pub async fn read(tx: &Transaction, tenant: TenantId, request: &Request) -> Result<Answer, Error> {
     match (request.method.as_str(), place(&request.path, &request.base)?) {
-        ("GET", Place::Described(described)) => {
+        ("GET", Collection::Described(described)) => {
             Ok(Answer { status: 200, body: Some(described), ..Answer::default() })
         }
-        ("GET", Place::All(schema)) => listing::find(tx, tenant, &schema, request).await,
-        ("POST", Place::Search(schema)) => listing::find(tx, tenant, &schema, &request.searching()?).await,
-        ("GET", Place::One(schema, id)) => {
+        ("GET", Collection::All(schema)) => listing::find(tx, tenant, &schema, request).await,
+        ("POST", Collection::Search(schema)) => listing::find(tx, tenant, &schema, &request.searching()?).await,
+        ("GET", Collection::One(schema, id)) => {
             let projection = request.projection(&schema)?;
             let resource = listing::one(tx, tenant, &schema, id, &request.base).await?;
             let answer = Answer::of(200, resource);
@@ -190,7 +190,7 @@ pub async fn write(
     let mut change = Change { tx, tenant, entropy, now, request, turned_away: Vec::new() };
     let place = place(&request.path, &request.base)?;
     let (schema, id, status) = match (request.method.as_str(), place) {
-        ("POST", Place::All(schema)) => {
+        ("POST", Collection::All(schema)) => {
             let sent = schema.accept(&request.json()?)?;
             let id = if schema == Schema::USERS {
                 change.add_user(sent).await?
@@ -199,7 +199,7 @@ pub async fn write(
             };
             (schema, id, 201)
         }
-        ("PUT" | "PATCH", Place::One(schema, id)) => {
+        ("PUT" | "PATCH", Collection::One(schema, id)) => {
             let id: ScimId = id.parse()?;
             if schema == Schema::USERS {
                 change.change_user(id).await?
@@ -208,7 +208,7 @@ pub async fn write(
             }
             (schema, id, 200)
         }
-        ("DELETE", Place::One(schema, id)) => {
+        ("DELETE", Collection::One(schema, id)) => {
             let id: ScimId = id.parse()?;
             if schema == Schema::USERS {
                 change.remove_user(id).await?

@@ -47,6 +47,7 @@ pub(crate) async fn connect(server: &Server, tls: ClientConfig) -> Result<Stream
 }
 
 /// Returns an end for the library, at which the server's messages come out once they are found harmless.
+#[expect(clippy::disallowed_methods, reason = "the task ends with the connection")]
 pub(crate) fn screened(stream: Stream) -> Result<std::os::unix::net::UnixStream, Failure> {
     let (ours, theirs) = UnixStream::pair().map_err(broken)?;
     tokio::spawn(relay(stream, theirs));

@@ -85,6 +85,7 @@ impl Client {
     ///
     /// # Errors
     /// [`Error::NotOffered`] if it speaks SAML; [`Error::Away`].
+    #[expect(clippy::disallowed_methods, reason = "one refresh of metadata; the next login tries again")]
     pub(crate) async fn known(self: &Arc<Self>) -> Result<Arc<Known>, Error> {
         if self.party.is_some() {
             return Err(Error::NotOffered("OpenID Connect"));

@@ -52,7 +52,8 @@ mod tests {
     /// The committed inputs, and everything that ever broke.
     #[test]
     fn the_corpus_does_no_harm() {
-        let all = std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/certificates")).unwrap();
+        let all =
+            std::fs::read_dir(concat!(env!("AESP_REPOSITORY"), "/tests/fuzz/corpus/certificates")).unwrap();
         all.for_each(|entry| certificates(&std::fs::read(entry.unwrap().path()).unwrap()));
     }
 

@@ -3,8 +3,8 @@ use std::{
     time::Duration,
 };
 
-use aesp_outbound::{Backoff, Cause, Endpoint, Failure, Http};
-use aesp_proto::Timestamp;
+use aesp_outbound::{Cause, Endpoint, Failure, Http};
+use aesp_proto::{Backoff, Timestamp};
 use aws_lc_rs::digest::{SHA256, digest};
 use data_encoding::HEXLOWER;
 use http::HeaderMap;

@@ -1,7 +1,7 @@
 use std::time::Duration;
 
-use aesp_outbound::{Backoff, Failure};
-use aesp_proto::{Entropy, Timestamp};
+use aesp_outbound::Failure;
+use aesp_proto::{Backoff, Entropy, Timestamp};
 
 /// The pause after a first failed attempt, and the longest.
 const FIRST: Duration = Duration::from_secs(1);
@@ -35,7 +35,7 @@ pub struct Trouble {
 
 /// How a certificate stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum CertificateState {
     /// Its end is far.
     Good,
     /// It ends soon, and should have been renewed.
@@ -44,7 +44,7 @@ pub enum Standing {
     Ended,
 }
 
-impl Standing {
+impl CertificateState {
     /// Tells how a certificate with this life stands.
     #[must_use]
     pub fn of(from: Timestamp, until: Timestamp, now: Timestamp) -> Self {
@@ -153,13 +153,13 @@ mod tests {
     #[test]
     fn a_certificate_is_near_its_end_when_a_sixth_of_its_life_is_left() {
         let stands =
-            |life: u32, after: u32| Standing::of(START, START.plus(DAY * life), START.plus(DAY * after));
+            |life: u32, after: u32| CertificateState::of(START, START.plus(DAY * life), START.plus(DAY * after));
         assert_eq!(
             [25, 26, 30].map(|day| stands(30, day)),
-            [Standing::Good, Standing::Ending, Standing::Ended]
+            [CertificateState::Good, CertificateState::Ending, CertificateState::Ended]
         );
-        assert_eq!(stands(3_650, 3_600), Standing::Good, "of ten years a month is enough");
-        assert_eq!(stands(3_650, 3_625), Standing::Ending);
+        assert_eq!(stands(3_650, 3_600), CertificateState::Good, "of ten years a month is enough");
+        assert_eq!(stands(3_650, 3_625), CertificateState::Ending);
     }
 
     #[test]

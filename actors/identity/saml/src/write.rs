@@ -5,7 +5,6 @@ use std::{borrow::Cow, fmt::Write as _, io::Write as _};
 use aesp_proto::Timestamp;
 use data_encoding::BASE64;
 use flate2::{Compression, write::DeflateEncoder};
-use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use crate::{Credential, NameId};
 
@@ -230,10 +229,8 @@ pub fn unsigned(xml: &str, id: &str) -> String {
 }
 
 fn instant(at: Timestamp) -> String {
-    // Whole seconds: some read no fractions.
-    let time =
-        OffsetDateTime::from_unix_timestamp(at.0.div_euclid(1_000)).unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    time.format(&Rfc3339).expect("a year of four digits")
+    // Whole seconds: some providers read no fractions.
+    Timestamp(at.0 - at.0.rem_euclid(1_000)).rfc3339().unwrap_or_default()
 }
 
 fn escape(text: &str) -> Cow<'_, str> {

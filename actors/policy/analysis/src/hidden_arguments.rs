@@ -6,75 +6,68 @@ use std::{
     time::Duration,
 };
 
-use aesp_audit::Event;
+use aesp_audit::{Event, Recorder};
+use aesp_cluster::{Fence, Ownership};
 use aesp_proto::{
-    Error, TenantId,
+    Error, TenantId, actions,
     v1::{EventType, Outcome},
 };
-use tokio::time::{Instant, timeout};
-use tokio_util::sync::CancellationToken;
-use tracing::warn;
+use aesp_supervision::{JobError, Jobs, Schedule, TenantJob};
+use async_trait::async_trait;
+use tokio::time::Instant;
 
-use crate::services::{Context, visibility};
+use crate::{Analyser, visibility};
 
-/// How often tenants are listed while no shard moves.
-const POLL: Duration = Duration::from_secs(60);
+const SCHEDULE: Schedule = Schedule::new("hidden-arguments", Duration::from_secs(60)).optional();
 /// How often a policy is reported while it stays so. The alert rule's window is longer.
 const REPEAT: Duration = Duration::from_secs(3_600);
-const PAGE: usize = 1_000;
 /// How many policies of a tenant are reported; `aesp policy lint` lists the others.
 const MAX_POLICIES: usize = 100;
 
-/// When each tenant that was checked is due again; never if nothing was found, since no new case can arise.
-type Due = HashMap<TenantId, Option<Instant>>;
-
-/// Checks each tenant on its owner node, until `closing`.
-pub(crate) fn start(context: &Context, closing: CancellationToken) {
-    let context = context.clone();
-    tokio::spawn(closing.run_until_cancelled_owned(async move {
-        let (mut shards, mut due) = (context.ownership.subscribe(), Due::new());
-        loop {
-            if context.ownership.holds_any()
-                && let Err(error) = check_tenants(&context, &mut due).await
-            {
-                warn!(%error, "failed to list tenants to check their policies; will retry");
-            }
-            if let Ok(Err(_)) = timeout(POLL, shards.changed()).await {
-                return;
-            }
-        }
-    }));
+struct Check {
+    analyser: Analyser,
+    recorder: Recorder,
+    /// When each tenant that was checked is due again; never if nothing was found, since no new case can arise.
+    due: HashMap<TenantId, Option<Instant>>,
 }
 
-async fn check_tenants(context: &Context, due: &mut Due) -> Result<(), Error> {
-    let mut after = None;
-    loop {
-        let page = context.store.run(move |tx| Box::pin(aesp_tenant::list(tx, after, PAGE))).await?;
-        for tenant in page.iter().filter(|row| row.status != aesp_tenant::Status::Deleted).map(|row| row.id) {
-            let is_due = due.get(&tenant).is_none_or(|at| at.is_some_and(|at| at <= Instant::now()));
-            if !is_due || context.ownership.fence(tenant.as_bytes()).is_err() {
-                continue;
-            }
-            match report(context, tenant).await {
-                Ok(found) => drop(due.insert(tenant, found.then(|| Instant::now() + REPEAT))),
-                Err(error) => {
-                    warn!(%tenant, %error, "failed to check policies for hidden arguments; will retry")
-                }
-            }
-        }
-        if page.len() < PAGE {
-            return Ok(());
-        }
-        after = page.last().map(|row| row.id);
+impl Analyser {
+    /// Starts the job that reports policies which read hidden arguments.
+    pub fn start(&self, jobs: &Jobs, ownership: &Ownership, recorder: Recorder) {
+        let analyser = self.clone();
+        let make =
+            move || Check { analyser: analyser.clone(), recorder: recorder.clone(), due: HashMap::new() };
+        jobs.per_tenant(SCHEDULE, ownership, make);
+    }
+}
+
+#[async_trait]
+impl TenantJob for Check {
+    async fn tenants(&mut self) -> Result<Vec<TenantId>, JobError> {
+        let mut tenants = self.analyser.store.tenants_with_rows().await?;
+        tenants
+            .retain(|tenant| self.due.get(tenant).is_none_or(|at| at.is_some_and(|at| at <= Instant::now())));
+        Ok(tenants)
+    }
+
+    async fn run(&mut self, tenant: TenantId, _: Fence) -> Result<(), JobError> {
+        let found = report(&self.analyser, &self.recorder, tenant).await?;
+        self.due.insert(tenant, found.then(|| Instant::now() + REPEAT));
+        Ok(())
     }
 }
 
 /// Records an event for each such policy of a tenant; tells whether there is any.
-async fn report(context: &Context, tenant: TenantId) -> Result<bool, Error> {
-    if !context.store.run(move |tx| Box::pin(aesp_policy::has_lenient_policies(tx, tenant))).await? {
-        return Ok(false);
+async fn report(analyser: &Analyser, recorder: &Recorder, tenant: TenantId) -> Result<bool, Error> {
+    match analyser.store.run(move |tx| Box::pin(aesp_policy::has_lenient_policies(tx, tenant))).await {
+        Ok(true) => {}
+        // A deleted tenant has no keys.
+        Ok(false) | Err(aesp_policy::Error::Store(aesp_storage::Error::KeyDestroyed { .. })) => {
+            return Ok(false);
+        }
+        Err(error) => return Err(error.into()),
     }
-    let view = context.views.get(tenant).await?;
+    let Some(view) = analyser.views.get(tenant).await? else { return Ok(false) };
     let found = tokio::task::spawn_blocking(move || visibility::in_service(&view.policy, &view));
     let mut by_policy = BTreeMap::new();
     for hidden in found.await.map_err(Error::internal)?.into_iter().filter(|hidden| !hidden.strict) {
@@ -82,9 +75,9 @@ async fn report(context: &Context, tenant: TenantId) -> Result<bool, Error> {
     }
     let mut events = Vec::new();
     for hidden in by_policy.into_values().take(MAX_POLICIES) {
-        let name = visibility::name_of(context, tenant, &hidden).await?;
-        let (kind, action) = (EventType::SecurityAlert, "policy.hidden_argument");
-        let mut event = Event::new(&context.entropy, tenant, kind, action, Outcome::Failure);
+        let name = visibility::name_of(analyser, tenant, &hidden).await?;
+        let (kind, action) = (EventType::SecurityAlert, actions::POLICY_HIDDEN_ARGUMENT);
+        let mut event = Event::new(&analyser.entropy, tenant, kind, action, Outcome::Failure);
         event.details.resource = format!("policy:{name}");
         event.details.reason = format!("{}; {}", hidden.describe("it"), hidden.remedy);
         event.details.fields = vec![
@@ -97,6 +90,6 @@ async fn report(context: &Context, tenant: TenantId) -> Result<bool, Error> {
     if events.is_empty() {
         return Ok(false);
     }
-    context.recorder.append(events).await?;
+    recorder.append(events).await?;
     Ok(true)
 }

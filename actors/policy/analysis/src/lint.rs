@@ -1,75 +1,34 @@
 //! What policies and rights say about themselves, and what the recorded decisions say about them: which never mattered, and which nobody
 //! used.
 
-use std::{
-    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
-    sync::Arc,
-};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use aesp_audit::Filter;
-use aesp_call::View;
+use aesp_governance::TenantView;
 use aesp_policy::{Finding, Flaw, History, Known, Policy, Role};
 use aesp_proto::{
     Error, PrincipalId, TenantId, Timestamp,
-    v1::{EventType, LintPoliciesRequest, LintPoliciesResponse, PolicyFinding, policy_lint_service_server},
+    v1::{EventType, LintPoliciesRequest, LintPoliciesResponse, PolicyFinding},
 };
 use aesp_search::{GroupBy, Question};
-use tonic::{Request, Response, Status};
 
 use super::{
-    Context,
-    access::name_of,
-    enter,
-    simulation::{ACTION, Looked, Range, moment, recorded},
+    simulation::{ACTION, Scanned, Range, moment, recorded},
     visibility,
 };
+use crate::Analyser;
 
 /// Parts of a count that one answer adds up.
 const PARTS: usize = 200;
-/// Policies that are looked at.
-const POLICIES: usize = 10_000;
-/// Findings of an answer.
-const FINDINGS: usize = 1_000;
-
-/// Looks through policies, roles and recorded decisions.
-pub(crate) struct Lint(pub(crate) Context);
 
 /// Who called which tool.
 type Used = HashSet<(PrincipalId, String)>;
 
-impl policy_lint_service_server::PolicyLintService for Lint {
-    async fn lint_policies(
-        &self,
-        request: Request<LintPoliciesRequest>,
-    ) -> Result<Response<LintPoliciesResponse>, Status> {
-        let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, asked) = (granted.tenant(), entry.message);
-        // The answer tells who called what.
-        self.0.access.permit_tenant(&entry.caller, "audit.query", tenant).await?;
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
-        let read = self.0.read(&granted, "policies".into(), move |tx| {
-            Box::pin(async move { Ok(aesp_policy::list_policies(tx, tenant, None, POLICIES).await?) })
-        });
-        let policies = read.await?;
-        let mut answer = self.replay(&view, &policies, &asked).await?;
-        let (used, now) = (self.used(tenant, &asked).await?, self.0.clock.now());
-        answer.findings.extend(unused_rights(&view, &used, now));
-        let known = Arc::clone(&view);
-        // Thousands of policies take a while, in which others want to be served.
-        let flaws = tokio::task::spawn_blocking(move || flaws(&known, &policies, now));
-        answer.findings.splice(0..0, flaws.await.map_err(Error::internal)?);
-        answer.findings.truncate(FINDINGS);
-        self.0.access.still(&granted).await?;
-        Ok(Response::new(answer))
-    }
-}
-
-impl Lint {
+impl Analyser {
     /// Decides recorded calls again, the newest first, and finds the policies without which each would have been decided as it was.
-    async fn replay(
+    pub async fn replay(
         &self,
-        view: &View,
+        view: &TenantView,
         policies: &[Policy],
         asked: &LintPoliciesRequest,
     ) -> Result<LintPoliciesResponse, Error> {
@@ -79,16 +38,16 @@ impl Lint {
         let (mut alone, mut among) = (BTreeSet::<String>::new(), BTreeSet::<String>::new());
         let mut pasts = HashMap::new();
         let in_force = [&*view.policy];
-        let looked = recorded(&self.0, view, &in_force, range, |call| {
+        let looked = recorded(self, view, &in_force, range, |call| {
             let past = pasts.entry(call.session()).or_insert_with(|| looks_back.then(History::default));
-            let decision = call.decision(&view.policy, past, &self.0.entropy);
+            let decision = call.decision(&view.policy, past, &self.entropy);
             match decision.basis().policies.as_slice() {
                 [one] => drop(alone.insert(one.to_string())),
                 several => among.extend(several.iter().map(ToString::to_string)),
             }
             call.note(past, decision.verdict());
         });
-        let Looked { replayed, not_replayable, cut, oldest_ms, undecided, .. } = looked.await?;
+        let Scanned { replayed, not_replayable, cut, oldest_ms, undecided, .. } = looked.await?;
         let idle = policies.iter().filter(|policy| {
             let id = policy.id.to_string();
             decides_calls(policy) && !alone.contains(&id) && !undecided.contains(id.as_str()) && replayed > 0
@@ -114,6 +73,16 @@ impl Lint {
         Ok(LintPoliciesResponse { findings: found.collect(), replayed, not_replayable, cut, oldest_ms })
     }
 
+    /// Finds roles whose holders didn't call the tools that they grant.
+    pub async fn unused_rights(
+        &self,
+        view: &TenantView,
+        asked: &LintPoliciesRequest,
+        now: Timestamp,
+    ) -> Result<Vec<PolicyFinding>, Error> {
+        Ok(unused_rights(view, &self.used(view.id, asked).await?, now))
+    }
+
     /// Counts who called which tool, over the whole range.
     async fn used(&self, tenant: TenantId, asked: &LintPoliciesRequest) -> Result<Used, Error> {
         let mut question = Question {
@@ -122,7 +91,7 @@ impl Lint {
             end: moment(asked.end_ms),
             filter: Filter {
                 kinds: vec![EventType::ToolInvocation],
-                actions: vec![ACTION.to_owned()],
+                actions: vec![ACTION.into()],
                 ..Filter::default()
             },
             by: vec![GroupBy::Principal, GroupBy::Tool],
@@ -130,7 +99,7 @@ impl Lint {
         };
         let mut used = Used::new();
         for _ in 0..PARTS {
-            let counted = self.0.index.statistics(&question).await?;
+            let counted = self.index.statistics(&question).await?;
             let pairs = counted.groups.into_iter().filter_map(|group| Some((group.principal?, group.tool?)));
             used.extend(pairs);
             question.cursor = counted.next_cursor;
@@ -144,7 +113,8 @@ impl Lint {
 }
 
 /// Finds what roles and policies say about themselves.
-fn flaws(view: &View, policies: &[Policy], now: Timestamp) -> Vec<PolicyFinding> {
+#[must_use]
+pub fn flaws(view: &TenantView, policies: &[Policy], now: Timestamp) -> Vec<PolicyFinding> {
     let contracts: Vec<_> = view.catalog.defaults().map(|compiled| compiled.contract()).collect();
     let known = Known {
         tools: contracts.iter().map(|contract| contract.name()).collect(),
@@ -197,7 +167,7 @@ fn decides_calls(policy: &Policy) -> bool {
 }
 
 /// Finds roles whose holders don't use the tools that it gives them.
-fn unused_rights(view: &View, used: &Used, now: Timestamp) -> Vec<PolicyFinding> {
+fn unused_rights(view: &TenantView, used: &Used, now: Timestamp) -> Vec<PolicyFinding> {
     let mut holders = BTreeMap::<String, Vec<PrincipalId>>::new();
     for principal in view.identity.principals().filter(|one| one.is_active()) {
         for role in view.policy.roles_of(principal.id, now) {
@@ -218,7 +188,7 @@ fn unused_rights(view: &View, used: &Used, now: Timestamp) -> Vec<PolicyFinding>
 }
 
 fn unused_of(
-    view: &View,
+    view: &TenantView,
     role: &Role,
     (holders, given): (&[PrincipalId], &[String]),
     used: &Used,
@@ -244,7 +214,7 @@ fn unused_of(
         PolicyFinding { tool: tool.clone(), ..finding("tool-never-used", text) }
     });
     let idle = holders.iter().filter(|who| !uses(who)).map(|who| {
-        let name = name_of(view, *who);
+        let name = view.name_of(*who);
         let text = format!("{name} has the role {}, and called no tool that it gives", role.name);
         let principal_id = who.to_string();
         PolicyFinding { principal_id, principal_name: name, ..finding("holder-never-used", text) }

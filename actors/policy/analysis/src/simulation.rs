@@ -7,24 +7,27 @@ use std::{
     sync::Arc,
 };
 
-use aesp_audit::{ERASED_AT, Filter, Query, fields::ARGUMENTS_CONTENT};
-use aesp_call::{AUTHENTICATION, BEHALF_AUTHENTICATION, DEPTH, POLICY_ARGUMENTS, View};
+use aesp_audit::{
+    ERASED_AT, Filter, Query,
+    fields::{ARGUMENTS_CONTENT, AUTHENTICATION, BEHALF_AUTHENTICATION, DEPTH, POLICY_ARGUMENTS},
+};
 use aesp_catalog::Compiled;
+use aesp_governance::TenantView;
 use aesp_identity::{Principal, Proof};
 use aesp_policy::{
     Act, CallName, Decision, History, OwnedAuthentication, OwnedResource, Question, Request, Snapshot,
     Verdict, authorize, authorize_both,
 };
 use aesp_proto::{
-    Entropy, Error, ErrorCode, PrincipalId, SessionId, Timestamp,
+    Action, Entropy, Error, ErrorCode, PrincipalId, SessionId, Timestamp, actions,
     v1::{AuditEvent, Outcome, PolicyDifference, SimulatePolicyRequest, SimulatePolicyResponse},
 };
 use serde_json::Value;
 
-use super::Context;
+use crate::Analyser;
 
 /// The operation that is decided again.
-pub(super) const ACTION: &str = "tool.invoke";
+pub(super) const ACTION: Action = actions::TOOL_INVOKE;
 /// Calls that are looked at if nothing is said, and at most.
 const CALLS: u32 = 10_000;
 const MOST_CALLS: u32 = 100_000;
@@ -50,8 +53,8 @@ pub(super) struct Call {
 
 /// What came of the calls so far.
 struct Compared<'a> {
-    context: &'a Context,
-    view: &'a View,
+    analyser: &'a Analyser,
+    view: &'a TenantView,
     then: &'a Snapshot,
     changed: u64,
     lines: BTreeMap<(PrincipalId, String, &'static str, &'static str), PolicyDifference>,
@@ -59,7 +62,7 @@ struct Compared<'a> {
 
 /// What was looked at of a log.
 #[derive(Debug, Default)]
-pub(super) struct Looked {
+pub(super) struct Scanned {
     /// Calls that could be decided again.
     pub(super) replayed: u64,
     /// Calls of which the record does not say all that it takes.
@@ -92,12 +95,12 @@ pub(super) struct Range {
 /// # Errors
 /// `INVALID_REQUEST` for too many calls; the search's.
 pub(super) async fn recorded(
-    context: &Context,
-    view: &View,
+    analyser: &Analyser,
+    view: &TenantView,
     policies: &[&Snapshot],
     range: Range,
     mut decide: impl FnMut(Call) + Send,
-) -> Result<Looked, Error> {
+) -> Result<Scanned, Error> {
     let limit = u64::from(if range.limit == 0 { CALLS } else { range.limit });
     if limit > MOST_CALLS.into() {
         return Err(Error::invalid("limit is at most 100000"));
@@ -108,12 +111,12 @@ pub(super) async fn recorded(
         filter: Filter { actions: vec![ACTION.into()], external: Some(false), ..Filter::default() },
         newest_first: true,
         limit: PAGE,
-        ..Query::new(view.tenant.id())
+        ..Query::new(view.id)
     };
-    let mut looked = Looked::default();
+    let mut looked = Scanned::default();
     let mut waiting = Vec::new();
     'log: loop {
-        let page = context.index.search(&query).await?.page;
+        let page = analyser.index.search(&query).await?.page;
         for event in page.events {
             let count = looked.replayed + looked.not_replayable;
             if count >= limit {
@@ -158,46 +161,13 @@ pub(super) fn moment(ms: i64) -> Option<Timestamp> {
     (ms != 0).then_some(Timestamp(ms))
 }
 
-/// Decides the calls in a range of time again: by the rights of `view`, and by `then`.
-///
-/// # Errors
-/// As [`recorded`]; `STATE_CONFLICT` if erasure has left nothing to decide.
-pub(super) async fn replay(
-    context: &Context,
-    view: &View,
-    then: &Snapshot,
-    asked: &SimulatePolicyRequest,
-) -> Result<SimulatePolicyResponse, Error> {
-    let looks_back = view.policy.looks_back() || then.looks_back();
-    let cursor = pages::Cursor::read(&asked.cursor)?;
-    let end_ms = cursor.map_or(asked.end_ms, |cursor| cursor.end_ms);
-    let range = Range { start_ms: asked.start_ms, end_ms, limit: asked.limit, looks_back };
-    let mut compared = Compared { context, view, then, changed: 0, lines: BTreeMap::new() };
-    let mut pasts = HashMap::new();
-    let policies = [&*view.policy, then];
-    let looked = recorded(context, view, &policies, range, |call| {
-        let past = pasts.entry(call.own.session);
-        compared.decide(call, past.or_insert_with(|| [(); 2].map(|()| looks_back.then(History::default))));
-    });
-    let Looked { replayed, not_replayable, erased, cut, oldest_ms, newest_ms, .. } = looked.await?;
-    // "Nothing would change" would be a false comfort.
-    if erased && replayed == 0 {
-        let error =
-            Error::new(ErrorCode::StateConflict, "the records of the calls in this range were erased");
-        return Err(error.remedy("choose a later range; aesp audit destructions tells what is gone"));
-    }
-    let Compared { changed, lines, .. } = compared;
-    let page = pages::page(lines.into_values().collect(), cursor, newest_ms.saturating_add(1))?;
-    Ok(SimulatePolicyResponse { replayed, changed, not_replayable, cut, oldest_ms, ..page })
-}
-
 impl Compared<'_> {
     /// Decides a call as it is decided now, and as it would be then: each by what its session would have done before.
     fn decide(&mut self, mut call: Call, pasts: &mut [Option<History>; 2]) {
         let policies = [&*self.view.policy, self.then];
         let [now, then] = [0, 1].map(|which| {
             let past = &mut pasts[which];
-            let verdict = call.verdict(policies[which], past, &self.context.entropy);
+            let verdict = call.verdict(policies[which], past, &self.analyser.entropy);
             call.note(past, verdict);
             verdict.as_str()
         });
@@ -210,7 +180,7 @@ impl Compared<'_> {
         let line = self.lines.entry((principal, tool, now, then));
         let line = line.or_insert_with_key(|(_, tool, ..)| PolicyDifference {
             principal_id: principal.to_string(),
-            principal_name: name_of(self.view, principal),
+            principal_name: self.view.name_of(principal),
             tool: tool.clone(),
             now: now.into(),
             then: then.into(),
@@ -223,10 +193,6 @@ impl Compared<'_> {
     }
 }
 
-fn name_of(view: &View, id: PrincipalId) -> String {
-    view.identity.principal(id).map(|found| found.name.to_string()).unwrap_or_default()
-}
-
 /// Reads how somebody had logged in, if the record has this field.
 fn login(event: &AuditEvent, field: &str) -> serde_json::Result<Option<OwnedAuthentication>> {
     let proof = event.metadata.get(field).map(|json| serde_json::from_str::<Proof>(json)).transpose()?;
@@ -235,8 +201,8 @@ fn login(event: &AuditEvent, field: &str) -> serde_json::Result<Option<OwnedAuth
 
 impl Call {
     /// Nothing if the record does not say, or not any more, what policies would look at.
-    pub(super) fn read(view: &View, event: &AuditEvent) -> Option<Self> {
-        let tenant = view.tenant.id();
+    pub(super) fn read(view: &TenantView, event: &AuditEvent) -> Option<Self> {
+        let tenant = view.id;
         let named = event.resource.strip_prefix("tool:")?;
         let (name, version) =
             named.split_once('@').map_or((named, None), |(name, version)| (name, Some(version)));
@@ -344,5 +310,41 @@ impl Call {
     /// Returns the session that it was made in.
     pub(super) fn session(&self) -> Option<SessionId> {
         self.own.session
+    }
+}
+
+impl Analyser {
+    /// Decides the calls in a range of time again: by the rights of `view`, and by `then`.
+    ///
+    /// # Errors
+    /// `INVALID_REQUEST` for too many calls; `STATE_CONFLICT` if erasure has left nothing to decide.
+    pub async fn simulate(
+        &self,
+        view: &TenantView,
+        then: &Snapshot,
+        asked: &SimulatePolicyRequest,
+    ) -> Result<SimulatePolicyResponse, Error> {
+        let looks_back = view.policy.looks_back() || then.looks_back();
+        let cursor = pages::Cursor::read(&asked.cursor)?;
+        let end_ms = cursor.map_or(asked.end_ms, |cursor| cursor.end_ms);
+        let range = Range { start_ms: asked.start_ms, end_ms, limit: asked.limit, looks_back };
+        let mut compared = Compared { analyser: self, view, then, changed: 0, lines: BTreeMap::new() };
+        let mut pasts = HashMap::new();
+        let policies = [&*view.policy, then];
+        let looked = recorded(self, view, &policies, range, |call| {
+            let past = pasts.entry(call.own.session);
+            compared
+                .decide(call, past.or_insert_with(|| [(); 2].map(|()| looks_back.then(History::default))));
+        });
+        let Scanned { replayed, not_replayable, erased, cut, oldest_ms, newest_ms, .. } = looked.await?;
+        // "Nothing would change" would be a false comfort.
+        if erased && replayed == 0 {
+            let error =
+                Error::new(ErrorCode::StateConflict, "the records of the calls in this range were erased");
+            return Err(error.remedy("choose a later range; aesp audit destructions tells what is gone"));
+        }
+        let Compared { changed, lines, .. } = compared;
+        let page = pages::page(lines.into_values().collect(), cursor, newest_ms.saturating_add(1))?;
+        Ok(SimulatePolicyResponse { replayed, changed, not_replayable, cut, oldest_ms, ..page })
     }
 }

@@ -4,13 +4,14 @@ mod hidden;
 
 use std::collections::BTreeSet;
 
-use aesp_call::View;
 use aesp_catalog::Visible;
+use aesp_governance::TenantView;
 use aesp_policy::{Snapshot, StoredPolicy, Tool};
 use aesp_proto::{Error, ErrorCode, PrincipalId, TenantId, Timestamp, TokenId};
 
+use crate::Analyser;
+
 pub(crate) use self::hidden::{Hidden, in_service};
-use super::Context;
 
 /// How many faults a refusal names, and how many errors or warnings an answer lists.
 const NAMED: usize = 5;
@@ -18,17 +19,18 @@ const LISTED: usize = 50;
 
 /// What comes of comparing a policy's text with a tenant's contracts.
 #[derive(Default)]
-pub(super) struct Review {
+pub struct Review {
     /// What is wrong, each with its remedy.
     faults: Vec<(String, String)>,
-    pub(super) warnings: Vec<String>,
+    /// What may be wrong.
+    pub warnings: Vec<String>,
     reads_arguments: bool,
 }
 
 impl Review {
     /// Reviews a valid policy. Looks at every tool in service: not for an async thread.
-    pub(super) fn of(view: &View, text: &str) -> Self {
-        let (tenant, nobody) = (view.tenant.id(), PrincipalId::from_bytes([0; 16]));
+    pub fn of(view: &TenantView, text: &str) -> Self {
+        let (tenant, nobody) = (view.id, PrincipalId::from_bytes([0; 16]));
         let policy =
             StoredPolicy::validated(TokenId::from_bytes([0; 16]), "", text.into(), nobody, Timestamp(0));
         let alone = Snapshot::empty(tenant).with_policy(&policy);
@@ -60,7 +62,7 @@ impl Review {
     }
 
     /// Adds what can't be checked of a guard-rail. A refusal would let any tenant block it.
-    pub(super) fn of_guard_rail(mut self) -> Self {
+    pub fn of_guard_rail(mut self) -> Self {
         let warning = "the contracts of tenants were not compared: calls with an argument that the guard-rail reads are refused \
                        where it is not visible; aesp policy lint names these tools in each tenant";
         self.warnings.extend(self.reads_arguments.then(|| warning.to_owned()));
@@ -68,66 +70,25 @@ impl Review {
     }
 
     /// Returns each fault with its remedy.
-    pub(super) fn errors(&self) -> Vec<String> {
+    pub fn errors(&self) -> Vec<String> {
         shortened(self.faults.iter().map(|(fault, remedy)| format!("{fault}; {remedy}")).collect(), LISTED)
     }
 
     /// Returns the warnings of a policy without faults.
-    pub(super) fn accept(self) -> Result<Vec<String>, Error> {
+    pub fn accept(self) -> Result<Vec<String>, Error> {
         refuse(ErrorCode::InvalidRequest, &self.faults).map(|()| self.warnings)
     }
 }
 
 /// Finds a tool for the tests of a policy.
-pub(super) fn offered(view: &View, name: &str, version: Option<&str>) -> Option<(Tool, Vec<Visible>)> {
+pub fn offered(view: &TenantView, name: &str, version: Option<&str>) -> Option<(Tool, Vec<Visible>)> {
     let contract = view.catalog.find(name, version)?.contract();
-    Some((contract.tool(view.tenant.id()), contract.policy_visible().to_vec()))
-}
-
-/// Refuses a version that hides an argument from a policy of its owner, or of a tenant that it is offered to. Looks at no other
-/// contract, and only at the policies that are about this one.
-///
-/// A policy that is activated at the same moment isn't seen here. It refuses the calls that have the argument.
-pub(super) async fn check_activation(
-    context: &Context,
-    owner: TenantId,
-    (name, version): (&str, &str),
-) -> Result<(), Error> {
-    let own = context.views.get(owner).await?;
-    if owner != TenantId::PLATFORM && !own.policy.reads_arguments() {
-        return Ok(());
-    }
-    let found = context
-        .store
-        .run_borrowing(|tx| Box::pin(aesp_catalog::get_contract(tx, owner, name, Some(version))));
-    let contract = match found.await {
-        Ok((of, stored)) if of == owner => stored.contract(),
-        // The activation itself reports that.
-        Ok(_) | Err(aesp_catalog::Error::NotFound) => return Ok(()),
-        Err(error) => return Err(error.into()),
-    };
-    let mut faults = Vec::new();
-    for &tenant in contract.offered_to().union(&BTreeSet::from([owner])) {
-        let view = match context.views.get(tenant).await {
-            Err(aesp_call::Error::UnknownTenant) => continue,
-            view => view?,
-        };
-        let tool = aesp_policy::OwnedResource::Tool(contract.tool(tenant));
-        for hidden in hidden::of(&view.policy, &tool.as_resource(), &contract, &own) {
-            let mut policy = hidden.policy.clone();
-            if faults.len() < NAMED {
-                policy = name_of(context, tenant, &hidden).await?;
-            }
-            let whose = format!("the policy {policy:?} of {}", view.tenant.row().name);
-            faults.push((hidden.describe(&whose), hidden.remedy));
-        }
-    }
-    refuse(ErrorCode::StateConflict, &faults)
+    Some((contract.tool(view.id), contract.policy_visible().to_vec()))
 }
 
 /// Returns the name of the tenant's policy; of a guard-rail the id, since its name is the platform's.
-pub(crate) async fn name_of(context: &Context, tenant: TenantId, hidden: &Hidden) -> Result<String, Error> {
-    match context
+pub(crate) async fn name_of(analyser: &Analyser, tenant: TenantId, hidden: &Hidden) -> Result<String, Error> {
+    match analyser
         .store
         .run_borrowing(|tx| Box::pin(aesp_policy::find_policy(tx, tenant, &hidden.policy)))
         .await
@@ -150,4 +111,45 @@ fn shortened(mut lines: Vec<String>, most: usize) -> Vec<String> {
         lines.push(format!("and {rest} more"));
     }
     lines
+}
+
+impl Analyser {
+    /// Refuses a version that hides an argument from a policy of its owner, or of a tenant that it is offered to. Looks at no other
+    /// contract, and only at the policies that are about this one.
+    ///
+    /// A policy that is activated at the same moment isn't seen here. It refuses the calls that have the argument.
+    pub async fn check_activation(
+        &self,
+        owner: TenantId,
+        (name, version): (&str, &str),
+    ) -> Result<(), Error> {
+        // The activation itself reports a deleted tenant.
+        let Some(own) = self.views.get(owner).await? else { return Ok(()) };
+        if owner != TenantId::PLATFORM && !own.policy.reads_arguments() {
+            return Ok(());
+        }
+        let found = self
+            .store
+            .run_borrowing(|tx| Box::pin(aesp_catalog::get_contract(tx, owner, name, Some(version))));
+        let contract = match found.await {
+            Ok((of, stored)) if of == owner => stored.contract(),
+            // The activation itself reports that.
+            Ok(_) | Err(aesp_catalog::Error::NotFound) => return Ok(()),
+            Err(error) => return Err(error.into()),
+        };
+        let mut faults = Vec::new();
+        for &tenant in contract.offered_to().union(&BTreeSet::from([owner])) {
+            let Some(view) = self.views.get(tenant).await? else { continue };
+            let tool = aesp_policy::OwnedResource::Tool(contract.tool(tenant));
+            for hidden in hidden::of(&view.policy, &tool.as_resource(), &contract, &own) {
+                let mut policy = hidden.policy.clone();
+                if faults.len() < NAMED {
+                    policy = name_of(self, tenant, &hidden).await?;
+                }
+                let whose = format!("the policy {policy:?} of {}", view.name);
+                faults.push((hidden.describe(&whose), hidden.remedy));
+            }
+        }
+        refuse(ErrorCode::StateConflict, &faults)
+    }
 }

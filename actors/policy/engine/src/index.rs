@@ -1,4 +1,4 @@
-mod places;
+mod buckets;
 
 use std::sync::{
     Arc,
@@ -10,7 +10,7 @@ use cedar_policy::{ActionConstraint, Effect, EntityUid, Policy, PrincipalConstra
 use cedar_policy_core::ast::Expr;
 use rpds::HashTrieMapSync;
 
-use self::places::Places;
+use self::buckets::Buckets;
 use crate::{
     Canary, Resource,
     arguments::Reads,
@@ -160,8 +160,8 @@ pub(crate) type Scope = (Option<ActionIndex>, Option<EntityUid>, Option<EntityUi
 struct Trial {
     policy: TokenId,
     canary: Canary,
-    usual: Places,
-    tried: Places,
+    usual: Buckets,
+    tried: Buckets,
     /// Of both versions.
     entries: Vec<Arc<Entry>>,
 }
@@ -204,7 +204,7 @@ pub(crate) struct Lot {
 /// policy that can apply.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Index {
-    places: Places,
+    places: Buckets,
     /// What lies in the places, by where it comes from.
     sources: HashTrieMapSync<Arc<str>, Entries>,
     trials: Vec<Arc<Trial>>,
@@ -237,7 +237,7 @@ impl Index {
     pub(crate) fn begin_trial(&mut self, policy: TokenId, canary: Canary, usual: &Entries, tried: &Entries) {
         let entries = [&**usual, &**tried].concat();
         entries.iter().for_each(|entry| self.counts.count(entry, 1));
-        let mut trial = Trial { policy, canary, usual: Places::default(), tried: Places::default(), entries };
+        let mut trial = Trial { policy, canary, usual: Buckets::default(), tried: Buckets::default(), entries };
         usual.iter().for_each(|entry| trial.usual.add(entry));
         tried.iter().for_each(|entry| trial.tried.add(entry));
         self.trials.push(Arc::new(trial));

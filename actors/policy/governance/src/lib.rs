@@ -18,6 +18,7 @@ mod emergency;
 mod entitlement;
 mod error;
 mod holders;
+pub mod jobs;
 mod link;
 mod notices;
 mod overrides;
@@ -30,6 +31,7 @@ mod rows;
 mod sweep;
 #[cfg(test)]
 mod tests;
+mod view;
 mod wire;
 mod workflow;
 mod workflows;
@@ -61,5 +63,6 @@ pub use reviews::{
     lapse_reviews, list_reviews, note_reminded, reminders, review_items,
 };
 pub use sweep::{Happening, is_due, sweep};
+pub use view::{TenantView, TenantViews, email_address};
 pub use workflow::{Approver, Condition, Stage, Workflow};
 pub use workflows::{create_workflow, delete_workflow, guarded_roles, list_workflows, update_workflow};

@@ -35,7 +35,7 @@ pub struct DryRun {
 
 /// What a receiver said of a made-up alert.
 #[derive(Clone, Debug)]
-pub struct ReceiverTold {
+pub struct ReceiverTest {
     /// Why it was not taken.
     pub trouble: Option<(Cause, String)>,
 }
@@ -150,7 +150,7 @@ impl Alerts {
     ///
     /// # Errors
     /// [`Error::Unknown`].
-    pub async fn try_receiver(&self, name: &str, by: PrincipalId) -> Result<ReceiverTold, Error> {
+    pub async fn try_receiver(&self, name: &str, by: PrincipalId) -> Result<ReceiverTest, Error> {
         let found = self.inner.receivers.iter().find(|(one, _)| one.name == name);
         let (_, transport) = found.ok_or(Error::Unknown("alert receiver"))?;
         let homes = &self.inner.homes;
@@ -173,11 +173,11 @@ impl Alerts {
             let alerts = vec![(alert.clone(), tell)];
             let message = Message { tenant: TenantId::PLATFORM, group: "test".into(), alerts };
             if let Err(failure) = transport.deliver(&message).await {
-                return Ok(ReceiverTold { trouble: Some((failure.cause, failure.why)) });
+                return Ok(ReceiverTest { trouble: Some((failure.cause, failure.why)) });
             }
             (alert.ended, alert.ended_because) = (Some(now), BY_HAND.to_owned());
         }
-        Ok(ReceiverTold { trouble: None })
+        Ok(ReceiverTest { trouble: None })
     }
 }
 

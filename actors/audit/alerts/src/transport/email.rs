@@ -19,7 +19,7 @@ use rustls::crypto::{CryptoProvider, aws_lc_rs};
 use sha2::{Digest, Sha256};
 use tokio::time::timeout;
 
-use super::{Letter, Means, Message, Transport, rfc3339};
+use super::{DirectMessage, Means, Message, Transport, rfc3339};
 use crate::{
     Alert,
     config::{MailServer, Receiver},
@@ -103,7 +103,7 @@ impl Email {
         format!("<{name}@{domain}>")
     }
 
-    fn letter(&self, letter: &Letter) -> Result<Mail, Failure> {
+    fn letter(&self, letter: &DirectMessage) -> Result<Mail, Failure> {
         let content = |error: String| Failure::new(Cause::Content, format!("no mail can be made: {error}"));
         let to = letter.to.parse::<Mailbox>().map_err(|error| content(error.to_string()))?;
         let mail = Mail::builder()
@@ -188,7 +188,7 @@ impl Transport for Email {
         self.send(self.mail(message)?).await
     }
 
-    async fn write(&self, letter: &Letter) -> Result<(), Failure> {
+    async fn write(&self, letter: &DirectMessage) -> Result<(), Failure> {
         self.send(self.letter(letter)?).await.map(drop)
     }
 }

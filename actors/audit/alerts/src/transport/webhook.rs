@@ -7,7 +7,7 @@ use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use super::{Letter, Means, Message, Transport, rfc3339};
+use super::{DirectMessage, Means, Message, Transport, rfc3339};
 use crate::{Alert, config::Receiver, note::Tell};
 
 /// POSTs `{"tenant":…,"group":…,"alerts":[…]}`, signed as the Standard Webhooks specification has it. The id is made of what is told, so that
@@ -72,8 +72,8 @@ impl Transport for Webhook {
         self.post(&json!({ "tenant": tenant, "group": message.group, "alerts": alerts })).await.map(|()| None)
     }
 
-    async fn write(&self, letter: &Letter) -> Result<(), Failure> {
-        let Letter { to, subject, text, document } = letter;
+    async fn write(&self, letter: &DirectMessage) -> Result<(), Failure> {
+        let DirectMessage { to, subject, text, document } = letter;
         self.post(&json!({ "letter": { "to": to, "subject": subject, "text": text, "about": document } }))
             .await
     }

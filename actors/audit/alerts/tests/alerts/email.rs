@@ -3,7 +3,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use aesp_alerts::{Letter, Outcome, Receiver, ReceiverKind};
+use aesp_alerts::{DirectMessage, Outcome, Receiver, ReceiverKind};
 use aesp_counterpart::{Process, program, reserve_port, skip};
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
 use tokio::process::Command;
@@ -125,7 +125,7 @@ async fn mailed(scheme: &str) {
     );
 
     // The same way leads to a single person, and to nobody else.
-    let letter = Letter {
+    let letter = DirectMessage {
         to: "ada@example.com".into(),
         subject: "for you\r\nBcc: x@example.com".into(),
         text: "only you".into(),
@@ -140,9 +140,9 @@ async fn mailed(scheme: &str) {
     let own = texts.iter().find(|text| text.contains("only you")).expect("it was sent");
     assert!(own.contains("x-to: ada@example.com\r\n") && !own.contains("\nBcc:"), "{own}");
     let gone =
-        running.alerts.write("mail", &Letter { to: "gone@example.com".into(), ..letter.clone() }).await;
+        running.alerts.write("mail", &DirectMessage { to: "gone@example.com".into(), ..letter.clone() }).await;
     assert_eq!(gone.unwrap_err().cause, aesp_outbound::Cause::Refused);
-    let astray = running.alerts.write("mail", &Letter { to: "nobody".into(), ..letter }).await;
+    let astray = running.alerts.write("mail", &DirectMessage { to: "nobody".into(), ..letter }).await;
     assert_eq!(astray.unwrap_err().cause, aesp_outbound::Cause::Content);
 }
 

@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use std::{
     sync::{Arc, Mutex},
     time::Duration,
@@ -16,6 +18,7 @@ use aesp_proto::{
     v1::{EventType, Outcome},
 };
 use aesp_storage::Store;
+use aesp_supervision::Jobs;
 use axum::{
     Router,
     body::Bytes,
@@ -92,7 +95,7 @@ impl World {
                 note_cursor: Duration::from_millis(50),
                 ..Options::default()
             },
-            closing: closing.clone(),
+            jobs: Jobs::standalone(closing.clone()).await.unwrap(),
         };
         let alerts = Alerts::start(config, wiring).unwrap();
         Running { alerts, shards, closing }

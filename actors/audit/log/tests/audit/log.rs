@@ -1,4 +1,5 @@
 //! The log as its users meet it: durable changes, exports that verify, failures that stay alone.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking, also outside of its function")]
 
 use std::{sync::Arc, time::Duration};
@@ -52,11 +53,11 @@ impl World {
         tenant
     }
 
-    async fn recorder(&self) -> (Recorder, aesp_audit::Duty) {
+    async fn recorder(&self) -> (Recorder, aesp_audit::Writers) {
         self.recorder_on(self.store.clone(), Options::default()).await
     }
 
-    async fn recorder_on(&self, store: Store, options: Options) -> (Recorder, aesp_audit::Duty) {
+    async fn recorder_on(&self, store: Store, options: Options) -> (Recorder, aesp_audit::Writers) {
         let clock = Arc::clone(&self.clock) as Arc<dyn Clock>;
         Recorder::start(store, clock, self.entropy.clone(), options).await.unwrap()
     }
@@ -185,7 +186,7 @@ async fn a_crash_and_a_restart_leave_a_log_that_verifies() {
     duty.kill();
     let (recorder, duty) = world.recorder().await;
     recorder.append(vec![world.event(tenant, "after")]).await.unwrap();
-    duty.stop().await.unwrap();
+    duty.stop().await;
     assert!(matches!(recorder.append(vec![world.event(tenant, "late")]).await, Err(Error::Stopped)));
     let report = world.verified(tenant).await;
     assert_eq!((report.events, report.chains), (2, 2));
@@ -199,7 +200,7 @@ async fn a_caller_that_goes_away_does_not_take_its_event_back() {
     let mut gone = Box::pin(recorder.append(vec![world.event(tenant, "gone")]));
     assert!(futures::poll!(&mut gone).is_pending());
     drop(gone);
-    duty.stop().await.unwrap();
+    duty.stop().await;
     assert_eq!(world.actions(tenant).await, ["gone"]);
 }
 
@@ -265,7 +266,7 @@ async fn a_full_queue_refuses_at_once() {
     for append in waiting {
         append.await.unwrap();
     }
-    duty.stop().await.unwrap();
+    duty.stop().await;
     assert_eq!(world.actions(tenant).await, ["0", "1"]);
 }
 
@@ -301,7 +302,7 @@ async fn strangers_are_counted_exactly() {
             tenant: (number % 4 == 0).then_some(tenant),
         });
     }
-    duty.stop().await.unwrap();
+    duty.stop().await;
     let mut counts = Vec::new();
     for tenant in [tenant, TenantId::PLATFORM] {
         let page = query(&world.store, &Query::new(tenant)).await.unwrap();
@@ -385,7 +386,7 @@ async fn a_restored_store_goes_on_in_a_new_origin_that_verifies_with_the_old() {
     let (recorder, duty) = world.recorder().await;
     recorder.append(vec![world.event(tenant, "before")]).await.unwrap();
     recorder.append(vec![world.event(gone, "before")]).await.unwrap();
-    duty.stop().await.unwrap();
+    duty.stop().await;
     let head = world.export(tenant).await;
     let head: serde_json::Value =
         serde_json::from_slice(head.trim_ascii_end().rsplit(|byte| *byte == b'\n').next().unwrap()).unwrap();

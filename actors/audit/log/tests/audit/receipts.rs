@@ -3,7 +3,9 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use aesp_audit::{Details, Duty, Error, Event, Export, Options, Receipt, Recorder, Trust, look_up, verify};
+use aesp_audit::{
+    Details, Error, Event, Export, Options, Receipt, Recorder, Trust, Writers, look_up, verify,
+};
 use aesp_audit_receipt::{Acknowledged, Receipt as Kept};
 use aesp_proto::{
     Clock, Entropy, ManualClock, TenantId, Timestamp,
@@ -17,7 +19,7 @@ struct World {
     clock: Arc<ManualClock>,
     entropy: Entropy,
     recorder: Recorder,
-    _duty: Duty,
+    _duty: Writers,
 }
 
 impl World {

@@ -49,7 +49,7 @@ async fn make(seed: u64) -> Sample {
             recorder.append(vec![event(one), event(two), event(one), event(two)]).await.unwrap();
         }
         key = Some(recorder.public_key());
-        duty.stop().await.unwrap();
+        duty.stop().await;
     }
     let mut exports = [Vec::new(), Vec::new()];
     for (tenant, out) in tenants.into_iter().zip(&mut exports) {

@@ -1,7 +1,7 @@
 use std::{path::Path, sync::Arc, time::Duration};
 
 use aesp_audit::{Filter, Query, shelf::bundles};
-use aesp_backup::{Credentials, Files, Target};
+use aesp_objects::{Credentials, Files, Target};
 use aesp_proto::{Clock, Timestamp};
 use aesp_retention::{Archive, Error, Metrics, Moved, erase, shelf};
 use aesp_storage::{Kind, Range, row_key};

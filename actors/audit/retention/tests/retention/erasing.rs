@@ -2,9 +2,10 @@ use std::time::Duration;
 
 use aesp_audit::{Filter, words};
 use aesp_proto::{Clock, HoldId};
-use aesp_retention::{Duty, Error, HoldScope, Limits, NewRule, Released, due, erase, release_hold};
+use aesp_retention::{Enforcer, Error, HoldScope, Limits, NewRule, Released, due, erase, release_hold};
 use aesp_search::{GroupBy, Question};
 use aesp_storage::AuditKeyName;
+use aesp_supervision::Jobs;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -116,8 +117,8 @@ async fn the_duty_destroys_what_is_due_and_nothing_that_is_held() {
     world.clock.advance(DAY * 3);
     world.record(1).await;
     let closing = CancellationToken::new();
-    let duty = Duty::new(world.wiring(Limits::default()));
-    duty.start(closing.clone());
+    let duty = Enforcer::new(world.wiring(Limits::default()));
+    duty.start(&Jobs::standalone(closing.clone()).await.unwrap());
     // Five days after the end of the first day.
     world.clock.advance(DAY * 3);
     duty.wake();

@@ -30,7 +30,7 @@ pub(crate) struct World {
     pub(crate) fence: Fence,
     pub(crate) recorder: Recorder,
     pub(crate) people: [PrincipalId; 2],
-    _duty: aesp_audit::Duty,
+    _duty: aesp_audit::Writers,
 }
 
 impl World {

@@ -22,7 +22,7 @@ pub(crate) struct World {
     pub(crate) recorder: Recorder,
     pub(crate) principals: [PrincipalId; 3],
     pub(crate) session: SessionId,
-    _duty: aesp_audit::Duty,
+    _duty: aesp_audit::Writers,
 }
 
 /// Opens the index with small segments.

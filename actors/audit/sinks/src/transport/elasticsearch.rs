@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use aesp_outbound::{Cause, Failure, Http, credential};
-use aesp_proto::v1::AuditEvent;
+use aesp_proto::{Timestamp, v1::AuditEvent};
 use async_trait::async_trait;
 use bytes::Bytes;
 use data_encoding::BASE64;
@@ -11,7 +11,6 @@ use reqwest::{
 };
 use serde::Deserialize;
 use serde_json::json;
-use time::{OffsetDateTime, macros::format_description};
 use zeroize::Zeroizing;
 
 use super::{Means, Transport};
@@ -129,8 +128,7 @@ fn receipt(parcels: &[Arc<Parcel>], answered: Answered) -> Result<Receipt, Failu
 }
 
 fn date(timestamp_ms: i64) -> Option<String> {
-    let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(timestamp_ms) * 1_000_000).ok()?;
-    at.format(format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:3]Z")).ok()
+    Timestamp(timestamp_ms).rfc3339_millis()
 }
 
 #[async_trait]

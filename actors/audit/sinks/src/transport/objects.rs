@@ -1,7 +1,7 @@
 use std::{io::Write, sync::Arc};
 
 use aesp_audit::Position;
-use aesp_backup::{Credentials, Error as StoreError, Files, Target};
+use aesp_objects::{Credentials, Error as StoreError, Files, Target};
 use aesp_outbound::{Cause, Failure};
 use aesp_proto::{TenantId, Timestamp, v1::AuditEvent};
 use async_trait::async_trait;

@@ -1,4 +1,5 @@
 //! Against a stub of Elasticsearch's bulk API, made after its published interface: there is no Elasticsearch to be had.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     collections::BTreeMap,

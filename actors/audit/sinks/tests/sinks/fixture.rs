@@ -9,6 +9,7 @@ use aesp_proto::{
 };
 use aesp_sinks::{Config, Kind, Metrics, Sinks, Start, Wiring};
 use aesp_storage::Store;
+use aesp_supervision::Jobs;
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -85,7 +86,7 @@ impl World {
             metrics: self.metrics.clone(),
             node: Incarnation(1),
             name: "node-1".into(),
-            closing: closing.clone(),
+            jobs: Jobs::standalone(closing.clone()).await.unwrap(),
         };
         let sinks = Sinks::start(configs, wiring).await.unwrap();
         for tenant in tenants {

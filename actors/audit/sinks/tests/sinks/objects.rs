@@ -7,6 +7,7 @@ use aesp_follow::Follower;
 use aesp_keys::Secrets;
 use aesp_proto::SystemClock;
 use aesp_sinks::{Config, Kind};
+use aesp_supervision::Jobs;
 use aesp_transparency::{Options, Sealer};
 use aesp_witness::{Anchor, Wiring, Witnessing};
 use flate2::read::GzDecoder;
@@ -137,7 +138,7 @@ async fn anchor(world: &World, Config { target, user, secret, .. }: Config) -> S
     let anchor = Anchor { target, user, secret, object_lock_days: 3, ..Anchor::default() };
     let (witnessing, closing) =
         (Witnessing::new(Vec::new(), 0, Some(anchor), wiring), CancellationToken::new());
-    witnessing.start(closing.clone());
+    witnessing.start(&Jobs::standalone(closing.clone()).await.unwrap());
     until("it is anchored", async || witnessing.known().await.unwrap().1.is_some()).await;
     closing.cancel();
     witnessing.known().await.unwrap().1.unwrap().object

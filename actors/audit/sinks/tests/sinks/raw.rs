@@ -1,4 +1,5 @@
 //! A server that answers as it is told, well or badly.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     collections::VecDeque,

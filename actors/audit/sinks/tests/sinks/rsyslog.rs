@@ -1,4 +1,5 @@
 //! Against rsyslog, which asks for client certificates.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     collections::BTreeSet,

@@ -1,4 +1,5 @@
 //! Against a stub of Splunk's HTTP Event Collector, made after its published REST interface: there is no Splunk to be had.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     collections::BTreeMap,

@@ -141,7 +141,7 @@ pub(super) fn put_head(tx: &Transaction, head: &Checkpoint, log_epoch: u32, inde
 
 /// A head of a log that is in the platform log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct HeadIndex {
     /// Leaves of the log.
     pub(super) size: u64,
     /// In which platform log, and which leaf of it.
@@ -150,7 +150,7 @@ pub(super) struct Place {
 }
 
 /// Finds the head of the log of exactly `size` leaves, or for 0 the newest one.
-pub(super) async fn head(tx: &Transaction, origin: &str, size: u64) -> Result<Option<Place>, Error> {
+pub(super) async fn head(tx: &Transaction, origin: &str, size: u64) -> Result<Option<HeadIndex>, Error> {
     let Some(prefix) = heads(origin) else { return Ok(None) };
     let found = if size == 0 {
         tx.range_raw(Range::prefix(&prefix).limit(1).reverse(true).snapshot(true)).await?.into_iter().next()
@@ -160,7 +160,7 @@ pub(super) async fn head(tx: &Transaction, origin: &str, size: u64) -> Result<Op
     };
     let Some((key, value)) = found else { return Ok(None) };
     let place = value.split_first_chunk::<4>().and_then(|(epoch, index)| {
-        Some(Place {
+        Some(HeadIndex {
             size: u64::from_be_bytes(key[PREFIX_BYTES + LOG_ID_BYTES..].try_into().ok()?),
             log_epoch: u32::from_be_bytes(*epoch),
             index: u64::from_be_bytes(index.try_into().ok()?),
@@ -176,7 +176,7 @@ pub(super) async fn unknown(tx: &Transaction, log_epoch: u32, news: Vec<News>) -
         looks.push(head(tx, &one.head.origin, 0));
     }
     let known = try_join_all(looks).await?;
-    let is_new = |one: &News, known: Option<Place>| {
+    let is_new = |one: &News, known: Option<HeadIndex>| {
         known.is_none_or(|known| known.log_epoch != log_epoch || known.size < one.head.size)
     };
     Ok(news.into_iter().zip(known).filter(|(one, known)| is_new(one, *known)).map(|(one, _)| one).collect())

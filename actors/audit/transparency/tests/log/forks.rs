@@ -1,4 +1,5 @@
 //! Whatever happens to sealers, there are never two different checkpoints of one size.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     collections::BTreeMap,

@@ -1,5 +1,6 @@
 //! The platform log: whatever happens to its homes, there are never two different checkpoints of one size, and what is read of it leads
 //! to what was signed.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     collections::BTreeMap,

@@ -21,7 +21,7 @@ pub(crate) struct World {
     pub(crate) clock: Arc<ManualClock>,
     pub(crate) entropy: Entropy,
     pub(crate) recorder: Recorder,
-    _duty: aesp_audit::Duty,
+    _duty: aesp_audit::Writers,
 }
 
 impl World {

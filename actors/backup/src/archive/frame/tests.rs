@@ -38,8 +38,8 @@ async fn key(byte: u8) -> Arc<BackupKey> {
     Arc::new(BackupKey::unwrap(&Known(byte), &[], &[]).await.unwrap())
 }
 
-fn place<'a>(cluster: &'a ClusterId, name: &'a str) -> Place<'a> {
-    Place { kind: Kind::Segment, cluster, line: Line(5), name }
+fn place<'a>(cluster: &'a ClusterId, name: &'a str) -> FrameContext<'a> {
+    FrameContext { kind: Kind::Segment, cluster, line: Line(5), name }
 }
 
 #[tokio::test]
@@ -77,19 +77,19 @@ async fn an_object_opens_only_where_it_belongs() {
     let (cluster, key_7) = (ClusterId("c1".into()), key(7).await);
     let there = place(&cluster, "a/b");
     let object = encode(there, (3, &key_7), &1, b"body").unwrap();
-    let open = |place: Place<'_>, key: &Arc<BackupKey>, object: &[u8]| {
+    let open = |place: FrameContext<'_>, key: &Arc<BackupKey>, object: &[u8]| {
         header(place, object).and_then(|header| decode::<u8>(place, &header, key, object)).map(|_| ())
     };
     open(there, &key_7, &object).unwrap();
-    let renamed = Place { name: "a/c", ..there };
+    let renamed = FrameContext { name: "a/c", ..there };
     assert!(matches!(open(renamed, &key_7, &object), Err(Error::Damaged { .. })));
     assert!(matches!(open(there, &key(8).await, &object), Err(Error::Damaged { .. })));
     let other = ClusterId("c2".into());
     assert!(matches!(
-        open(Place { cluster: &other, ..there }, &key_7, &object),
+        open(FrameContext { cluster: &other, ..there }, &key_7, &object),
         Err(Error::OtherCluster { .. })
     ));
-    for elsewhere in [Place { line: Line(6), ..there }, Place { kind: Kind::Chunk, ..there }] {
+    for elsewhere in [FrameContext { line: Line(6), ..there }, FrameContext { kind: Kind::Chunk, ..there }] {
         assert!(matches!(open(elsewhere, &key_7, &object), Err(Error::Damaged { .. })));
     }
     for length in 0..object.len() {

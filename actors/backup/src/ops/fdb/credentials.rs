@@ -26,7 +26,7 @@ pub(super) enum Credentials {
     /// The operator's own file.
     File(PathBuf),
     /// A secret by reference.
-    Referenced(Referenced),
+    Referenced(Box<Referenced>),
 }
 
 /// A secret in a file without a name: it lies on no disk, and ends with this process.
@@ -49,7 +49,7 @@ impl Credentials {
     /// [`Error::Folder`] if the system gives none.
     pub(super) fn referenced(secret: LateSecret) -> Result<Self, Error> {
         let file = Mutex::new(in_memory(b"").map_err(unusable)?);
-        Ok(Self::Referenced(Referenced { secret, file }))
+        Ok(Self::Referenced(Box::new(Referenced { secret, file })))
     }
 
     /// Returns where the programs of this user read them, for as long as this lives.
@@ -72,7 +72,7 @@ impl Credentials {
         // The parser's own words may repeat the secret.
         if serde_json::from_str::<Accounts>(text.expose()).is_err() {
             let expected = r#"it is not {"accounts": {"ID@HOST": {"secret": "…"}}}"#;
-            return Err(aesp_backup::Error::Target(format!("{KEY}: {expected}")).into());
+            return Err(crate::Error::Target(format!("{KEY}: {expected}")).into());
         }
         let newest = in_memory(text.expose().as_bytes()).map_err(unusable)?;
         // Another file takes the number in one step, so that an agent never reads half of one.

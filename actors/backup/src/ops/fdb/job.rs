@@ -1,23 +1,23 @@
 use std::{ffi::OsStr, sync::Arc, time::Duration};
 
-use aesp_proto::{Timestamp, v1::Outcome};
+use aesp_proto::{Timestamp, actions, v1::Outcome};
+use aesp_supervision::Jobs;
 use futures::FutureExt;
 use tokio::{
     task::JoinSet,
     time::{Instant, sleep},
 };
-use tokio_util::sync::CancellationToken;
 
 use super::{
-    super::{Backups, Error, lead::Lead, rows},
+    super::{Error, leader::Leader, rows},
     agents::Agents,
     drill,
     live::{FdbLive, moment, taken},
-    place::Container,
+    location::Container,
     report::Status,
     times::{self, Mark},
 };
-use crate::services::Context;
+use crate::ops::{Wiring, leader};
 
 /// How often the cluster is asked how its backup does. Each time a program connects to it.
 const ASKED: Duration = Duration::from_secs(3);
@@ -28,25 +28,23 @@ const EXPIRED: Duration = Duration::from_secs(3_600);
 /// How old the end of the backup may be before somebody is told. As on lmdb: 15 s more than a file of the log holds.
 const LATE: Duration = Duration::from_secs(20);
 
-/// Looks after FoundationDB's backup of this store whenever this node owns the platform's shard, until `closing`. The backup is
+/// Looks after FoundationDB's backup of this store whenever this node owns the platform's shard. The backup is
 /// the cluster's: it goes on while nobody looks after it, as long as some agent runs.
-pub(crate) fn start(context: &Context, closing: CancellationToken) {
-    let Backups::Fdb(live) = &context.backups else { return };
-    let lead = Lead { watched: Arc::clone(&live.watched), context: context.clone(), late: LATE };
-    let duty = Duty { live: Arc::clone(live), lead };
-    tokio::spawn(async move {
+pub(in crate::ops) fn start(jobs: &Jobs, live: &Arc<FdbLive>, wiring: Wiring) {
+    let leader = Leader { watched: Arc::clone(&live.watched), wiring, late: LATE };
+    jobs.worker(leader::SCHEDULE, BackupJob { live: Arc::clone(live), leader }, |job| async move {
         let work = || {
-            let duty = duty.clone();
-            async move { duty.work().await }.boxed()
+            let job = job.clone();
+            async move { job.work().await }.boxed()
         };
-        closing.run_until_cancelled(duty.lead.run(work)).await
+        job.leader.run(work).await;
     });
 }
 
 #[derive(Clone)]
-struct Duty {
+struct BackupJob {
     live: Arc<FdbLive>,
-    lead: Lead,
+    leader: Leader,
 }
 
 /// What was done and seen before.
@@ -60,7 +58,7 @@ struct Known {
     expired: Option<Instant>,
 }
 
-impl Duty {
+impl BackupJob {
     async fn work(&self) -> Error {
         let count = self.live.watched.section.fdb.agents;
         let _agents = match Agents::start_prompt(&self.live.place.tools, &self.live.place.cluster_file, count)
@@ -68,7 +66,7 @@ impl Duty {
             Ok(agents) => agents,
             Err(error) => return error,
         };
-        self.lead.well("archive").await;
+        self.leader.well("archive").await;
         let mut working = JoinSet::new();
         working.spawn(self.clone().watch());
         working.spawn(self.clone().drills());
@@ -83,8 +81,8 @@ impl Duty {
         let mut known = Known::default();
         loop {
             match self.step(&mut known).await {
-                Ok(()) => self.lead.well("ship").await,
-                Err(error) => self.lead.failed("ship", &error).await,
+                Ok(()) => self.leader.well("ship").await,
+                Err(error) => self.leader.failed("ship", &error).await,
             }
             sleep(ASKED).await;
         }
@@ -96,7 +94,7 @@ impl Duty {
             known.marked = Some(Instant::now());
         }
         // The answer says how far the backup was behind at some moment after this one.
-        let asked = self.lead.context.clock.now();
+        let asked = self.leader.wiring.clock.now();
         let mut status = self.live.status().await?;
         if !status.status.running {
             status = self.begin().await?;
@@ -117,7 +115,7 @@ impl Duty {
     /// Begins a backup, and returns how it does.
     async fn begin(&self) -> Result<Status, Error> {
         let (place, section) = (&self.live.place, &self.live.watched.section);
-        let (url, tag) = (place.begin_at(self.lead.context.clock.now()), place.tag());
+        let (url, tag) = (place.begin_at(self.leader.wiring.clock.now()), place.tag());
         let (every, keys) = (section.snapshot().as_secs().to_string(), place.keys());
         let begun = place.tools.backup([
             OsStr::new("start"),
@@ -141,7 +139,7 @@ impl Duty {
             _ => {}
         }
         let fields = [("url", url), ("snapshot_seconds", every)];
-        self.lead.tell("backup.begin", Outcome::Success, "", &fields).await;
+        self.leader.tell(actions::BACKUP_BEGIN, Outcome::Success, "", &fields).await;
         Ok(status)
     }
 
@@ -167,7 +165,7 @@ impl Duty {
         let Some(snapshot) = taken(container, &described, end, now) else { return Ok(()) };
         if known.snapshot.is_some() {
             let fields = [("snapshot", snapshot.id.clone()), ("bytes", snapshot.bytes.to_string())];
-            self.lead.tell("backup.snapshot", Outcome::Success, "", &fields).await;
+            self.leader.tell(actions::BACKUP_SNAPSHOT, Outcome::Success, "", &fields).await;
         }
         self.live.watched.saw(Some(snapshot));
         known.snapshot = completed;
@@ -180,7 +178,7 @@ impl Duty {
         if status.snapshot_interval_seconds.is_some_and(|found| found != every) {
             self.modify("-s", &every.to_string()).await?;
         }
-        let order = self.lead.context.store.run(|tx| Box::pin(rows::order(tx))).await?;
+        let order = self.leader.wiring.store.run(|tx| Box::pin(rows::order(tx))).await?;
         // What came while nobody looked is passed on once more, unless a snapshot was begun since.
         let passed = *known.orders.get_or_insert_with(|| {
             let seen = self.live.watched.seen.borrow();
@@ -231,27 +229,27 @@ impl Duty {
 
     /// Writes down which version the cluster is at.
     async fn mark(&self) -> Result<(), Error> {
-        let (clock, section) = (&self.lead.context.clock, &self.live.watched.section);
+        let (clock, section) = (&self.leader.wiring.clock, &self.live.watched.section);
         let version = self.live.version().await?;
         // After the read version was given out: whatever is in it was committed before now.
         let now = clock.now();
         let kept = section.keep() + 2 * section.snapshot();
         let oldest = Timestamp(now.0.saturating_sub(i64::try_from(kept.as_millis()).unwrap_or(i64::MAX)));
         let mark = Mark(now, version);
-        let written = self.lead.context.store.run(move |tx| Box::pin(times::mark(tx, mark, oldest)));
+        let written = self.leader.wiring.store.run(move |tx| Box::pin(times::mark(tx, mark, oldest)));
         Ok(written.await?)
     }
 
     async fn drills(self) -> Error {
         let ready = || self.live.watched.seen.borrow().restorable_to.is_some();
         let make = || {
-            let (live, context) = (Arc::clone(&self.live), self.lead.context.clone());
+            let (live, wiring) = (Arc::clone(&self.live), self.leader.wiring.clone());
             async move {
-                let (clock, provider) = (Arc::clone(&context.clock), Arc::clone(&live.provider));
-                drill(&live.config, provider, clock, &context.entropy, &mut |_| {}).await
+                let (clock, provider) = (Arc::clone(&wiring.clock), Arc::clone(&live.provider));
+                drill(&live.settings, provider, clock, &wiring.entropy, &mut |_| {}).await
             }
             .boxed()
         };
-        self.lead.drills(ready, make).await
+        self.leader.drills(ready, make).await
     }
 }

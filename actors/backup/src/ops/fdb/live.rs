@@ -1,22 +1,24 @@
 use std::sync::Arc;
 
-use aesp_backup::Version;
 use aesp_proto::Timestamp;
 use aesp_storage::{Engine, FdbEngine, KeyProvider};
 use tokio::sync::OnceCell;
 
 use super::{
     super::{Error, Metrics, Taken, Watched},
-    place::{Container, FdbPlace},
+    location::{Container, FdbLocation},
     report::{self, At, Described, Snapshot, Status},
 };
-use crate::{Config, config};
+use crate::{
+    Version,
+    ops::{Backup, Settings},
+};
 
 /// The backups that FoundationDB takes of this store.
-pub(crate) struct FdbLive {
-    pub(crate) place: FdbPlace,
+pub struct FdbLive {
+    pub(crate) place: FdbLocation,
     pub(crate) provider: Arc<dyn KeyProvider>,
-    pub(crate) config: Config,
+    pub(crate) settings: Settings,
     /// Reads the cluster's versions.
     engine: OnceCell<FdbEngine>,
     pub(crate) watched: Arc<Watched>,
@@ -24,24 +26,24 @@ pub(crate) struct FdbLive {
 
 /// What was found of a backup that was looked at.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Verified {
-    pub(crate) id: String,
-    pub(crate) bytes: u64,
-    pub(crate) to: u64,
-    pub(crate) to_time: Timestamp,
+pub struct Verified {
+    pub id: String,
+    pub bytes: u64,
+    pub to: u64,
+    pub to_time: Timestamp,
 }
 
 impl FdbLive {
     pub(crate) fn new(
-        config: &Config,
-        section: config::Backup,
+        settings: &Settings,
+        section: Backup,
         provider: Arc<dyn KeyProvider>,
         metrics: Metrics,
     ) -> Result<Self, Error> {
         Ok(Self {
-            place: FdbPlace::of(config)?,
+            place: FdbLocation::of(settings)?,
             provider,
-            config: config.clone(),
+            settings: settings.clone(),
             engine: OnceCell::new(),
             watched: Arc::new(Watched::new(section, metrics)),
         })
@@ -49,7 +51,7 @@ impl FdbLive {
 
     /// Returns the version that the cluster is at.
     pub(super) async fn version(&self) -> Result<u64, Error> {
-        let options = self.config.store.fdb.options(&self.place.cluster_file);
+        let options = self.settings.fdb.clone().ok_or(Error::Unconfigured)?;
         let engine = self.engine.get_or_try_init(|| FdbEngine::open(options)).await?;
         Ok(engine.snapshot().await?.version())
     }
@@ -78,10 +80,7 @@ impl FdbLive {
     ///
     /// # Errors
     /// Those of `fdbbackup`; [`Error::NotRunning`] and [`Error::Elsewhere`].
-    pub(crate) async fn look(
-        &self,
-        now: Timestamp,
-    ) -> Result<(Option<(Timestamp, u64)>, Option<Taken>), Error> {
+    pub async fn look(&self, now: Timestamp) -> Result<(Option<(Timestamp, u64)>, Option<Taken>), Error> {
         let status = self.status().await?;
         let container = self.running(&status)?;
         let described = self.place.describe(&container).await?;
@@ -93,7 +92,7 @@ impl FdbLive {
     ///
     /// # Errors
     /// Those of `fdbbackup`.
-    pub(crate) async fn list(&self, now: Timestamp) -> Result<Vec<Taken>, Error> {
+    pub async fn list(&self, now: Timestamp) -> Result<Vec<Taken>, Error> {
         let end = self.status().await?.latest_restorable_point;
         let mut out = Vec::new();
         for container in self.place.containers().await? {
@@ -109,7 +108,7 @@ impl FdbLive {
     ///
     /// # Errors
     /// [`Error::NoBackup`], or those of FoundationDB's programs.
-    pub(crate) async fn verify(&self, named: &str, now: Timestamp) -> Result<Verified, Error> {
+    pub async fn verify(&self, named: &str, now: Timestamp) -> Result<Verified, Error> {
         let (place, none) = (&self.place, || Error::NoBackup(self.place.target.clone()));
         let name = named.split('/').next().unwrap_or_default();
         let mut found = place.containers().await?.into_iter();

@@ -12,11 +12,11 @@ use super::{
     report::{self, Described},
     tools::Tools,
 };
-use crate::{Config, config::Engine};
+use crate::ops::Settings;
 
 /// Where FoundationDB's backups of a store are, and what they are of.
 #[derive(Clone, Debug)]
-pub(crate) struct FdbPlace {
+pub(crate) struct FdbLocation {
     pub(super) tools: Tools,
     /// A folder or a place in a bucket, with one backup beside the other. Without a secret.
     pub(crate) target: String,
@@ -32,22 +32,21 @@ pub(super) struct Container {
     pub(super) url: String,
 }
 
-impl FdbPlace {
+impl FdbLocation {
     /// Reads the section.
     ///
     /// # Errors
     /// [`Error::Unconfigured`], [`Error::Credentials`] or [`Error::Program`].
-    pub(crate) fn of(config: &Config) -> Result<Self, Error> {
-        let section = config.backup.as_ref().ok_or(Error::Unconfigured)?;
-        let Some(Engine::Fdb(cluster_file)) = config.store.engine() else { return Err(Error::Unconfigured) };
+    pub(crate) fn of(settings: &Settings) -> Result<Self, Error> {
+        let section = settings.backup.as_ref().ok_or(Error::Unconfigured)?;
+        let options = settings.fdb.clone().ok_or(Error::Unconfigured)?;
         let credentials = match &section.credentials_file {
             Some(path) => Some(check_private(path).map(|()| Credentials::File(path.clone()))),
-            None => late_secret(config, section.credentials.as_ref())?.map(Credentials::referenced),
+            None => late_secret(settings, section.credentials.as_ref()).map(Credentials::referenced),
         };
-        let options = config.store.fdb.options(&cluster_file);
         let tools = Tools::of(&section.fdb, options.tls.as_ref(), credentials.transpose()?)?;
         let target = section.target.trim_end_matches('/').to_owned();
-        Ok(Self { tools, target, cluster_file, prefix: config.store.fdb.prefix.clone() })
+        Ok(Self { tools, target, cluster_file: options.cluster_file, prefix: options.prefix })
     }
 
     /// Returns the tag of the backup: several systems that share a cluster have one each.
@@ -167,10 +166,10 @@ pub(super) fn range((from, to): (&[u8], &[u8])) -> String {
 mod tests {
     use super::*;
 
-    fn place(target: &str) -> FdbPlace {
-        let section = crate::config::BackupFdb { agents: 0, programs: "/".into(), ..Default::default() };
+    fn place(target: &str) -> FdbLocation {
+        let section = crate::ops::BackupFdb { agents: 0, programs: "/".into(), ..Default::default() };
         let tools = Tools::unchecked(&section);
-        FdbPlace { tools, target: target.into(), cluster_file: "c".into(), prefix: "aesp".into() }
+        FdbLocation { tools, target: target.into(), cluster_file: "c".into(), prefix: "aesp".into() }
     }
 
     #[test]

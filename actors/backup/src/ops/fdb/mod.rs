@@ -3,9 +3,9 @@
 mod agents;
 mod census;
 mod credentials;
-mod duty;
+mod job;
 mod live;
-mod place;
+mod location;
 mod pour;
 mod report;
 mod restore;
@@ -13,8 +13,8 @@ mod shredded;
 mod times;
 mod tools;
 
-pub(crate) use self::{
-    duty::start,
+pub(super) use self::job::start;
+pub use self::{
     live::FdbLive,
     restore::{Destination, drill, restore},
 };

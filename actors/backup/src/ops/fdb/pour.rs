@@ -10,7 +10,7 @@ use tracing::warn;
 use super::{
     super::Error,
     Destination,
-    place::{Container, FdbPlace, argument, range, space},
+    location::{Container, FdbLocation, argument, range, space},
     tools::LOOKED_WITHIN,
 };
 
@@ -33,7 +33,7 @@ const DAMAGE: [&str; 5] = [
 
 /// Has FoundationDB restore some ranges of the store's keys to a version.
 pub(super) async fn pour(
-    place: &FdbPlace,
+    place: &FdbLocation,
     container: &Container,
     version: u64,
     ranges: &[Range],
@@ -64,7 +64,7 @@ pub(super) async fn pour(
 }
 
 /// Ends the restore to this destination, if one runs, which unlocks the cluster.
-pub(super) async fn abort(place: &FdbPlace, to: &Destination) {
+pub(super) async fn abort(place: &FdbLocation, to: &Destination) {
     if let Err(error) = place.tools.restore(arguments("abort", to), LOOKED_WITHIN).await {
         warn!(error = %chain(&error), "a restore can't be aborted; its cluster may be locked");
     }
@@ -76,7 +76,7 @@ fn arguments(verb: &str, to: &Destination) -> Vec<OsString> {
 }
 
 /// Returns when the restore will not end by itself.
-async fn watch(place: &FdbPlace, container: &Container, to: &Destination) -> Error {
+async fn watch(place: &FdbLocation, container: &Container, to: &Destination) -> Error {
     let mut seen = Seen::new(Instant::now());
     loop {
         sleep(ASKED).await;

@@ -1,58 +1,39 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use aesp_backup::{
-    Point, Scope,
-    rebirth::{self, Descent, Reborn, rebirth},
-};
 use aesp_proto::{Clock, Entropy, TenantId, Timestamp, chain};
-use aesp_storage::{
-    Commit, Engine, FdbEngine, KeyProvider, Kind, MAX_KEY_BYTES, Mutation, Range, Store, Transaction, row_key,
-};
+use aesp_storage::{Commit, Engine, FdbEngine, FdbOptions, KeyProvider, Kind, MAX_KEY_BYTES, Mutation, Range, Store, Transaction, row_key};
 use tokio::time::Instant;
 
-use super::{
-    super::{
-        Drilled, Error,
-        drill::{Found, Reached},
-        logs::{self, Logs},
-        restore::Step,
-    },
-    agents::Agents,
-    census::Census,
-    place::{Container, FdbPlace},
-    pour::{abort, pour},
-    shredded::Shredded,
-    times::{self, Times},
-};
-use crate::{Config, config::Fdb};
+use crate::{Point, Scope, ops::Settings, restore_epoch::{self, Descent, Reborn, restore_epoch}};
+use super::{super::{Drilled, Error, drill::{Found, Reached}, logs::{self, Logs}, restore::Step}, agents::Agents, census::Census, location::{Container, FdbLocation}, pour::{abort, pour}, shredded::Shredded, times::{self, Times}};
 
 /// Agents that restore, where the section has none run.
 const LEAST_AGENTS: u32 = 1;
 
 /// Where a store is restored to.
 #[derive(Clone, Debug)]
-pub(crate) struct Destination {
+pub struct Destination {
     /// Of the cluster, which is locked for everybody meanwhile.
-    pub(crate) cluster_file: PathBuf,
+    pub cluster_file: PathBuf,
     /// Nothing may be under it.
-    pub(crate) prefix: String,
+    pub prefix: String,
 }
 
 /// A store that a node may start on.
-pub(crate) struct FdbOutcome {
-    pub(crate) cluster: String,
+pub struct FdbOutcome {
+    pub cluster: String,
     /// The backup that it was restored from.
-    pub(crate) backup: String,
-    pub(crate) version: u64,
-    pub(crate) time: Timestamp,
-    pub(crate) rows: u64,
-    pub(crate) bytes: u64,
+    pub backup: String,
+    pub version: u64,
+    pub time: Timestamp,
+    pub rows: u64,
+    pub bytes: u64,
     /// The tenants whose keys were destroyed after the point, and were not brought back.
-    pub(crate) destroyed: Vec<TenantId>,
+    pub destroyed: Vec<TenantId>,
     /// What after the point could not be read, so that keys destroyed there could not be found.
-    pub(crate) unread_after: Option<String>,
-    pub(crate) reborn: Reborn,
-    pub(crate) logs: Logs,
+    pub unread_after: Option<String>,
+    pub reborn: Reborn,
+    pub logs: Logs,
 }
 
 /// A backup, and a version that it holds.
@@ -70,8 +51,8 @@ struct Opened {
 /// [`Error::PrefixInUse`], [`Error::NoBackup`], [`Error::Beyond`], those of FoundationDB's programs, or what is wrong with what
 /// was restored. A store whose audit log does not verify stays for an investigation, and one with altered rows can serve: they
 /// may have been so in every backup. Of all other failures nothing is left.
-pub(crate) async fn restore(
-    config: &Config,
+pub async fn restore(
+    settings: &Settings,
     wanted: (Point, Scope),
     to: &Destination,
     provider: Arc<dyn KeyProvider>,
@@ -79,13 +60,16 @@ pub(crate) async fn restore(
     entropy: &Entropy,
     told: &mut (dyn FnMut(Step) + Send),
 ) -> Result<FdbOutcome, Error> {
-    let place = FdbPlace::of(config)?;
-    let opened = open(&config.store.fdb, to, Arc::clone(&provider), &clock, entropy).await?;
-    logs::attach_shelf(&opened.store, super::super::audit_archive(config)?.as_ref());
+    let place = FdbLocation::of(settings)?;
+    let opened =
+        open(settings.fdb.as_ref().ok_or(Error::Unconfigured)?, to, Arc::clone(&provider), &clock, entropy)
+            .await?;
+    logs::attach_shelf(&opened.store, super::super::audit_archive(settings)?.as_ref());
     if !opened.store.run(|tx| Box::pin(claim(tx))).await? {
         return Err(in_use(to));
     }
-    let made = Box::pin(make(config, &place, wanted, to, &opened, (&provider, &clock, entropy), told)).await;
+    let made =
+        Box::pin(make(settings, &place, wanted, to, &opened, (&provider, &clock, entropy), told)).await;
     let stays = matches!(made, Ok(_) | Err(Error::Log { .. } | Error::Altered { .. }));
     if !stays && let Err(error) = clear_all(&*opened.engine).await {
         tracing::warn!(error = %chain(&error), "what a failed restore wrote is still there");
@@ -94,16 +78,16 @@ pub(crate) async fn restore(
 }
 
 async fn make(
-    config: &Config,
-    place: &FdbPlace,
+    settings: &Settings,
+    place: &FdbLocation,
     (at, scope): (Point, Scope),
     to: &Destination,
     opened: &Opened,
     (provider, clock, entropy): (&Arc<dyn KeyProvider>, &Arc<dyn Clock>, &Entropy),
     told: &mut (dyn FnMut(Step) + Send),
 ) -> Result<FdbOutcome, Error> {
-    let fdb = &config.store.fdb;
-    let count = config.backup.as_ref().map_or(0, |section| section.fdb.agents).max(LEAST_AGENTS);
+    let fdb = settings.fdb.as_ref().ok_or(Error::Unconfigured)?;
+    let count = settings.backup.as_ref().map_or(0, |section| section.fdb.agents).max(LEAST_AGENTS);
     let _agents = Agents::start(&place.tools, &to.cluster_file, count)?;
     let (point, ends) = find(place, fdb, at, to, (provider, clock, entropy)).await?;
     let (mut shredded, mut unread_after) = (Shredded::default(), None);
@@ -159,8 +143,8 @@ async fn make(
 }
 
 /// Restores the end of the backup into the cluster that the section names for drills, checks it, and removes it.
-pub(crate) async fn drill(
-    config: &Config,
+pub async fn drill(
+    settings: &Settings,
     provider: Arc<dyn KeyProvider>,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
@@ -168,7 +152,7 @@ pub(crate) async fn drill(
 ) -> Drilled {
     let (at, started) = (clock.now(), Instant::now());
     let mut reached = Reached::default();
-    let outcome = attempt(config, provider, clock, entropy, told).await.map(|outcome| {
+    let outcome = attempt(settings, provider, clock, entropy, told).await.map(|outcome| {
         reached = Reached { end: Some(at.since(outcome.time)), version: outcome.version };
         Found { rows: outcome.rows, bytes: outcome.bytes, logs: outcome.logs }
     });
@@ -176,21 +160,21 @@ pub(crate) async fn drill(
 }
 
 async fn attempt(
-    config: &Config,
+    settings: &Settings,
     provider: Arc<dyn KeyProvider>,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
     told: &mut (dyn FnMut(Step) + Send),
 ) -> Result<FdbOutcome, Error> {
-    let section = config.backup.as_ref().ok_or(Error::Unconfigured)?;
+    let section = settings.backup.as_ref().ok_or(Error::Unconfigured)?;
     let cluster_file = section.fdb.drill_cluster.clone().ok_or(Error::NoDrillCluster)?;
     let to = Destination { cluster_file, prefix: DRILL_PREFIX.into() };
     // A drill that was cut off has left the cluster locked, and rows in it.
-    abort(&FdbPlace::of(config)?, &to).await;
-    let engine = engine(&config.store.fdb, &to).await?;
+    abort(&FdbLocation::of(settings)?, &to).await;
+    let engine = engine(settings.fdb.as_ref().ok_or(Error::Unconfigured)?, &to).await?;
     clear_all(&engine).await?;
     let restored =
-        restore(config, (Point::Latest, Scope::Everything), &to, provider, clock, entropy, told).await;
+        restore(settings, (Point::Latest, Scope::Everything), &to, provider, clock, entropy, told).await;
     let cleared = clear_all(&engine).await;
     let restored = restored?;
     cleared.map(|()| restored)
@@ -199,13 +183,14 @@ async fn attempt(
 /// Under which drills restore. One at a time: the cluster is for nothing else.
 const DRILL_PREFIX: &str = "aesp-drill";
 
-async fn engine(fdb: &Fdb, to: &Destination) -> Result<FdbEngine, Error> {
-    let options = Fdb { prefix: to.prefix.clone(), ..fdb.clone() }.options(&to.cluster_file);
+async fn engine(fdb: &FdbOptions, to: &Destination) -> Result<FdbEngine, Error> {
+    let options =
+        FdbOptions { prefix: to.prefix.clone(), cluster_file: to.cluster_file.clone(), ..fdb.clone() };
     Ok(FdbEngine::open(options).await?)
 }
 
 async fn open(
-    fdb: &Fdb,
+    fdb: &FdbOptions,
     to: &Destination,
     provider: Arc<dyn KeyProvider>,
     clock: &Arc<dyn Clock>,
@@ -235,7 +220,7 @@ async fn clear(engine: &dyn Engine, start: Vec<u8>, end: Vec<u8>) -> Result<(), 
 async fn claim(tx: &Transaction) -> Result<bool, aesp_storage::Error> {
     let empty = tx.range_raw(Range::new([0], everything().end).limit(1)).await?.is_empty();
     if empty {
-        rebirth::keep_away(tx, "restore").await?;
+        restore_epoch::keep_away(tx, "restore").await?;
     }
     Ok(empty)
 }
@@ -243,7 +228,7 @@ async fn claim(tx: &Transaction) -> Result<bool, aesp_storage::Error> {
 /// Returns the keys that are restored. The row that keeps nodes away is not the backup's but the one that stands there now.
 fn ranges(scope: Scope) -> Vec<Range> {
     let around_life = |keys: Range| {
-        let life = rebirth::life_key();
+        let life = restore_epoch::life_key();
         let behind = [life.as_slice(), &[0]].concat();
         vec![Range::new(keys.start, life), Range::new(behind, keys.end)]
     };
@@ -257,7 +242,7 @@ fn ranges(scope: Scope) -> Vec<Range> {
 
 /// Puts the store of a version in the place of what the claimed destination holds.
 async fn load(
-    place: &FdbPlace,
+    place: &FdbLocation,
     (container, version): &Moment,
     scope: Scope,
     to: &Destination,
@@ -284,8 +269,8 @@ async fn clear_all(engine: &dyn Engine) -> Result<(), Error> {
 
 /// Finds the backup and the version that a point means, and the ends of backups that come after it.
 async fn find(
-    place: &FdbPlace,
-    fdb: &Fdb,
+    place: &FdbLocation,
+    fdb: &FdbOptions,
     at: Point,
     to: &Destination,
     opens: (&Arc<dyn KeyProvider>, &Arc<dyn Clock>, &Entropy),
@@ -322,8 +307,8 @@ async fn find(
 
 /// Asks the store that the backup is of when its versions were, if it is still there.
 async fn times_of_source(
-    place: &FdbPlace,
-    fdb: &Fdb,
+    place: &FdbLocation,
+    fdb: &FdbOptions,
     (provider, clock, entropy): (&Arc<dyn KeyProvider>, &Arc<dyn Clock>, &Entropy),
 ) -> Option<Times> {
     let source = Destination { cluster_file: place.cluster_file.clone(), prefix: place.prefix.clone() };
@@ -340,10 +325,10 @@ async fn times_of_source(
 
 /// Restores the part of a backup that says when its versions were, and reads it.
 async fn times_of_backup(
-    place: &FdbPlace,
+    place: &FdbLocation,
     container: &Container,
     version: u64,
-    fdb: &Fdb,
+    fdb: &FdbOptions,
     to: &Destination,
 ) -> Result<Times, Error> {
     let (first, last) = times::keys();

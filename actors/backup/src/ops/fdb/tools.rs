@@ -10,7 +10,7 @@ use aesp_storage::FdbTls;
 use tokio::{process::Command, time::timeout};
 
 use super::{super::Error, credentials::Credentials};
-use crate::config;
+use crate::ops::BackupFdb;
 
 /// FoundationDB's programs, and what they are given: nothing of this process's environment but `PATH`.
 #[derive(Clone, Debug)]
@@ -34,7 +34,7 @@ impl Tools {
     /// # Errors
     /// [`Error::Program`] if one is not there.
     pub(super) fn of(
-        section: &config::BackupFdb,
+        section: &BackupFdb,
         tls: Option<&FdbTls>,
         credentials: Option<Credentials>,
     ) -> Result<Self, Error> {
@@ -69,7 +69,7 @@ impl Tools {
     }
 
     #[cfg(test)]
-    pub(super) fn unchecked(section: &config::BackupFdb) -> Self {
+    pub(super) fn unchecked(section: &BackupFdb) -> Self {
         Self {
             programs: section.programs.clone(),
             agent: section.agent.clone(),
@@ -182,7 +182,7 @@ mod tests {
             fs::write(&path, format!("#!/bin/sh\n{script}\n")).unwrap();
             fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
         }
-        let section = config::BackupFdb { programs: folder.path().into(), agents: 0, ..Default::default() };
+        let section = BackupFdb { programs: folder.path().into(), agents: 0, ..Default::default() };
         let tools = Tools::of(&section, None, Some(Credentials::File("/blob.json".into()))).unwrap();
         (folder, tools)
     }
@@ -205,7 +205,7 @@ mod tests {
 
     #[test]
     fn a_program_that_is_not_there_is_named() {
-        let section = config::BackupFdb { programs: "/nowhere".into(), ..Default::default() };
+        let section = BackupFdb { programs: "/nowhere".into(), ..Default::default() };
         let error = Tools::of(&section, None, None).unwrap_err().to_string();
         assert!(error.contains("/nowhere/fdbbackup"), "{error}");
         assert_eq!(end(&format!("{}ü", "x".repeat(REPEATED_BYTES - 1))).len(), REPEATED_BYTES);

@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use aesp_identity::{Error, Page, PrincipalName, Refusal, create_first_administrator, list};
 use aesp_proto::{ErrorCode, PrincipalId, TenantId, v1};
 

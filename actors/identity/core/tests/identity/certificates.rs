@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use aesp_identity::{CertificateIdentity, Error, Refusal, certificate_principal};
 use aesp_proto::{PrincipalId, TenantId};
 

@@ -22,7 +22,7 @@ use crate::{
     entry::Entry,
     mirror::Sort,
     record::guid,
-    room::Reading,
+    budget::Reading,
 };
 
 /// How many changed entries one search reads.

@@ -9,7 +9,7 @@ use crate::{
     Settings, ber,
     connection::{Connection, Filter, Search},
     mirror::Sort,
-    room::Reading,
+    budget::Reading,
 };
 
 /// Entries a page.

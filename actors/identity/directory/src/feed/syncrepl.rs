@@ -22,7 +22,7 @@ use crate::{
     entry::Entry,
     mirror::Sort,
     record::uuid,
-    room::Reading,
+    budget::Reading,
 };
 
 /// The cookie is too old, or of another server: everything must be told anew.

@@ -9,14 +9,14 @@ use std::{
 use aesp_audit::Event;
 use aesp_identity::{Change, OnTakenName, Person};
 use aesp_proto::{
-    Entropy, TenantId, Timestamp,
+    Entropy, TenantId, Timestamp, actions,
     v1::{EventType, Outcome},
 };
 use aesp_storage::Transaction;
 use tokio::task::yield_now;
 use tracing::{info, warn};
 
-use super::{Lane, Rows};
+use super::{Worker, Rows};
 use crate::{Error, Nested};
 
 /// People whom one transaction changes, and who are compared before others get their turn on the thread.
@@ -41,7 +41,7 @@ pub(super) struct Compared {
     away: bool,
 }
 
-impl Lane {
+impl Worker {
     /// Brings the principals that come from the directory up to date with it.
     pub(super) async fn compare(&mut self) -> Result<(), Error> {
         let now = self.now();
@@ -73,7 +73,7 @@ impl Lane {
         if held != self.state.held || accepted {
             if held > 0 && self.state.held == 0 {
                 let why = format!("{held} of {people} people would lose something at once");
-                self.say("directory.held", Outcome::Failure, why).await?;
+                self.say(actions::DIRECTORY_HELD, Outcome::Failure, why).await?;
             }
             self.state.held = held;
             self.state.accepted_at = self.directory.accepted_at;
@@ -207,8 +207,13 @@ async fn provide_one(
         Some(before) => before.groups().collect(),
         None => after.difference(&person.groups().collect()).cloned().collect(),
     };
-    let mut event =
-        Event::new(entropy, tenant, EventType::ConfigurationChange, "directory.person", Outcome::Success);
+    let mut event = Event::new(
+        entropy,
+        tenant,
+        EventType::ConfigurationChange,
+        actions::DIRECTORY_PERSON,
+        Outcome::Success,
+    );
     event.principal = Some(principal.id);
     event.details.resource = format!("principal:{}", principal.name);
     event.details.reason = match provided.change() {

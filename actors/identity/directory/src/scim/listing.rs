@@ -2,7 +2,6 @@ use aesp_proto::{TenantId, Timestamp};
 use aesp_scim::{Error as Refusal, Filter, Schema};
 use aesp_storage::{Scan, Transaction, encode};
 use serde_json::{Value, json};
-use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use super::{
     Answer, GroupRow, MOST, NameRow, Request, ScimId, UserRow, etag, groups::whole, list, users::name_key,
@@ -150,6 +149,5 @@ fn with_meta(
 }
 
 fn rfc3339(at: Timestamp) -> String {
-    let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(at.0) * 1_000_000);
-    at.ok().and_then(|at| at.format(&Rfc3339).ok()).unwrap_or_default()
+    at.rfc3339().unwrap_or_default()
 }

@@ -28,7 +28,7 @@ fn member(group: &str, how: &str, member: &str) -> String {
 
 /// Takes a principal through all that can happen to it, and looks that each is known here in time.
 async fn follows(world: &mut World, ldap: &Ldap, changes: Changes) {
-    world.follow();
+    world.follow().await;
     world.until_state("everything is known", |state| state.current_at.0 > 0 && state.users >= 2).await;
     assert!(world.log_in("alice").await.contains("corp:agents"));
     assert!(!world.log_in("bob").await.contains("corp:agents"));
@@ -55,7 +55,7 @@ async fn follows(world: &mut World, ldap: &Ldap, changes: Changes) {
     ldap.change(&changes.disable).await.unwrap();
     let before = world.principal("alice").await;
     assert!(before.is_active());
-    world.follow();
+    world.follow().await;
     times.push(world.until("alice is disabled", "alice", |one| !one.is_active()).await);
     assert!(world.principal("alice").await.generation > before.generation, "her tokens have ended");
     ldap.change(&changes.enable).await.unwrap();
@@ -130,7 +130,7 @@ async fn a_slip_that_would_shut_many_out_waits_for_a_word() {
     };
     let mut world = World::new().await;
     world.add("corp", &ldap, "").await;
-    world.follow();
+    world.follow().await;
     world.until_state("everything is known", |state| state.users == 15).await;
     for n in 0..15 {
         world.log_in(&format!("p{n}")).await;
@@ -154,7 +154,7 @@ async fn while_no_server_answers_people_stay_for_the_time_that_is_declared() {
     };
     let mut world = World::new().await;
     world.add("corp", &ldap, "offline_seconds = 10\ntimeout_seconds = 1").await;
-    world.follow();
+    world.follow().await;
     world.until_state("everything is known", |state| state.users == 1).await;
     world.log_in("alice").await;
     ldap.kill().await.unwrap();
@@ -177,7 +177,7 @@ async fn an_account_ends_on_time_though_the_directory_tells_nothing_then() {
     ldap.change(&domain_user("alice")).await.unwrap();
     let mut world = World::new().await;
     world.add("corp", &ldap, "").await;
-    world.follow();
+    world.follow().await;
     world.until_state("everything is known", |state| state.current_at.0 > 0).await;
     world.log_in("alice").await;
     let end = SystemClock.now().plus(Duration::from_secs(4));
@@ -201,13 +201,13 @@ async fn a_group_of_a_hundred_thousand_is_kept_and_who_leaves_it_is_found() {
     };
     let mut world = World::new().await;
     world.add("corp", &ldap, "").await;
-    world.follow();
+    world.follow().await;
     world.until_state("everything is known", |state| state.current_at.0 > 0).await;
     for name in ["alice", "bob"] {
         assert!(world.log_in(name).await.contains("corp:all"));
     }
     // Another home reads it from its row.
-    world.follow();
+    world.follow().await;
     ldap.change(&member(&format!("cn=all,{GROUPS}"), "delete", &format!("uid=alice,{PEOPLE}")))
         .await
         .unwrap();
@@ -227,7 +227,7 @@ async fn a_part_is_not_taken_for_the_whole_and_who_can_only_read_pages_polls() {
     let mut world = World::new().await;
     world.apply("corp", &ldap, &read_as("limited")).await;
     world.log_in("alice").await;
-    world.follow();
+    world.follow().await;
     let state = world.until_state("it is cut short", |state| !state.trouble.is_empty()).await;
     assert!(state.current_at.0 == 0 && world.principal("alice").await.is_active(), "{state:?}");
 
@@ -246,7 +246,7 @@ async fn who_only_comes_by_a_provider_follows_a_directory_that_joins() {
     };
     let mut world = World::new().await;
     world.add("corp", &ldap, "taken_name = 'join'").await;
-    world.follow();
+    world.follow().await;
     let mut vouched = world.vouch("alice", PASSWORD).await.unwrap();
     vouched.person.source = "okta".parse().unwrap();
     world.provide(vouched).await;
@@ -273,7 +273,7 @@ async fn attributes_are_followed_and_referrals_are_not() {
     world.add("corp", &ldap, "attributes = { family = 'sn' }").await;
     world.log_in("alice").await;
     assert_eq!(world.principal("alice").await.persons[0].attributes["family"], "x");
-    world.follow();
+    world.follow().await;
     world.until_state("everything is known", |state| state.users == 1).await;
     ldap.change(&format!("dn: uid=alice,{PEOPLE}\nchangetype: modify\nreplace: sn\nsn: Lee\n"))
         .await
@@ -286,7 +286,7 @@ async fn attributes_are_followed_and_referrals_are_not() {
 async fn shuts_alice_out(ldap: &Ldap, settings: &str, change: &str, back: &str) {
     let mut world = World::new().await;
     world.add("corp", ldap, settings).await;
-    world.follow();
+    world.follow().await;
     world.until_state("everything is known", |state| state.current_at.0 > 0 && state.users >= 2).await;
     for name in ["alice", "bob"] {
         world.log_in(name).await;

@@ -7,6 +7,7 @@ use aesp_identity::{Principal, Snapshot, SourceName, provision_from};
 use aesp_keys::Secrets;
 use aesp_proto::{Clock, Entropy, Incarnation, PrincipalId, SystemClock, TenantId, v1::AuditEvent};
 use aesp_storage::{Store, Transaction};
+use aesp_supervision::Jobs;
 use async_trait::async_trait;
 use futures::future::BoxFuture;
 use tokio::time::{Instant, sleep};
@@ -38,7 +39,7 @@ pub(crate) struct World {
     tenant: TenantId,
     pub(crate) directories: Directories,
     following: CancellationToken,
-    _duty: aesp_audit::Duty,
+    _duty: aesp_audit::Writers,
 }
 
 impl Drop for World {
@@ -111,11 +112,11 @@ impl World {
     }
 
     /// Begins to follow the directories, as another node would after the first has died.
-    pub(crate) fn follow(&mut self) {
+    pub(crate) async fn follow(&mut self) {
         self.following.cancel();
         self.following = CancellationToken::new();
         self.directories = Self::directories(&self.store, &self.recorder, &self.ownership, &self.entropy);
-        self.directories.start(Arc::new(Alone), self.following.clone());
+        self.directories.start(&Jobs::standalone(self.following.clone()).await.unwrap(), Arc::new(Alone));
     }
 
     pub(crate) fn stop(&self) {

@@ -1,4 +1,5 @@
 //! Against a stub of providers whose metadata or answers differ from the standards: Amazon EKS, AD FS and Google.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! Arguments that policies read and contracts hide, each with what mends it.
 
-use aesp_call::View;
 use aesp_catalog::{CedarType, Contract, Declared};
+use aesp_governance::TenantView;
 use aesp_policy::{BlindSpot, Resource, Snapshot};
 
 /// Longer pointers are cut in messages. No contract shows one.
@@ -30,19 +30,17 @@ impl Hidden {
 }
 
 /// Finds what the versions in service hide from these policies, by tool.
-pub(crate) fn in_service(policies: &Snapshot, view: &View) -> Vec<Hidden> {
+pub(crate) fn in_service(policies: &Snapshot, view: &TenantView) -> Vec<Hidden> {
     let mut found = Vec::new();
     for compiled in view.catalog.all().take_while(|_| policies.reads_arguments()) {
         let contract = compiled.contract();
         let default = view.catalog.find(contract.name(), None).map(|default| default.contract().version());
-        for mut hidden in of(policies, &compiled.resource(view.tenant.id()), contract, view) {
+        for mut hidden in of(policies, &compiled.resource(view.id), contract, view) {
             if let Some(default) = default.filter(|default| *default != contract.version()) {
                 hidden.is_replaced = true;
                 hidden.remedy = format!(
                     "retire it: aesp tool retire {} {} --reason 'replaced by {default}' --tenant {}",
-                    hidden.tool,
-                    hidden.version,
-                    view.tenant.row().name
+                    hidden.tool, hidden.version, view.name
                 );
             }
             found.push(hidden);
@@ -53,7 +51,12 @@ pub(crate) fn in_service(policies: &Snapshot, view: &View) -> Vec<Hidden> {
 }
 
 /// Finds what a contract hides from these policies. The remedies are commands for the tenant of `view`.
-pub(super) fn of(policies: &Snapshot, tool: &Resource<'_>, contract: &Contract, view: &View) -> Vec<Hidden> {
+pub(super) fn of(
+    policies: &Snapshot,
+    tool: &Resource<'_>,
+    contract: &Contract,
+    view: &TenantView,
+) -> Vec<Hidden> {
     let spots = policies.blind_spots(tool, contract.policy_visible()).into_iter();
     let found = spots.filter_map(|mut spot| {
         let declared = contract.declares(&spot.pointer);
@@ -77,19 +80,19 @@ pub(super) fn of(policies: &Snapshot, tool: &Resource<'_>, contract: &Contract, 
     found.collect()
 }
 
-fn explain(spot: &BlindSpot, declared: Declared, contract: &Contract, view: &View) -> (String, String) {
+fn explain(spot: &BlindSpot, declared: Declared, contract: &Contract, view: &TenantView) -> (String, String) {
     let (name, version) = (contract.name(), contract.version());
     let invisible = format!(", which the contract {name}@{version} doesn't make visible to policies");
     let read_as = spot.read_as.iter().map(|one| one.as_str()).collect::<Vec<_>>().join(" or ");
     let narrow = "or leave the tool out with a condition on resource.name or resource.version";
     let retype = |real: CedarType| {
-        format!("read it as {} (in Cedar: context.arguments.{}), {narrow}", real.as_str(), real.holder())
+        format!("read it as {} (in Cedar: analyser.arguments.{}), {narrow}", real.as_str(), real.holder())
     };
     let expose = |listed: Option<CedarType>| {
         let argument = listed.map(|listed| {
             format!(" --argument '{}={}'", spot.pointer.replace('\'', r"'\''"), listed.as_str())
         });
-        let tenant = &view.tenant.row().name;
+        let tenant = &view.name;
         format!(
             "make it visible: aesp tool expose {name} --contract {version}{} --tenant {tenant}",
             argument.unwrap_or_default()

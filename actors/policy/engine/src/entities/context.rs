@@ -12,7 +12,6 @@ use cedar_policy_core::{
     evaluator::RestrictedEvaluator,
     extensions::Extensions,
 };
-use time::OffsetDateTime;
 
 use super::{Fault, Lineage, reference, set};
 use crate::{
@@ -163,19 +162,5 @@ fn decimal(units: i64) -> String {
 
 /// Writes a time as Cedar reads it; times outside the years 0 to 9999 become the epoch, long past.
 fn rfc3339(at: Timestamp) -> String {
-    let time = OffsetDateTime::from_unix_timestamp_nanos(i128::from(at.0) * 1_000_000)
-        .ok()
-        .filter(|time| (0..=9999).contains(&time.year()))
-        .unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    let (date, clock) = (time.date(), time.time());
-    format!(
-        "{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z",
-        date.year(),
-        u8::from(date.month()),
-        date.day(),
-        clock.hour(),
-        clock.minute(),
-        clock.second(),
-        clock.millisecond()
-    )
+    at.rfc3339_millis().unwrap_or_else(|| "1970-01-01T00:00:00.000Z".to_owned())
 }

@@ -10,15 +10,15 @@ use crate::{
 };
 
 /// The policies of one scope.
-type Place = Vec<Arc<Entry>>;
+type Bucket = Vec<Arc<Entry>>;
 
 /// Policies by their scopes.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Places {
+pub(super) struct Buckets {
     /// By what they ask of the action, then of the principal, then of the resource.
-    all: Level<ActionIndex, Level<EntityUid, Level<EntityUid, Place>>>,
+    all: Level<ActionIndex, Level<EntityUid, Level<EntityUid, Bucket>>>,
     /// Those that read arguments, by the resource alone.
-    readers: Level<EntityUid, Place>,
+    readers: Level<EntityUid, Bucket>,
 }
 
 /// Policies by what one part of their scopes names.
@@ -72,10 +72,10 @@ impl<K: Eq + Hash + Clone, V: Clone + Default> Level<K, V> {
     }
 }
 
-impl Places {
+impl Buckets {
     /// Changes every place of these scopes.
-    fn each(&mut self, scopes: impl IntoIterator<Item = Scope>, then: impl Fn(&mut Place)) {
-        let then = |place: &mut Place| {
+    fn each(&mut self, scopes: impl IntoIterator<Item = Scope>, then: impl Fn(&mut Bucket)) {
+        let then = |place: &mut Bucket| {
             then(place);
             !place.is_empty()
         };

@@ -3,71 +3,81 @@
 use std::time::Duration;
 
 use aesp_audit::Event;
-use aesp_governance::{Happening, Lapse};
 use aesp_proto::{
-    Error, TenantId,
+    Error, TenantId, actions,
     v1::{EventType, Outcome},
 };
-use tokio::time::{MissedTickBehavior, interval};
-use tokio_util::sync::CancellationToken;
+use aesp_supervision::{Job, JobError, Jobs, Schedule};
+use async_trait::async_trait;
 use tracing::warn;
 
-use crate::services::Context;
+use super::Wiring;
+use crate::{Happening, Lapse, TenantView};
 
-/// How often overrides are looked at whose time may be over.
-const LOOK: Duration = Duration::from_secs(1);
-/// How many looks there are to one at everything else.
-const LOOKS: u64 = 60;
+/// Runs on every node, for the tenants that it has loaded.
+const SCHEDULE: Schedule = Schedule::new("expiry", Duration::from_secs(1));
+/// What a view doesn't show to be due is checked in the store once in so many runs.
+const RUNS: u64 = 60;
 /// The most versions of contracts that one transaction retires.
 const RETIREMENTS: usize = 16;
 
-/// Begins, until `closing`.
-pub(crate) fn start(context: &Context, closing: CancellationToken) {
-    let context = context.clone();
-    tokio::spawn(async move {
-        let mut ticks = interval(LOOK);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut count = 0_u64;
-        while closing.run_until_cancelled(ticks.tick()).await.is_some() {
-            count += 1;
-            for view in context.views.loaded() {
-                let tenant = view.tenant.id();
-                let mut done = Ok(());
-                if view.overrides.is_due(context.clock.now()) || count.is_multiple_of(LOOKS) {
-                    done = overrides(&context, tenant).await;
-                }
-                if view.catalog.is_due(context.clock.now()) {
-                    let due = view.catalog.due(context.clock.now()).collect();
-                    done = done.and(contracts(&context, tenant, due).await);
-                }
-                if count.is_multiple_of(LOOKS) {
-                    done = done.and(approvals(&context, tenant).await);
-                }
-                if let Err(error) = done {
-                    warn!(%tenant, %error, "what is over of approvals and overrides was not noted; tried again later");
-                }
+pub(super) fn start(jobs: &Jobs, wiring: &Wiring) {
+    let wiring = wiring.clone();
+    jobs.start(SCHEDULE, move || Expiry { wiring: wiring.clone(), runs: 0 });
+}
+
+struct Expiry {
+    wiring: Wiring,
+    runs: u64,
+}
+
+#[async_trait]
+impl Job for Expiry {
+    async fn run(&mut self) -> Result<(), JobError> {
+        self.runs += 1;
+        let mut done = Ok(());
+        for view in self.wiring.views.loaded() {
+            if let Err(error) = expire(&self.wiring, &view, self.runs.is_multiple_of(RUNS)).await {
+                warn!(tenant = %view.id, %error, "failed to expire approvals, overrides or contracts; will retry");
+                done = Err(error.into());
             }
         }
-    });
+        done
+    }
+}
+
+async fn expire(wiring: &Wiring, view: &TenantView, thoroughly: bool) -> Result<(), Error> {
+    let mut done = Ok(());
+    if thoroughly || view.overrides.is_due(wiring.clock.now()) {
+        done = overrides(wiring, view.id).await;
+    }
+    if view.catalog.is_due(wiring.clock.now()) {
+        let due = view.catalog.due(wiring.clock.now()).collect();
+        done = done.and(contracts(wiring, view.id, due).await);
+    }
+    if thoroughly {
+        done = done.and(approvals(wiring, view.id).await);
+    }
+    done
 }
 
 /// Ends overrides whose time is over: what only they permitted is cancelled on every node.
-async fn overrides(context: &Context, tenant: TenantId) -> Result<(), Error> {
-    let (now, entropy) = (context.clock.now(), context.entropy.clone());
-    let due = context.store.run(move |tx| {
-        Box::pin(async move { Ok::<_, Error>(aesp_governance::are_overrides_due(tx, tenant, now).await?) })
+async fn overrides(wiring: &Wiring, tenant: TenantId) -> Result<(), Error> {
+    let (now, entropy) = (wiring.clock.now(), wiring.entropy.clone());
+    let due = wiring.store.run(move |tx| {
+        Box::pin(async move { Ok::<_, Error>(crate::are_overrides_due(tx, tenant, now).await?) })
     });
     if !due.await? {
         return Ok(());
     }
-    let lapsed = context.recorder.record_for(tenant, move |tx| {
+    let lapsed = wiring.recorder.record_for(tenant, move |tx| {
         let entropy = entropy.clone();
         Box::pin(async move {
-            let lapsed = aesp_governance::sweep_overrides(tx, tenant, now).await?;
+            let lapsed = crate::sweep_overrides(tx, tenant, now).await?;
             let events = lapsed.into_iter().map(|(one, lapse)| {
                 let (kind, action) = match lapse {
-                    Lapse::Expired => (EventType::SystemEvent, "override.expire"),
-                    Lapse::Unreviewed => (EventType::SecurityAlert, "override.unreviewed"),
+                    Lapse::Expired => (EventType::SystemEvent, actions::OVERRIDE_EXPIRE),
+                    Lapse::Unreviewed => (EventType::SecurityAlert, actions::OVERRIDE_UNREVIEWED),
                 };
                 let mut event = Event::new(&entropy, tenant, kind, action, Outcome::Success);
                 event.principal = Some(one.holder);
@@ -78,26 +88,27 @@ async fn overrides(context: &Context, tenant: TenantId) -> Result<(), Error> {
         })
     });
     lapsed.await?;
-    context.apply(tenant).await
+    wiring.views.apply(tenant).await
 }
 
 /// Retires deprecated versions of contracts whose time has come.
-async fn contracts(context: &Context, tenant: TenantId, due: Vec<(String, String)>) -> Result<(), Error> {
+async fn contracts(wiring: &Wiring, tenant: TenantId, due: Vec<(String, String)>) -> Result<(), Error> {
     for some in due.chunks(RETIREMENTS) {
-        retire(context, tenant, some.to_vec()).await?;
+        retire(wiring, tenant, some.to_vec()).await?;
     }
-    context.apply(tenant).await
+    wiring.views.apply(tenant).await
 }
 
-async fn retire(context: &Context, tenant: TenantId, due: Vec<(String, String)>) -> Result<(), Error> {
-    let (now, entropy) = (context.clock.now(), context.entropy.clone());
-    let retired = context.recorder.record_for(tenant, move |tx| {
+async fn retire(wiring: &Wiring, tenant: TenantId, due: Vec<(String, String)>) -> Result<(), Error> {
+    let (now, entropy) = (wiring.clock.now(), wiring.entropy.clone());
+    let retired = wiring.recorder.record_for(tenant, move |tx| {
         let (entropy, due) = (entropy.clone(), due.clone());
         Box::pin(async move {
             let retired = aesp_catalog::retire_due(tx, tenant, &due, now).await?;
             let events = retired.iter().map(|row| {
                 let (kind, contract) = (EventType::ConfigurationChange, row.contract());
-                let mut event = Event::new(&entropy, tenant, kind, "contract.retire", Outcome::Success);
+                let mut event =
+                    Event::new(&entropy, tenant, kind, actions::CONTRACT_RETIRE, Outcome::Success);
                 event.details.resource = format!("contract:{}@{}", contract.name(), contract.version());
                 event.details.reason = row.retired_because.clone().unwrap_or_default();
                 event
@@ -110,22 +121,22 @@ async fn retire(context: &Context, tenant: TenantId, due: Vec<(String, String)>)
 }
 
 /// Notes which requests for approval nobody decided on in time.
-async fn approvals(context: &Context, tenant: TenantId) -> Result<(), Error> {
-    let (now, entropy) = (context.clock.now(), context.entropy.clone());
-    let due = context.store.run(move |tx| {
-        Box::pin(async move { Ok::<_, Error>(aesp_governance::is_due(tx, tenant, now).await?) })
-    });
+async fn approvals(wiring: &Wiring, tenant: TenantId) -> Result<(), Error> {
+    let (now, entropy) = (wiring.clock.now(), wiring.entropy.clone());
+    let due = wiring
+        .store
+        .run(move |tx| Box::pin(async move { Ok::<_, Error>(crate::is_due(tx, tenant, now).await?) }));
     if !due.await? {
         return Ok(());
     }
-    let swept = context.recorder.record_for(tenant, move |tx| {
+    let swept = wiring.recorder.record_for(tenant, move |tx| {
         let entropy = entropy.clone();
         Box::pin(async move {
-            let happened = aesp_governance::sweep(tx, tenant, now).await?;
+            let happened = crate::sweep(tx, tenant, now).await?;
             let events = happened.into_iter().map(|(approval, what)| {
                 let action = match what {
-                    Happening::Escalated => "approval.escalate",
-                    Happening::Expired => "approval.expire",
+                    Happening::Escalated => actions::APPROVAL_ESCALATE,
+                    Happening::Expired => actions::APPROVAL_EXPIRE,
                 };
                 let mut event =
                     Event::new(&entropy, tenant, EventType::SystemEvent, action, Outcome::Success);

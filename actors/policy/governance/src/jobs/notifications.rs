@@ -1,89 +1,67 @@
 //! Tells approvers that somebody waits for them, from the homes of their tenants: each by a letter of its own, with links to decide by.
 
-use std::{
-    collections::{HashMap, HashSet},
-    time::Duration,
-};
+use std::{collections::HashMap, time::Duration};
 
-use aesp_alerts::Letter;
-use aesp_call::View;
-use aesp_cluster::Fence;
-use aesp_governance::{Approval, Link, Notice, Verdict};
+use aesp_alerts::DirectMessage;
+use aesp_cluster::{Fence, Ownership};
 use aesp_identity::Principal;
 use aesp_outbound::{Cause, Failure};
-use aesp_proto::{ApprovalId, Error, TenantId, Timestamp};
+use aesp_proto::{ApprovalId, Error, TenantId, Timestamp, actions};
+use aesp_supervision::{JobError, Jobs, Schedule, TenantJob};
+use async_trait::async_trait;
 use serde_json::json;
-use tokio::time::{Instant, MissedTickBehavior, interval};
-use tokio_util::sync::CancellationToken;
+use tokio::time::Instant;
 use tracing::{info, warn};
 
-use crate::{
-    addressees::addressees,
-    config::Approvals,
-    services::{Context, decisions::holds},
-};
+use super::{Wiring, recipients::recipients};
+use crate::{Approval, Link, Notice, TenantView, Verdict};
 
-/// How often it is looked whether somebody is to be told.
-const LOOK: Duration = Duration::from_secs(1);
+const SCHEDULE: Schedule = Schedule::new("approval-notifications", Duration::from_secs(1)).optional();
 /// The pause after a letter was not taken.
 const PAUSE: Duration = Duration::from_secs(30);
 /// People who are told of one request.
 const MOST: usize = 50;
 
-/// Tells them.
 struct Notifier {
-    context: Context,
-    settings: Approvals,
-    /// What the addresses of links begin with.
-    door: String,
-    /// What is left alone for a while.
+    wiring: Wiring,
+    /// The requests that wait in this run.
+    waiting: HashMap<TenantId, Vec<(ApprovalId, Notice)>>,
+    /// When requests whose notifications failed are tried again.
     later: HashMap<ApprovalId, Instant>,
 }
 
-/// Begins, until `closing`.
-pub(crate) fn start(context: &Context, settings: &Approvals, closing: CancellationToken) {
-    let door = context.tokens.issuer().trim_end_matches('/').to_owned();
-    let (context, settings) = (context.clone(), settings.clone());
-    let mut notifier = Notifier { context, settings, door, later: HashMap::new() };
-    tokio::spawn(closing.run_until_cancelled_owned(async move {
-        let mut ticks = interval(LOOK);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        loop {
-            ticks.tick().await;
-            if let Err(error) = notifier.look().await {
-                warn!(%error, "the requests whose approvers are to be told were not found; tried again soon");
-            }
+pub(super) fn start(jobs: &Jobs, ownership: &Ownership, wiring: &Wiring) {
+    let wiring = wiring.clone();
+    let make = move || Notifier { wiring: wiring.clone(), waiting: HashMap::new(), later: HashMap::new() };
+    jobs.per_tenant(SCHEDULE, ownership, make);
+}
+
+#[async_trait]
+impl TenantJob for Notifier {
+    async fn tenants(&mut self) -> Result<Vec<TenantId>, JobError> {
+        let found = self.wiring.store.run(|tx| Box::pin(crate::notices(tx))).await?;
+        self.later.retain(|_, until| *until > Instant::now());
+        self.waiting.clear();
+        for ((tenant, id), notice) in found.into_iter().filter(|((_, id), _)| !self.later.contains_key(id)) {
+            self.waiting.entry(tenant).or_default().push((id, notice));
         }
-    }));
+        Ok(self.waiting.keys().copied().collect())
+    }
+
+    async fn run(&mut self, tenant: TenantId, fence: Fence) -> Result<(), JobError> {
+        let mut done = Ok(());
+        for (id, notice) in self.waiting.remove(&tenant).unwrap_or_default() {
+            let all = self.tell(tenant, fence, id, notice).await;
+            if !matches!(all, Ok(true)) {
+                self.later.insert(id, Instant::now() + PAUSE);
+            }
+            done = done.and(all.map(drop));
+        }
+        Ok(done?)
+    }
 }
 
 impl Notifier {
-    async fn look(&mut self) -> Result<(), Error> {
-        let found = self
-            .context
-            .store
-            .run(|tx| Box::pin(async move { Ok::<_, Error>(aesp_governance::notices(tx).await?) }));
-        let found = found.await?;
-        let waiting: HashSet<_> = found.iter().map(|((_, id), _)| *id).collect();
-        self.later.retain(|id, until| waiting.contains(id) && *until > Instant::now());
-        for ((tenant, id), notice) in found {
-            // Another node is its home, and tells them itself.
-            let Ok(fence) = self.context.ownership.fence(tenant.as_bytes()) else { continue };
-            if self.later.contains_key(&id) {
-                continue;
-            }
-            match self.tell(tenant, fence, id, notice).await {
-                Ok(true) => {}
-                Ok(false) => drop(self.later.insert(id, Instant::now() + PAUSE)),
-                Err(error) => {
-                    self.later.insert(id, Instant::now() + PAUSE);
-                    warn!(%tenant, approval = %id, %error, "approvers were not told; tried again later");
-                }
-            }
-        }
-        Ok(())
-    }
-
     /// Tells everybody whose turn it is, and returns whether nobody is left.
     async fn tell(
         &self,
@@ -92,21 +70,17 @@ impl Notifier {
         id: ApprovalId,
         mut notice: Notice,
     ) -> Result<bool, Error> {
-        let now = self.context.clock.now();
-        let view = match self.context.views.get(tenant).await {
-            Ok(view) => view,
-            Err(aesp_call::Error::UnknownTenant) => {
-                return self.settle(tenant, fence, id, notice, true).await;
-            }
-            Err(error) => return Err(error.into()),
+        let now = self.wiring.clock.now();
+        let Some(view) = self.wiring.views.get(tenant).await? else {
+            return self.settle(tenant, fence, id, notice, true).await;
         };
-        if self.settings.receiver.is_empty() {
+        if self.wiring.receiver.is_empty() {
             return self.settle(tenant, fence, id, notice, true).await;
         }
-        let read = self.context.store.run(move |tx| {
+        let read = self.wiring.store.run(move |tx| {
             Box::pin(async move {
-                let approval = match aesp_governance::get(tx, tenant, id).await {
-                    Err(aesp_governance::Error::Unknown(_)) => None,
+                let approval = match crate::get(tx, tenant, id).await {
+                    Err(crate::Error::Unknown(_)) => None,
                     found => Some(found?),
                 };
                 Ok::<_, Error>((approval, tx.tenant_keys(tenant).await?))
@@ -121,13 +95,13 @@ impl Notifier {
                 continue;
             }
             let links = [Verdict::Approve, Verdict::Reject].map(|verdict| {
-                let expires_at = now.plus(self.settings.link_life()).min(approval.expires_at);
+                let expires_at = now.plus(self.wiring.link_life).min(approval.expires_at);
                 let stage = u16::try_from(approval.stage()).unwrap_or(u16::MAX);
                 let link = Link { tenant, approval: id, approver: person.id, stage, verdict, expires_at };
-                format!("{}/approvals/{}", self.door, link.sign(&keys))
+                format!("{}/approvals/{}", self.wiring.base_url, link.sign(&keys))
             });
             let letter = letter(&view, &approval, address, &links);
-            match self.context.alerts.write(&self.settings.receiver, &letter).await {
+            match self.wiring.alerts.write(&self.wiring.receiver, &letter).await {
                 Ok(()) => notice.told.push(person.id),
                 // Nobody's mail is taken for want of one address.
                 Err(failure) if failure.cause == Cause::Content => {
@@ -156,11 +130,11 @@ impl Notifier {
         notice: Notice,
         all: bool,
     ) -> Result<bool, Error> {
-        let noted = self.context.store.run(move |tx| {
+        let noted = self.wiring.store.run(move |tx| {
             let notice = notice.clone();
             Box::pin(async move {
                 fence.check(tx).await?;
-                Ok::<_, Error>(aesp_governance::note_told(tx, tenant, id, &notice, all).await?)
+                Ok::<_, Error>(crate::note_told(tx, tenant, id, &notice, all).await?)
             })
         });
         noted.await?;
@@ -170,16 +144,16 @@ impl Notifier {
     /// Returns everybody whose turn it is, who may decide, and who can be written to.
     async fn approvers<'a>(
         &self,
-        view: &'a View,
+        view: &'a TenantView,
         approval: &Approval,
         now: Timestamp,
     ) -> Result<Vec<(&'a Principal, String)>, Error> {
-        let tenant = view.tenant.id();
+        let tenant = view.id;
         let waits = |one: &&Principal| {
-            one.is_active() && approval.awaits(one.id, &holds(view, one.id, tenant, now), now)
+            one.is_active() && approval.awaits(one.id, &view.approver_identities(one.id, tenant, now), now)
         };
         let people = view.identity.principals().map(|one| &**one).filter(waits).collect();
-        let mut known = addressees(&self.context, view, "approval.decide", people, now).await?;
+        let mut known = recipients(&self.wiring, view, &actions::APPROVAL_DECIDE, people, now).await?;
         known.truncate(MOST);
         Ok(known)
     }
@@ -190,8 +164,8 @@ pub(crate) fn is_away(failure: &Failure) -> bool {
     matches!(failure.cause, Cause::Unreachable | Cause::Slow)
 }
 
-fn letter(view: &View, approval: &Approval, to: String, [approve, reject]: &[String; 2]) -> Letter {
-    let tenant = &view.tenant.row().name;
+fn letter(view: &TenantView, approval: &Approval, to: String, [approve, reject]: &[String; 2]) -> DirectMessage {
+    let tenant = &view.name;
     let (sort, thing) = (approval.artifact.sort, &approval.artifact.id);
     let requester =
         view.identity.principal(approval.requester).map(|one| one.name.to_string()).unwrap_or_default();
@@ -204,12 +178,12 @@ fn letter(view: &View, approval: &Approval, to: String, [approve, reject]: &[Str
          aesp approval show {} shows the same.\n",
         approval.id
     );
-    Letter {
+    DirectMessage {
         to,
         subject: format!("[AESP {tenant}] {requester} asks for your approval: {sort} {thing}"),
         text,
         document: json!({
-            "tenant": view.tenant.id(), "approval_id": approval.id, "artifact_type": sort.to_string(),
+            "tenant": view.id, "approval_id": approval.id, "artifact_type": sort.to_string(),
             "artifact_id": thing, "requester": requester, "justification": approval.justification,
             "expires_at": until, "approve": approve, "reject": reject,
         }),

@@ -1,26 +1,26 @@
 //! Who can be written to about something that waits for a decision.
 
-use aesp_call::View;
 use aesp_identity::Principal;
 use aesp_policy::{Context as Circumstances, Request, Resource, authorize};
 use aesp_proto::{Error, PrincipalId, Timestamp};
 
-use crate::services::{Context, approval_links::address};
+use super::Wiring;
+use crate::{TenantView, email_address};
 
 /// Returns those of the people who may do `action` in their tenant and can be written to, each with the address.
 ///
 /// # Errors
 /// Those of the store.
-pub(crate) async fn addressees<'a>(
-    context: &Context,
-    view: &'a View,
+pub(crate) async fn recipients<'a>(
+    wiring: &Wiring,
+    view: &'a TenantView,
     action: &str,
     mut people: Vec<&'a Principal>,
     now: Timestamp,
 ) -> Result<Vec<(&'a Principal, String)>, Error> {
-    people.retain(|one| may(context, view, one, action, now));
-    let (tenant, ids) = (view.tenant.id(), people.iter().map(|one| one.id).collect::<Vec<PrincipalId>>());
-    let own = context.store.run(move |tx| {
+    people.retain(|one| may(wiring, view, one, action, now));
+    let (tenant, ids) = (view.id, people.iter().map(|one| one.id).collect::<Vec<PrincipalId>>());
+    let own = wiring.store.run(move |tx| {
         let ids = ids.clone();
         Box::pin(async move {
             let mut own = Vec::with_capacity(ids.len());
@@ -31,12 +31,12 @@ pub(crate) async fn addressees<'a>(
         })
     });
     let known = people.into_iter().zip(own.await?);
-    Ok(known.filter_map(|(one, own)| Some((one, address(one, own.as_ref())?.0))).collect())
+    Ok(known.filter_map(|(one, own)| Some((one, email_address(one, own.as_ref())?.0))).collect())
 }
 
 /// Tells whether somebody may do such a thing at all, as far as that can be told beforehand.
-fn may(context: &Context, view: &View, principal: &Principal, action: &str, now: Timestamp) -> bool {
-    let tenant = view.tenant.id();
+fn may(wiring: &Wiring, view: &TenantView, principal: &Principal, action: &str, now: Timestamp) -> bool {
+    let tenant = view.id;
     let question = Request {
         principal: principal.id,
         principal_kind: principal.kind.as_str_name(),
@@ -46,5 +46,5 @@ fn may(context: &Context, view: &View, principal: &Principal, action: &str, now:
         resource: Resource::Tenant(tenant),
         context: Circumstances::at(now),
     };
-    authorize(&view.policy, &context.entropy, &question).into_permit().is_ok()
+    authorize(&view.policy, &wiring.entropy, &question).into_permit().is_ok()
 }

@@ -1,0 +1,15 @@
+//! Analyses policies against a tenant's contracts and its recorded calls.
+//!
+//! - [`Analyser::simulate`] decides recorded calls again with a changed policy.
+//! - [`Analyser::replay`], [`Analyser::unused_rights`] and [`flaws`] find what `aesp policy lint` reports.
+//! - [`Review`] and [`Analyser::check_activation`] keep a policy from reading an argument that a contract hides.
+
+mod analyser;
+mod hidden_arguments;
+mod lint;
+mod simulation;
+mod visibility;
+
+pub use analyser::Analyser;
+pub use lint::flaws;
+pub use visibility::{Review, offered};
