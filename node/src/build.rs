@@ -1,7 +1,13 @@
-use std::{fmt, sync::Arc};
+use std::{fmt, process::ExitCode, sync::Arc};
 
+use aesp_node_cli::{Bound, Server};
+use aesp_node_config::Config;
 use aesp_storage::Store;
 use aesp_supervision::BeforeMessage;
+use async_trait::async_trait;
+use tokio_util::sync::CancellationToken;
+
+use crate::{Node, serve, wiring};
 
 /// How a build of the node differs from the one that is shipped. The binary `aesp` is [`Build::shipped`]; a test build, whose
 /// `main` is another crate's, hands in what breaks. Nothing that a process reads turns one into the other.
@@ -34,10 +40,6 @@ impl Build {
         Self { test: Some(test) }
     }
 
-    pub(crate) fn version(&self) -> &'static str {
-        self.test.as_ref().map_or(env!("CARGO_PKG_VERSION"), |test| test.version)
-    }
-
     pub(crate) fn store(&self, opened: Store) -> Store {
         match &self.test {
             Some(test) => (test.store)(opened),
@@ -61,6 +63,31 @@ impl Build {
             );
         }
     }
+}
+
+#[async_trait(?Send)]
+impl Server for Build {
+    fn version(&self) -> &'static str {
+        self.test.as_ref().map_or(env!("CARGO_PKG_VERSION"), |test| test.version)
+    }
+
+    async fn serve(&self, config: Config) -> anyhow::Result<()> {
+        self.announce();
+        let host = Box::pin(wiring::build(&config, self)).await?;
+        Box::pin(serve(config, host)).await
+    }
+
+    async fn bind(&self, config: Config, stop: CancellationToken) -> anyhow::Result<Bound> {
+        let host = Box::pin(wiring::build(&config, self)).await?;
+        let node = Node::bind(config, host).await?;
+        Ok(Bound { addresses: node.addresses()?, running: Box::pin(node.run(stop)) })
+    }
+}
+
+/// Runs the command that the process was started with.
+#[must_use]
+pub fn main(build: Build) -> ExitCode {
+    aesp_node_cli::main(Box::new(build))
 }
 
 impl fmt::Debug for Build {

@@ -5,6 +5,7 @@
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use aesp_keys::Secrets;
+use aesp_node_config::DecisionPoint;
 use aesp_outbound::{Cause, Endpoint, Failure, Http, LateSecret, credential};
 use aesp_policy::Inquiry;
 use aesp_proto::TenantId;
@@ -13,8 +14,6 @@ use http::{HeaderMap, HeaderValue, header};
 use prometheus::{HistogramOpts, HistogramVec, Registry};
 use serde::Deserialize;
 use tokio::time::{Instant, timeout};
-
-use crate::config::DecisionPoint;
 
 const ANSWER_BYTES: usize = 64 * 1024;
 

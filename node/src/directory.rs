@@ -5,7 +5,7 @@ use aesp_proto::{
     Result, TenantId,
     v1::{ContractDraft, ContractReference},
 };
-use aesp_runtime::{Admission, ContractChanges, Directory, Registration, Rights, RuntimeSlot};
+use aesp_runtime::{Admission, ContractChanges, Directory, Registration, Revisions, RuntimeSlot};
 use aesp_tenant::{RuntimeMode, Tenants};
 use async_trait::async_trait;
 
@@ -56,7 +56,7 @@ impl Directory for ViewDirectory {
         aesp_catalog::difference(self.0.peek(tenant)?.catalog.find(name, version)?.contract(), definition)
     }
 
-    fn rights(&self, tenant: TenantId) -> Option<Rights> {
+    fn rights(&self, tenant: TenantId) -> Option<Revisions> {
         self.0.peek(tenant).map(|view| view.rights())
     }
 

@@ -1,8 +1,9 @@
 use std::time::Duration;
 
-use aesp_audit::{Duty, Recorder};
+use aesp_audit::{Recorder, Writers};
 use aesp_call::Calls;
 use aesp_cluster::Cluster;
+use aesp_node_api::forward::Forward;
 use aesp_runtime::Runtimes;
 use aesp_supervision::Supervisor;
 use aesp_tenant::Tenants;
@@ -11,13 +12,13 @@ use tokio::{sync::Mutex, time::timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
-use crate::{Drain, cluster::Membership, forward::Forward};
+use crate::{Drain, cluster::Membership};
 
 /// How long the cluster and its links may take to close.
 const LINKS_CLOSE: Duration = Duration::from_secs(2);
 
 /// Ends the components in order.
-pub(crate) struct End {
+pub(crate) struct NodeDrain {
     pub(crate) tenants: Tenants,
     pub(crate) runtimes: Runtimes,
     pub(crate) calls: Calls,
@@ -26,13 +27,13 @@ pub(crate) struct End {
     /// None for a node that is alone.
     pub(crate) membership: Option<Membership>,
     pub(crate) recorder: Recorder,
-    pub(crate) audit: Mutex<Option<Duty>>,
+    pub(crate) audit: Mutex<Option<Writers>>,
     pub(crate) root: Supervisor,
     pub(crate) closing: CancellationToken,
 }
 
 #[async_trait]
-impl Drain for End {
+impl Drain for NodeDrain {
     async fn hand_over(&self) {
         // A node that is alone has nobody to hand over to: its calls end here, see `leave`.
         if self.membership.is_none() {
@@ -73,10 +74,8 @@ impl Drain for End {
         if let Err(error) = self.root.stop().await {
             warn!(%error, "actors did not stop in time");
         }
-        if let Some(audit) = self.audit.lock().await.take()
-            && let Err(error) = audit.stop().await
-        {
-            warn!(%error, "the audit writer did not stop cleanly");
+        if let Some(audit) = self.audit.lock().await.take() {
+            audit.stop().await;
         }
         // The log's key is needed no more once the writer has stopped.
         tracing::info!(key = ?self.recorder.public_key(), "audit log closed");

@@ -1,40 +1,40 @@
 //! How the components of the node are, for health checks.
 
-use std::{sync::Arc, time::Duration};
+use std::{convert::Infallible, sync::Arc, time::Duration};
 
+use aesp_node_api::services::{Components, NodeHandles};
+use aesp_node_ops::keys::Watch;
 use aesp_storage::Store;
-use aesp_supervision::Supervisor;
+use aesp_supervision::{Jobs, Schedule, Supervisor};
 use arc_swap::ArcSwapOption;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::{Component, ReadinessProbe, duties, keys::Watch, services::Context};
+use crate::{Component, ReadinessProbe};
 
 /// How often the store is asked whether it answers.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// After how long a store that is silent is away.
 const PATIENCE: Duration = Duration::from_secs(2);
+/// A job counts as hanging when its next success is overdue by this much.
+const MAX_LAG: Duration = Duration::from_secs(600);
 
-/// Returns what health checks ask; looks at the store until `closing`.
-pub(crate) fn probe(
-    context: &Context,
-    keys: Watch,
-    root: Supervisor,
-    closing: CancellationToken,
-) -> ReadinessProbe {
-    let not_escalated = duties::escalation(root);
-    let store = look_at_store(context.store.clone(), closing);
-    let (recorder, cluster, others) =
-        (context.recorder.clone(), context.cluster.clone(), context.others.clone());
-    let backups = context.backups.clone();
+/// Returns the probe that health checks call, and starts the job that polls the store.
+pub(crate) fn probe(components: &Components, keys: Watch, root: Supervisor) -> ReadinessProbe {
+    let NodeHandles { cluster, others, backups, jobs, .. } = &components.node;
+    let (cluster, others, backups, jobs) = (cluster.clone(), others.clone(), backups.clone(), jobs.clone());
+    let store = poll_store(&jobs, components.base.store.clone());
+    let recorder = components.base.recorder.clone();
     Arc::new(move || {
         let needed = |name, state| Component { name, state, needed: true };
+        let (state, needs_provider) = keys.health();
         let mut components = vec![
             needed("store", store.load().as_deref().map_or(Ok(()), |why| Err(why.clone()))),
             needed("audit", audit(recorder.is_parked())),
-            needed("actors", not_escalated()),
+            needed("actors", root.escalation().map_or(Ok(()), |escalation| Err(escalation.to_string()))),
             needed("cluster", cluster.ready()),
-            keys.component(),
+            Component { name: "keys", state, needed: needs_provider },
+            Component { name: "jobs", state: failing(&jobs), needed: false },
         ];
         // A node without links serves on by the store; requests for others' sessions fail.
         if let Some(peers) = others.peers() {
@@ -61,22 +61,29 @@ fn links(others: usize, linked: usize) -> Result<(), String> {
     Err(format!("links to {linked} of {others} other nodes"))
 }
 
-/// Keeps asking the store; returns why it can't be used, while it can't.
-fn look_at_store(store: Store, closing: CancellationToken) -> Arc<ArcSwapOption<String>> {
+/// Names the jobs whose last run failed, or that hang. Their errors may name tenants, and are left to `aesp cluster status`.
+fn failing(jobs: &Jobs) -> Result<(), String> {
+    let status = jobs.status().into_iter();
+    let names: Vec<_> =
+        status.filter(|job| job.error.is_some() || job.lag > MAX_LAG).map(|job| job.name).collect();
+    if names.is_empty() { Ok(()) } else { Err(format!("failing or overdue: {}", names.join(", "))) }
+}
+
+/// Returns why the store can't be used, while it can't.
+fn poll_store(jobs: &Jobs, store: Store) -> Arc<ArcSwapOption<String>> {
     let trouble = Arc::<ArcSwapOption<String>>::default();
-    let told = Arc::clone(&trouble);
-    tokio::spawn(async move {
-        let mut ticks = interval(INTERVAL);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        while closing.run_until_cancelled(ticks.tick()).await.is_some() {
-            let look = store.run(|tx| Box::pin(async move { tx.glance_rights_position().await }));
-            let seen = match timeout(PATIENCE, look).await {
-                Ok(Ok(_)) => None,
-                Ok(Err(error)) => Some(Arc::new(error.to_string())),
-                Err(_) => Some(Arc::new(format!("no answer within {} s", PATIENCE.as_secs()))),
+    jobs.every(
+        Schedule::new("store-health", INTERVAL),
+        (store, Arc::clone(&trouble)),
+        |(store, trouble)| async move {
+            let read = store.run(|tx| Box::pin(tx.glance_rights_position()));
+            let seen = match timeout(PATIENCE, read).await {
+                Ok(read) => read.err().map(|error| error.to_string()),
+                Err(_) => Some(format!("no answer within {} s", PATIENCE.as_secs())),
             };
-            told.store(seen);
-        }
-    });
+            trouble.store(seen.map(Arc::new));
+            Ok::<_, Infallible>(())
+        },
+    );
     trouble
 }

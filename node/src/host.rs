@@ -1,9 +1,7 @@
-use std::{
-    net::{IpAddr, SocketAddr},
-    sync::Arc,
-    time::Duration,
-};
+use std::{net::SocketAddr, sync::Arc, time::Duration};
 
+use aesp_node_tls::RefusalObserver;
+use aesp_supervision::Jobs;
 use async_trait::async_trait;
 use futures::future::BoxFuture;
 use tonic::service::Routes;
@@ -11,7 +9,7 @@ use tonic::service::Routes;
 /// A part of the node, as health checks see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Component {
-    /// Its name: `store`, `audit`, `actors`, `cluster`, `keys`, `peers`, `backup`. The gRPC health service knows it as `aesp.<name>`.
+    /// Its name: `store`, `audit`, `actors`, `cluster`, `keys`, `peers`, `backup`, `jobs`. The gRPC health service knows it as `aesp.<name>`.
     pub name: &'static str,
     /// Whether it does its work, or why not.
     pub state: Result<(), String>,
@@ -21,9 +19,6 @@ pub struct Component {
 
 /// Tells how each component is now. The node is ready when all that it needs do their work.
 pub type ReadinessProbe = Arc<dyn Fn() -> Vec<Component> + Send + Sync>;
-
-/// Hears of every refused handshake: where it came from and a constant reason, such as `expired`.
-pub type RefusalObserver = Arc<dyn Fn(IpAddr, &'static str) + Send + Sync>;
 
 /// What the wiring hands to the listeners.
 pub struct Host {
@@ -37,6 +32,8 @@ pub struct Host {
     pub ready: ReadinessProbe,
     /// What `/metrics` shows; the listeners add their own.
     pub registry: prometheus::Registry,
+    /// The background jobs; the listeners add their own.
+    pub jobs: Jobs,
     /// Where other nodes reach this one; none for a node that is alone.
     pub peers: Option<SocketAddr>,
     /// Ready when the node has lost its place in the cluster for ever: the process must end.

@@ -1,7 +1,11 @@
-use std::{net::SocketAddr, sync::Arc, time::Duration};
+use std::{convert::Infallible, net::SocketAddr, sync::Arc, time::Duration};
 
+use aesp_node_cli::Addresses;
+use aesp_node_config::Config;
+use aesp_node_tls::{self as tls, Protocol};
 use aesp_pki::Responders;
 use aesp_proto::{Clock, SystemClock};
+use aesp_supervision::Schedule;
 use anyhow::Context;
 use tokio::{
     net::TcpListener,
@@ -11,11 +15,7 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use crate::{
-    Config, Host, listen,
-    shutdown::Shutdown,
-    tls::{self, Protocol},
-};
+use crate::{Host, listen, shutdown::Shutdown};
 
 /// The pause between looks at the certificates of open connections; their responders are asked more seldom.
 const ASK_AGAIN: Duration = Duration::from_secs(1);
@@ -39,19 +39,6 @@ pub async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
         anyhow::ensure!(!stop.is_cancelled(), "a second signal ended the shutdown early");
         stop.cancel();
     }
-}
-
-/// Where a node listens.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Addresses {
-    /// gRPC.
-    pub grpc: SocketAddr,
-    /// HTTPS.
-    pub https: SocketAddr,
-    /// Metrics and probes.
-    pub metrics: SocketAddr,
-    /// Other nodes; none for a node that is alone.
-    pub peers: Option<SocketAddr>,
 }
 
 /// A node whose listeners are bound and not served yet.
@@ -124,24 +111,21 @@ impl Node {
         let (routes, health) = listen::with_public(host.routes, readiness.clone(), &host.registry)?;
         let shutdown = Shutdown::new(readiness.clone(), health.clone(), host.drain, connections.clone());
 
-        let mut background = JoinSet::new();
-        background.spawn(health.follow());
-        let watch =
-            tls::Watch::new(config.tls, clock.clone(), live.clone(), connections.clone(), counters.clone());
-        background.spawn(async move {
-            if let Err(error) = watch.run().await {
-                tracing::error!(%error, "certificates are not followed");
-            }
-        });
+        health.start(&host.jobs);
+        tls::Watch::new(config.tls, clock.clone(), live.clone(), connections.clone(), counters.clone())
+            .start(&host.jobs)?;
         if let Some(responders) = responders.clone() {
-            let connections = connections.clone();
-            background.spawn(async move {
-                loop {
+            let handles = (connections.clone(), responders);
+            host.jobs.every(
+                Schedule::new("ocsp", ASK_AGAIN),
+                handles,
+                |(connections, responders)| async move {
                     connections.close_disowned(&responders).await;
-                    tokio::time::sleep(ASK_AGAIN).await;
-                }
-            });
+                    Ok::<_, Infallible>(())
+                },
+            );
         }
+        let mut background = JoinSet::new();
         let probes = listen::probe_router(host.registry, readiness);
         background.spawn(async move {
             if let Err(error) = axum::serve(metrics, probes).await {

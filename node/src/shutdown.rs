@@ -1,5 +1,6 @@
 use std::{future::Future, time::Duration};
 
+use aesp_node_tls::Connections;
 use tokio::{
     task::JoinSet,
     time::{Instant, timeout},
@@ -9,7 +10,6 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     Drain,
     listen::{Health, Readiness},
-    tls::Connections,
 };
 
 const READINESS_OFF: Duration = Duration::from_secs(1);

@@ -1,3 +1,5 @@
+//! The layer in front of every service: it checks the lease, authenticates the request, and forwards it if need be.
+
 use std::{
     convert::Infallible,
     sync::Arc,
@@ -9,7 +11,10 @@ use aesp_audit::TraceId;
 use aesp_call::{Authenticator, Caller, Source};
 use aesp_cluster::Lease;
 use aesp_identity::Tokens;
-use aesp_proto::{Access, Clock, Entropy, Error, ErrorCode, Id, Incarnation, Operation, Operations, kind};
+use aesp_node_tls::PeerInfo;
+use aesp_proto::{
+    Access, Clock, Entropy, Error, ErrorCode, Id, Incarnation, Operation, Operations, actions, kind,
+};
 use axum::{body::Body, response::Response};
 use futures::future::BoxFuture;
 use http::{HeaderMap, Request, header};
@@ -17,22 +22,22 @@ use tonic::{Code, Status};
 use tower::{Layer, Service};
 
 use crate::{
-    forward::{Forward, Forwarded},
+    forward::{Forward, Forwarded, Handles},
     possession::Possessions,
-    services::Context,
-    tls::PeerInfo,
 };
 
 /// When a node without a place in its cluster may have one again.
 const NO_PLACE: Duration = Duration::from_millis(500);
 
-pub(crate) const CORRELATION_HEADER: &str = "x-correlation-id";
-pub(crate) const TRACE_HEADER: &str = "traceparent";
+/// The header with a request's correlation id.
+pub const CORRELATION_HEADER: &str = "x-correlation-id";
+/// The header of W3C Trace Context.
+pub const TRACE_HEADER: &str = "traceparent";
 
 /// Stands before every RPC: finds the operation that its descriptor declares, authenticates, and hands both to the
 /// service in the request's extensions. An RPC without an operation is not served.
 #[derive(Clone)]
-pub(crate) struct Guard {
+pub struct Guard {
     operations: Arc<Operations>,
     authenticator: Authenticator,
     tokens: Arc<Tokens>,
@@ -44,21 +49,22 @@ pub(crate) struct Guard {
 }
 
 impl Guard {
-    pub(crate) fn new(context: &Context, forward: Forward, possessions: Possessions) -> Self {
+    /// Creates the layer.
+    pub fn new(handles: &Handles, forward: Forward, possessions: Possessions) -> Self {
         Self {
             operations: Arc::new(Operations::load()),
-            authenticator: context.authenticator.clone(),
-            tokens: Arc::clone(&context.tokens),
-            clock: Arc::clone(&context.clock),
-            entropy: context.entropy.clone(),
-            lease: context.cluster.lease(),
+            authenticator: handles.authenticator.clone(),
+            tokens: Arc::clone(&handles.tokens),
+            clock: Arc::clone(&handles.clock),
+            entropy: handles.entropy.clone(),
+            lease: handles.cluster.lease(),
             forward,
             possessions,
         }
     }
 
     /// Refuses while this node has no place in its cluster: it knows neither whose anything is nor which rights are in force.
-    pub(crate) fn check_lease(&self) -> Result<(), Error> {
+    pub fn check_lease(&self) -> Result<(), Error> {
         if self.lease.is_held() {
             return Ok(());
         }
@@ -86,7 +92,7 @@ impl Guard {
             Access::Peer => {
                 let error = Error::new(ErrorCode::CertificateInvalid, "peers have a listener of their own")
                     .remedy("connect to the peer address of the node, with the certificate of a node");
-                return Err(self.authenticator.refused(error, &source, "peer.link"));
+                return Err(self.authenticator.refused(error, &source, actions::PEER_LINK));
             }
             Access::Runtime => {
                 self.check_lease().map_err(|error| error.correlated(&source.correlation_id))?;
@@ -94,7 +100,7 @@ impl Guard {
                     let error =
                         Error::new(ErrorCode::CertificateInvalid, "a Runtime needs a client certificate")
                             .remedy("have an administrator issue and register one: aesp runtime register");
-                    return Err(self.authenticator.refused(error, &source, "runtime.connect"));
+                    return Err(self.authenticator.refused(error, &source, actions::RUNTIME_CONNECT));
                 }
             }
             Access::Authorized => {
@@ -114,7 +120,7 @@ impl Guard {
     }
 
     /// Notes which key a request shows, see [`Possessions::take`].
-    pub(crate) fn take_possession<B>(&self, request: &mut Request<B>) -> Result<(), Error> {
+    pub fn take_possession<B>(&self, request: &mut Request<B>) -> Result<(), Error> {
         let Err(error) = self.possessions.take(request) else { return Ok(()) };
         let peer = request.extensions().get::<PeerInfo>().cloned().unwrap_or_default();
         let source = self.source(request.headers(), &peer);
@@ -123,7 +129,7 @@ impl Guard {
 
     /// Authenticates a request of another protocol, as one for an operation that must be authorized. What it reads goes out only while
     /// [`Guard::check_lease`] still succeeds.
-    pub(crate) async fn authenticate(&self, headers: &HeaderMap, peer: &PeerInfo) -> Result<Caller, Error> {
+    pub async fn authenticate(&self, headers: &HeaderMap, peer: &PeerInfo) -> Result<Caller, Error> {
         let source = self.source(headers, peer);
         self.check_lease().map_err(|error| error.correlated(&source.correlation_id))?;
         self.by_credentials(bearer(headers), peer, &source).await
@@ -202,12 +208,12 @@ pub(crate) fn traceparent(headers: &HeaderMap) -> Option<&str> {
 }
 
 /// Returns the token that a request brings, if it does.
-pub(crate) fn bearer(headers: &HeaderMap) -> Option<&str> {
+pub fn bearer(headers: &HeaderMap) -> Option<&str> {
     credentials(headers, "Bearer")
 }
 
 /// Returns what follows the scheme in `Authorization`. The letter case of a scheme does not matter (RFC 9110 §11.1).
-pub(crate) fn credentials<'a>(headers: &'a HeaderMap, scheme: &str) -> Option<&'a str> {
+pub fn credentials<'a>(headers: &'a HeaderMap, scheme: &str) -> Option<&'a str> {
     let (shown, rest) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
     shown.eq_ignore_ascii_case(scheme).then(|| rest.trim())
 }
@@ -239,7 +245,7 @@ impl<S> Layer<S> for Guard {
 
 /// A service behind the [`Guard`].
 #[derive(Clone)]
-pub(crate) struct Guarded<S> {
+pub struct Guarded<S> {
     /// The router clones its service for each request.
     guard: Arc<Guard>,
     inner: S,

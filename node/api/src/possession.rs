@@ -8,15 +8,13 @@ use std::sync::Arc;
 use aesp_call::Shown;
 use aesp_identity::{Possession, Refusal};
 use aesp_mcp::Threshold;
+use aesp_node_config::Config;
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{Clock, Error, ErrorCode};
 use http::{HeaderName, HeaderValue, Request, header};
 use quick_cache::sync::Cache;
 
-use crate::{
-    Config,
-    guard::{bearer, credentials},
-    tls::PeerInfo,
-};
+use crate::guard::{bearer, credentials};
 
 const PROOF: HeaderName = HeaderName::from_static("dpop");
 /// Proofs that are remembered, so that none is good twice. Those of a minute are enough.
@@ -24,7 +22,7 @@ const REMEMBERED: usize = 100_000;
 
 /// Checks proofs. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Possessions(Arc<Inner>);
+pub struct Possessions(Arc<Inner>);
 
 struct Inner {
     /// What clients call this Host.
@@ -34,7 +32,8 @@ struct Inner {
 }
 
 impl Possessions {
-    pub(crate) fn new(config: &Config, clock: Arc<dyn Clock>) -> Self {
+    /// Starts with no proofs seen.
+    pub fn new(config: &Config, clock: Arc<dyn Clock>) -> Self {
         let issuer = aesp_outbound::url(&config.issuer());
         let mut names = config.mcp.hosts.clone();
         names.extend(issuer.and_then(|issuer| issuer.host_str().map(str::to_owned)));

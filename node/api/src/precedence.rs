@@ -28,7 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 const QUEUES: usize = 4_096;
 
 /// Says when a login may begin.
-pub(crate) struct Precedence {
+pub struct Precedence {
     /// Grows with each call. It is counted anyway, so that calls pay nothing for their precedence.
     calls: Box<dyn Fn() -> u64 + Send + Sync>,
     /// That count when it was last looked at, and until when logins yield because of it.
@@ -43,7 +43,7 @@ type Queues<K> = Cache<K, Arc<Queue<()>>>;
 
 impl Precedence {
     /// Beside calls, `per_core` logins begin in a second for each core.
-    pub(crate) fn of_calls_to(runtimes: Runtimes, per_core: u32) -> Self {
+    pub fn of_calls_to(runtimes: Runtimes, per_core: u32) -> Self {
         let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
         Self::new(
             move || runtimes.dispatched(),

@@ -1,21 +1,28 @@
+mod components;
+
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
+use aesp_call::Views;
 use aesp_cluster::{
-    Changed,
+    Changed, Cluster,
     peer::{Answer, Topic},
 };
+use aesp_identity::Tokens;
 use aesp_proto::{
     Error, ErrorCode, TenantId,
     v1::{EndSessionsAsk, LostCallsAsk, PeerAsk, PeerDone, peer_ask::Ask},
 };
-use aesp_session::{Origin, Scope};
+use aesp_runtime::Runtimes;
+use aesp_session::{Origin, Scope, Sessions};
+use aesp_storage::Store;
+use aesp_tenant::Tenants;
 use bytes::Bytes;
 use futures::{StreamExt, future::join_all};
 use prost::Message;
 use tokio::time::{Instant, timeout};
 use tracing::warn;
 
-use super::Context;
+use crate::Others;
 
 /// How long sessions on other nodes may take to end, a dead node's included.
 const ENDED_WITHIN: Duration = Duration::from_secs(5);
@@ -23,24 +30,46 @@ const ENDING_PAUSE: Duration = Duration::from_millis(100);
 /// How long other nodes may take to look at their calls, which nothing but a number in an answer depends on.
 const COUNTED_WITHIN: Duration = Duration::from_millis(500);
 
-impl Context {
+/// Makes committed changes take effect: in this node's components, and through the barrier on every other node. Cheap to clone.
+#[derive(Clone)]
+pub struct Propagation {
+    /// The store.
+    pub store: Store,
+    /// Reloaded after a change.
+    pub views: Views,
+    /// Reloaded after a change of the platform.
+    pub tokens: Arc<Tokens>,
+    /// Get the new limits.
+    pub tenants: Tenants,
+    /// Lose their calls when their tenant is suspended.
+    pub sessions: Sessions,
+    /// Lose the offers that are no longer allowed.
+    pub runtimes: Runtimes,
+    /// Has the barrier.
+    pub cluster: Cluster,
+    /// Links to the other nodes.
+    pub others: Others,
+}
+
+impl Propagation {
     /// Makes a committed change hold on every node: in every decision, in the limits, and for the Runtimes that are connected.
     ///
     /// INVARIANT R1: when this returns, nothing starts on a right that the change took.
-    pub(crate) async fn apply(&self, tenant: TenantId) -> Result<(), Error> {
+    pub async fn apply(&self, tenant: TenantId) -> Result<(), Error> {
         self.apply_all([tenant]).await
     }
 
-    /// As [`Context::apply`], for a change within several tenants.
+    /// As [`Propagation::apply`], for a change within several tenants.
     pub(crate) async fn apply_all(&self, tenants: impl IntoIterator<Item = TenantId>) -> Result<(), Error> {
-        let here = self.hold(&Changed::Tenants(tenants.into_iter().collect())).await;
+        let here = self.hold(&Changed::Tenants(tenants.into_iter().collect()), None).await;
         // Also when it does not hold here: the other nodes must not go on with what was taken.
         let everywhere = self.cluster.barrier().await.map_err(Error::from);
         here.and(everywhere)
     }
 
-    /// Makes committed changes hold on this node.
-    pub(crate) async fn hold(&self, changed: &Changed) -> Result<(), Error> {
+    /// Makes committed changes take effect on this node. A tenant whose view isn't reloaded by `deadline` has none until it is: its
+    /// running calls are cancelled, and new ones wait.
+    pub async fn hold(&self, changed: &Changed, deadline: Option<Instant>) -> Result<(), Error> {
         let platform = BTreeSet::from([TenantId::PLATFORM]);
         let tenants = match changed {
             Changed::Everything => &platform,
@@ -49,7 +78,7 @@ impl Context {
         let mut applied = Ok(());
         for tenant in tenants {
             // One that fails is dropped, and must not keep the others on old rights.
-            applied = applied.and(self.views.refresh(*tenant).await.map_err(Error::from));
+            applied = applied.and(self.views.refresh_by(*tenant, deadline).await.map_err(Error::from));
         }
         let everything = tenants.contains(&TenantId::PLATFORM);
         if everything {

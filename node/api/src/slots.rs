@@ -11,7 +11,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// Bounds streams that live as long as their readers like, so that no tenant takes all of them. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Places(Arc<Inner>);
+pub struct Slots(Arc<Inner>);
 
 struct Inner {
     by_tenant: Mutex<HashMap<TenantId, usize>>,
@@ -21,14 +21,14 @@ struct Inner {
 }
 
 /// A reader's place; free again when dropped.
-pub(crate) struct Place {
-    places: Places,
+pub struct Slot {
+    places: Slots,
     tenant: TenantId,
 }
 
-impl Places {
+impl Slots {
     /// Begins without any taken; `gauge` shows how many are.
-    pub(crate) fn new(gauge: IntGauge, most_a_tenant: usize, most: usize) -> Self {
+    pub fn new(gauge: IntGauge, most_a_tenant: usize, most: usize) -> Self {
         Self(Arc::new(Inner { by_tenant: Mutex::default(), most_a_tenant, most, gauge }))
     }
 
@@ -36,7 +36,7 @@ impl Places {
     ///
     /// # Errors
     /// `RESOURCE_UNAVAILABLE`.
-    pub(crate) fn take(&self, tenant: TenantId) -> Result<Place, Error> {
+    pub fn take(&self, tenant: TenantId) -> Result<Slot, Error> {
         let mut all = self.0.by_tenant.lock().unwrap_or_else(PoisonError::into_inner);
         let own = all.get(&tenant).copied().unwrap_or_default();
         if own >= self.0.most_a_tenant || all.values().sum::<usize>() >= self.0.most {
@@ -45,11 +45,11 @@ impl Places {
         }
         all.insert(tenant, own + 1);
         self.0.gauge.inc();
-        Ok(Place { places: self.clone(), tenant })
+        Ok(Slot { places: self.clone(), tenant })
     }
 }
 
-impl Drop for Place {
+impl Drop for Slot {
     fn drop(&mut self) {
         let mut all = self.places.0.by_tenant.lock().unwrap_or_else(PoisonError::into_inner);
         self.places.0.gauge.dec();
@@ -68,7 +68,7 @@ mod tests {
 
     #[test]
     fn places_are_bounded_by_tenant_and_given_back() {
-        let places = Places::new(IntGauge::new("places", "for the test").unwrap(), 32, 512);
+        let places = Slots::new(IntGauge::new("places", "for the test").unwrap(), 32, 512);
         let tenant = TenantId::from_bytes([1; 16]);
         let taken: Vec<_> = (0..32).map(|_| places.take(tenant).unwrap()).collect();
         assert_eq!(places.take(tenant).err().unwrap().code(), ErrorCode::ResourceUnavailable);

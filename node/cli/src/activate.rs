@@ -8,7 +8,7 @@ use clap::{ArgGroup, Args, builder::NonEmptyStringValueParser};
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use serde_json::{Value, json};
 
-use super::{console::Format, context::Context, failure::Failure, progress, tool::COLUMNS};
+use super::{console::Format, context::Context, failure::Failure, page, progress, tool::COLUMNS};
 
 /// How many drafts one request activates. Every node compiles these before the Host answers.
 const REQUEST_DRAFTS: usize = 200;
@@ -237,25 +237,22 @@ async fn versions(
     tenant_id: &str,
     prefix: &str,
 ) -> Result<BTreeMap<String, Vec<Contract>>, Failure> {
-    let (mut names, mut cursor) = (BTreeMap::<_, Vec<_>>::new(), String::new());
-    loop {
+    let contracts = page::all(async |page| {
         let request = v1::ListContractsRequest {
             tenant_id: tenant_id.into(),
             name_prefix: prefix.into(),
-            page: Some(v1::Page { limit: 1_000, cursor }),
+            page,
             ..Default::default()
         };
-        let page = client.catalog().list_contracts(request).await?.into_inner();
-        for one in
-            page.contracts.into_iter().filter(|one| one.approval_status() != v1::ContractStatus::Retired)
-        {
-            names.entry(one.name.clone()).or_default().push(one);
-        }
-        if page.next_cursor.is_empty() {
-            return Ok(names);
-        }
-        cursor = page.next_cursor;
+        let listed = client.catalog().list_contracts(request).await?.into_inner();
+        Ok((listed.contracts, listed.next_cursor))
+    });
+    let mut names = BTreeMap::<_, Vec<_>>::new();
+    for one in contracts.await?.into_iter().filter(|one| one.approval_status() != v1::ContractStatus::Retired)
+    {
+        names.entry(one.name.clone()).or_default().push(one);
     }
+    Ok(names)
 }
 
 async fn version_of(

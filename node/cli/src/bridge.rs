@@ -166,7 +166,10 @@ impl Server {
                 Upstream::from(command)
             }
             _ => {
-                return Err(Failure::usage("a server has either a command or a url", "see docs/guides/bridge.md"));
+                return Err(Failure::usage(
+                    "a server has either a command or a url",
+                    "see docs/guides/bridge.md",
+                ));
             }
         };
         let mut options = BridgeOptions::new(upstream);

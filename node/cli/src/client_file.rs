@@ -34,7 +34,8 @@ pub(super) fn lenient_json(text: &str) -> Result<Value, String> {
 /// Reads the file's text.
 pub(super) fn parse(text: &str, path: &Path, environment: Environment<'_>) -> Result<Servers, Failure> {
     let wrong = |what: String| {
-        let next = r#"write {"mcpServers": {"NAME": {"command": "…", "args": […]}}}; see docs/guides/bridge.md"#;
+        let next =
+            r#"write {"mcpServers": {"NAME": {"command": "…", "args": […]}}}; see docs/guides/bridge.md"#;
         Failure::usage(format!("{} {what}", path.display()), next)
     };
     let file = lenient_json(text).map_err(|error| wrong(format!("is not JSON: {error}")))?;

@@ -1,7 +1,10 @@
-use aesp_proto::v1;
-use clap::Subcommand;
+use std::time::Duration;
 
-use super::{context::Context, failure::Failure};
+use aesp_proto::{parse_duration, v1};
+use clap::Subcommand;
+use serde_json::json;
+
+use super::{console::Format, context::Context, failure::Failure};
 
 const COLUMNS: &[&str] = &[
     "name",
@@ -24,16 +27,9 @@ const TOKEN_COLUMNS: &[&str] = &["token_id", "state", "node", "created_at_ms", "
 
 /// Reads a time such as 15m, in seconds.
 pub(super) fn seconds(text: &str) -> Result<u32, String> {
-    let (number, unit) = match text.strip_suffix(['s', 'm', 'h']) {
-        Some(number) => (number, &text[number.len()..]),
-        None => (text, "s"),
-    };
-    let factor = match unit {
-        "h" => 3_600,
-        "m" => 60,
-        _ => 1,
-    };
-    let seconds = number.parse::<u32>().ok().and_then(|number| number.checked_mul(factor));
+    let time = text.parse().map(Duration::from_secs).or_else(|_| parse_duration(text));
+    let seconds =
+        time.ok().filter(|time| time.subsec_nanos() == 0).and_then(|time| u32::try_from(time.as_secs()).ok());
     let seconds = seconds.filter(|seconds| (1..=86_400).contains(seconds));
     seconds.ok_or_else(|| "use a time such as 90s, 15m or 2h, up to 24h".into())
 }
@@ -41,8 +37,12 @@ pub(super) fn seconds(text: &str) -> Result<u32, String> {
 /// The nodes of the cluster.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Cluster {
-    /// Show the nodes: what each owns, how old its lease is, how busy it is.
-    Status,
+    /// Show the nodes: what each owns, how old its lease is, how busy it is, and which background jobs fail.
+    Status {
+        /// List every background job of every node, not only the failing ones.
+        #[arg(long)]
+        jobs: bool,
+    },
     /// Have a node hand over all that it owns; it goes on as a gateway until it is stopped.
     Drain {
         /// Its name or incarnation.
@@ -80,9 +80,13 @@ impl Cluster {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let mut cluster = ctx.client()?.cluster();
         match self {
-            Self::Status => {
+            Self::Status { jobs } => {
                 let answer = cluster.get_cluster_status(v1::GetClusterStatusRequest {}).await?;
-                ctx.show_list("ClusterStatus", answer, "nodes", COLUMNS)
+                ctx.console.list("ClusterStatus", answer.get_ref(), "nodes", COLUMNS)?;
+                if ctx.console.format == Format::Json {
+                    return Ok(());
+                }
+                show_jobs(ctx, answer.get_ref(), jobs)
             }
             Self::Drain { node } => {
                 ctx.show("DrainNodeResponse", cluster.drain_node(v1::DrainNodeRequest { node }).await?)
@@ -118,6 +122,26 @@ impl Cluster {
             }
         }
     }
+}
+
+/// Shows the nodes' background jobs: `all`, or those that fail or are more than a minute overdue.
+fn show_jobs(ctx: &Context, status: &v1::ClusterStatus, all: bool) -> Result<(), Failure> {
+    let jobs = status.nodes.iter().flat_map(|node| node.jobs.iter().map(move |job| (node, job)));
+    let rows: Vec<_> = jobs
+        .filter(|(_, job)| all || !job.error.is_empty() || job.lag_ms > 60_000)
+        .map(|(node, job)| {
+            json!({
+                "node": node.name, "job": job.name, "last_success_at_ms": job.last_success_at_ms,
+                "failures": job.failures, "lag_ms": job.lag_ms, "error": job.error,
+            })
+        })
+        .collect();
+    if rows.is_empty() {
+        return Ok(());
+    }
+    ctx.console.line("")?;
+    let columns = ["node", "job", "last_success_at_ms", "failures", "lag_ms", "error"];
+    ctx.console.rows("ClusterStatus", status, |_| rows, &columns)
 }
 
 #[cfg(test)]

@@ -1,15 +1,13 @@
 use std::path::PathBuf;
 
+use aesp_node_config::{self as config, DEFAULT_FILE, Sources};
+use aesp_node_ops::cluster::check_files;
+use aesp_node_tls::Material;
 use aesp_proto::SystemClock;
 use clap::Subcommand;
 use serde_json::json;
 
 use super::{context::Context, failure::Failure};
-use crate::{
-    cluster::check_files,
-    config::{self, DEFAULT_FILE, Sources},
-    tls::Material,
-};
 
 /// Looked for when no file is named: of one's own, then as `aesp init` makes it.
 const USUAL_FILES: [&str; 2] = ["aesp.toml", "aesp-data/aesp.toml"];

@@ -1,9 +1,9 @@
 use std::io::{self, Write};
 
+use aesp_proto::Timestamp;
 use clap::ValueEnum;
 use prost::Message;
 use serde_json::Value;
-use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use super::{failure::Failure, render::to_json};
 
@@ -161,11 +161,7 @@ fn is_time(name: &str) -> bool {
 }
 
 fn moment(milliseconds: i64) -> Option<String> {
-    if milliseconds == 0 {
-        return None;
-    }
-    let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(milliseconds) * 1_000_000).ok()?;
-    at.format(&Rfc3339).ok()
+    if milliseconds == 0 { None } else { Timestamp(milliseconds).rfc3339() }
 }
 
 #[cfg(test)]

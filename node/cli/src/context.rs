@@ -12,7 +12,7 @@ use super::{
     profile::Profile,
     remembered::Remembered,
 };
-use crate::Build;
+use crate::Server;
 
 const USUAL_ENDPOINT: &str = "https://localhost:9443";
 pub(super) const USUAL_CA: &str = "aesp-data/pki/ca.pem";
@@ -52,7 +52,7 @@ pub(crate) struct Global {
 /// What a command works with.
 pub(crate) struct Context {
     pub(crate) console: Console,
-    pub(crate) build: Build,
+    pub(crate) server: Box<dyn Server>,
     pub(crate) config: Option<PathBuf>,
     pub(crate) profile_path: Option<PathBuf>,
     /// The tenant that a flag or variable names; not the remembered one.
@@ -80,7 +80,7 @@ fn is_own(token: &str) -> bool {
 }
 
 impl Context {
-    pub(crate) fn new(global: Global, build: Build) -> Result<Self, Failure> {
+    pub(crate) fn new(global: Global, server: Box<dyn Server>) -> Result<Self, Failure> {
         let profile_path = global.profile.or_else(Profile::place);
         let remembered = profile_path.as_deref().map(Profile::read).transpose()?.unwrap_or_default();
         let named_tenant = global.tenant.clone();
@@ -94,7 +94,7 @@ impl Context {
             login: remembered.login,
         };
         let console = Console { format: global.output };
-        Ok(Self { console, build, config: global.config, profile_path, named_tenant, profile })
+        Ok(Self { console, server, config: global.config, profile_path, named_tenant, profile })
     }
 
     /// Returns the tenant that was named, or nothing for the caller's own.

@@ -145,7 +145,8 @@ impl ContractFile {
     pub(crate) fn parse(text: &str) -> Result<Self, Failure> {
         let file: Self =
             serde_json::from_str(text.strip_prefix('\u{feff}').unwrap_or(text)).map_err(|error| {
-                let next = "give a contract file as in docs/reference/cli.md, or what aesp -o json tool show prints";
+                let next =
+                    "give a contract file as in docs/reference/cli.md, or what aesp -o json tool show prints";
                 Failure::usage(format!("the contract can't be read: {error}"), next)
             })?;
         if !file.required_permissions.is_empty() || !file.governance_metadata.is_empty() {
@@ -199,7 +200,7 @@ mod tests {
     use aesp_catalog::Contract;
 
     use super::*;
-    use crate::cli::render::to_json;
+    use crate::render::to_json;
 
     #[test]
     fn what_is_shown_is_read_back_as_the_same_contract() {

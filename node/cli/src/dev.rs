@@ -1,3 +1,5 @@
+pub(crate) mod tenant;
+
 use std::{
     fs,
     net::TcpListener,
@@ -6,6 +8,8 @@ use std::{
 };
 
 use aesp_bridge::Bridge;
+use aesp_node_config as config;
+use aesp_node_ops::{init, logs};
 use aesp_proto::{Entropy, Error, SystemClock};
 use aesp_sdk::{Client, Credentials, Runtime, RuntimeHandle, Tls};
 use clap::Args;
@@ -16,6 +20,7 @@ use tokio::{
 };
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
+use self::tenant::Ground;
 use super::{
     console::Format,
     context::Context,
@@ -25,11 +30,7 @@ use super::{
     servers::Servers,
     setup::{self, Onboarded},
 };
-use crate::{
-    Addresses, Node, config,
-    dev::{self, Ground},
-    init, logs, wiring,
-};
+use crate::{Addresses, Bound};
 
 /// The Runtime that runs the MCP servers of `--servers`.
 const BRIDGE: &str = "dev-mcp";
@@ -63,6 +64,7 @@ struct Bridged {
 
 impl Bridged {
     /// Puts the servers' tools into service, and waits until the Host has answered the offer of each.
+    #[expect(clippy::disallowed_methods, reason = "the task ends with the command")]
     async fn start(
         ctx: &Context,
         administrator: &Client,
@@ -70,8 +72,8 @@ impl Bridged {
         endpoint: &str,
         servers: Servers,
     ) -> Result<Self, Failure> {
-        let onboarded = setup::onboard(ctx, administrator, dev::TENANT, &servers, setup::AGENT).await?;
-        let issued = dev::runtime(administrator, pki, BRIDGE, BRIDGE).await?;
+        let onboarded = setup::onboard(ctx, administrator, tenant::TENANT, &servers, setup::AGENT).await?;
+        let issued = tenant::runtime(administrator, pki, BRIDGE, BRIDGE).await?;
         let tls = Tls::from_files(pki.join("ca.pem"), Some((issued.certificate, issued.key)))?;
         let runtime = Runtime::builder(BRIDGE, tls).endpoint(endpoint.parse()?);
         let options = servers.usable.into_iter().map(|server| server.options);
@@ -95,7 +97,7 @@ impl Bridged {
 
 impl Dev {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let mut told = Told::new()?;
+        let mut told = StopSignals::new()?;
         let stop = CancellationToken::new();
         let folder = tempfile::Builder::new().prefix("aesp-dev-").tempdir()?;
         let mut serving = Box::pin(self.serve(ctx, folder.path(), &stop));
@@ -153,12 +155,9 @@ impl Dev {
             }
         }
         let _port = config.settle_issuer()?;
-        let host = Box::pin(wiring::build(&config, &ctx.build)).await?;
-        let node = Node::bind(config, host).await?;
-        let addresses = node.addresses()?;
         // The node stops after the bridge, which needs it to leave in order.
         let stop_node = CancellationToken::new();
-        let mut running = Box::pin(node.run(stop_node.clone()));
+        let Bound { addresses, mut running } = ctx.server.bind(config, stop_node.clone()).await?;
 
         let administrator = Client::builder(Tls::from_files(&made.ca, None)?)
             .endpoint(url(addresses.grpc.port()).parse()?)
@@ -169,7 +168,7 @@ impl Dev {
             let _stops = stop_node.drop_guard();
             let preparing = async {
                 let (ground, endpoint) =
-                    (dev::prepare(&administrator, &pki).await?, url(addresses.grpc.port()));
+                    (tenant::prepare(&administrator, &pki).await?, url(addresses.grpc.port()));
                 let bridged = match servers {
                     Some(servers) => {
                         Some(Box::pin(Bridged::start(ctx, &administrator, &pki, &endpoint, servers)).await?)
@@ -219,17 +218,17 @@ impl Dev {
             ("AESP_API_KEY", ground.api_key.clone()),
             ("AESP_CLIENT_CERT", certificate.display().to_string()),
             ("AESP_CLIENT_KEY", key.display().to_string()),
-            ("AESP_RUNTIME_ID", dev::RUNTIME.to_owned()),
+            ("AESP_RUNTIME_ID", tenant::RUNTIME.to_owned()),
             ("AESP_ADMINISTRATOR_API_KEY", administrator.to_owned()),
         ];
         environment.extend(agent_key.map(|key| ("AESP_AGENT_API_KEY", key.to_owned())));
         let exports = environment.iter().map(|(name, value)| format!("export {name}='{value}'\n"));
         let exports: String = exports.collect();
         if let Some(file) = &self.env {
-            dev::write_whole(file, &exports)?;
+            tenant::write_whole(file, &exports)?;
         }
         if ctx.console.format == Format::Json {
-            let mut shown = json!({ "mode": "DEVELOPMENT", "tenant": dev::TENANT });
+            let mut shown = json!({ "mode": "DEVELOPMENT", "tenant": tenant::TENANT });
             shown["environment"] = environment.iter().map(|(name, value)| (*name, value.as_str())).collect();
             if let Some(Onboarded { imported, .. }) = onboarded {
                 shown["tools"] = setup::active(imported).collect();
@@ -240,7 +239,7 @@ impl Dev {
         }
         ctx.console.note(&format!(
             "DEVELOPMENT: everything here is temporary, and gone with Ctrl-C. For other terminals, as the tenant `{}`:\n",
-            dev::TENANT
+            tenant::TENANT
         ))?;
         ctx.console.line(&exports)?;
         if let (Some(Onboarded { imported, .. }), Some(snippet)) = (onboarded, snippet) {
@@ -266,9 +265,9 @@ fn url(port: u16) -> String {
 }
 
 /// What tells a process to end.
-struct Told([Signal; 3]);
+struct StopSignals([Signal; 3]);
 
-impl Told {
+impl StopSignals {
     fn new() -> Result<Self, Failure> {
         // With its terminal gone, too.
         let kinds = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()];

@@ -64,7 +64,10 @@ impl Directory {
                 ctx.show("TestDirectoryResponse", answer)?;
                 if let Some(server) = told.servers.iter().find(|server| !server.trouble.is_empty()) {
                     let message = format!("{}: {}", server.address, server.trouble);
-                    return Err(Failure::local(message, "docs/guides/directory.md says what to do for each cause"));
+                    return Err(Failure::local(
+                        message,
+                        "docs/guides/directory.md says what to do for each cause",
+                    ));
                 }
                 if !username.is_empty() && told.person.is_none() {
                     let next = "check its user_base, user_filter and name_attribute";

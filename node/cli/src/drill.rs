@@ -1,17 +1,14 @@
 use std::{path::PathBuf, sync::Arc};
 
+use aesp_backup::ops::{Drilled, Location, drill, drill_fdb};
+use aesp_node_config::{Config, Engine};
+use aesp_node_ops::open_store;
 use aesp_proto::{Clock, Entropy, SystemClock};
 use aesp_storage::KeyProvider;
 use clap::Args;
 use serde_json::json;
 
 use super::{config, context::Context, failure::Failure, progress};
-use crate::{
-    Config,
-    backup::{Drilled, Place, drill, drill_fdb, map_size},
-    config::Engine,
-    wiring,
-};
 
 /// Restore the latest backup into a scratch folder or cluster, check everything, and record how long it took and what would be
 /// lost.
@@ -29,9 +26,10 @@ pub(crate) struct Drill {
 impl Drill {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let mut config = config::load(ctx, Vec::new())?;
-        let key = crate::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
+        let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
         let fdb = matches!(config.store.engine(), Some(Engine::Fdb(_)));
-        let place = if fdb { None } else { Some(Place::of(&config, Arc::clone(&key))?) };
+        let settings = config.backup_settings().map_err(anyhow::Error::from)?;
+        let place = if fdb { None } else { Some(Location::of(&settings, Arc::clone(&key))?) };
         let store = if self.no_record { None } else { Some(recorded_in(&config, Arc::clone(&key)).await?) };
         let mut section = config.backup.clone().unwrap_or_default();
         let mut bar = progress::Steps::new();
@@ -41,12 +39,12 @@ impl Drill {
         let drilled = match place {
             Some(place) => {
                 let scratch = self.scratch.unwrap_or(section.scratch_dir);
-                drill(&place, &scratch, map_size(&config), Arc::clone(&clock), &entropy, told).await
+                drill(&place, &scratch, config.store.lmdb_options(), Arc::clone(&clock), &entropy, told).await
             }
             None => {
                 section.fdb.drill_cluster = self.scratch.or(section.fdb.drill_cluster);
                 config.backup = config.backup.map(|_| section);
-                drill_fdb(&config, key, Arc::clone(&clock), &entropy, told).await
+                drill_fdb(&settings, key, Arc::clone(&clock), &entropy, told).await
             }
         };
         bar.finish();
@@ -72,7 +70,7 @@ async fn recorded_in(config: &Config, key: Arc<dyn KeyProvider>) -> Result<aesp_
             next,
         ));
     }
-    let store = wiring::open_store(config, key).await?;
+    let store = open_store(config, key).await?;
     store.initialise().await.map_err(anyhow::Error::from)?;
     Ok(store)
 }
@@ -85,10 +83,11 @@ async fn record(
 ) -> Result<(), Failure> {
     let options = aesp_audit::Options { writers: 1, ..aesp_audit::Options::default() };
     let started = aesp_audit::Recorder::start(store, clock, entropy.clone(), options).await;
-    let (recorder, duty) = started.map_err(aesp_proto::Error::from)?;
+    let (recorder, writers) = started.map_err(aesp_proto::Error::from)?;
     drilled.record(&recorder, entropy).await?;
     drop(recorder);
-    Ok(duty.stop().await.map_err(aesp_proto::Error::from)?)
+    writers.stop().await;
+    Ok(())
 }
 
 fn show(ctx: &Context, drilled: Drilled, recorded: bool) -> Result<(), Failure> {

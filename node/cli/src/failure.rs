@@ -82,31 +82,31 @@ impl From<Status> for Failure {
     }
 }
 
-impl From<crate::config::Error> for Failure {
-    fn from(error: crate::config::Error) -> Self {
+impl From<aesp_node_config::Error> for Failure {
+    fn from(error: aesp_node_config::Error) -> Self {
         let next = "correct it, then: aesp config check".to_owned();
         Self { message: chain(&error), code: "CONFIGURATION_ERROR".into(), next: Some(next), exit: USAGE }
     }
 }
 
-impl From<crate::tls::Error> for Failure {
-    fn from(error: crate::tls::Error) -> Self {
+impl From<aesp_node_tls::Error> for Failure {
+    fn from(error: aesp_node_tls::Error) -> Self {
         let next =
             "correct the [tls] section or the file; aesp init makes a development authority".to_owned();
         Self { message: chain(&error), code: "CONFIGURATION_ERROR".into(), next: Some(next), exit: USAGE }
     }
 }
 
-impl From<crate::cluster::Error> for Failure {
-    fn from(error: crate::cluster::Error) -> Self {
+impl From<aesp_node_ops::cluster::Error> for Failure {
+    fn from(error: aesp_node_ops::cluster::Error) -> Self {
         let next = "correct the [cluster] section or the file; aesp config default explains both".to_owned();
         Self { message: chain(&error), code: "CONFIGURATION_ERROR".into(), next: Some(next), exit: USAGE }
     }
 }
 
-impl From<crate::backup::Error> for Failure {
-    fn from(error: crate::backup::Error) -> Self {
-        use crate::backup::Error as Backup;
+impl From<aesp_backup::ops::Error> for Failure {
+    fn from(error: aesp_backup::ops::Error) -> Self {
+        use aesp_backup::ops::Error as Backup;
         let next = match &error {
             Backup::Store(store) | Backup::Archive(aesp_backup::Error::Store(store)) => {
                 Some(store_remedy(store))
@@ -141,10 +141,10 @@ impl From<aesp_backup::logical::Error> for Failure {
             Export::Adopt(error) if error.code() == aesp_proto::ErrorCode::StateConflict => {
                 "give it another name: --rename".into()
             }
-            Export::Rebirth(aesp_backup::rebirth::Error::Serving) => {
+            Export::Rebirth(aesp_backup::restore_epoch::Error::Serving) => {
                 "stop all nodes of this store first".into()
             }
-            Export::Rebirth(aesp_backup::rebirth::Error::Arriving { tenant }) => {
+            Export::Rebirth(aesp_backup::restore_epoch::Error::Arriving { tenant }) => {
                 format!("aesp store import --tenant {tenant} -f the same file")
             }
             Export::Changed => "stop the nodes, or export a store that aesp restore made".into(),
@@ -225,11 +225,11 @@ impl From<anyhow::Error> for Failure {
                 exit: REFUSED,
             };
         }
-        let error = match error.downcast::<crate::tls::Error>() {
+        let error = match error.downcast::<aesp_node_tls::Error>() {
             Ok(tls) => return tls.into(),
             Err(other) => other,
         };
-        let error = match error.downcast::<crate::cluster::Error>() {
+        let error = match error.downcast::<aesp_node_ops::cluster::Error>() {
             Ok(cluster) => return cluster.into(),
             Err(other) => other,
         };

@@ -1,11 +1,11 @@
 use std::path::PathBuf;
 
+use aesp_node_ops::init;
 use aesp_proto::{Entropy, SystemClock};
 use clap::Args;
 use serde_json::json;
 
 use super::{context::Context, failure::Failure, listeners::Listeners};
-use crate::init;
 
 /// Make a data directory: store, keys, development certificates, first administrator, configuration.
 #[derive(Args, Debug)]

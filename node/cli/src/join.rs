@@ -1,12 +1,12 @@
 use std::{path::PathBuf, sync::Arc};
 
+use aesp_node_ops::init::{Draft, NewNode, NodeKey};
 use aesp_proto::{Clock, Entropy, SystemClock, v1::JoinClusterRequest};
 use aesp_sdk::{Client, Credentials, Tls};
 use clap::Args;
 use serde_json::json;
 
 use super::{context::Context, failure::Failure, file, listeners::Listeners, pinned};
-use crate::init::{Draft, NewNode, NodeKey};
 
 /// Join a cluster: --endpoint names a node that has the authority's key, --token the join token.
 #[derive(Args, Debug)]

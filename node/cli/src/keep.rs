@@ -1,5 +1,6 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
+use aesp_node_ops::{logs, pki};
 use aesp_pki::{Name, OwnCertificate, Purpose, Wanted};
 use aesp_proto::{Clock, Entropy, SystemClock, Timestamp};
 use clap::Args;
@@ -10,7 +11,6 @@ use tokio::{
 };
 
 use super::{config, context::Context, failure::Failure};
-use crate::{logs, pki};
 
 /// The chain and the key, in one file, so that they are replaced as one.
 const CERTIFICATE: &str = "client.pem";
@@ -36,7 +36,10 @@ impl Keep {
         let config = config::load(ctx, Vec::new())?;
         logs::start(&config.log);
         let issuer = pki::configured_issuer(&config, &self.dir)?.ok_or_else(|| {
-            Failure::usage("pki.issuer is neither vault nor acme", "name one in --config: docs/operations/pki.md")
+            Failure::usage(
+                "pki.issuer is neither vault nor acme",
+                "name one in --config: docs/operations/pki.md",
+            )
         })?;
         pki::make_folder(&self.dir)?;
         let wanted = Wanted {

@@ -50,6 +50,7 @@ mod render;
 mod restore;
 mod role;
 mod runtime;
+mod server;
 mod servers;
 mod session;
 mod setup;
@@ -67,11 +68,11 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 
+pub use self::server::{Addresses, Bound, Server};
 use self::{
     context::{Context, Global},
     failure::Failure,
 };
-use crate::Build;
 
 const USAGE: u8 = 64;
 
@@ -185,8 +186,8 @@ enum Command {
 
 /// Runs the command that the process was started with, as this build does.
 #[must_use]
-pub fn main(build: Build) -> ExitCode {
-    let matches = Cli::command().version(build.version()).try_get_matches();
+pub fn main(server: Box<dyn Server>) -> ExitCode {
+    let matches = Cli::command().version(server.version()).try_get_matches();
     let cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
         Err(error) => {
@@ -203,7 +204,7 @@ pub fn main(build: Build) -> ExitCode {
         .enable_all()
         .build()
         .map_err(Failure::from)
-        .and_then(|runtime| runtime.block_on(Box::pin(run(cli, build))));
+        .and_then(|runtime| runtime.block_on(Box::pin(run(cli, server))));
     aesp_storage::FdbEngine::end();
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
@@ -214,11 +215,11 @@ pub fn main(build: Build) -> ExitCode {
     }
 }
 
-async fn run(mut cli: Cli, build: Build) -> Result<(), Failure> {
+async fn run(mut cli: Cli, server: Box<dyn Server>) -> Result<(), Failure> {
     if let Command::Identity(command) = &mut cli.command {
         command.claim_token(&mut cli.global);
     }
-    let ctx = Context::new(cli.global, build)?;
+    let ctx = Context::new(cli.global, server)?;
     match cli.command {
         Command::Node(command) => command.run(&ctx).await,
         Command::Init(command) => command.run(&ctx).await,

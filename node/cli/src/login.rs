@@ -153,6 +153,7 @@ impl Login {
         Ok(authentication.begin_login(request).await?.into_inner())
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the task ends with the command")]
     async fn in_a_browser(&self, ctx: &Context) -> Result<TokenResponse, Failure> {
         let listener = TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, self.port))).await?;
         let redirect_uri = format!("http://127.0.0.1:{}/callback", listener.local_addr()?.port());

@@ -42,6 +42,7 @@ pub(crate) struct Stdio {
 }
 
 impl Mcp {
+    #[expect(clippy::disallowed_methods, reason = "the task ends with the command")]
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let Self::Stdio(Stdio { url }) = self;
         let url = address(url, std::env::var("AESP_REST").ok())?;

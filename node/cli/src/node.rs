@@ -1,7 +1,7 @@
+use aesp_node_ops::logs;
 use clap::{Args, Subcommand};
 
 use super::{config, context::Context, failure::Failure, join::Join};
-use crate::{logs, serve, wiring};
 
 /// Serve until told to stop; or join a cluster first.
 #[derive(Args, Debug)]
@@ -59,10 +59,8 @@ impl Serve {
     async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let mut config = config::load(ctx, self.flags())?;
         logs::start(&config.log);
-        ctx.build.announce();
         let _port = config.settle_issuer()?;
-        let host = wiring::build(&config, &ctx.build).await?;
-        Ok(Box::pin(serve(config, host)).await?)
+        Ok(ctx.server.serve(config).await?)
     }
 
     fn flags(self) -> Vec<(String, String, String)> {

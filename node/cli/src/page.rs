@@ -1,6 +1,8 @@
 use aesp_proto::v1;
 use clap::Args;
 
+use super::failure::Failure;
+
 /// Which part of a listing is wanted.
 #[derive(Args, Debug)]
 pub(crate) struct Page {
@@ -15,5 +17,20 @@ pub(crate) struct Page {
 impl From<Page> for Option<v1::Page> {
     fn from(page: Page) -> Self {
         Some(v1::Page { limit: page.limit, cursor: page.cursor })
+    }
+}
+
+/// Returns the items of all pages of a listing. `fetch` returns one page's items and the next cursor.
+pub(crate) async fn all<T>(
+    mut fetch: impl AsyncFnMut(Option<v1::Page>) -> Result<(Vec<T>, String), Failure>,
+) -> Result<Vec<T>, Failure> {
+    let (mut items, mut cursor) = (Vec::new(), String::new());
+    loop {
+        let (page, next) = fetch(Some(v1::Page { limit: 1_000, cursor })).await?;
+        items.extend(page);
+        if next.is_empty() {
+            return Ok(items);
+        }
+        cursor = next;
     }
 }

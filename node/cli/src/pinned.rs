@@ -3,6 +3,7 @@
 use std::{io, sync::Arc, time::Duration};
 
 use aesp_cluster::peer::ServerCheck;
+use aesp_node_ops::joining::fingerprint;
 use aesp_proto::v1::{GetClusterAuthoritiesRequest, cluster_service_client::ClusterServiceClient};
 use aesp_sdk::Endpoint;
 use data_encoding::BASE64;
@@ -18,7 +19,6 @@ use tokio_rustls::TlsConnector;
 use tower::service_fn;
 
 use super::failure::Failure;
-use crate::joining::fingerprint;
 
 const PATIENCE: Duration = Duration::from_secs(10);
 

@@ -3,12 +3,12 @@ use std::{
     time::Duration,
 };
 
+use aesp_node_ops::init::{Authority, Error, Subject};
 use aesp_proto::{Clock, Entropy, SystemClock, v1};
 use clap::Subcommand;
 use serde_json::{Value, json};
 
 use super::{config, context::Context, failure::Failure, keep::Keep};
-use crate::init::{Authority, Error, Subject};
 
 /// Certificates: which there are, and those of the development authority that `aesp init` made.
 #[derive(Subcommand, Debug)]

@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, path::PathBuf};
 
 use aesp_audit::PublicKey;
-use aesp_backup::{Credentials, Files, Target};
 use aesp_merkle::{Checkpoint, Cosigner, Hash, leaf_hash, proof::is_consistent, root_of_path};
+use aesp_objects::{Credentials, Files, Target};
 use aesp_proto::v1;
 use aesp_sdk::Client;
 use clap::Args;
@@ -185,9 +185,9 @@ impl VerifyAnchors {
 
     /// Reads all anchors, in the order of their names.
     async fn read(&self) -> Result<Vec<(String, String)>, Failure> {
-        let unusable = |error: aesp_backup::Error| {
+        let unusable = |error: aesp_objects::Error| {
             let what = match error {
-                aesp_backup::Error::Target(what) => what,
+                aesp_objects::Error::Target(what) => what,
                 error => error.to_string(),
             };
             Failure::local(

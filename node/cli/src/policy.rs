@@ -15,7 +15,12 @@ use self::{
     lint::Lint,
     simulate::Simulate,
 };
-use super::{context::Context, failure::Failure, file, page::Page};
+use super::{
+    context::Context,
+    failure::Failure,
+    file,
+    page::{self, Page},
+};
 
 const COLUMNS: &[&str] = &["name", "active_version", "version", "guard_rail", "canary", "updated_at"];
 const VERSIONS: &[&str] = &["version", "stage", "created_at_ms", "comment", "failed_tests"];
@@ -277,26 +282,22 @@ async fn diff(ctx: &Context, client: &Client, files: Vec<File>) -> Result<(), Fa
 
 async fn export(ctx: &Context, client: &Client, folder: &std::path::Path) -> Result<(), Failure> {
     let tenant_id = ctx.tenant();
-    let mut cursor = String::new();
-    loop {
-        let page = Some(v1::Page { cursor, ..Default::default() });
+    let policies = page::all(async |page| {
         let request = v1::ListPoliciesRequest { tenant_id: tenant_id.clone(), page };
         let listed = client.policies().list_policies(request).await?.into_inner();
-        for policy in listed.policies.into_iter().filter(|policy| policy.enabled) {
-            let request = v1::ListPolicyVersionsRequest {
-                tenant_id: tenant_id.clone(),
-                policy_id: policy.policy_id.clone(),
-            };
-            let versions = client.policies().list_policy_versions(request).await?.into_inner().versions;
-            let active = versions.into_iter().find(|version| version.version == policy.active_version);
-            let tests = active.map(|version| version.tests).unwrap_or_default();
-            File { name: policy.name, text: policy.text, tests }.write(folder)?;
-        }
-        if listed.next_cursor.is_empty() {
-            return Ok(());
-        }
-        cursor = listed.next_cursor;
+        Ok((listed.policies, listed.next_cursor))
+    });
+    for policy in policies.await?.into_iter().filter(|policy| policy.enabled) {
+        let request = v1::ListPolicyVersionsRequest {
+            tenant_id: tenant_id.clone(),
+            policy_id: policy.policy_id.clone(),
+        };
+        let versions = client.policies().list_policy_versions(request).await?.into_inner().versions;
+        let active = versions.into_iter().find(|version| version.version == policy.active_version);
+        let tests = active.map(|version| version.tests).unwrap_or_default();
+        File { name: policy.name, text: policy.text, tests }.write(folder)?;
     }
+    Ok(())
 }
 
 async fn check(ctx: &Context, client: &Client, file: File) -> Result<(), Failure> {

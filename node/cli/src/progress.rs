@@ -1,8 +1,7 @@
 use std::io::{IsTerminal, stderr};
 
+use aesp_backup::ops::Step;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
-
-use crate::backup::Step;
 
 /// Returns a bar that counts bytes on a terminal, and shows nothing elsewhere.
 pub(crate) fn bytes(doing: &'static str, total: Option<u64>) -> ProgressBar {

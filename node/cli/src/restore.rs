@@ -1,6 +1,10 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use aesp_backup::{Point, Scope, Version};
+use aesp_backup::{
+    Point, Scope, Version,
+    ops::{Destination, Location, Wanted, restore, restore_fdb},
+};
+use aesp_node_config::{Config, Engine};
 use aesp_proto::{Entropy, SystemClock, TenantId, Timestamp};
 use clap::Args;
 use data_encoding::HEXLOWER;
@@ -9,11 +13,6 @@ use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use tokio::time::Instant;
 
 use super::{config, context::Context, failure::Failure, progress};
-use crate::{
-    Config,
-    backup::{Destination, Place, Wanted, map_size, restore, restore_fdb},
-    config::Engine,
-};
 
 /// Restore a backup into an empty store, offline. Which archive and which keys, the node's configuration says.
 #[derive(Args, Debug)]
@@ -62,8 +61,11 @@ impl Restore {
         let into = self.into.ok_or_else(|| {
             Failure::usage("a restore needs a folder", "name one that is not there yet with --into")
         })?;
-        let place = Place::of(&config, crate::keys::open(&config.keys).await.map_err(anyhow::Error::from)?)?;
-        let wanted = Wanted { at: self.at, scope, into: &into, options: map_size(&config) };
+        let place = Location::of(
+            &config.backup_settings().map_err(anyhow::Error::from)?,
+            aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?,
+        )?;
+        let wanted = Wanted { at: self.at, scope, into: &into, options: config.store.lmdb_options() };
         let started = Instant::now();
         let mut bar = progress::Steps::new();
         let (clock, entropy) = (Arc::new(SystemClock), Entropy::from_system());
@@ -105,13 +107,16 @@ impl Restore {
             cluster_file: self.into.unwrap_or(own),
             prefix: self.prefix.unwrap_or_else(|| config.store.fdb.prefix.clone()),
         };
-        let provider = crate::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
+        let settings = config.backup_settings().map_err(anyhow::Error::from)?;
+        let provider = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
         let started = Instant::now();
         let mut bar = progress::Steps::new();
         let (clock, entropy) = (Arc::new(SystemClock), Entropy::from_system());
         let restored =
-            restore_fdb(config, (self.at, scope), &to, provider, clock, &entropy, &mut |step| bar.show(step))
-                .await;
+            restore_fdb(&settings, (self.at, scope), &to, provider, clock, &entropy, &mut |step| {
+                bar.show(step)
+            })
+            .await;
         bar.finish();
         let (outcome, took) = (restored?, started.elapsed());
         ctx.console.value(&json!({

@@ -1,7 +1,11 @@
 use aesp_proto::v1;
 use clap::{Args, Subcommand};
 
-use super::{context::Context, failure::Failure, page::Page};
+use super::{
+    context::Context,
+    failure::Failure,
+    page::{self, Page},
+};
 
 const COLUMNS: &[&str] = &["name", "inherits", "grants", "built_in", "description"];
 
@@ -125,19 +129,15 @@ impl Edit {
 
 async fn find(ctx: &Context, name: &str) -> Result<v1::Role, Failure> {
     let mut authorization = ctx.client()?.authorization();
-    let mut cursor = String::new();
-    loop {
-        let request =
-            v1::ListRolesRequest { tenant_id: ctx.tenant(), page: Some(v1::Page { limit: 0, cursor }) };
-        let listed = authorization.list_roles(request).await?.into_inner();
-        if let Some(role) = listed.roles.into_iter().find(|role| role.name == name) {
-            return Ok(role);
-        }
-        if listed.next_cursor.is_empty() {
-            return Err(Failure::local(format!("there is no role {name:?}"), "list them: aesp role list"));
-        }
-        cursor = listed.next_cursor;
-    }
+    let roles = page::all(async |page| {
+        let listed = authorization
+            .list_roles(v1::ListRolesRequest { tenant_id: ctx.tenant(), page })
+            .await?
+            .into_inner();
+        Ok((listed.roles, listed.next_cursor))
+    });
+    let found = roles.await?.into_iter().find(|role| role.name == name);
+    found.ok_or_else(|| Failure::local(format!("there is no role {name:?}"), "list them: aesp role list"))
 }
 
 fn warn_of_inert(ctx: &Context, role: &v1::Role) -> Result<(), Failure> {

@@ -1,6 +1,8 @@
 use std::path::PathBuf;
 
 use aesp_bridge::Bridge;
+use aesp_node_config::{Log, LogFormat};
+use aesp_node_ops::logs;
 use aesp_proto::v1;
 use aesp_sdk::Enrolment;
 use clap::{Args, Subcommand};
@@ -14,10 +16,6 @@ use super::{
     failure::Failure,
     page::Page,
     servers::{ServerFlags, Servers},
-};
-use crate::{
-    config::{Log, LogFormat},
-    logs,
 };
 
 const CONNECTED: &[&str] =
@@ -210,6 +208,7 @@ async fn logs(ctx: &Context, runtime_id: Option<String>, follow: bool) -> Result
 }
 
 impl Mcp {
+    #[expect(clippy::disallowed_methods, reason = "the task ends with the command")]
     async fn run(self, ctx: &Context) -> Result<(), Failure> {
         logs::start(&Log { level: "info".into(), format: LogFormat::Text });
         let servers = self.server.apply(self.file.as_deref().map(Servers::read).transpose()?)?;

@@ -101,7 +101,7 @@ impl Setup {
             );
             return Err(Failure::usage(message, "name another folder with --dir"));
         }
-        client.runtimes().register_runtime(crate::dev::registration(&runtime_id, tenant)).await?;
+        client.runtimes().register_runtime(crate::dev::tenant::registration(&runtime_id, tenant)).await?;
         let request = v1::CreateRuntimeTokenRequest { runtime_id: runtime_id.clone(), ttl_seconds: 60 };
         let token = client.pki().create_runtime_token(request).await?.into_inner().join_token;
         Enrolment::begin(&self.dir, ctx.tls()?, ctx.endpoints()?, &token.into()).await?;

@@ -9,7 +9,9 @@ use std::{
 use aesp_backup::{
     ArchiveKey, ClusterId,
     logical::{self, Wrapping},
+    ops::{attach_shelf, audit_archive},
 };
+use aesp_node_config::Config;
 use aesp_proto::{
     Clock, Entropy, SystemClock, TenantId,
     v1::{EventType, Outcome},
@@ -20,10 +22,6 @@ use data_encoding::BASE64;
 use serde_json::json;
 
 use super::{config, context::Context, failure::Failure, progress};
-use crate::{
-    Config,
-    backup::{attach_shelf, audit_archive, map_size},
-};
 
 /// For how long a snapshot of FoundationDB is read, which keeps it for 5 s.
 const FDB_KEEPS: Duration = Duration::from_secs(3);
@@ -83,11 +81,11 @@ impl Store {
 
 /// Opens the engine, and tells for how long it keeps a snapshot.
 async fn engine(config: &Config) -> Result<(Arc<dyn Engine>, Option<Duration>), Failure> {
-    use crate::config::Engine as Configured;
+    use aesp_node_config::Engine as Configured;
     let failed = |error: aesp_storage::Error| Failure::from(anyhow::Error::from(error));
     match config.store.engine() {
         Some(Configured::Lmdb(path)) => {
-            Ok((Arc::new(LmdbEngine::open(&path, map_size(config)).await.map_err(failed)?), None))
+            Ok((Arc::new(LmdbEngine::open(&path, config.store.lmdb_options()).await.map_err(failed)?), None))
         }
         Some(Configured::Fdb(path)) => {
             let opened = FdbEngine::open(config.store.fdb.options(&path)).await.map_err(failed)?;
@@ -107,13 +105,13 @@ async fn export(ctx: &Context, config: &Config, file: &Path, for_key: Option<&Pa
         return Err(Failure::usage(format!("{} is there already", file.display()), "name another --file"));
     }
     let there = |path: &Path| path.join("data.mdb").exists();
-    if let Some(crate::config::Engine::Lmdb(path)) = config.store.engine()
+    if let Some(aesp_node_config::Engine::Lmdb(path)) = config.store.engine()
         && !there(&path)
     {
         let next = "check store.path: aesp config show";
         return Err(Failure::local(format!("there is no store at {}", path.display()), next));
     }
-    let key = crate::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
+    let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
     let target = match for_key {
         Some(path) => {
             let provider = FileKeyProvider::open(path).map_err(anyhow::Error::from)?;
@@ -186,10 +184,11 @@ async fn record(store: &aesp_storage::Store, action: &str, what: &str, file: &Pa
     event.details.resource = what.into();
     event.details.fields = vec![("file".into(), file.display().to_string())];
     let started = aesp_audit::Recorder::start(store.clone(), clock, entropy, options).await;
-    let (recorder, duty) = started.map_err(aesp_proto::Error::from)?;
+    let (recorder, writers) = started.map_err(aesp_proto::Error::from)?;
     recorder.append(vec![event]).await.map_err(aesp_proto::Error::from)?;
     drop(recorder);
-    Ok(duty.stop().await.map_err(aesp_proto::Error::from)?)
+    writers.stop().await;
+    Ok(())
 }
 
 fn open(file: &Path) -> Result<BufReader<File>, Failure> {
@@ -200,17 +199,17 @@ fn open(file: &Path) -> Result<BufReader<File>, Failure> {
 }
 
 async fn check(ctx: &Context, config: &Config, file: &Path) -> Result<(), Failure> {
-    let key = crate::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
+    let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
     let exported = logical::check(&mut open(file)?, &*key).await?;
     show(ctx, file, &exported, &json!({ "checked": true }))
 }
 
 async fn import(ctx: &Context, config: &Config, file: &Path) -> Result<(), Failure> {
     let mut input = open(file)?;
-    let key = crate::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
+    let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
     let (engine, _) = engine(config).await?;
     let store = store_on(&engine, &key);
-    attach_shelf(&store, audit_archive(config)?.as_ref());
+    attach_shelf(&store, audit_archive(&config.backup_settings().map_err(anyhow::Error::from)?)?.as_ref());
     let bar = progress::bytes("imported", None);
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     let told = &mut |rows| bar.set_position(rows);
@@ -230,7 +229,7 @@ async fn import_tenant(
     rename: Option<String>,
 ) -> Result<(), Failure> {
     let mut input = open(file)?;
-    let key = crate::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
+    let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
     let held = logical::check(&mut input, &*key).await?.header.tenant;
     if let Some(held) = held.filter(|held| held.id != tenant) {
         let next = format!("name it: --tenant {}", held.id);
@@ -238,7 +237,7 @@ async fn import_tenant(
     }
     let (engine, _) = engine(config).await?;
     let store = store_on(&engine, &key);
-    attach_shelf(&store, audit_archive(config)?.as_ref());
+    attach_shelf(&store, audit_archive(&config.backup_settings().map_err(anyhow::Error::from)?)?.as_ref());
     store.initialise().await.map_err(anyhow::Error::from)?;
     let bar = progress::bytes("imported", None);
     let told = &mut |rows| bar.set_position(rows);

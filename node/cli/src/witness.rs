@@ -9,7 +9,9 @@ use std::{
 };
 
 use aesp_merkle::{Cosigner, Verifier};
-use aesp_witness::Notary;
+use aesp_node_config as config;
+use aesp_node_ops::{logs, witness_server::Bound};
+use aesp_witness::WitnessServer;
 use aws_lc_rs::{
     encoding::AsBigEndian,
     signature::{Ed25519KeyPair, KeyPair},
@@ -23,7 +25,6 @@ use tokio_util::sync::CancellationToken;
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 use super::{context::Context, failure::Failure};
-use crate::{config, logs, notary::Bound};
 
 /// Cosign the checkpoints of others' logs, as C2SP tlog-witness says: never two histories of one log.
 #[derive(Subcommand, Debug)]
@@ -84,6 +85,7 @@ fn log_key(text: &str) -> Result<Verifier, String> {
 }
 
 impl Witness {
+    #[expect(clippy::disallowed_methods, reason = "the task ends with the command")]
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         match self {
             Self::Init { dir, name } => {
@@ -105,7 +107,7 @@ impl Witness {
                 logs::start(&config::Log::default());
                 let (cosigner, pair) = open(&dir)?;
                 let name = cosigner.name().to_owned();
-                let notary = Notary::open(cosigner, pair, looked_at, &memory(&dir)).map_err(|error| {
+                let notary = WitnessServer::open(cosigner, pair, looked_at, &memory(&dir)).map_err(|error| {
                     Failure::local(error.to_string(), "one process has one memory, and only its own")
                 })?;
                 let bound = Bound::bind(notary, listen, &certificate, &certificate_key).await?;

@@ -1,34 +1,4 @@
-use std::path::PathBuf;
-
-use serde::{Deserialize, Serialize};
-
 use super::Backup;
-
-/// How FoundationDB's own backup is driven; for a store on FoundationDB.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct BackupFdb {
-    /// The folder with `fdbbackup` and `fdbrestore` of the servers' release.
-    pub programs: PathBuf,
-    /// The program `backup_agent`.
-    pub agent: PathBuf,
-    /// How many agents the node that leads the backups runs; 0 where `fdbmonitor` runs them on the servers.
-    pub agents: u32,
-    /// The cluster file of another FoundationDB cluster, which drills restore to; absent for no drills. It is locked meanwhile.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub drill_cluster: Option<PathBuf>,
-}
-
-impl Default for BackupFdb {
-    fn default() -> Self {
-        Self {
-            programs: "/usr/bin".into(),
-            agent: "/usr/lib/foundationdb/backup_agent/backup_agent".into(),
-            agents: 1,
-            drill_cluster: None,
-        }
-    }
-}
 
 const BLOBSTORE: &str = "blobstore://";
 

@@ -22,7 +22,7 @@ impl Config {
     }
 
     /// Returns another issuer whose tokens are still accepted.
-    pub(crate) fn former_issuer(&self) -> Option<String> {
+    pub fn former_issuer(&self) -> Option<String> {
         self.issuer_follows_address().then(|| FIXED_DEFAULT.to_owned())
     }
 
@@ -31,7 +31,7 @@ impl Config {
     }
 
     /// Returns where clients reach the HTTPS listener: by the first of `mcp.hosts` that is not loopback, or else by its own address.
-    pub(crate) fn https_address(&self) -> String {
+    pub fn https_address(&self) -> String {
         let is_local = |host: &str| {
             let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
             host.eq_ignore_ascii_case("localhost") || address.is_ok_and(|address| address.is_loopback())
@@ -54,7 +54,7 @@ impl Config {
     ///
     /// # Errors
     /// When the address can't be bound.
-    pub(crate) fn settle_issuer(&mut self) -> anyhow::Result<Option<TcpSocket>> {
+    pub fn settle_issuer(&mut self) -> anyhow::Result<Option<TcpSocket>> {
         let address = self.listen.https;
         if address.port() != 0 && self.issuer() == FIXED_DEFAULT && self.https_address() != FIXED_DEFAULT {
             tracing::warn!(

@@ -1,6 +1,9 @@
-use std::{io, path::PathBuf, time::Duration};
+use std::{io, path::PathBuf, sync::Arc, time::Duration};
 
-use aesp_keys::{AzureConfig, Login, Pkcs11Config, SecretRef, VaultConfig};
+use aesp_keys::{
+    AzureConfig, AzureSecrets, Login, Pkcs11Config, SecretSource, SecretRef, Secrets, VaultConfig,
+    VaultSecrets,
+};
 use serde::{Deserialize, Serialize};
 
 /// What protects the data.
@@ -157,5 +160,22 @@ fn file(reference: &mut Option<SecretRef>) -> Option<&mut PathBuf> {
     match reference.as_mut()? {
         SecretRef::File(path) => Some(path),
         _ => None,
+    }
+}
+
+impl Keys {
+    /// Returns the resolver of references to secrets: files and variables of this machine, and the configured key managers.
+    ///
+    /// # Errors
+    /// If a file that their configuration names can't be used.
+    pub fn secrets(&self) -> Result<Secrets, aesp_storage::Error> {
+        let mut sources: Vec<Arc<dyn SecretSource>> = Vec::new();
+        if let Some(vault) = &self.vault {
+            sources.push(Arc::new(VaultSecrets::new(vault.clone())?));
+        }
+        if let Some(azure) = &self.azure {
+            sources.push(Arc::new(AzureSecrets::new(azure.clone())?));
+        }
+        Ok(Secrets::new(sources))
     }
 }

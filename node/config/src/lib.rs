@@ -16,6 +16,7 @@ mod keys;
 mod load;
 mod mcp;
 mod model;
+mod named_by;
 mod nearest;
 mod origin;
 mod pki;
@@ -23,21 +24,20 @@ mod security_tests;
 mod validate;
 mod validate_keys;
 
+pub use aesp_backup::ops::{AuditArchive, Backup, BackupFdb};
 pub use approvals::Approvals;
 pub use audit::Audit;
-pub use audit_archive::AuditArchive;
-pub use backup::Backup;
-pub use backup_fdb::BackupFdb;
 pub use cluster::Cluster;
 pub use decision_points::DecisionPoint;
 pub use default::DEFAULT_FILE;
 pub use error::Error;
 pub use fdb::Fdb;
 pub use keys::{Keys, KeysProvider};
-pub(crate) use load::typed;
+pub use load::typed;
 pub use load::{Sources, load};
 pub use mcp::Mcp;
 pub use model::{Config, Engine, Limits, Listen, Log, LogFormat, Node, Store, Tls, Tokens};
+pub use named_by::NamedBy;
 
 #[cfg(test)]
 mod tests;

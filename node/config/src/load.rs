@@ -123,7 +123,7 @@ impl Loaded {
 }
 
 /// Gives the text of a variable or flag the type that its key has.
-pub(crate) fn typed(key: &str, text: &str) -> Value {
+pub fn typed(key: &str, text: &str) -> Value {
     // A section that may be absent has types, too.
     let backup = Some(Backup::default());
     let keys = Keys {

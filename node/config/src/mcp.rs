@@ -22,14 +22,14 @@ pub struct Mcp {
 
 impl Mcp {
     /// Lets clients connect by this name too, unless it is none, as the wildcard of a certificate is.
-    pub(crate) fn add_host(&mut self, host: &str) {
+    pub fn add_host(&mut self, host: &str) {
         if Self::origin(host).is_some() && !self.hosts.iter().any(|known| known == host) {
             self.hosts.push(host.to_owned());
         }
     }
 
     /// Returns the HTTPS origin that an entry of `client_metadata_hosts` names, if it is well-formed.
-    pub(crate) fn origin(host: &str) -> Option<Url> {
+    pub fn origin(host: &str) -> Option<Url> {
         let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':' | '[' | ']');
         Url::parse(&format!("https://{host}")).ok().filter(|_| host.chars().all(plain))
     }

@@ -6,10 +6,11 @@ use std::{
 
 use aesp_cluster::Locality;
 use aesp_pki::WhenUnknown;
+use aesp_storage::LmdbOptions;
 use serde::{Deserialize, Serialize};
 
 use super::{Approvals, Audit, Backup, Cluster, DecisionPoint, Fdb, Keys, Mcp};
-use crate::tls::NamedBy;
+use crate::NamedBy;
 
 /// The validated configuration of a node. Paths are absolute or relative to the working directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -133,6 +134,12 @@ pub enum Engine {
 }
 
 impl Store {
+    /// Returns how an LMDB store is opened.
+    #[must_use]
+    pub fn lmdb_options(&self) -> LmdbOptions {
+        LmdbOptions { map_size_bytes: (self.map_size_gib as usize) << 30, ..LmdbOptions::default() }
+    }
+
     /// Returns the engine that `path` names, if it names one.
     #[must_use]
     pub fn engine(&self) -> Option<Engine> {

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use aesp_node_tls::PeerInfo;
 use aesp_oauth::Parameters;
 use aesp_proto::{
     Error, ErrorCode,
@@ -24,7 +25,6 @@ use super::{
     inside::AsClient,
     page::{escape, page},
 };
-use crate::tls::PeerInfo;
 
 /// A comment is at most 4 KiB, written in more.
 const BODY_BYTES: usize = 16 * 1024;

@@ -2,6 +2,7 @@
 //!
 //! Source: OpenID AuthZEN Authorization API 1.0, <https://openid.net/specs/authorization-api-1_0.html>.
 
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error,
     v1::{
@@ -21,7 +22,6 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::{Front, address, inside::AsClient, problem::problem};
-use crate::tls::PeerInfo;
 
 const ROOT: &str = "/access/v1";
 const MAX_BYTES: usize = 1 << 20;

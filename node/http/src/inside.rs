@@ -3,15 +3,12 @@ use std::{
     task::{Context, Poll},
 };
 
+use aesp_node_api::guard::{CORRELATION_HEADER, TRACE_HEADER};
+use aesp_node_tls::PeerInfo;
 use axum::{Router, body::Body, response::Response};
 use futures::future::BoxFuture;
 use http::{HeaderMap, Request, Version, header};
 use tower::Service;
-
-use crate::{
-    guard::{CORRELATION_HEADER, TRACE_HEADER},
-    tls::PeerInfo,
-};
 
 /// The Host's own gRPC services as a door calls them for a client: over no network, but through the same guard, as if the client had
 /// called itself. Cheap to clone. The generated clients take it as their transport:
@@ -21,7 +18,7 @@ use crate::{
 /// let reply = agent.invoke(request).await.map_err(|status| Error::from_status(&status))?;
 /// ```
 #[derive(Clone)]
-pub(crate) struct Inside {
+pub struct Inside {
     services: Router,
 }
 
@@ -35,7 +32,7 @@ pub(crate) struct AsClient {
 
 impl Inside {
     /// Takes the services behind their guard.
-    pub(crate) fn new(services: Router) -> Self {
+    pub fn new(services: Router) -> Self {
         Self { services }
     }
 

@@ -18,6 +18,15 @@ mod tiles;
 
 use std::sync::Arc;
 
+use aesp_audit::Recorder;
+use aesp_call::{Authenticator, Calls, Views};
+use aesp_cluster::Ownership;
+use aesp_identity::Tokens;
+use aesp_node_api::{Others, guard::Guard};
+use aesp_node_config::Config;
+use aesp_node_tls::PeerInfo;
+use aesp_proto::{Clock, Entropy};
+use aesp_storage::Store;
 use axum::{
     Router,
     extract::{Request, State},
@@ -28,28 +37,53 @@ use axum::{
 };
 use prometheus::Registry;
 
-pub(crate) use inside::Inside;
 use login::Logins;
-pub(crate) use mcp::Conversations;
 
-use crate::{Config, guard::Guard, services::Context, tls::PeerInfo};
+pub use inside::Inside;
+pub use mcp::Conversations;
+
+/// What the endpoints use besides the services. Cheap to clone.
+#[derive(Clone)]
+pub struct Handles {
+    /// Has the key that seals OAuth state.
+    pub store: Store,
+    /// Names the issuer.
+    pub tokens: Arc<Tokens>,
+    /// Signals changes to MCP clients that listen.
+    pub views: Views,
+    /// Checks those clients again while they listen.
+    pub authenticator: Authenticator,
+    /// Finds which of their tools changed.
+    pub calls: Calls,
+    /// Says whether this node may act.
+    pub ownership: Ownership,
+    /// Relays what MCP clients send to the node that has their stream.
+    pub others: Others,
+    /// Counts refusals.
+    pub recorder: Recorder,
+    /// The wall clock.
+    pub clock: Arc<dyn Clock>,
+    /// For ids.
+    pub entropy: Entropy,
+}
 
 /// What the doors have in common. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Front {
-    pub(crate) context: Context,
+pub struct Front {
+    pub(crate) handles: Handles,
     pub(crate) guard: Guard,
     /// The Host's own services, behind the guard.
     pub(crate) inside: Inside,
     /// What other nodes tell of MCP clients comes here, too.
-    pub(crate) conversations: Conversations,
+    pub conversations: Conversations,
     logins: Arc<Logins>,
 }
 
 impl Front {
-    pub(crate) fn new(context: Context, guard: Guard, inside: Inside) -> Self {
+    /// Creates the state that the endpoints share.
+    pub fn new(handles: Handles, guard: Guard, inside: Inside) -> Self {
         Self {
-            context,
+            handles,
             guard,
             logins: Arc::new(Logins::new(inside.clone())),
             inside,
@@ -62,7 +96,7 @@ impl Front {
 ///
 /// # Errors
 /// When the registry has metrics of the same names, or the authorities for client metadata documents can't be read.
-pub(crate) fn router(front: Front, config: &Config, registry: &Registry) -> anyhow::Result<Router> {
+pub fn router(front: Front, config: &Config, registry: &Registry) -> anyhow::Result<Router> {
     let guard = front.guard.clone();
     let tiles = tiles::router(front.clone(), config.audit.public_platform_log);
     let rest = rest::router(front.clone(), config.limits.message_bytes as usize);

@@ -2,6 +2,8 @@ use std::time::Duration;
 
 use aesp_call::{Caller, Shown};
 use aesp_identity::{CredentialKind, kind::ApiKey};
+use aesp_node_api::guard::{CORRELATION_HEADER, bearer};
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error,
     v1::{
@@ -18,17 +20,13 @@ use super::{
     Front, Inside,
     inside::{AsClient, identifying},
 };
-use crate::{
-    guard::{CORRELATION_HEADER, bearer},
-    tls::PeerInfo,
-};
 
 /// API keys whose access token is remembered.
 const REMEMBERED: usize = 50_000;
 
 /// Somebody who is known, and the services as they reach them.
 #[derive(Clone)]
-pub(crate) struct Visitor {
+pub(crate) struct HttpCaller {
     pub(crate) caller: Caller,
     pub(crate) services: AsClient,
 }
@@ -89,7 +87,7 @@ impl Front {
     ///
     /// # Errors
     /// As over gRPC.
-    pub(crate) async fn visitor(&self, headers: &HeaderMap, peer: &PeerInfo) -> Result<Visitor, Error> {
+    pub(crate) async fn visitor(&self, headers: &HeaderMap, peer: &PeerInfo) -> Result<HttpCaller, Error> {
         let mut shown = identifying(headers);
         let key = bearer(headers).filter(|token| token.starts_with(ApiKey::PREFIX));
         let mut entered = self.enter(&mut shown, key, peer).await;
@@ -104,7 +102,7 @@ impl Front {
             // All that is done for the request is found under one name.
             shown.insert(CORRELATION_HEADER, correlation);
         }
-        Ok(Visitor { caller, services: self.inside.as_client(&shown, peer) })
+        Ok(HttpCaller { caller, services: self.inside.as_client(&shown, peer) })
     }
 
     async fn enter(

@@ -2,6 +2,8 @@
 
 use std::{convert::Infallible, error::Error as _, sync::Arc, time::Duration};
 
+use aesp_node_api::services::STRANGERS_BYTES;
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{Error, ErrorCode, Id, kind};
 use aesp_rest::{Api, Asked, Dynamic, Found, Refusal};
 use axum::{
@@ -26,7 +28,6 @@ use super::{
     inside::AsClient,
     problem::{described, problem, problem_as},
 };
-use crate::{services::STRANGERS_BYTES, tls::PeerInfo};
 
 /// How long a client may take to send a request.
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -95,7 +96,7 @@ async fn read(body: Body, most: usize) -> Result<Bytes, Response> {
 
 impl Rest {
     async fn answer(&self, found: &Found<'_>, parts: &Parts, services: AsClient, body: &[u8]) -> Response {
-        let fresh_key = Id::<kind::Request>::random(&self.front.context.entropy).to_string();
+        let fresh_key = Id::<kind::Request>::random(&self.front.handles.entropy).to_string();
         let (query, headers) = (parts.uri.query(), &parts.headers);
         let message = match self.api.message(found, &Asked { query, headers, body, fresh_key: &fresh_key }) {
             Ok(message) => message,

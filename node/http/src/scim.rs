@@ -1,5 +1,6 @@
 //! SCIM 2.0 (RFC 7644) below `/scim/v2`, for identity providers that tell of people by themselves. Whose people they are, the service account says.
 
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error, ErrorCode,
     v1::{ScimParameter, ScimRequest, ScimResponse, scim_service_client::ScimServiceClient},
@@ -15,7 +16,6 @@ use axum::{
 use serde_json::json;
 
 use super::{Front, address};
-use crate::tls::PeerInfo;
 
 const ROOT: &str = "/scim/v2";
 const TYPE: &str = "application/scim+json";

@@ -1,157 +1,78 @@
-//! The sealed audit logs over HTTPS, laid out as C2SP tlog-tiles says, for callers with the right to prove:
-//! the platform log below `/audit/platform/`, for every caller who is known, or for everybody where the configuration says so;
-//! `/audit/<tenant>/checkpoint`, `/audit/<tenant>/tile/<level>/<index>[.p/<width>]`, `/audit/<tenant>/tile/entries/<index>[.p/<width>]`.
+//! The audit logs in the layout of C2SP tlog-tiles: a tenant's below `/audit/<tenant>/`, the platform log below `/audit/platform/`.
 
-use aesp_call::Granted;
-use aesp_merkle::{Coordinates, TILE_WIDTH};
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{
-    Error, ErrorCode,
-    v1::{EventType, Outcome},
+    Error,
+    v1::{
+        GetLogTileRequest, GetPlatformLogTileRequest, LogTile,
+        enterprise_audit_service_client::EnterpriseAuditServiceClient,
+        platform_log_service_client::PlatformLogServiceClient,
+    },
 };
-use aesp_transparency::{Error as LogError, Log};
 use axum::{
     Extension, Router,
-    body::Bytes,
     extract::{Path, State},
     http::{HeaderMap, header},
     response::{IntoResponse, Response},
     routing::get,
 };
+use tonic::Status;
 
 use super::{Front, problem::problem};
-use crate::tls::PeerInfo;
 
-const ACTION: &str = "audit.prove";
-/// A whole tile never changes; no cache that others use may keep it.
-const WHOLE: &str = "private, max-age=31536000, immutable";
-const CHANGES: &str = "no-store";
+/// No shared cache may keep a tile.
+const IMMUTABLE: &str = "private, max-age=31536000, immutable";
 
-/// Serves the logs of all tenants, each to those who may, and the platform log, to everybody if it is `public`.
+/// Serves each tenant's log to callers with `audit.prove`, and the platform log to every authenticated caller, or to all if `public`.
 pub(super) fn router(front: Front, public: bool) -> Router {
     Router::new()
         .route("/audit/platform/{*path}", get(serve_platform))
         .route("/audit/{tenant}/{*path}", get(serve))
-        .with_state(Tiles { front, public })
-}
-
-#[derive(Clone)]
-struct Tiles {
-    front: Front,
-    /// Whether the platform log is everybody's.
-    public: bool,
-}
-
-/// What goes out.
-struct Part {
-    content_type: &'static str,
-    cache: &'static str,
-    bytes: Bytes,
+        .with_state((front, public))
 }
 
 async fn serve(
-    State(tiles): State<Tiles>,
-    Path((tenant, path)): Path<(String, String)>,
+    State((front, _)): State<(Front, bool)>,
+    Path((tenant_id, path)): Path<(String, String)>,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
 ) -> Response {
-    match tiles.answer(&tenant, &path, &peer, &headers).await {
-        Ok(part) => {
-            let headers = [(header::CONTENT_TYPE, part.content_type), (header::CACHE_CONTROL, part.cache)];
-            (headers, part.bytes).into_response()
-        }
-        Err(error) => problem(&error),
-    }
+    let services = match front.visitor(&headers, &peer).await {
+        Ok(client) => client.services,
+        Err(error) => return problem(&error),
+    };
+    // A bundle of 256 entries may exceed the default limit.
+    let mut audit = EnterpriseAuditServiceClient::new(services).max_decoding_message_size(usize::MAX);
+    let tile = audit.get_log_tile(GetLogTileRequest { tenant_id, path: path.clone() }).await;
+    respond(&front, &path, tile)
 }
 
 async fn serve_platform(
-    State(tiles): State<Tiles>,
+    State((front, public)): State<(Front, bool)>,
     Path(path): Path<String>,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
 ) -> Response {
-    match tiles.platform(&path, &peer, &headers).await {
-        Ok(part) => {
-            let headers = [(header::CONTENT_TYPE, part.content_type), (header::CACHE_CONTROL, part.cache)];
-            (headers, part.bytes).into_response()
+    let services = if public {
+        front.inside.as_client(&headers, &peer)
+    } else {
+        match front.visitor(&headers, &peer).await {
+            Ok(client) => client.services,
+            Err(error) => return problem(&error),
         }
-        Err(error) => {
-            tiles.front.context.note_damage(None, &error).await;
-            problem(&error)
-        }
-    }
+    };
+    let request = GetPlatformLogTileRequest { path: path.clone() };
+    respond(&front, &path, PlatformLogServiceClient::new(services).get_platform_log_tile(request).await)
 }
 
-impl Tiles {
-    /// The platform log has heads of logs with random names: nothing in it is anybody's, so that reading it is on no record.
-    async fn platform(&self, path: &str, peer: &PeerInfo, headers: &HeaderMap) -> Result<Part, Error> {
-        if !self.public {
-            self.front.visitor(headers, peer).await?;
-        }
-        let log = self.front.context.witnessing.log();
-        let part = if path == "checkpoint" {
-            let note = log.checkpoint().await.map_err(found)?;
-            Part { content_type: "text/plain; charset=utf-8", cache: CHANGES, bytes: note.into() }
-        } else {
-            let unknown =
-                |error: aesp_merkle::InvalidPath| Error::new(ErrorCode::NotFound, error.to_string());
-            let resource = Coordinates::parse(path).map_err(unknown)?;
-            let bytes = log.resource(resource).await.map_err(found)?;
-            let cache = if resource.width == TILE_WIDTH { WHOLE } else { CHANGES };
-            Part { content_type: "application/octet-stream", cache, bytes: bytes.into() }
-        };
-        // INVARIANT R1: a node that lost its place while it read hands nothing out.
-        self.front.guard.check_lease()?;
-        Ok(part)
-    }
-
-    async fn answer(
-        &self,
-        tenant: &str,
-        path: &str,
-        peer: &PeerInfo,
-        headers: &HeaderMap,
-    ) -> Result<Part, Error> {
-        let caller = self.front.visitor(headers, peer).await?.caller;
-        let granted = self.front.context.grant_named(&caller, ACTION, tenant).await?;
-        let log = Log::new(self.front.context.store.clone(), granted.tenant());
-        let part = self.part(&log, &granted, path).await;
-        if let Err(error) = &part {
-            self.front.context.note_damage(Some(granted.tenant()), error).await;
-        }
-        self.front.context.access.still(&granted).await?;
-        // INVARIANT R1: a node that lost its place while it read hands nothing out.
-        self.front.guard.check_lease()?;
-        part
-    }
-
-    async fn part(&self, log: &Log, granted: &Granted, path: &str) -> Result<Part, Error> {
-        if path == "checkpoint" {
-            let note = log.checkpoint().await.map_err(found)?;
-            self.note(granted, "audit log checkpoint").await?;
-            let content_type = "text/plain; charset=utf-8";
-            return Ok(Part { content_type, cache: CHANGES, bytes: note.into() });
-        }
-        let unknown = |error: aesp_merkle::InvalidPath| Error::new(ErrorCode::NotFound, error.to_string());
-        let resource = Coordinates::parse(path).map_err(unknown)?;
-        let bytes = log.resource(resource).await.map_err(found)?;
-        // Tiles are hashes. Entries are events, whose reading is itself recorded.
-        if resource.entries {
-            self.note(granted, "audit log entries").await?;
-        }
-        let cache = if resource.width == TILE_WIDTH { WHOLE } else { CHANGES };
-        Ok(Part { content_type: "application/octet-stream", cache, bytes: bytes.into() })
-    }
-
-    async fn note(&self, granted: &Granted, what: &str) -> Result<(), Error> {
-        let event = granted.event(EventType::DataAccess, Outcome::Success, what);
-        Ok(self.front.context.recorder.append(vec![event]).await?)
-    }
-}
-
-/// What a log has not got is not there.
-fn found(error: LogError) -> Error {
-    match error {
-        LogError::Empty | LogError::BeyondEnd { .. } => Error::new(ErrorCode::NotFound, error.to_string()),
-        error => error.into(),
-    }
+fn respond(front: &Front, path: &str, tile: Result<tonic::Response<LogTile>, Status>) -> Response {
+    // INVARIANT R1: a node that lost its lease while it read hands nothing out.
+    let tile = match front.guard.check_lease().and(tile.map_err(|status| Error::from_status(&status))) {
+        Ok(tile) => tile.into_inner(),
+        Err(error) => return problem(&error),
+    };
+    let content_type =
+        if path == "checkpoint" { "text/plain; charset=utf-8" } else { "application/octet-stream" };
+    let cache = if tile.immutable { IMMUTABLE } else { "no-store" };
+    ([(header::CONTENT_TYPE, content_type), (header::CACHE_CONTROL, cache)], tile.content).into_response()
 }

@@ -1,11 +1,12 @@
+//! The process's log output.
+
 use std::panic;
 
+use aesp_node_config::{Log, LogFormat};
 use tracing_subscriber::{EnvFilter, fmt, layer::SubscriberExt, util::SubscriberInitExt};
 
-use crate::config::{Log, LogFormat};
-
 /// Sends the process's log to standard error, a JSON object a line or text, and panics with it.
-pub(crate) fn start(log: &Log) {
+pub fn start(log: &Log) {
     // Validated with the configuration; a filter that is wrong nevertheless must not silence the node.
     let filter = EnvFilter::try_new(&log.level).unwrap_or_else(|_| EnvFilter::new("info"));
     let registry = tracing_subscriber::registry().with(filter);

@@ -4,7 +4,7 @@ use std::{net::SocketAddr, path::Path, sync::Arc, time::Duration};
 
 use aesp_merkle::witness::REQUEST_BYTES;
 use aesp_proto::{Clock, SystemClock};
-use aesp_witness::Notary;
+use aesp_witness::WitnessServer;
 use anyhow::Context as _;
 use axum::{
     Router,
@@ -43,7 +43,7 @@ const CONNECTION: Duration = Duration::from_secs(600);
 const EXHAUSTED: Duration = Duration::from_millis(100);
 
 /// A witness whose address is bound and not served yet.
-pub(crate) struct Bound {
+pub struct Bound {
     listener: TcpListener,
     acceptor: TlsAcceptor,
     router: Router,
@@ -54,8 +54,8 @@ impl Bound {
     ///
     /// # Errors
     /// When a file can't be used, or the address is taken.
-    pub(crate) async fn bind(
-        notary: Notary,
+    pub async fn bind(
+        notary: WitnessServer,
         listen: SocketAddr,
         certificate: &Path,
         key: &Path,
@@ -85,12 +85,12 @@ impl Bound {
     ///
     /// # Errors
     /// When the system can't tell.
-    pub(crate) fn address(&self) -> std::io::Result<SocketAddr> {
+    pub fn address(&self) -> std::io::Result<SocketAddr> {
         self.listener.local_addr()
     }
 
     /// Serves until `stop`; then returns when the running requests have been answered.
-    pub(crate) async fn serve(self, stop: CancellationToken) {
+    pub async fn serve(self, stop: CancellationToken) {
         let Self { listener, acceptor, router } = self;
         let (open, limit) = (TaskTracker::new(), Arc::new(Semaphore::new(CONNECTIONS)));
         while let Some(accepted) = stop.run_until_cancelled(listener.accept()).await {
@@ -132,7 +132,7 @@ async fn connection(socket: TcpStream, acceptor: TlsAcceptor, router: Router, st
 }
 
 /// What was cosigned last, for those who monitor the log. It waits for the disk, behind whoever is being cosigned for.
-async fn checkpoint(State(notary): State<Arc<Notary>>, At(origin_hash): At<String>) -> Response {
+async fn checkpoint(State(notary): State<Arc<WitnessServer>>, At(origin_hash): At<String>) -> Response {
     match tokio::task::spawn_blocking(move || notary.checkpoint(&origin_hash)).await {
         Ok(Some(note)) => ([(header::CONTENT_TYPE, "text/plain; charset=utf-8")], note).into_response(),
         Ok(None) => StatusCode::NOT_FOUND.into_response(),
@@ -140,7 +140,7 @@ async fn checkpoint(State(notary): State<Arc<Notary>>, At(origin_hash): At<Strin
     }
 }
 
-async fn add(State(notary): State<Arc<Notary>>, body: Bytes) -> Response {
+async fn add(State(notary): State<Arc<WitnessServer>>, body: Bytes) -> Response {
     let time = u64::try_from(SystemClock.now().0.div_euclid(1_000)).unwrap_or_default();
     // It waits for the disk.
     let answered = tokio::task::spawn_blocking(move || notary.add(&body, time)).await;

@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use aesp_audit::{Event, Recorder};
+use aesp_audit::{Event, Outbox, Recorder};
 use aesp_cluster::{Notice, ObserveNotices, ObserveRefusals, Refusal};
 use aesp_proto::{
     Entropy, Incarnation, TenantId,
@@ -9,71 +9,13 @@ use aesp_proto::{
 use tokio::sync::{mpsc, oneshot};
 use tracing::{error, warn};
 
-/// Events that may wait for a store that is away. Refusals come aggregated, and notices are few.
-const WAITING: usize = 1_024;
-const PAUSE: Duration = Duration::from_secs(1);
-
-/// Writes what happens to the cluster into the log and into the platform's audit log.
-pub(crate) struct Witness {
-    entropy: Entropy,
-    events: mpsc::Sender<Told>,
+/// Logs what happens to the cluster, and records it in the platform's audit log.
+pub(crate) struct ClusterEvents {
+    pub(crate) entropy: Entropy,
+    pub(crate) outbox: Outbox,
 }
 
-/// What the task that writes is told.
-enum Told {
-    Event(Box<Event>),
-    /// Answer when everything before this is written.
-    Settle(oneshot::Sender<()>),
-}
-
-impl Witness {
-    /// Starts the task that writes; it ends with the recorder, or when nobody can tell it anything any more.
-    pub(crate) fn start(recorder: Recorder, entropy: Entropy) -> Self {
-        let (events, waiting) = mpsc::channel(WAITING);
-        tokio::spawn(write(recorder, waiting));
-        Self { entropy, events }
-    }
-
-    /// Returns when everything that was seen so far is in the audit log.
-    pub(crate) async fn settle(&self) {
-        let (settled, done) = oneshot::channel();
-        if self.events.send(Told::Settle(settled)).await.is_ok() {
-            // Ends also when nothing can be written any more.
-            done.await.ok();
-        }
-    }
-
-    fn record(&self, event: Event) {
-        if self.events.try_send(Told::Event(event.into())).is_err() {
-            error!("an event of the cluster is not in the audit log: too many wait for the store");
-        }
-    }
-}
-
-async fn write(recorder: Recorder, mut waiting: mpsc::Receiver<Told>) {
-    while let Some(told) = waiting.recv().await {
-        let event = match told {
-            Told::Event(event) => event,
-            Told::Settle(settled) => {
-                // Whoever asked may have stopped waiting.
-                settled.send(()).ok();
-                continue;
-            }
-        };
-        loop {
-            match recorder.append(vec![(*event).clone()]).await {
-                Ok(()) => break,
-                Err(aesp_audit::Error::Stopped) => return,
-                Err(error) => {
-                    warn!(%error, action = event.action, "an event of the cluster waits for the audit log");
-                    tokio::time::sleep(PAUSE).await;
-                }
-            }
-        }
-    }
-}
-
-impl ObserveNotices for Witness {
+impl ObserveNotices for ClusterEvents {
     fn noticed(&self, notice: Notice) {
         let name = notice.name();
         let (outcome, fields) = describe(&notice);
@@ -86,11 +28,11 @@ impl ObserveNotices for Witness {
             Event::new(&self.entropy, TenantId::PLATFORM, EventType::SystemEvent, action, outcome);
         event.details.resource = "cluster".into();
         event.details.fields = fields;
-        self.record(event);
+        self.outbox.push(event);
     }
 }
 
-impl ObserveRefusals for Witness {
+impl ObserveRefusals for ClusterEvents {
     fn refused(&self, refusal: Refusal) {
         let action = format!("cluster.{}", refusal.surface.name());
         let kind = EventType::Authentication;
@@ -98,7 +40,7 @@ impl ObserveRefusals for Witness {
         event.count = refusal.count;
         event.details.source_ip = refusal.from.map(|ip| ip.to_string()).unwrap_or_default();
         event.details.reason = refusal.reason.into();
-        self.record(event);
+        self.outbox.push(event);
     }
 }
 

@@ -1,13 +1,15 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use aesp_cluster::{Cluster, gossip::Gossip, peer::LiveTls};
+use aesp_node_config as config;
+use aesp_node_ops::cluster::read_secrets;
+use aesp_node_tls as tls;
 use aesp_proto::Clock;
+use aesp_supervision::{Job, JobError, Jobs, Schedule};
+use async_trait::async_trait;
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
-
-use super::read_secrets;
-use crate::{config, tls};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 
@@ -23,17 +25,11 @@ pub(super) struct Follow {
 }
 
 impl Follow {
-    /// Runs until `closing`.
-    pub(super) async fn run(self, closing: CancellationToken) {
-        let mut ticks = interval(INTERVAL);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let follow = Arc::new(self);
-        let mut seen = follow.stamps();
-        while closing.run_until_cancelled(ticks.tick()).await.is_some() {
-            let (step, before) = (Arc::clone(&follow), seen.clone());
-            // Reads files: nothing for a thread that serves.
-            seen = tokio::task::spawn_blocking(move || step.step(&before)).await.unwrap_or(seen);
-        }
+    pub(super) fn start(self, jobs: &Jobs) {
+        let (seen, follow) = (self.stamps(), Arc::new(self));
+        jobs.start(Schedule::new("peer-tls-reload", INTERVAL), move || {
+            ReloadJob(Arc::clone(&follow), seen.clone())
+        });
     }
 
     fn stamps(&self) -> (tls::Stamps, tls::Stamps) {
@@ -70,5 +66,16 @@ impl Follow {
             }
         }
         stamps
+    }
+}
+
+struct ReloadJob(Arc<Follow>, (tls::Stamps, tls::Stamps));
+
+#[async_trait]
+impl Job for ReloadJob {
+    async fn run(&mut self) -> Result<(), JobError> {
+        let (follow, seen) = (Arc::clone(&self.0), self.1.clone());
+        self.1 = tokio::task::spawn_blocking(move || follow.step(&seen)).await?;
+        Ok(())
     }
 }

@@ -1,38 +1,44 @@
 use std::time::Duration;
 
+use aesp_call::Calls;
 use aesp_cluster::{Changed, Load};
+use aesp_node_api::Propagation;
 use aesp_proto::{Error, ShardId};
 use async_trait::async_trait;
+use tokio::time::Instant;
 
-use crate::services::Context;
-
-/// What the cluster asks of this node, done by its components.
-pub(crate) struct Duties(pub(crate) Context);
+/// What the cluster asks of this node's components.
+pub(crate) struct Hooks {
+    pub(crate) propagation: Propagation,
+    pub(crate) calls: Calls,
+    pub(crate) lease: Duration,
+}
 
 #[async_trait]
-impl aesp_cluster::Duties for Duties {
+impl aesp_cluster::NodeHooks for Hooks {
     async fn apply(&self, changed: &Changed) -> Result<(), Error> {
-        self.0.hold(changed).await
+        // The lease isn't renewed while a change waits to be applied, and a change may wait for two rounds.
+        self.propagation.hold(changed, Some(Instant::now() + self.lease * 3 / 8)).await
     }
 
     async fn arrive(&self, _shard: ShardId) {
-        self.0.sessions.arrive();
+        self.propagation.sessions.arrive();
     }
 
     async fn hand_over(&self, shard: ShardId, grace: Duration) {
-        self.0.sessions.hand_over(shard, grace).await;
+        self.propagation.sessions.hand_over(shard, grace).await;
     }
 
     fn lose(&self, shards: &[ShardId]) {
-        self.0.sessions.lose(shards);
+        self.propagation.sessions.lose(shards);
     }
 
     fn load(&self) -> Load {
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         Load {
-            sessions: count(self.0.sessions.in_memory()),
-            calls: count(self.0.calls.in_flight()),
-            runtimes: Some(count(self.0.runtimes.serving_connections())),
+            sessions: count(self.propagation.sessions.in_memory()),
+            calls: count(self.calls.in_flight()),
+            runtimes: Some(count(self.propagation.runtimes.serving_connections())),
         }
     }
 }

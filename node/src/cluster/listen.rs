@@ -1,8 +1,7 @@
 use std::net::SocketAddr;
 
+use aesp_node_ops::cluster::Error;
 use tokio::net::{TcpListener, UdpSocket};
-
-use super::Error;
 
 /// How many free ports are tried until one is free for both protocols.
 const ATTEMPTS: usize = 16;

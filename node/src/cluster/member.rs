@@ -1,18 +1,21 @@
 use std::{net::SocketAddr, sync::Arc};
 
 use aesp_cluster::{
-    Cluster, Links, MemberState, ObserveRefusals, gossip,
-    gossip::{Announcement, Gossip},
+    Cluster, Links, MemberState, ObserveRefusals,
+    gossip::{self, Announcement, Gossip},
     peer::{self, LiveTls, PeerService, Peers},
 };
+use aesp_node_config::{self as config, Config};
+use aesp_node_ops::cluster::{Error, peer_tls, read_secrets};
+use aesp_node_tls as tls;
 use aesp_proto::{Clock, Entropy};
+use aesp_supervision::Jobs;
 use prometheus::Registry;
 use tokio::net::{TcpListener, lookup_host};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
-use super::{Error, Others, Witness, follow::Follow, listen, read_secrets};
-use crate::{Config, config, tls};
+use super::{ClusterEvents, Others, follow::Follow, listen};
 
 /// What a link carries beside one whole message of a client.
 const ENVELOPE_BYTES: usize = 1 << 20;
@@ -42,7 +45,7 @@ impl Member {
     pub(crate) async fn prepare(config: &Config, clock: &Arc<dyn Clock>) -> anyhow::Result<Option<Self>> {
         let Some(section) = config.cluster.clone() else { return Ok(None) };
         let tls = section.tls(&config.tls);
-        let live = LiveTls::new(check(config, &section, clock)?);
+        let live = LiveTls::new(peer_tls(config, &section, clock)?);
         let secrets = read_secrets(&section.secret_file)?;
         let listener = listen(config.listen.peers).await?;
         let at = listener.local_addr().map_err(|source| Error::Listen { at: config.listen.peers, source })?;
@@ -64,11 +67,15 @@ impl Member {
     ///
     /// # Errors
     /// When gossip can't begin, or metrics are registered already.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "the listener ends with the links; without it, links are dialled from here"
+    )]
     pub(crate) async fn link(self, cluster: &Cluster, outside: Outside<'_>) -> anyhow::Result<Membership> {
         let endpoint = self.endpoint();
         let Self { section, tls, listener, at, secrets, live, message_bytes } = self;
-        let Outside { name, registry, clock, entropy, witness, service, others, closing } = outside;
-        let refused: Arc<dyn ObserveRefusals> = witness;
+        let Outside { name, registry, clock, entropy, events, service, others, jobs } = outside;
+        let refused: Arc<dyn ObserveRefusals> = events;
 
         let mut options = peer::Options::new(cluster.own(), cluster.id(), section.trust_domain.as_str());
         options.birth = cluster.birth().to_owned();
@@ -122,7 +129,7 @@ impl Member {
             gossip: Arc::clone(&gossip),
             cluster: cluster.clone(),
         };
-        tokio::spawn(files.run(closing));
+        files.start(jobs);
         Ok(Membership { links: Links { gossip, peers }, at })
     }
 }
@@ -133,12 +140,11 @@ pub(crate) struct Outside<'a> {
     pub(crate) registry: &'a Registry,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) entropy: Entropy,
-    pub(crate) witness: Arc<Witness>,
+    pub(crate) events: Arc<ClusterEvents>,
     pub(crate) service: Arc<dyn PeerService>,
     /// Where the rest of the node finds the links.
     pub(crate) others: Others,
-    /// Cancelled when the node closes.
-    pub(crate) closing: CancellationToken,
+    pub(crate) jobs: &'a Jobs,
 }
 
 impl Membership {
@@ -147,26 +153,4 @@ impl Membership {
         self.links.peers.stop().await;
         self.links.gossip.stop().await;
     }
-}
-
-/// Checks everything that the `[cluster]` section names but the address, without holding on to it.
-///
-/// # Errors
-/// As [`Member::prepare`].
-pub(crate) fn check_files(config: &Config, clock: &Arc<dyn Clock>) -> anyhow::Result<bool> {
-    let Some(section) = &config.cluster else { return Ok(false) };
-    check(config, section, clock)?;
-    read_secrets(&section.secret_file)?;
-    Ok(true)
-}
-
-fn check(
-    config: &Config,
-    section: &config::Cluster,
-    clock: &Arc<dyn Clock>,
-) -> Result<peer::Tls, tls::Error> {
-    let files = section.tls(&config.tls);
-    let identity = format!("spiffe://{}/node/{}", section.trust_domain, config.node.name);
-    tls::names(&files.certificate, &identity, &config.node.name)?;
-    tls::peers(&files, clock)
 }

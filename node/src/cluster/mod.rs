@@ -1,24 +1,19 @@
-//! The node as a member of its cluster: what it brings, what the cluster asks of it, and what the other nodes send.
+//! The node as a member of its cluster: its links, what the cluster asks of it, and what other nodes send.
 
-mod duties;
-mod error;
+mod events;
 mod follow;
+mod hooks;
 mod listen;
 mod member;
-mod others;
 mod quotas;
 mod router;
 mod runtimes;
-mod secret;
-mod witness;
 
-pub(crate) use duties::Duties;
-pub(crate) use error::Error;
-pub(crate) use listen::listen;
-pub(crate) use member::{Member, Membership, Outside, check_files};
-pub(crate) use others::Others;
+use aesp_node_api::Others;
+pub(crate) use events::ClusterEvents;
+pub(crate) use hooks::Hooks;
+use listen::listen;
+pub(crate) use member::{Member, Membership, Outside};
 pub(crate) use quotas::QuotaLinks;
 pub(crate) use router::Router;
 pub(crate) use runtimes::RuntimeLinks;
-pub(crate) use secret::{fresh_secret, read_secrets};
-pub(crate) use witness::Witness;

@@ -2,6 +2,7 @@ use aesp_cluster::{
     Cluster,
     peer::{PeerService, Topic},
 };
+use aesp_node_api::forward::Owner;
 use aesp_proto::{Error, ErrorCode, Incarnation};
 use aesp_runtime::Runtimes;
 use aesp_tenant::Tenants;
@@ -13,7 +14,6 @@ use futures::{
 use tracing::debug;
 
 use super::Others;
-use crate::forward::Owner;
 
 /// Gives what other nodes send to the part of the Host that it is for.
 pub(crate) struct Router {
@@ -58,6 +58,7 @@ impl PeerService for Router {
         }
     }
 
+    #[expect(clippy::disallowed_methods, reason = "one exchange with a peer that has connected")]
     fn up(&self, peer: Incarnation) {
         if self.others.peers().is_some() {
             return self.runtimes.peer_up(peer);

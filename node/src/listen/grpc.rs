@@ -1,12 +1,13 @@
 use std::{io, time::Duration};
 
+use aesp_node_config::Limits;
+use aesp_node_tls::Connection;
 use prometheus::Registry;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::{service::Routes, transport::Server};
 
 use super::{Health, Readiness};
-use crate::{config::Limits, tls::Connection};
 
 const STREAM_WINDOW_BYTES: u32 = 1 << 20;
 const CONNECTION_WINDOW_BYTES: u32 = 4 << 20;

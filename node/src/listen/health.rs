@@ -1,5 +1,6 @@
-use std::time::Duration;
+use std::{convert::Infallible, time::Duration};
 
+use aesp_supervision::{Jobs, Schedule};
 use prometheus::{IntGaugeVec, Opts, Registry};
 use tokio::time::interval;
 use tonic_health::{ServingStatus, server::HealthReporter};
@@ -56,13 +57,12 @@ impl Health {
         }
     }
 
-    /// Reports every second, until it is dropped.
-    pub(crate) async fn follow(self) {
-        let mut ticks = interval(INTERVAL);
-        loop {
-            ticks.tick().await;
-            self.report().await;
-        }
+    /// Starts the job that reports every second.
+    pub(crate) fn start(self, jobs: &Jobs) {
+        jobs.every(Schedule::new("health-report", INTERVAL), self, |health| async move {
+            health.report().await;
+            Ok::<_, Infallible>(())
+        });
     }
 }
 

@@ -1,5 +1,6 @@
 use std::{io, sync::Arc, time::Duration};
 
+use aesp_node_tls::Connection;
 use axum::{Extension, Router, http::header, response::IntoResponse, routing::get};
 use hyper_util::{
     rt::{TokioExecutor, TokioIo, TokioTimer},
@@ -9,8 +10,6 @@ use hyper_util::{
 use tokio_stream::{StreamExt, wrappers::ReceiverStream};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tower::Layer;
-
-use crate::tls::Connection;
 
 const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long relying parties may keep the keys; a new key is published at least this long before it signs alone.

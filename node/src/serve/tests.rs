@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use std::{
     net::SocketAddr,
     path::Path,
@@ -8,7 +10,9 @@ use std::{
     time::Duration,
 };
 
+use aesp_node_ops::init::{Authority, Subject};
 use aesp_proto::Entropy;
+use aesp_supervision::Jobs;
 use async_trait::async_trait;
 use hyper_util::rt::TokioIo;
 use prost_reflect::prost_types::FileDescriptorProto;
@@ -18,6 +22,7 @@ use tokio::{
     net::TcpStream,
 };
 use tokio_rustls::{TlsConnector, client::TlsStream};
+use tokio_util::sync::CancellationToken;
 use tonic::{service::Routes, transport::Endpoint};
 use tonic_health::pb::{HealthCheckRequest, health_client::HealthClient};
 use tonic_reflection::pb::v1::{
@@ -26,10 +31,7 @@ use tonic_reflection::pb::v1::{
 };
 
 use super::*;
-use crate::{
-    Component, Drain,
-    init::{Authority, Subject},
-};
+use crate::{Component, Drain};
 
 const DEADLINE: Duration = Duration::from_secs(20);
 const DAY: Duration = Duration::from_secs(86_400);
@@ -104,6 +106,7 @@ async fn start() -> Running {
             vec![Component { name: "store", state, needed: true }, audit]
         }),
         registry: prometheus::Registry::new(),
+        jobs: Jobs::standalone(CancellationToken::new()).await.unwrap(),
         peers: None,
         lost: Box::pin(async move { lost.cancelled().await }),
         gave_up: Box::pin(async move {

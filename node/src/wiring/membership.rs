@@ -3,15 +3,18 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_cluster::Cluster;
+use aesp_node_api::{
+    forward::Owner,
+    services::{CallHandles, Components},
+};
+use aesp_node_config::Config;
 use aesp_proto::{Clock, Entropy};
 use aesp_storage::Store;
 use anyhow::Context as _;
 use tokio::time::Instant;
 
-use crate::{
-    Config,
-    cluster::{Member, Witness},
-};
+use super::Foundation;
+use crate::cluster::{ClusterEvents, Hooks, Member, Membership, Outside, QuotaLinks, Router, RuntimeLinks};
 
 /// How long a starting node waits until it owns something, or the cluster has nothing for it.
 const TAKES_UP: Duration = Duration::from_secs(10);
@@ -24,7 +27,7 @@ pub(super) async fn join(
     registry: &prometheus::Registry,
     clock: &Arc<dyn Clock>,
     entropy: &Entropy,
-    witness: &Arc<Witness>,
+    events: &Arc<ClusterEvents>,
 ) -> anyhow::Result<Cluster> {
     let mut options = aesp_cluster::Options::new(config.node.name.as_str());
     options.version = env!("CARGO_PKG_VERSION").to_owned();
@@ -41,9 +44,50 @@ pub(super) async fn join(
         clock: Arc::clone(clock),
         entropy: entropy.clone(),
         metrics: aesp_cluster::Metrics::register(registry)?,
-        notices: Arc::<Witness>::clone(witness),
+        notices: Arc::<ClusterEvents>::clone(events),
     };
     Cluster::join(brings, options).await.context("the cluster does not take this node")
+}
+
+/// Links the node to its peers, if it has any, and begins to take shards.
+pub(super) async fn serve(
+    node: &Foundation,
+    config: &Config,
+    components: &Components,
+    member: Option<Member>,
+    owner: Owner,
+) -> anyhow::Result<Option<Membership>> {
+    let Foundation { cluster, others, .. } = node;
+    let CallHandles { tenants, runtimes, calls, .. } = &components.calls;
+    let mut membership = None;
+    if let Some(member) = member {
+        let router = Router {
+            cluster: cluster.clone(),
+            owner,
+            runtimes: runtimes.clone(),
+            tenants: tenants.clone(),
+            others: others.clone(),
+        };
+        let outside = Outside {
+            name: &config.node.name,
+            registry: &node.registry,
+            clock: Arc::clone(&node.clock),
+            entropy: node.entropy.clone(),
+            events: Arc::clone(&node.events),
+            service: Arc::new(router),
+            others: others.clone(),
+            jobs: &node.jobs,
+        };
+        tenants.join(Arc::new(QuotaLinks(others.clone())));
+        let links = RuntimeLinks { others: others.clone(), cluster: cluster.clone() };
+        runtimes.join(cluster.own(), Arc::new(links), &node.jobs);
+        membership = Some(member.link(cluster, outside).await?);
+    }
+    let lease = config.cluster.clone().unwrap_or_default().lease();
+    let hooks = Hooks { propagation: components.base.propagation.clone(), calls: calls.clone(), lease };
+    cluster.serve(Arc::new(hooks), membership.as_ref().map(|member| member.links.clone()));
+    takes_up(cluster).await;
+    Ok(membership)
 }
 
 /// Lets Runtimes expect word within the same lease that the node has, and answer within its message limit.
@@ -58,7 +102,7 @@ pub(super) fn runtime_options(config: &Config) -> aesp_runtime::Options {
 
 /// Waits until the node has what is its to take, so that the first request finds it ready. In a cluster it may take longer: then
 /// the others answer.
-pub(super) async fn takes_up(cluster: &Cluster) {
+async fn takes_up(cluster: &Cluster) {
     let until = Instant::now() + TAKES_UP;
     while let Err(why) = cluster.ready() {
         if Instant::now() >= until {

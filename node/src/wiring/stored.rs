@@ -1,29 +1,11 @@
-//! Opens the store, and reads from it the keys that sign tokens.
+//! Loads the keys that sign tokens.
 
 use std::{sync::Arc, time::Duration};
 
 use aesp_identity::{TokenOptions, Tokens};
+use aesp_node_config::{Config, Engine};
 use aesp_proto::{Clock, Entropy};
 use aesp_storage::{KeyProvider, LmdbOptions, MemoryOptions, Store};
-
-use crate::{Config, config::Engine};
-
-pub(crate) async fn open_store(config: &Config, key: Arc<dyn KeyProvider>) -> anyhow::Result<Store> {
-    match config.store.engine() {
-        Some(Engine::Lmdb(path)) => {
-            let options = LmdbOptions {
-                map_size_bytes: (config.store.map_size_gib as usize) << 30,
-                ..LmdbOptions::default()
-            };
-            Ok(Store::lmdb(&path, options, key).await?)
-        }
-        Some(Engine::Fdb(path)) => Ok(Store::fdb(config.store.fdb.options(&path), key).await?),
-        Some(Engine::Memory) => Ok(Store::memory(MemoryOptions::default(), key)),
-        None => {
-            anyhow::bail!("store.path names no engine: use lmdb:/path, fdb:/path/of/fdb.cluster or memory")
-        }
-    }
-}
 
 pub(super) async fn load_tokens(
     store: &Store,

@@ -8,7 +8,7 @@ use std::{
 
 use aesp_proto::Operations;
 
-const PAGE: &str = include_str!("../../../../docs/reference/audit-events.md");
+const PAGE: &str = include_str!("../../../docs/reference/audit-events.md");
 /// Literals of the form of an action that are none.
 const OTHERS: [&str; 5] =
     ["backup.credentials", "cluster.secret", "peer.invalid", "tenant.example", "key.pem"];
@@ -49,6 +49,7 @@ fn every_action_is_in_the_table_of_events() {
         .filter_map(|action| action.split_once('.').map(|(object, _)| object.to_owned()))
         .chain(["log", "store", "tls"].map(str::to_owned))
         .collect();
+    actions.extend(aesp_proto::actions::ALL.iter().map(ToString::to_string));
     let root = Path::new(env!("AESP_REPOSITORY"));
     let mut files = Vec::new();
     for folder in ["actors", "node", "cluster"] {

@@ -1,12 +1,17 @@
-use std::sync::Mutex;
+use std::{sync::{Arc, Mutex}, time::Duration};
 
-use aesp_proto::{TenantId, v1::forwarded_part::Part};
+use aesp_node_api::forward::{Metrics, Owner};
+use aesp_node_http::Conversations;
+use aesp_proto::{Incarnation, Revision, TenantId, v1::{ForwardedPart, ForwardedRequest, PeerAsk, forwarded_part::Part, peer_ask::Ask, forwarded_request::Credentials}, Error};
 use aesp_storage::Error as StoreError;
+use axum::Router;
+use bytes::Bytes;
+use futures::StreamExt;
 use prometheus::Registry;
+use prost::Message;
 use tokio::time::timeout;
 
-use super::*;
-use crate::testing::World;
+use crate::world::World;
 
 const SOON: Duration = Duration::from_secs(20);
 
@@ -23,18 +28,24 @@ impl Deciding {
         let world = World::new().await;
         let tenant = world.tenant().await.parse().unwrap();
         let by = Arc::new(Mutex::new(Vec::new()));
-        let (views, decided) = (world.context.views.clone(), Arc::clone(&by));
+        let (views, decided) = (world.node.base.views.clone(), Arc::clone(&by));
         let services = Router::new().fallback(move || async move {
             decided.lock().unwrap().push(views.peek(tenant).unwrap().rights().tenant);
         });
         let metrics = Metrics::register(&Registry::new()).unwrap();
-        let owner = Owner::new(world.context.clone(), services, Conversations::new(), metrics);
+        let owner = Owner::new(
+            (&world.node).into(),
+            services,
+            Arc::new(Conversations::new()),
+            world.host.jobs.clone(),
+            metrics,
+        );
         Self { world, tenant, owner, by }
     }
 
     /// Changes a right as another node does; this one does not hear of it by itself.
     async fn change_elsewhere(&self) -> Revision {
-        self.world.context.views.get(self.tenant).await.unwrap();
+        self.world.node.base.views.get(self.tenant).await.unwrap();
         self.world.trap.deafen();
         let tenant = self.tenant;
         let changed = self.world.other.run(move |tx| {
@@ -66,7 +77,7 @@ impl Deciding {
 async fn what_is_passed_on_is_decided_by_rights_as_new_as_the_gateways() {
     let deciding = Deciding::new().await;
     let changed = deciding.change_elsewhere().await;
-    let old = deciding.world.context.views.peek(deciding.tenant).unwrap().rights().tenant;
+    let old = deciding.world.node.base.views.peek(deciding.tenant).unwrap().rights().tenant;
     assert!(old < changed, "the node has heard of it: the test shows nothing");
     // A gateway that has not heard of it either asks for nothing new.
     assert!(deciding.forward(old).await[0].is_ok());

@@ -6,6 +6,10 @@ use std::sync::{
 };
 
 use aesp_call::{Caller, Source};
+use aesp_node::{Build, wiring};
+use aesp_node_api::services::Components;
+use aesp_node_config::Config;
+use aesp_node_ops::init;
 use aesp_proto::{
     Clock, Entropy, Operations, SystemClock, TenantId,
     v1::{
@@ -24,13 +28,6 @@ use aesp_storage::{
 use async_trait::async_trait;
 use tokio::sync::{Semaphore, watch};
 use tonic::Request;
-
-use crate::{
-    Build, Config, init,
-    pki::Pki,
-    services::{Context, authentication::Authentication, identity::Identity, tenant::Tenants},
-    wiring,
-};
 
 /// What a store holds until it is told to go on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -143,17 +140,22 @@ impl Engine for Trap {
 
 /// A lone node with an administrator.
 pub(crate) struct World {
-    pub(crate) context: Context,
+    pub(crate) node: Components,
     pub(crate) trap: Arc<Trap>,
     /// The same store without the trap, as another node has it.
     pub(crate) other: Store,
     pub(crate) administrator: Caller,
     _folder: tempfile::TempDir,
-    _host: crate::Host,
+    pub(crate) host: aesp_node::Host,
 }
 
 impl World {
     pub(crate) async fn new() -> Self {
+        // Longer than any test: what ends does not end because the lease does.
+        Self::with(&Build::shipped(), 60_000).await
+    }
+
+    pub(crate) async fn with(build: &Build, lease_ms: u32) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let provider = Arc::new(FileKeyProvider::create(&folder.path().join("master.key")).unwrap());
         let base = Arc::new(MemoryEngine::new(MemoryOptions::default()));
@@ -174,18 +176,11 @@ impl World {
         let (store, other) = (store(Arc::<Trap>::clone(&trap), 7), store(base, 8));
         store.initialise().await.unwrap();
         let api_key = init::administrator::make_administrator(&store).await.unwrap();
-        // Longer than any test: what ends does not end because the lease does.
-        let cluster = crate::config::Cluster { lease_ms: 60_000, ..Default::default() };
+        let cluster = aesp_node_config::Cluster { lease_ms, ..Default::default() };
         let config = Config { cluster: Some(cluster), ..Config::default() };
-        let registry = prometheus::Registry::new();
-        let keys = crate::keys::Metrics::register(&registry).unwrap();
-        let clock: Arc<dyn Clock> = Arc::new(SystemClock);
-        let pki = Pki::prepare(&config, &registry, &clock, &Entropy::from_seed(9)).await.unwrap();
-        let prepared = wiring::Prepared { registry, keys, pki };
-        let (host, context) =
-            wiring::assemble(store, None, &config, None, &Build::shipped(), prepared).await.unwrap();
-        let administrator = login(&context, api_key).await;
-        Self { context, trap, other, administrator, _folder: folder, _host: host }
+        let (host, node) = wiring::build_on(store, &config, build).await.unwrap();
+        let administrator = login(&node, api_key).await;
+        Self { node, trap, other, administrator, _folder: folder, host }
     }
 
     /// Makes a request as the guard would let it through.
@@ -200,7 +195,7 @@ impl World {
             ..CreateTenantRequest::default()
         };
         let request = self.request("TenantService/CreateTenant", request);
-        Tenants(self.context.clone()).create_tenant(request).await.unwrap().into_inner().tenant_id
+        self.node.tenant_service().create_tenant(request).await.unwrap().into_inner().tenant_id
     }
 
     /// Makes an account of the tenant with one role.
@@ -212,7 +207,7 @@ impl World {
             ..CreateServiceAccountRequest::default()
         };
         let request = self.request("EnterpriseIdentityService/CreateServiceAccount", request);
-        Identity(self.context.clone()).create_service_account(request).await.unwrap().into_inner()
+        self.node.identity_service().create_service_account(request).await.unwrap().into_inner()
     }
 
     /// Returns an account of the tenant, and a call that runs in a session of it.
@@ -220,7 +215,7 @@ impl World {
         let account = self.account(tenant, "assistant", "agent").await.principal.unwrap().principal_id;
         let principal = account.parse().unwrap();
         let tenant: TenantId = tenant.parse().unwrap();
-        let view = self.context.views.get(tenant).await.unwrap();
+        let view = self.node.base.views.get(tenant).await.unwrap();
         let new = NewSession {
             principal,
             on_behalf_of: None,
@@ -229,7 +224,7 @@ impl World {
             ttl: None,
         };
         let who = aesp_session::Origin::default();
-        let sessions = &self.context.sessions;
+        let sessions = &self.node.calls.sessions;
         let session = sessions.create(&view.tenant, new, who).await.unwrap();
         let begun = sessions.begin(tenant, session.id, principal, "one", [0; 32], Depth::Outermost).await;
         let Begin::New(running) = begun.unwrap() else { panic!("nothing ran before") };
@@ -247,9 +242,9 @@ pub(crate) fn request_by<T>(caller: &Caller, rpc: &str, message: T) -> Request<T
 }
 
 /// Authenticates an account.
-pub(crate) async fn login(context: &Context, api_key: String) -> Caller {
+pub(crate) async fn login(node: &Components, api_key: String) -> Caller {
     let login = Request::new(AuthenticateServiceAccountRequest { api_key });
-    let tokens = Authentication(context.clone()).authenticate_service_account(login).await.unwrap();
+    let tokens = node.authentication_service().authenticate_service_account(login).await.unwrap();
     let token = tokens.into_inner().access_token;
-    context.authenticator.by_token(&token, Source::default()).await.unwrap()
+    node.base.authenticator.by_token(&token, Source::default()).await.unwrap()
 }

@@ -1,4 +1,9 @@
-use std::{io, net::SocketAddr, sync::Arc, time::Duration};
+use std::{
+    io,
+    net::{IpAddr, SocketAddr},
+    sync::Arc,
+    time::Duration,
+};
 
 use aesp_pki::Responders;
 use aesp_proto::Clock;
@@ -14,7 +19,9 @@ use super::{
     Connections, Live, Metrics, NamedBy, PeerIdentity, PeerInfo, Protocol, connection::Connection,
     connections::Shown, refusal,
 };
-use crate::host::RefusalObserver;
+
+/// Hears of every refused handshake: where it came from and a constant reason, such as `expired`.
+pub type RefusalObserver = Arc<dyn Fn(IpAddr, &'static str) + Send + Sync>;
 
 /// Accepted connections that the server has not taken yet.
 const BACKLOG: usize = 128;
@@ -23,22 +30,31 @@ const EXHAUSTED_PAUSE: Duration = Duration::from_millis(100);
 
 /// Turns sockets into [`Connection`]s: within the limit of connections, each handshake within its time.
 #[derive(Clone)]
-pub(crate) struct Acceptor {
-    pub(crate) protocol: Protocol,
-    pub(crate) live: Arc<Live>,
-    pub(crate) connections: Connections,
-    pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) limit: Arc<Semaphore>,
-    pub(crate) handshake_timeout: Duration,
-    pub(crate) metrics: Metrics,
-    pub(crate) refused: RefusalObserver,
+pub struct Acceptor {
+    /// What is spoken behind TLS.
+    pub protocol: Protocol,
+    /// The current certificates.
+    pub live: Arc<Live>,
+    /// Where accepted connections are registered.
+    pub connections: Connections,
+    /// Checks validity periods.
+    pub clock: Arc<dyn Clock>,
+    /// Bounds the open connections.
+    pub limit: Arc<Semaphore>,
+    /// How long a handshake may take.
+    pub handshake_timeout: Duration,
+    /// Counts handshakes.
+    pub metrics: Metrics,
+    /// Is called for each refused handshake.
+    pub refused: RefusalObserver,
     /// Asked about client certificates, if that is wanted.
-    pub(crate) responders: Option<Arc<Responders>>,
+    pub responders: Option<Arc<Responders>>,
 }
 
 impl Acceptor {
     /// Accepts until the returned stream is dropped; then the socket is closed.
-    pub(crate) fn incoming(self, listener: TcpListener) -> ReceiverStream<io::Result<Connection>> {
+    #[expect(clippy::disallowed_methods, reason = "the node ends if its listener's stream does")]
+    pub fn incoming(self, listener: TcpListener) -> ReceiverStream<io::Result<Connection>> {
         let (accepted, incoming) = mpsc::channel(BACKLOG);
         tokio::spawn(async move {
             tokio::select! {
@@ -49,6 +65,7 @@ impl Acceptor {
         ReceiverStream::new(incoming)
     }
 
+    #[expect(clippy::disallowed_methods, reason = "one handshake")]
     async fn accept(&self, listener: TcpListener, accepted: &mpsc::Sender<io::Result<Connection>>) {
         loop {
             let (socket, remote) = match listener.accept().await {

@@ -19,7 +19,7 @@ use super::{PeerInfo, connections::Registered};
 
 /// An accepted connection: encrypted, its peer known, counted, and closed from outside when its certificate loses its
 /// standing.
-pub(crate) struct Connection {
+pub struct Connection {
     stream: TlsStream<TcpStream>,
     peer: PeerInfo,
     closed: Pin<Box<WaitForCancellationFutureOwned>>,
@@ -41,7 +41,8 @@ impl Connection {
         Self { stream, peer, closed, gauge, _registered: registered, _permit: permit }
     }
 
-    pub(crate) fn peer(&self) -> &PeerInfo {
+    /// Returns the client's address and identity.
+    pub fn peer(&self) -> &PeerInfo {
         &self.peer
     }
 

@@ -16,7 +16,7 @@ const ASKED_AT_ONCE: usize = 16;
 
 /// The open connections of a node, so that those of a certificate that lost its standing are found and closed.
 #[derive(Clone)]
-pub(crate) struct Connections {
+pub struct Connections {
     inner: Arc<Mutex<Inner>>,
     metrics: Metrics,
 }
@@ -53,7 +53,8 @@ impl Shown {
 }
 
 impl Connections {
-    pub(crate) fn new(metrics: Metrics) -> Self {
+    /// Starts with no connections.
+    pub fn new(metrics: Metrics) -> Self {
         Self { inner: Arc::default(), metrics }
     }
 
@@ -68,12 +69,12 @@ impl Connections {
     }
 
     /// Returns how many connections are open.
-    pub(crate) fn count(&self) -> usize {
+    pub fn count(&self) -> usize {
         self.lock().live.len()
     }
 
     /// Closes every connection.
-    pub(crate) fn close_all(&self) {
+    pub fn close_all(&self) {
         self.lock().live.values().for_each(|entry| entry.cancel.cancel());
     }
 
@@ -88,7 +89,7 @@ impl Connections {
     }
 
     /// Closes the connections of which a responder says that their certificate holds no more. It is asked again when it is time.
-    pub(crate) async fn close_disowned(&self, responders: &Responders) {
+    pub async fn close_disowned(&self, responders: &Responders) {
         let ask = |(cancel, shown): (CancellationToken, Shown)| async move {
             if let Err(reason) = responders.check(&shown.chain).await {
                 self.end(&cancel, &shown, reason);

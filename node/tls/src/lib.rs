@@ -1,6 +1,7 @@
 //! TLS 1.3 without resumption: who is on the other side, decided once a connection and again when files change.
 
 mod acceptor;
+pub mod ca;
 mod clock;
 mod connection;
 mod connections;
@@ -16,17 +17,17 @@ mod pem;
 mod refusal;
 mod watch;
 
-pub(crate) use acceptor::Acceptor;
-pub(crate) use connection::Connection;
-pub(crate) use connections::Connections;
-pub(crate) use live::{Live, Protocol};
-pub(crate) use material::{Material, refusal};
-pub(crate) use metrics::Metrics;
-pub(crate) use peers::{names, peers};
-pub(crate) use watch::{Stamps, Watch, stamp, stamps};
+pub use acceptor::{Acceptor, RefusalObserver};
+pub use connection::Connection;
+pub use connections::Connections;
+pub use live::{Live, Protocol};
+pub use material::{Material, refusal};
+pub use metrics::Metrics;
+pub use peers::{names, peers};
+pub use watch::{Stamps, Watch, stamp, stamps};
 
+use aesp_node_config::NamedBy;
 pub use error::Error;
-pub use naming::NamedBy;
 pub use peer::{PeerIdentity, PeerInfo};
 
 #[cfg(test)]

@@ -6,10 +6,11 @@ use rustls::ServerConfig;
 use super::Material;
 
 /// The material that new handshakes use; replaced when the files change.
-pub(crate) struct Live(ArcSwap<Material>);
+pub struct Live(ArcSwap<Material>);
 
 impl Live {
-    pub(crate) fn new(material: Material) -> Arc<Self> {
+    /// Starts with this material.
+    pub fn new(material: Material) -> Arc<Self> {
         Arc::new(Self(ArcSwap::from_pointee(material)))
     }
 
@@ -26,7 +27,7 @@ impl Live {
 
 /// Which of the two listeners a handshake is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Protocol {
+pub enum Protocol {
     /// gRPC.
     Grpc,
     /// HTTPS.

@@ -1,5 +1,6 @@
 use std::sync::Arc;
 
+use aesp_node_config as config;
 use aesp_pki::WhenUnknown;
 use aesp_proto::{Clock, Timestamp};
 use rustls::{
@@ -18,10 +19,9 @@ use super::{
     pem,
     refusal::certificate_reason,
 };
-use crate::config;
 
 /// What the files of the configuration say at one moment, ready for handshakes.
-pub(crate) struct Material {
+pub struct Material {
     /// For agents, Runtimes and administrators: a client certificate may be shown, and is then verified.
     pub(super) grpc: Arc<ServerConfig>,
     /// The same, for HTTP of either version.
@@ -39,7 +39,7 @@ impl Material {
     ///
     /// # Errors
     /// [`Error`], which names the file.
-    pub(crate) fn load(files: &config::Tls, clock: &Arc<dyn Clock>) -> Result<Self, Error> {
+    pub fn load(files: &config::Tls, clock: &Arc<dyn Clock>) -> Result<Self, Error> {
         let provider = Arc::new(aws_lc_rs::default_provider());
         let chain = pem::certificates(&files.certificate)?;
         let not_after = end_of(&chain).ok_or_else(|| Error::Content {
@@ -109,7 +109,7 @@ pub(super) fn verifier(
 ///
 /// # Errors
 /// [`Error`], which names the file.
-pub(crate) fn refusal(
+pub fn refusal(
     files: &config::Tls,
     chain: &[CertificateDer<'static>],
     now: Timestamp,

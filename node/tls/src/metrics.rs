@@ -2,7 +2,7 @@ use prometheus::{IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry};
 
 /// What the TLS layer counts.
 #[derive(Clone)]
-pub(crate) struct Metrics {
+pub struct Metrics {
     /// Handshakes by listener and outcome (`accepted`, or the reason of the refusal).
     pub(super) handshakes: IntCounterVec,
     /// Open connections by listener.
@@ -20,7 +20,7 @@ impl Metrics {
     ///
     /// # Errors
     /// When the registry has metrics of the same names.
-    pub(crate) fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
+    pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
         let handshakes = Opts::new("aesp_tls_handshakes_total", "TLS handshakes by listener and outcome.");
         let connections = Opts::new("aesp_tls_connections", "Open TLS connections by listener.");
         let closed =

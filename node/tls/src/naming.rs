@@ -1,6 +1,6 @@
 //! Who the holder of a certificate is, by the names that it has.
 
-use serde::{Deserialize, Serialize};
+use aesp_node_config::NamedBy;
 use x509_parser::{
     asn1_rs::{self, FromDer, TaggedExplicit, Utf8String},
     extensions::GeneralName,
@@ -13,58 +13,36 @@ use super::Error;
 /// The `otherName` that is a user principal name of Active Directory.
 const UPN: &str = "1.3.6.1.4.1.311.20.2.3";
 
-/// A name in a certificate that can say who its holder is. Identities of other kinds than the first two say which they are, so that nobody
-/// is taken for somebody else whose name reads alike.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum NamedBy {
-    /// The one URI, which must be a SPIFFE id.
-    Spiffe,
-    /// The first DNS name. One with a colon is none, and could read like an identity of another kind.
-    Dns,
-    /// The user principal name of Active Directory: `upn:ada@example.com`.
-    Upn,
-    /// The first e-mail address: `email:ada@example.com`.
-    Email,
-    /// The whole subject: `subject:C=DE,O=Example,CN=Ada`.
-    Subject,
-}
-
-impl NamedBy {
-    /// What holds unless the configuration says otherwise.
-    pub const USUAL: [Self; 2] = [Self::Spiffe, Self::Dns];
-
-    /// Reads the name of this kind; nothing if there is none.
-    fn read(
-        self,
-        certificate: &X509Certificate<'_>,
-        names: &[GeneralName<'_>],
-    ) -> Result<Option<String>, Error> {
-        let text = match self {
-            Self::Spiffe => return spiffe(names),
-            Self::Dns => names.iter().find_map(|name| match name {
-                GeneralName::DNSName(name) if !name.contains(':') => Some((*name).to_owned()),
+/// Reads the name of this kind; nothing if there is none.
+fn read(
+    kind: NamedBy,
+    certificate: &X509Certificate<'_>,
+    names: &[GeneralName<'_>],
+) -> Result<Option<String>, Error> {
+    let text = match kind {
+        NamedBy::Spiffe => return spiffe(names),
+        NamedBy::Dns => names.iter().find_map(|name| match name {
+            GeneralName::DNSName(name) if !name.contains(':') => Some((*name).to_owned()),
+            _ => None,
+        }),
+        NamedBy::Email => names.iter().find_map(|name| match name {
+            GeneralName::RFC822Name(address) => Some(format!("email:{}", address.to_ascii_lowercase())),
+            _ => None,
+        }),
+        NamedBy::Upn => {
+            let mut found = names.iter().filter_map(|name| match name {
+                GeneralName::OtherName(kind, value) if kind.to_id_string() == UPN => Some(upn(value)),
                 _ => None,
-            }),
-            Self::Email => names.iter().find_map(|name| match name {
-                GeneralName::RFC822Name(address) => Some(format!("email:{}", address.to_ascii_lowercase())),
-                _ => None,
-            }),
-            Self::Upn => {
-                let mut found = names.iter().filter_map(|name| match name {
-                    GeneralName::OtherName(kind, value) if kind.to_id_string() == UPN => Some(upn(value)),
-                    _ => None,
-                });
-                match (found.next(), found.next()) {
-                    (Some(upn), None) => Some(upn?),
-                    (None, _) => None,
-                    _ => return Err(Error::Nameless("it has more than one user principal name")),
-                }
+            });
+            match (found.next(), found.next()) {
+                (Some(upn), None) => Some(upn?),
+                (None, _) => None,
+                _ => return Err(Error::Nameless("it has more than one user principal name")),
             }
-            Self::Subject => subject(certificate)?,
-        };
-        text.map(|name| bounded(&name)).transpose()
-    }
+        }
+        NamedBy::Subject => subject(certificate)?,
+    };
+    text.map(|name| bounded(&name)).transpose()
 }
 
 /// Returns who the holder is: the first of these kinds of names that the certificate has.
@@ -74,7 +52,7 @@ pub(super) fn identity_of(certificate: &X509Certificate<'_>, by: &[NamedBy]) -> 
         .map_err(|_| Error::Nameless("its subject alternative names can't be parsed"))?;
     let names = names.map(|names| names.value.general_names.as_slice()).unwrap_or_default();
     for kind in by {
-        if let Some(identity) = kind.read(certificate, names)? {
+        if let Some(identity) = read(*kind, certificate, names)? {
             return Ok(identity);
         }
     }

@@ -1,17 +1,17 @@
 use std::{path::Path, sync::Arc};
 
 use aesp_cluster::peer;
+use aesp_node_config as config;
 use aesp_proto::Clock;
 use rustls::crypto::aws_lc_rs;
 
 use super::{Error, PeerIdentity, clock::TlsClock, material, pem};
-use crate::config;
 
 /// Reads what links between nodes prove and ask for.
 ///
 /// # Errors
 /// [`Error`], which names the file.
-pub(crate) fn peers(files: &config::Tls, clock: &Arc<dyn Clock>) -> Result<peer::Tls, Error> {
+pub fn peers(files: &config::Tls, clock: &Arc<dyn Clock>) -> Result<peer::Tls, Error> {
     let provider = Arc::new(aws_lc_rs::default_provider());
     let chain = pem::certificates(&files.certificate)?;
     let key = pem::key(&files.key)?;
@@ -25,7 +25,7 @@ pub(crate) fn peers(files: &config::Tls, clock: &Arc<dyn Clock>) -> Result<peer:
 ///
 /// # Errors
 /// [`Error::OtherNode`], or that the file can't be read.
-pub(crate) fn names(certificate: &Path, identity: &str, node: &str) -> Result<(), Error> {
+pub fn names(certificate: &Path, identity: &str, node: &str) -> Result<(), Error> {
     let chain = pem::certificates(certificate)?;
     let named = chain.first().and_then(|end_entity| PeerIdentity::parse(end_entity).ok());
     match named {

@@ -1,19 +1,22 @@
 use std::{os::unix::fs::MetadataExt, path::Path, sync::Arc, time::Duration};
 
+use aesp_node_config as config;
 use aesp_proto::Clock;
+use aesp_supervision::{Job, JobError, Jobs, Schedule};
+use async_trait::async_trait;
 use tokio::{
-    signal::unix::{SignalKind, signal},
-    time::{MissedTickBehavior, interval},
+    signal::unix::{Signal, SignalKind, signal},
+    sync::Mutex,
+    task::spawn_blocking,
 };
 
 use super::{Connections, Live, Material, Metrics};
-use crate::config;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 
 /// Follows the files: loads them again when one changed, or on SIGHUP, and closes connections that lost their standing.
 #[derive(Clone)]
-pub(crate) struct Watch {
+pub struct Watch {
     files: config::Tls,
     clock: Arc<dyn Clock>,
     live: Arc<Live>,
@@ -26,10 +29,11 @@ pub(crate) struct Watch {
 pub(crate) type Stamp = (i64, i64, u64, u64);
 
 /// What changes when one of several files does, or comes or goes.
-pub(crate) type Stamps = Vec<Option<Stamp>>;
+pub type Stamps = Vec<Option<Stamp>>;
 
 impl Watch {
-    pub(crate) fn new(
+    /// Notes the state of the files that `live` was loaded from.
+    pub fn new(
         files: config::Tls,
         clock: Arc<dyn Clock>,
         live: Arc<Live>,
@@ -41,24 +45,15 @@ impl Watch {
         Self { files, clock, live, connections, metrics, seen }
     }
 
-    /// Runs until it is dropped.
+    /// Starts the job.
     ///
     /// # Errors
     /// When signals can't be listened for.
-    pub(crate) async fn run(mut self) -> std::io::Result<()> {
-        let mut hang_up = signal(SignalKind::hangup())?;
-        let mut ticks = interval(INTERVAL);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        loop {
-            let asked = tokio::select! {
-                _ = ticks.tick() => false,
-                _ = hang_up.recv() => true,
-            };
-            // Reads files and checks a signature for each connection: nothing for a thread that serves.
-            let seen = self.seen.clone();
-            let step = self.clone();
-            self.seen = tokio::task::spawn_blocking(move || step.step(asked)).await.unwrap_or(seen);
-        }
+    pub fn start(self, jobs: &Jobs) -> std::io::Result<()> {
+        let hang_up = Arc::new(Mutex::new(signal(SignalKind::hangup())?));
+        let make = move || ReloadJob { watch: self.clone(), hang_up: Arc::clone(&hang_up), asked: false };
+        jobs.start(Schedule::new("tls-reload", INTERVAL), make);
+        Ok(())
     }
 
     fn step(&self, asked: bool) -> Stamps {
@@ -95,14 +90,35 @@ impl Watch {
     }
 }
 
+struct ReloadJob {
+    watch: Watch,
+    hang_up: Arc<Mutex<Signal>>,
+    asked: bool,
+}
+
+#[async_trait]
+impl Job for ReloadJob {
+    async fn run(&mut self) -> Result<(), JobError> {
+        let (watch, asked) = (self.watch.clone(), std::mem::take(&mut self.asked));
+        // It reads files and checks a signature for each connection, which would block a thread that serves.
+        self.watch.seen = spawn_blocking(move || watch.step(asked)).await?;
+        Ok(())
+    }
+
+    async fn woken(&mut self) {
+        self.hang_up.lock().await.recv().await;
+        self.asked = true;
+    }
+}
+
 /// Returns what changes when one of the files does.
-pub(crate) fn stamps(files: &config::Tls) -> Stamps {
+pub fn stamps(files: &config::Tls) -> Stamps {
     let fixed = [&files.certificate, &files.key, &files.client_ca];
     fixed.into_iter().chain(&files.crls).map(|path| stamp(path)).collect()
 }
 
 /// Returns what changes when the file does; nothing if it can't be looked at.
-pub(crate) fn stamp(path: &Path) -> Option<Stamp> {
+pub fn stamp(path: &Path) -> Option<Stamp> {
     let metadata = std::fs::metadata(path).ok()?;
     Some((metadata.mtime(), metadata.mtime_nsec(), metadata.len(), metadata.ino()))
 }

@@ -3,7 +3,7 @@ use std::{convert::Infallible, sync::Arc, time::Duration};
 use aesp_call::{Caller, View};
 use aesp_cluster::peer::{Answer, PeerError};
 use aesp_proto::{
-    Error, ErrorCode, SessionId,
+    Error, ErrorCode, SessionId, actions,
     v1::{ForwardedHead, InvokeRequest, forwarded_part::Part},
 };
 use axum::{body::Body, response::Response};
@@ -116,12 +116,12 @@ impl Passing {
     ///
     /// INVARIANT R1: the owner permitted it before it was on its way.
     async fn permitted(&mut self) -> Result<(), Error> {
-        let context = &self.gateway.context;
+        let handles = &self.gateway.handles;
         // Until no right has changed while it was decided.
         let refusal = loop {
             // The end of a session moves no revision, so only the store can tell of it here.
-            let lives = context.sessions.lives(self.caller.tenant(), self.session).await?;
-            if !context.cluster.lease().is_held() {
+            let lives = handles.sessions.lives(self.caller.tenant(), self.session).await?;
+            if !handles.cluster.lease().is_held() {
                 return Err(lost());
             }
             if !lives {
@@ -130,16 +130,16 @@ impl Passing {
             if !self.gateway.changed(&self.caller, self.rights.as_ref()) {
                 return Ok(());
             }
-            let now = context.views.peek(self.caller.tenant());
+            let now = handles.views.peek(self.caller.tenant());
             let request = message(&self.body).and_then(|message| InvokeRequest::decode(message).ok());
             let request = request.ok_or_else(|| Error::invalid("the request can't be read"))?;
-            match context.calls.may_pass_on(&self.caller, request).await {
+            match handles.calls.may_pass_on(&self.caller, request).await {
                 Ok(()) => self.rights = now,
                 Err(error) => break error,
             }
         };
         self.gateway.metrics.forwarded.with_label_values(&["withheld"]).inc();
-        Err(self.gateway.withhold(&self.caller, "tool.invoke", refusal).await)
+        Err(self.gateway.withhold(&self.caller, &actions::TOOL_INVOKE, refusal).await)
     }
 }
 

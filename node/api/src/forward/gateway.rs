@@ -5,6 +5,7 @@ use aesp_cluster::{
     Ownership,
     peer::{Answer, NotSent, PeerError, Topic},
 };
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error, ErrorCode, Incarnation, Operation,
     v1::{ForwardedRequest, PeerAsk, forwarded_part::Part, forwarded_request::Credentials, peer_ask::Ask},
@@ -27,13 +28,12 @@ use super::{
     about::{About, Method, PREFIX_BYTES, about, method},
     answer::{Gathered, Passing},
     encoding::plain,
-    place::{Ground, Place, place},
+    route::{Ground, Route, route},
     wire,
 };
 use crate::{
+    forward::Handles,
     guard::{bearer, traceparent},
-    services::Context,
-    tls::PeerInfo,
 };
 
 /// How long a request waits for an owner: longer than a dead node's shards need to find one.
@@ -43,10 +43,10 @@ const PAUSE: Duration = Duration::from_millis(50);
 
 /// Passes requests about sessions of other nodes on to their owners. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Forward(pub(super) Arc<Gateway>);
+pub struct Forward(pub(super) Arc<Gateway>);
 
 pub(super) struct Gateway {
-    pub(super) context: Context,
+    pub(super) handles: Handles,
     pub(super) metrics: Metrics,
     message_bytes: usize,
     /// Requests that are with another node, or wait for one.
@@ -55,13 +55,13 @@ pub(super) struct Gateway {
 
 impl Forward {
     /// Creates the gateway. Requests above `message_bytes` are refused.
-    pub(crate) fn new(context: Context, metrics: Metrics, message_bytes: usize) -> Self {
+    pub fn new(handles: Handles, metrics: Metrics, message_bytes: usize) -> Self {
         let running = TaskTracker::new();
-        Self(Arc::new(Gateway { context, metrics, message_bytes, running }))
+        Self(Arc::new(Gateway { handles, metrics, message_bytes, running }))
     }
 
     /// Returns when no request is with another node any more. New ones must have been stopped from coming.
-    pub(crate) async fn finish(&self) {
+    pub async fn finish(&self) {
         self.0.running.close();
         self.0.running.wait().await;
     }
@@ -73,7 +73,7 @@ impl Forward {
         S::Future: Send,
     {
         // INVARIANT: forwarded once at most. The owner tells its gateway if it is no longer the owner.
-        let alone = self.0.context.others.peers().is_none();
+        let alone = self.0.handles.others.peers().is_none();
         let kind = method(request.uri().path());
         let Some(method) = kind.filter(|_| !alone && request.extensions().get::<Forwarded>().is_none())
         else {
@@ -135,11 +135,11 @@ where
         loop {
             changes.mark_unchanged();
             let hinted = hint.take();
-            let target = hinted.map_or_else(|| self.place(), Place::There);
+            let target = hinted.map_or_else(|| self.route(), Route::There);
             let tried = match target {
-                Place::Here => self.here().await,
-                Place::There(owner) => self.there(owner).await,
-                Place::Nowhere => Err(Again::because("no_owner")),
+                Route::Here => self.here().await,
+                Route::There(owner) => self.there(owner).await,
+                Route::Nowhere => Err(Again::because("no_owner")),
             };
             let again = match tried {
                 Ok(mut response) => {
@@ -157,7 +157,7 @@ where
                 return self.refusal(unreachable());
             }
             // Nodes that point at each other are asked again after a pause only.
-            hint = again.hint.filter(|hint| hinted.is_none() && target != Place::There(*hint));
+            hint = again.hint.filter(|hint| hinted.is_none() && target != Route::There(*hint));
             if hint.is_none() {
                 tokio::select! {
                     _ = changes.changed() => {}
@@ -180,7 +180,7 @@ where
 
     /// Has another node answer it.
     async fn there(&self, owner: Incarnation) -> Result<Response, Again> {
-        let Some(peers) = self.gateway.context.others.peers() else { return Err(Again::because("not_sent")) };
+        let Some(peers) = self.gateway.handles.others.peers() else { return Err(Again::because("not_sent")) };
         let began = Instant::now();
         let rights = self.rights();
         let payload = match self.ask(rights.as_deref()) {
@@ -233,7 +233,7 @@ where
             if self.method.repeatable {
                 return Err(Again::because("rights"));
             }
-            if let Err(error) = self.gateway.context.authenticator.recheck(&self.caller).await {
+            if let Err(error) = self.gateway.handles.authenticator.recheck(&self.caller).await {
                 self.count("withheld");
                 return Ok(self.refusal(self.gateway.withhold(&self.caller, &self.action(), error).await));
             }
@@ -276,7 +276,7 @@ where
 
     /// Returns the request as it travels. The owner authenticates it again.
     fn ask(&self, rights: Option<&View>) -> Result<Bytes, Error> {
-        let context = &self.gateway.context;
+        let handles = &self.gateway.handles;
         let extensions = &self.parts.extensions;
         let peer = extensions.get::<PeerInfo>().cloned().unwrap_or_default();
         let source = extensions.get::<Source>().cloned().unwrap_or_default();
@@ -284,7 +284,7 @@ where
             (Some(token), _) => Credentials::Bearer(token.to_owned()),
             (None, Some(certificate)) => {
                 let gateway = self.ownership().own();
-                let word = context.tokens.vouch(&certificate.identity, gateway, context.clock.now())?;
+                let word = handles.tokens.vouch(&certificate.identity, gateway, handles.clock.now())?;
                 Credentials::Voucher(word.to_string())
             }
             (None, None) => {
@@ -310,17 +310,17 @@ where
         Ok(PeerAsk { ask: Some(Ask::Request(request)) }.encode_to_vec().into())
     }
 
-    fn place(&self) -> Place {
-        let Context { entropy, calls, .. } = &self.gateway.context;
-        place(self.ownership(), self.about, entropy, |session, within| calls.runs_within(session, within))
+    fn route(&self) -> Route {
+        let Handles { entropy, calls, .. } = &self.gateway.handles;
+        route(self.ownership(), self.about, entropy, |session, within| calls.runs_within(session, within))
     }
 
     fn ownership(&self) -> &Ownership {
-        &self.gateway.context.ownership
+        &self.gateway.handles.ownership
     }
 
     fn rights(&self) -> Option<Arc<View>> {
-        self.gateway.context.views.peek(self.caller.tenant())
+        self.gateway.handles.views.peek(self.caller.tenant())
     }
 
     fn action(&self) -> String {
@@ -340,7 +340,7 @@ where
 impl Gateway {
     /// Tells whether the caller's rights may be others than they were.
     pub(super) fn changed(&self, caller: &Caller, before: Option<&Arc<View>>) -> bool {
-        let now = self.context.views.peek(caller.tenant());
+        let now = self.handles.views.peek(caller.tenant());
         match (before, now) {
             (Some(before), Some(now)) => !before.same_rights(&now),
             _ => true,
@@ -349,7 +349,7 @@ impl Gateway {
 
     /// Records that an answer did not reach the caller, and returns what the caller hears instead.
     pub(super) async fn withhold(&self, caller: &Caller, action: &str, error: Error) -> Error {
-        self.context.access.refuse(caller, action, "forwarded answer", error).await
+        self.handles.access.refuse(caller, action, "forwarded answer", error).await
     }
 }
 

@@ -2,7 +2,7 @@ use prometheus::{Histogram, HistogramOpts, IntCounterVec, Opts, Registry};
 
 /// What forwarding counts. No label names a node, a tenant or a session.
 #[derive(Clone, Debug)]
-pub(crate) struct Metrics {
+pub struct Metrics {
     /// Requests of clients that another node answered, by `outcome`.
     pub(super) forwarded: IntCounterVec,
     /// Requests that were tried again, by `reason`.
@@ -18,7 +18,7 @@ impl Metrics {
     ///
     /// # Errors
     /// When the registry has metrics of the same names.
-    pub(crate) fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
+    pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
         let by = |name: &str, help: &str, label: &str| IntCounterVec::new(Opts::new(name, help), &[label]);
         let added = HistogramOpts::new(
             "aesp_forward_added_seconds",

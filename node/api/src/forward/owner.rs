@@ -1,6 +1,3 @@
-#[cfg(test)]
-mod tests;
-
 use std::{
     net::{IpAddr, SocketAddr},
     sync::Arc,
@@ -9,14 +6,16 @@ use std::{
 
 use aesp_audit::TraceId;
 use aesp_call::Shown;
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error, ErrorCode, Incarnation, Revision,
     v1::{
-        EndSessionsAsk, ForwardedRequest, LostCallsAsk, PeerAsk, PeerDone, forwarded_request::Credentials,
-        peer_ask::Ask,
+        ClusterNode, EndSessionsAsk, ForwardedRequest, LostCallsAsk, McpSessionAsk, McpSessionFound, PeerAsk,
+        PeerDone, forwarded_request::Credentials, peer_ask::Ask,
     },
 };
 use aesp_session::{Origin, Scope};
+use aesp_supervision::Jobs;
 use axum::{Router, body::Body};
 use bytes::Bytes;
 use futures::{
@@ -33,14 +32,12 @@ use tower::ServiceExt;
 use super::{
     Forwarded, Metrics,
     about::{about, method},
-    place::{Ground, Place, place},
+    route::{Ground, Route, route},
     wire,
 };
 use crate::{
+    forward::Handles,
     guard::{CORRELATION_HEADER, TRACE_HEADER},
-    services::Context,
-    tls::PeerInfo,
-    web::Conversations,
 };
 
 /// The longest that a client may give a request.
@@ -48,31 +45,39 @@ const LONGEST: Duration = Duration::from_secs(24 * 3_600);
 
 type Parts = BoxStream<'static, Result<Bytes, Error>>;
 
+/// The MCP endpoint's state about the clients that are connected to this node.
+pub trait Conversations: Send + Sync {
+    /// Takes what a session's client sent to another node.
+    fn hear(&self, ask: &McpSessionAsk) -> McpSessionFound;
+}
+
 /// Serves what other nodes pass on, and what they ask for themselves. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Owner(Arc<Serving>);
+pub struct Owner(Arc<Serving>);
 
 struct Serving {
-    context: Context,
+    handles: Handles,
     /// The services behind their guard, which authenticates the client again.
     services: Router,
-    conversations: Conversations,
+    conversations: Arc<dyn Conversations>,
+    jobs: Jobs,
     metrics: Metrics,
 }
 
 impl Owner {
     /// Creates the serving side over the guarded services.
-    pub(crate) fn new(
-        context: Context,
+    pub fn new(
+        handles: Handles,
         services: Router,
-        conversations: Conversations,
+        conversations: Arc<dyn Conversations>,
+        jobs: Jobs,
         metrics: Metrics,
     ) -> Self {
-        Self(Arc::new(Serving { context, services, conversations, metrics }))
+        Self(Arc::new(Serving { handles, services, conversations, jobs, metrics }))
     }
 
     /// Answers what the node `from` asks on the topic `forward`.
-    pub(crate) fn asked(&self, from: Incarnation, payload: Bytes) -> Parts {
+    pub fn asked(&self, from: Incarnation, payload: Bytes) -> Parts {
         let owner = self.clone();
         match PeerAsk::decode(payload).map(|asked| asked.ask) {
             Ok(Some(Ask::Request(request))) => {
@@ -82,7 +87,7 @@ impl Owner {
                 stream::once(async move { owner.end_sessions(ask).await.map(done) }).boxed()
             }
             Ok(Some(Ask::Drain(_))) => {
-                stream::once(async move { Ok(done(owner.0.context.cluster.drain().await)) }).boxed()
+                stream::once(async move { Ok(done(owner.0.handles.cluster.drain().await)) }).boxed()
             }
             Ok(Some(Ask::LostCalls(ask))) => {
                 stream::once(async move { owner.lost_calls(ask).await.unwrap_or_else(failed) })
@@ -93,6 +98,11 @@ impl Owner {
                 stream::once(async move { Ok(Bytes::from(owner.0.conversations.hear(&ask).encode_to_vec())) })
                     .boxed()
             }
+            Ok(Some(Ask::Jobs(_))) => {
+                let jobs = self.0.jobs.status().into_iter().map(Into::into).collect();
+                let answer = ClusterNode { jobs, ..ClusterNode::default() };
+                stream::iter([Ok(Bytes::from(answer.encode_to_vec()))]).boxed()
+            }
             Ok(None) | Err(_) => failed(Error::invalid("this release does not know what is asked")),
         }
     }
@@ -100,11 +110,11 @@ impl Owner {
     /// INVARIANT R1: what is decided here is decided by rights as new as those that the gateway compares with afterwards.
     async fn catch_up(&self, request: &ForwardedRequest) -> Result<(), Error> {
         let tenant = request.tenant_id.parse().map_err(|_| Error::invalid("the tenant's id is malformed"))?;
-        let asked = aesp_runtime::Rights {
+        let asked = aesp_runtime::Revisions {
             tenant: Revision(request.tenant_revision),
             platform: Revision(request.platform_revision),
         };
-        let views = &self.0.context.views;
+        let views = &self.0.handles.views;
         // A view that is not there is loaded as it is now.
         if views.peek(tenant).is_some_and(|view| !view.rights().cover(&asked)) {
             views.refresh(tenant).await?;
@@ -115,15 +125,15 @@ impl Owner {
     /// Serves a client's request as if the client were connected here.
     async fn serve(self, from: Incarnation, request: ForwardedRequest) -> Parts {
         let began = Instant::now();
-        let Serving { context, services, .. } = &*self.0;
+        let Serving { handles, services, .. } = &*self.0;
         let Some(method) = method(&request.path) else {
             return failed(Error::invalid("requests of this kind are not forwarded"));
         };
         let about = about(method, &request.body);
-        let ownership = &context.ownership;
+        let ownership = &handles.ownership;
         let ground = Ground::of(ownership, about);
-        let runs = |session, within| context.calls.runs_within(session, within);
-        if place(ownership, about, &context.entropy, runs) != Place::Here {
+        let runs = |session, within| handles.calls.runs_within(session, within);
+        if route(ownership, about, &handles.entropy, runs) != Route::Here {
             return self.elsewhere(ground);
         }
         let within = match request.timeout_ms {
@@ -163,7 +173,7 @@ impl Owner {
 
     fn elsewhere(&self, ground: Ground) -> Parts {
         self.count("elsewhere");
-        let own = self.0.context.ownership.own();
+        let own = self.0.handles.ownership.own();
         let told = wire::encode(wire::elsewhere(ground.owner().filter(|owner| *owner != own)));
         stream::once(async { Ok(told) }).boxed()
     }
@@ -186,12 +196,12 @@ impl Owner {
             correlation_id: ask.correlation_id,
             trace: TraceId::read(&ask.trace_id),
         };
-        Ok(self.0.context.sessions.end_all(scope, &ask.reason, origin).await?)
+        Ok(self.0.handles.sessions.end_all(scope, &ask.reason, origin).await?)
     }
 
     async fn lost_calls(&self, ask: LostCallsAsk) -> Result<Parts, Error> {
         let tenant = ask.tenant_id.parse().map_err(|_| Error::invalid("the tenant's id is malformed"))?;
-        let Context { views, calls, .. } = &self.0.context;
+        let Handles { views, calls, .. } = &self.0.handles;
         let mut rights = views.subscribe(tenant).await?;
         let running = calls.running(tenant);
         let view = views.get(tenant).await?;

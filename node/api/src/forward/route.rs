@@ -6,7 +6,7 @@ use super::about::About;
 
 /// Where a request can be answered, as this node knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum Route {
     Here,
     There(Incarnation),
     /// Nowhere at this moment: what it is about is moving, or its owner is dead.
@@ -15,37 +15,37 @@ pub(super) enum Place {
 
 /// Returns where a request can be answered. `runs` tells whether a Runtime works on a dispatch of a session of this node: what is
 /// within it is answered here also while the session leaves, for it is what the hand-over waits for.
-pub(super) fn place(
+pub(super) fn route(
     ownership: &Ownership,
     about: About,
     entropy: &Entropy,
     runs: impl Fn(SessionId, DispatchId) -> bool,
-) -> Place {
+) -> Route {
     let own = ownership.own();
     match about {
-        About::Nothing => Place::Here,
+        About::Nothing => Route::Here,
         About::Session(session) | About::Within(session, _) => {
             let shard = ownership.shard(shard_of(session.as_bytes()));
             match (shard.held, shard.owner) {
-                (Held::Yes, _) => Place::Here,
+                (Held::Yes, _) => Route::Here,
                 (Held::Leaving, _) if matches!(about, About::Within(_, within) if runs(session, within)) => {
-                    Place::Here
+                    Route::Here
                 }
-                (Held::No, Some(owner)) if owner != own => Place::There(owner),
-                (Held::No | Held::Leaving, _) => Place::Nowhere,
+                (Held::No, Some(owner)) if owner != own => Route::There(owner),
+                (Held::No | Held::Leaving, _) => Route::Nowhere,
             }
         }
-        About::NewSession if ownership.holds_any() => Place::Here,
+        About::NewSession if ownership.holds_any() => Route::Here,
         About::NewSession => {
             let shards = ownership.shards();
             let owners: Vec<_> =
                 shards.iter().filter_map(|shard| shard.owner).filter(|o| *o != own).collect();
             if owners.is_empty() {
-                return Place::Nowhere;
+                return Route::Nowhere;
             }
             // Who owns more shards takes more of the new sessions.
             let drawn = usize::try_from(entropy.below(owners.len() as u64)).unwrap_or_default();
-            Place::There(owners[drawn])
+            Route::There(owners[drawn])
         }
     }
 }
@@ -103,26 +103,26 @@ mod tests {
         let (id, dispatch) = (SessionId::from_bytes([9; 16]), DispatchId::from_bytes([8; 16]));
         let session = About::Session(id);
         let within = |dispatch| About::Within(id, dispatch);
-        let place = |ownership: &Ownership, about| {
-            place(ownership, about, &entropy, |session, within| (session, within) == (id, dispatch))
+        let routed = |ownership: &Ownership, about| {
+            route(ownership, about, &entropy, |session, within| (session, within) == (id, dispatch))
         };
         let cases = [
-            (Some(1), Held::Yes, Place::Here, Place::Here),
-            (Some(2), Held::No, Place::There(Incarnation(2)), Place::There(Incarnation(2))),
-            (Some(1), Held::Leaving, Place::Nowhere, Place::Nowhere),
-            (Some(1), Held::No, Place::Nowhere, Place::Nowhere),
-            (None, Held::No, Place::Nowhere, Place::Nowhere),
+            (Some(1), Held::Yes, Route::Here, Route::Here),
+            (Some(2), Held::No, Route::There(Incarnation(2)), Route::There(Incarnation(2))),
+            (Some(1), Held::Leaving, Route::Nowhere, Route::Nowhere),
+            (Some(1), Held::No, Route::Nowhere, Route::Nowhere),
+            (None, Held::No, Route::Nowhere, Route::Nowhere),
         ];
         for (owner, held, of_session, of_new) in cases {
             let ownership = view(owner, held);
-            assert_eq!(place(&ownership, session), of_session, "{owner:?} {held:?}");
-            assert_eq!(place(&ownership, About::NewSession), of_new, "{owner:?} {held:?}");
-            assert_eq!(place(&ownership, About::Nothing), Place::Here);
+            assert_eq!(routed(&ownership, session), of_session, "{owner:?} {held:?}");
+            assert_eq!(routed(&ownership, About::NewSession), of_new, "{owner:?} {held:?}");
+            assert_eq!(routed(&ownership, About::Nothing), Route::Here);
             // Within a call that runs here: also while the session leaves.
-            let expected = if held == Held::Leaving { Place::Here } else { of_session };
-            assert_eq!(place(&ownership, within(dispatch)), expected, "{owner:?} {held:?}");
+            let expected = if held == Held::Leaving { Route::Here } else { of_session };
+            assert_eq!(routed(&ownership, within(dispatch)), expected, "{owner:?} {held:?}");
             let over = within(DispatchId::from_bytes([7; 16]));
-            assert_eq!(place(&ownership, over), of_session, "{owner:?} {held:?}");
+            assert_eq!(routed(&ownership, over), of_session, "{owner:?} {held:?}");
         }
     }
 

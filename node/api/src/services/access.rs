@@ -6,7 +6,7 @@ use aesp_governance::{
     Wish,
 };
 use aesp_proto::{
-    ApprovalId, Error, ErrorCode, PrincipalId, TenantId, Timestamp,
+    Action, ApprovalId, Error, ErrorCode, PrincipalId, TenantId, Timestamp, actions,
     v1::{
         AccessHolder, AccessRequest, GetAccessRequestRequest, ListAccessRequestsRequest,
         ListAccessRequestsResponse, ListHoldersRequest, ListHoldersResponse, ListOwnersRequest,
@@ -16,13 +16,15 @@ use aesp_proto::{
 use aesp_storage::Transaction;
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter};
+use super::{Base, enter};
 
 /// The operation that lets somebody see the requests of everybody.
-const SEES_ALL: &str = "approval.read";
+const SEES_ALL: Action = actions::APPROVAL_READ;
 
 /// Who answers for tools and roles, who has them, and who asks for them.
-pub(crate) struct Access(pub(crate) Context);
+pub struct Access {
+    pub(super) base: Base,
+}
 
 /// Reads who is to answer for something, or to review it: accounts may be named by their names.
 pub(super) fn people(view: &View, named: &[String]) -> Result<BTreeSet<Approver>, Error> {
@@ -177,7 +179,7 @@ impl Access {
     /// Tells whether the caller sees what others asked for.
     async fn sees_all(&self, granted: &Granted) -> bool {
         let resource = aesp_policy::Resource::Tenant(granted.tenant());
-        self.0.access.would_permit(granted.caller(), SEES_ALL, granted.tenant(), resource).await.is_ok()
+        self.base.access.would_permit(granted.caller(), &SEES_ALL, granted.tenant(), resource).await.is_ok()
     }
 }
 
@@ -187,19 +189,19 @@ impl access_service_server::AccessService for Access {
         request: Request<SetOwnersRequest>,
     ) -> Result<Response<ResourceOwners>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
         // Whoever names the owners of a role decides who gets it.
-        self.0.access.permit_tenant(&entry.caller, "role.assign", tenant).await?;
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        self.base.access.permit_tenant(&entry.caller, &actions::ROLE_ASSIGN, tenant).await?;
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let asked = entry.message;
         let named = format!("owners of {}:{}", asked.kind, asked.name);
         let read = Entitlement::new(&asked.kind, &asked.name).map_err(Error::from);
         let read = read.and_then(|entitlement| Ok((entitlement, people(&view, &asked.owners)?)));
-        let (entitlement, owners) = self.0.checked(&granted, &named, read).await?;
+        let (entitlement, owners) = self.base.checked(&granted, &named, read).await?;
         let row = Owners { entitlement, owners, changed_by: entry.caller.principal_id(), changed_at: now };
         let stored = row.clone();
-        let set = self.0.commit(&granted, named, move |tx| {
+        let set = self.base.commit(&granted, named, move |tx| {
             let row = stored.clone();
             Box::pin(async move { Ok(aesp_governance::set_owners(tx, tenant, &row).await?) })
         });
@@ -212,15 +214,15 @@ impl access_service_server::AccessService for Access {
         request: Request<ListOwnersRequest>,
     ) -> Result<Response<ListOwnersResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let asked = entry.message;
         let by = match asked.owner.as_str() {
             "" => None,
             named => Some(owner_of(&view, named, now)?),
         };
-        let read = self.0.read(&granted, "owners".into(), move |tx| {
+        let read = self.base.read(&granted, "owners".into(), move |tx| {
             Box::pin(async move {
                 let roles = aesp_policy::list_roles(tx, tenant).await?;
                 let roles = roles.into_iter().map(|role| Entitlement::Role(role.name));
@@ -255,9 +257,9 @@ impl access_service_server::AccessService for Access {
         request: Request<RequestAccessRequest>,
     ) -> Result<Response<AccessRequest>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, requester, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, requester, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let asked = entry.message;
         let named = format!("{}:{}", asked.kind, asked.name);
         let read = self.beneficiary(&granted, &view, &asked.principal_id).and_then(|principal| {
@@ -270,7 +272,7 @@ impl access_service_server::AccessService for Access {
                 None => Ok(wanted),
             }
         });
-        let wanted = self.0.checked(&granted, &named, read).await?;
+        let wanted = self.base.checked(&granted, &named, read).await?;
         let wish = Wish {
             justification: asked.justification,
             metadata: asked.metadata.into_iter().collect(),
@@ -278,9 +280,9 @@ impl access_service_server::AccessService for Access {
             on_behalf_of: entry.caller.on_behalf_of().or(Some(wanted.principal)),
             ..Wish::default()
         };
-        let id = ApprovalId::timed(now, &self.0.entropy);
+        let id = ApprovalId::timed(now, &self.base.entropy);
         let filed =
-            self.0.commit(&granted, format!("{named} for principal:{}", wanted.principal), move |tx| {
+            self.base.commit(&granted, format!("{named} for principal:{}", wanted.principal), move |tx| {
                 let (wanted, wish) = (wanted.clone(), wish.clone());
                 Box::pin(async move {
                     let filed =
@@ -297,13 +299,13 @@ impl access_service_server::AccessService for Access {
         request: Request<ListAccessRequestsRequest>,
     ) -> Result<Response<ListAccessRequestsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, caller, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, caller, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let asked = entry.message;
         let all = asked.all && self.sees_all(&granted).await;
         let page = asked.page.unwrap_or_default();
         let (before, limit) = (super::cursor::<ApprovalId>(&page)?, super::limit(&page));
-        let read = self.0.read(&granted, "requests for access".into(), move |tx| {
+        let read = self.base.read(&granted, "requests for access".into(), move |tx| {
             Box::pin(async move {
                 let wanted = move |one: &Approval| {
                     one.artifact.sort == Sort::Access
@@ -319,7 +321,7 @@ impl access_service_server::AccessService for Access {
             })
         });
         let (found, next) = read.await?;
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         Ok(Response::new(ListAccessRequestsResponse {
             requests: found.into_iter().map(|one| self::request(&view, one, now)).collect(),
             next_cursor: next.map(|next| next.to_string()).unwrap_or_default(),
@@ -331,11 +333,11 @@ impl access_service_server::AccessService for Access {
         request: Request<GetAccessRequestRequest>,
     ) -> Result<Response<AccessRequest>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, caller, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, caller, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let id = super::parse::<ApprovalId>(&entry.message.request_id)?;
         let all = self.sees_all(&granted).await;
-        let read = self.0.read(&granted, format!("approval:{id}"), move |tx| {
+        let read = self.base.read(&granted, format!("approval:{id}"), move |tx| {
             Box::pin(async move {
                 let approval = aesp_governance::get(tx, tenant, id).await?;
                 if !all && approval.requester != caller && approval.on_behalf_of != Some(caller) {
@@ -345,7 +347,7 @@ impl access_service_server::AccessService for Access {
             })
         });
         let found = read.await?;
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         Ok(Response::new(self::request(&view, found, now)))
     }
 
@@ -354,16 +356,16 @@ impl access_service_server::AccessService for Access {
         request: Request<ListHoldersRequest>,
     ) -> Result<Response<ListHoldersResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let asked = entry.message;
         let entitlement = Entitlement::new(&asked.kind, &asked.name).map_err(Error::from)?;
         let page = asked.page.unwrap_or_default();
         let skip: usize = if page.cursor.is_empty() { 0 } else { super::parse(&page.cursor)? };
         let limit = super::limit(&page);
         let (resource, known) = (format!("holders of {entitlement}"), view.clone());
-        let read = self.0.read(&granted, resource, move |tx| {
+        let read = self.base.read(&granted, resource, move |tx| {
             let (entitlement, known) = (entitlement.clone(), known.clone());
             Box::pin(async move {
                 let alive = |who: PrincipalId| known.identity.active(who).is_some();

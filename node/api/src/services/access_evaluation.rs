@@ -19,7 +19,7 @@ use aesp_proto::{
 use serde_json::{Map, Value, json};
 use tonic::{Request, Response, Status};
 
-use super::{Context, authorization::Authorization, enter};
+use super::{authorization::Authorization, enter};
 
 /// Questions that are answered at once.
 const QUESTIONS: usize = 100;
@@ -32,14 +32,14 @@ const TURN: usize = 64;
 const CIRCUMSTANCES: [&str; 4] = ["now", "sourceIp", "session", "depth"];
 
 /// Decides for others.
-pub(crate) struct AccessEvaluation(pub(crate) Context);
+pub struct AccessEvaluation(pub(crate) Authorization);
 
 impl AccessEvaluation {
     async fn decide(&self, view: &View, question: &AccessQuestion) -> Result<Decision, Error> {
         let subject = question.subject.as_ref().ok_or_else(|| Error::invalid("subject is missing"))?;
         let principal = find(view, subject)?;
         let asked = asked(question)?;
-        Authorization(self.0.clone()).decide(&view.policy, view, &principal, &asked).await
+        self.0.decide(&view.policy, view, &principal, &asked).await
     }
 
     /// Answers one question. What is asked about things that there are not is refused, as the Host would refuse it.
@@ -64,7 +64,7 @@ impl AccessEvaluation {
         if !(1..=QUESTIONS).contains(&asked.questions.len()) {
             return Err(Error::invalid(format!("ask 1 to {QUESTIONS} questions at once")));
         }
-        let view = self.0.views.get(granted.tenant()).await?;
+        let view = self.0.base.views.get(granted.tenant()).await?;
         let mut answers = Vec::with_capacity(asked.questions.len());
         let mut events = Vec::with_capacity(asked.questions.len());
         for question in &asked.questions {
@@ -80,8 +80,8 @@ impl AccessEvaluation {
                 break;
             }
         }
-        self.0.recorder.append(events).await?;
-        self.0.access.still(granted).await?;
+        self.0.base.recorder.append(events).await?;
+        self.0.base.access.still(granted).await?;
         Ok(answers)
     }
 
@@ -90,7 +90,7 @@ impl AccessEvaluation {
         granted: &Granted,
         asked: SearchAccessRequest,
     ) -> Result<SearchAccessResponse, Error> {
-        let view = self.0.views.get(granted.tenant()).await?;
+        let view = self.0.base.views.get(granted.tenant()).await?;
         let sought = asked.sought();
         let question = asked.question.unwrap_or_default();
         let mut candidates = candidates(&view, sought, &question)?;
@@ -116,8 +116,8 @@ impl AccessEvaluation {
         }
         let mut event = granted.event(EventType::DataAccess, Outcome::Success, about(&question));
         event.details.fields.push(("found".into(), answer.found.len().to_string()));
-        self.0.recorder.append(vec![event]).await?;
-        self.0.access.still(granted).await?;
+        self.0.base.recorder.append(vec![event]).await?;
+        self.0.base.access.still(granted).await?;
         Ok(answer)
     }
 }
@@ -253,9 +253,9 @@ impl access_evaluation_service_server::AccessEvaluationService for AccessEvaluat
         request: Request<EvaluateAccessRequest>,
     ) -> Result<Response<EvaluateAccessResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.0.base.grant(&entry, &entry.message.tenant_id).await?;
         let answered = self.evaluate(&granted, &entry.message).await;
-        let answers = self.0.settled(&granted, EventType::DataAccess, "access", answered).await?;
+        let answers = self.0.base.settled(&granted, EventType::DataAccess, "access", answered).await?;
         Ok(Response::new(EvaluateAccessResponse { answers }))
     }
 
@@ -264,9 +264,9 @@ impl access_evaluation_service_server::AccessEvaluationService for AccessEvaluat
         request: Request<SearchAccessRequest>,
     ) -> Result<Response<SearchAccessResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.0.base.grant(&entry, &entry.message.tenant_id).await?;
         let found = self.search(&granted, entry.message).await;
-        Ok(Response::new(self.0.settled(&granted, EventType::DataAccess, "access", found).await?))
+        Ok(Response::new(self.0.base.settled(&granted, EventType::DataAccess, "access", found).await?))
     }
 }
 

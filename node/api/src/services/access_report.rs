@@ -5,16 +5,16 @@ use aesp_call::View;
 use aesp_identity::Principal;
 use aesp_policy::{Context as Circumstances, Request as Question, authorize};
 use aesp_proto::{
-    Error, PrincipalId, TenantId, Timestamp,
+    Action, Error, PrincipalId, TenantId, Timestamp, actions,
     v1::{
         AccessLine, EventType, GetAccessReportRequest, GetAccessReportResponse, Outcome,
         access_report_service_server,
     },
 };
-use aesp_search::{GroupBy, Question as Count};
+use aesp_search::{GroupBy, Index, Question as Count};
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter};
+use super::{Base, enter};
 
 /// The most lines of a report.
 const LINES: usize = 10_000;
@@ -25,10 +25,13 @@ const TURN: usize = 64;
 /// Parts of a count that one report adds up.
 const PARTS: usize = 200;
 /// The operation that a tool is used by.
-const ACTION: &str = "tool.invoke";
+const ACTION: Action = actions::TOOL_INVOKE;
 
 /// Who could use which tool, and who did.
-pub(crate) struct AccessReports(pub(crate) Context);
+pub struct AccessReports {
+    pub(super) base: Base,
+    pub(super) index: Index,
+}
 
 /// A tool, by its name, and a principal.
 type Pair = (String, PrincipalId);
@@ -47,12 +50,12 @@ impl access_report_service_server::AccessReportService for AccessReports {
         request: Request<GetAccessReportRequest>,
     ) -> Result<Response<GetAccessReportResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let report = self.report(granted.tenant(), &entry.message).await;
         let outcome = if report.is_ok() { Outcome::Success } else { Outcome::Failure };
         let event = granted.event(EventType::DataAccess, outcome, "access report");
-        self.0.recorder.append(vec![event]).await.map_err(Error::from)?;
-        self.0.access.still(&granted).await?;
+        self.base.recorder.append(vec![event]).await.map_err(Error::from)?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(report?))
     }
 }
@@ -63,8 +66,8 @@ impl AccessReports {
         tenant: TenantId,
         asked: &GetAccessReportRequest,
     ) -> Result<GetAccessReportResponse, Error> {
-        let view = self.0.views.get(tenant).await?;
-        let now = self.0.clock.now();
+        let view = self.base.views.get(tenant).await?;
+        let now = self.base.clock.now();
         let only = match asked.principal_id.as_str() {
             "" => None,
             named => Some(named.parse().or_else(|_| known(&view, named))?),
@@ -127,7 +130,7 @@ impl AccessReports {
                 if decided % TURN == 0 {
                     tokio::task::yield_now().await;
                 }
-                if may_call(&self.0, view, principal, compiled, now) {
+                if may_call(&self.base, view, principal, compiled, now) {
                     lines.entry((name.to_owned(), principal.id)).or_default().could = true;
                 }
             }
@@ -150,7 +153,7 @@ impl AccessReports {
             end: moment(asked.end_ms),
             filter: Filter {
                 kinds: vec![EventType::ToolInvocation, EventType::Authorization],
-                actions: vec![ACTION.to_owned()],
+                actions: vec![ACTION.into()],
                 principals: only.into_iter().collect(),
                 tools: Some(asked.tool.clone()).filter(|tool| !tool.is_empty()).into_iter().collect(),
                 ..Filter::default()
@@ -159,7 +162,7 @@ impl AccessReports {
             cursor: String::new(),
         };
         for _ in 0..PARTS {
-            let counted = self.0.index.statistics(&question).await?;
+            let counted = self.index.statistics(&question).await?;
             for group in counted.groups {
                 let tool = group.tool.unwrap_or_default();
                 let Some(principal) = group.principal.filter(|_| !tool.is_empty()) else { continue };
@@ -191,7 +194,7 @@ fn known(view: &View, named: &str) -> Result<PrincipalId, Error> {
 
 /// Asks what a call would ask, but for its arguments, its address and its session.
 fn may_call(
-    context: &Context,
+    context: &Base,
     view: &View,
     principal: &Principal,
     compiled: &aesp_catalog::Compiled,
@@ -206,7 +209,7 @@ fn may_call(
         principal_kind: principal.kind.as_str_name(),
         tenant,
         on_behalf_of: None,
-        action: ACTION,
+        action: &ACTION,
         resource: compiled.resource(tenant),
         context: Circumstances {
             history: Some(&aesp_policy::History::default()),

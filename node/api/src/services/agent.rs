@@ -1,7 +1,7 @@
 use std::{pin::Pin, time::Duration};
 
 use aesp_audit::Receipt;
-use aesp_call::{Caller, Granted, session_id};
+use aesp_call::{Caller, Calls, Granted, session_id};
 use aesp_catalog::Kind;
 use aesp_policy::Resource;
 use aesp_proto::{
@@ -15,14 +15,18 @@ use aesp_proto::{
         RenewSessionRequest, ResolveInvocationRequest, Session, agent_service_server,
     },
 };
-use aesp_session::{NewSession, SessionInfo};
+use aesp_session::{NewSession, SessionInfo, Sessions};
 use futures::{Stream, StreamExt};
 use tonic::{Request, Response, Status};
 
-use super::{Context, Entry, enter, origin};
+use super::{Base, Entry, enter, origin};
 
 /// Sessions, the catalogue as the caller may see it, and calls.
-pub(crate) struct Agent(pub(crate) Context);
+pub struct Agent {
+    pub(super) base: Base,
+    pub(super) sessions: Sessions,
+    pub(super) calls: Calls,
+}
 
 type Parts = Pin<Box<dyn Stream<Item = Result<InvokeStreamResponse, Status>> + Send>>;
 
@@ -39,27 +43,27 @@ impl Agent {
         let tenant = caller.tenant();
         let parsed = session_id(id);
         let info = match &parsed {
-            Ok(id) => self.0.sessions.find(tenant, *id).await?.filter(|info| shows(caller, info)),
+            Ok(id) => self.sessions.find(tenant, *id).await?.filter(|info| shows(caller, info)),
             Err(_) => None,
         };
         let Some(info) = info else {
             // May the caller do this to a session of its own? If not, that is the answer, whatever there is.
             let id = parsed.unwrap_or(SessionId::from_bytes([0; 16]));
             let resource = Resource::Session { id, owner: caller.principal_id(), tenant };
-            let granted = self.0.access.permit(caller, &entry.action, tenant, resource).await?;
+            let granted = self.base.access.permit(caller, &entry.action, tenant, resource).await?;
             let event = granted.event(EventType::Authorization, Outcome::Denied, "session:unknown");
-            self.0.recorder.append(vec![event]).await?;
+            self.base.recorder.append(vec![event]).await?;
             return Err(aesp_session::Error::Invalid.into());
         };
         let resource = |owner| Resource::Session { id: info.id, owner, tenant };
         let granted =
-            match self.0.access.permit(caller, &entry.action, tenant, resource(info.principal)).await {
+            match self.base.access.permit(caller, &entry.action, tenant, resource(info.principal)).await {
                 Ok(granted) => granted,
                 Err(refusal) if info.principal == caller.principal_id() => return Err(refusal),
                 Err(_) => {
                     // The refusal is on record. What is heard of it is what a session that does not exist would have given.
                     let own = resource(caller.principal_id());
-                    self.0.access.would_permit(caller, &entry.action, tenant, own).await?;
+                    self.base.access.would_permit(caller, &entry.action, tenant, own).await?;
                     return Err(aesp_session::Error::Invalid.into());
                 }
             };
@@ -81,7 +85,7 @@ impl Agent {
             return Ok(());
         }
         Err(self
-            .0
+            .base
             .access
             .refuse(caller, &entry.action, "security_context", aesp_call::tenant_access_denied())
             .await)
@@ -90,8 +94,8 @@ impl Agent {
     /// Records that something was read, and lets it out if it may be still. Called when the answer is ready.
     async fn read(&self, granted: &Granted, resource: String) -> Result<Receipt, Error> {
         let event = granted.event(EventType::DataAccess, Outcome::Success, resource);
-        let receipt = self.0.recorder.append_with_receipt(event).await?;
-        self.0.access.still(granted).await?;
+        let receipt = self.base.recorder.append_with_receipt(event).await?;
+        self.base.access.still(granted).await?;
         Ok(receipt)
     }
 }
@@ -104,13 +108,13 @@ impl agent_service_server::AgentService for Agent {
         request: Request<CreateSessionRequest>,
     ) -> Result<Response<Session>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, "").await?;
+        let granted = self.base.grant(&entry, "").await?;
         let asked = entry.message;
         let (tenant, principal) = (granted.tenant(), entry.caller.principal_id());
         let on_behalf_of = entry.caller.on_behalf_of();
         if asked.standing
             && let Some(held) =
-                self.0.sessions.standing(tenant, principal, on_behalf_of).await.map_err(Error::from)?
+                self.sessions.standing(tenant, principal, on_behalf_of).await.map_err(Error::from)?
         {
             self.read(&granted, format!("session:{}", held.id)).await?;
             return Ok(Response::new(held.into()));
@@ -121,8 +125,8 @@ impl agent_service_server::AgentService for Agent {
             text => session_id(text).map(Some),
         };
         let kind = EventType::SessionCreated;
-        let suggested = self.0.settled(&granted, kind, "session", suggested).await?;
-        let view = self.0.views.get(granted.tenant()).await.map_err(Error::from)?;
+        let suggested = self.base.settled(&granted, kind, "session", suggested).await?;
+        let view = self.base.views.get(granted.tenant()).await.map_err(Error::from)?;
         let new = NewSession {
             principal,
             on_behalf_of,
@@ -131,11 +135,11 @@ impl agent_service_server::AgentService for Agent {
             ttl: (asked.ttl_seconds > 0).then(|| Duration::from_secs(asked.ttl_seconds.into())),
         };
         let created = if asked.standing {
-            self.0.sessions.create_standing(&view.tenant, new, origin(&granted)).await
+            self.sessions.create_standing(&view.tenant, new, origin(&granted)).await
         } else {
-            self.0.sessions.create(&view.tenant, new, origin(&granted)).await
+            self.sessions.create(&view.tenant, new, origin(&granted)).await
         };
-        Ok(Response::new(self.0.settled(&granted, kind, "session", created).await?.into()))
+        Ok(Response::new(self.base.settled(&granted, kind, "session", created).await?.into()))
     }
 
     async fn get_session(&self, request: Request<GetSessionRequest>) -> Result<Response<Session>, Status> {
@@ -150,7 +154,7 @@ impl agent_service_server::AgentService for Agent {
         request: Request<ListSessionsRequest>,
     ) -> Result<Response<ListSessionsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let page = entry.message.page.clone().unwrap_or_default();
         let after = match page.cursor.as_str() {
             "" => None,
@@ -159,7 +163,7 @@ impl agent_service_server::AgentService for Agent {
         // Without a tenant named, one's own; whoever names one lists for all.
         let own = entry.message.tenant_id.is_empty().then(|| entry.caller.principal_id());
         let limit = if page.limit == 0 { 100 } else { page.limit.min(1000) } as usize;
-        let listed = self.0.sessions.list(granted.tenant(), own, after, limit).await;
+        let listed = self.sessions.list(granted.tenant(), own, after, limit).await;
         let (sessions, next) = listed.map_err(Error::from)?;
         self.read(&granted, "sessions".into()).await?;
         Ok(Response::new(ListSessionsResponse {
@@ -178,9 +182,9 @@ impl agent_service_server::AgentService for Agent {
     ) -> Result<Response<Session>, Status> {
         let entry = enter(request)?;
         let (granted, info) = self.session(&entry, &entry.message.session_id).await?;
-        let renewed = self.0.sessions.renew(info.tenant, info.id, origin(&granted)).await;
+        let renewed = self.sessions.renew(info.tenant, info.id, origin(&granted)).await;
         let resource = format!("session:{}", info.id);
-        let renewed = self.0.settled(&granted, EventType::SystemEvent, &resource, renewed).await?;
+        let renewed = self.base.settled(&granted, EventType::SystemEvent, &resource, renewed).await?;
         Ok(Response::new(renewed.into()))
     }
 
@@ -191,9 +195,9 @@ impl agent_service_server::AgentService for Agent {
         let entry = enter(request)?;
         let (granted, info) = self.session(&entry, &entry.message.session_id).await?;
         let force = entry.message.force;
-        let ended = self.0.sessions.destroy(info.tenant, info.id, force, origin(&granted)).await;
+        let ended = self.sessions.destroy(info.tenant, info.id, force, origin(&granted)).await;
         let resource = format!("session:{}", info.id);
-        let ended = self.0.settled(&granted, EventType::SessionDestroyed, &resource, ended).await?;
+        let ended = self.base.settled(&granted, EventType::SessionDestroyed, &resource, ended).await?;
         let cancelled_calls = u32::try_from(ended).unwrap_or(u32::MAX);
         Ok(Response::new(DestroySessionResponse { cancelled_calls }))
     }
@@ -206,19 +210,19 @@ impl agent_service_server::AgentService for Agent {
         let (granted, info) = self.session(&entry, &entry.message.session_id).await?;
         let page = entry.message.page.clone().unwrap_or_default();
         let kind = Kind::parse(entry.message.kind).map_err(Error::from)?;
-        let listed = self.0.calls.tools(&granted, info.id, kind, &page.cursor, super::limit(&page)).await?;
+        let listed = self.calls.tools(&granted, info.id, kind, &page.cursor, super::limit(&page)).await?;
         self.read(&granted, "tools".into()).await?;
         Ok(Response::new(listed))
     }
 
     async fn invoke(&self, request: Request<InvokeRequest>) -> Result<Response<InvokeResponse>, Status> {
         let entry = enter(request)?;
-        Ok(Response::new(self.0.calls.invoke(entry.caller, entry.message).await?))
+        Ok(Response::new(self.calls.invoke(entry.caller, entry.message).await?))
     }
 
     async fn invoke_stream(&self, request: Request<InvokeRequest>) -> Result<Response<Parts>, Status> {
         let entry = enter(request)?;
-        let parts = self.0.calls.invoke_stream(entry.caller, entry.message);
+        let parts = self.calls.invoke_stream(entry.caller, entry.message);
         Ok(Response::new(Box::pin(parts.map(|part| part.map_err(Status::from)))))
     }
 
@@ -229,13 +233,14 @@ impl agent_service_server::AgentService for Agent {
         let entry = enter(request)?;
         let (granted, info) = self.session(&entry, &entry.message.session_id).await?;
         let invocation = &entry.message.invocation_id;
-        let cancelled = self.0.sessions.cancel(info.tenant, info.id, invocation).await;
+        let cancelled = self.sessions.cancel(info.tenant, info.id, invocation).await;
         let resource = format!("session:{}", info.id);
-        let was_running = self.0.settled(&granted, EventType::ToolInvocation, &resource, cancelled).await?;
+        let was_running =
+            self.base.settled(&granted, EventType::ToolInvocation, &resource, cancelled).await?;
         let mut event = granted.event(EventType::ToolInvocation, Outcome::Success, resource);
         event.session = Some(info.id);
         event.details.invocation_id = invocation.chars().take(64).collect();
-        self.0.recorder.append(vec![event]).await.map_err(Error::from)?;
+        self.base.recorder.append(vec![event]).await.map_err(Error::from)?;
         Ok(Response::new(CancelInvocationResponse { was_running }))
     }
 
@@ -245,7 +250,7 @@ impl agent_service_server::AgentService for Agent {
     ) -> Result<Response<Invocation>, Status> {
         let entry = enter(request)?;
         let (granted, info) = self.session(&entry, &entry.message.session_id).await?;
-        let outcome = self.0.calls.outcome(info.tenant, info.id, &entry.message.invocation_id).await;
+        let outcome = self.calls.outcome(info.tenant, info.id, &entry.message.invocation_id).await;
         let receipt = self.read(&granted, format!("session:{}", info.id)).await?;
         Ok(Response::new(Invocation { receipt: Some(receipt.to_wire()), ..outcome? }))
     }
@@ -257,15 +262,11 @@ impl agent_service_server::AgentService for Agent {
         let entry = enter(request)?;
         let (granted, info) = self.session(&entry, &entry.message.session_id).await?;
         let asked = &entry.message;
-        let resolved = self.0.calls.resolve(
-            &granted,
-            info.id,
-            &asked.invocation_id,
-            asked.status(),
-            &asked.justification,
-        );
+        let resolved =
+            self.calls.resolve(&granted, info.id, &asked.invocation_id, asked.status(), &asked.justification);
         let resource = format!("session:{}", info.id);
-        let resolved = self.0.settled(&granted, EventType::ToolInvocation, &resource, resolved.await).await?;
+        let resolved =
+            self.base.settled(&granted, EventType::ToolInvocation, &resource, resolved.await).await?;
         Ok(Response::new(resolved))
     }
 
@@ -275,7 +276,7 @@ impl agent_service_server::AgentService for Agent {
     ) -> Result<Response<AuthorizeToolCallResponse>, Status> {
         let entry = enter(request)?;
         self.agrees(&entry, entry.message.security_context.as_ref()).await?;
-        Ok(Response::new(self.0.calls.authorize_local(entry.caller, entry.message).await?))
+        Ok(Response::new(self.calls.authorize_local(entry.caller, entry.message).await?))
     }
 
     async fn log_tool_result(
@@ -285,6 +286,6 @@ impl agent_service_server::AgentService for Agent {
         let entry = enter(request)?;
         // Deny by default holds here too: the right is asked for before anything is looked up.
         self.session(&entry, &entry.message.session_id).await?;
-        Ok(Response::new(self.0.calls.log_local(entry.caller, entry.message).await?))
+        Ok(Response::new(self.calls.log_local(entry.caller, entry.message).await?))
     }
 }

@@ -18,13 +18,16 @@ use aesp_proto::{
 use tonic::{Request, Response, Status};
 
 use self::wire::{alert, delivery, rule, silence, version};
-use super::{Context, enter};
+use super::{Base, enter};
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
 const RULES: &str = "alert-rules";
 
 /// Rules over the audit logs, alerts, silences, and the record of who was told.
-pub(crate) struct Alerts(pub(crate) Context);
+pub struct Alerts {
+    pub(super) base: Base,
+    pub(super) alerts: aesp_alerts::Alerts,
+}
 
 impl Alerts {
     /// Records that something was looked at, whatever came of it, and answers if it may still be seen.
@@ -34,8 +37,8 @@ impl Alerts {
         if let Err(error) = &found {
             event.details.reason = error.code().as_str_name().to_owned();
         }
-        self.0.recorder.append(vec![event]).await.map_err(Error::from)?;
-        self.0.access.still(granted).await?;
+        self.base.recorder.append(vec![event]).await.map_err(Error::from)?;
+        self.base.access.still(granted).await?;
         found
     }
 
@@ -46,13 +49,15 @@ impl Alerts {
         asked: TestAlertRulesRequest,
     ) -> Result<TestAlertRulesResponse, Error> {
         let text = if asked.text.is_empty() {
-            let stored =
-                self.0.store.run(move |tx| Box::pin(async move { aesp_alerts::applied(tx, tenant).await }));
+            let stored = self
+                .base
+                .store
+                .run(move |tx| Box::pin(async move { aesp_alerts::applied(tx, tenant).await }));
             stored.await?
         } else {
             asked.text
         };
-        let (tests, failed) = self.0.alerts.test(tenant, &text).await?;
+        let (tests, failed) = self.alerts.test(tenant, &text).await?;
         let mut answer = TestAlertRulesResponse {
             tests: u32::try_from(tests).unwrap_or(u32::MAX),
             failed: failed
@@ -62,11 +67,11 @@ impl Alerts {
             ..TestAlertRulesResponse::default()
         };
         if asked.from_ms != 0 || asked.to_ms != 0 {
-            let to = if asked.to_ms == 0 { self.0.clock.now() } else { Timestamp(asked.to_ms) };
+            let to = if asked.to_ms == 0 { self.base.clock.now() } else { Timestamp(asked.to_ms) };
             if to.0 < asked.from_ms {
                 return Err(Error::invalid("to_ms is before from_ms"));
             }
-            let run = self.0.alerts.dry_run(tenant, &text, (Timestamp(asked.from_ms), to)).await?;
+            let run = self.alerts.dry_run(tenant, &text, (Timestamp(asked.from_ms), to)).await?;
             let happened = run.happened.into_iter().map(|one| AlertHappening {
                 rule: one.rule,
                 became: one.became.name().into(),
@@ -87,13 +92,13 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<ApplyAlertRulesRequest>,
     ) -> Result<Response<AlertRulesVersion>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let asked = entry.message;
-        let checked = self.0.alerts.check(tenant, asked.text.clone()).await;
-        let checked = self.0.checked(&granted, RULES, checked).await?;
+        let checked = self.alerts.check(tenant, asked.text.clone()).await;
+        let checked = self.base.checked(&granted, RULES, checked).await?;
         if asked.validate_only {
-            let held = self.0.read(&granted, RULES.into(), move |tx| {
+            let held = self.base.read(&granted, RULES.into(), move |tx| {
                 Box::pin(async move { Ok(aesp_alerts::rules(tx, tenant).await?.0) })
             });
             let held = held.await?;
@@ -105,7 +110,7 @@ impl alert_service_server::AlertService for Alerts {
             return Ok(Response::new(next));
         }
         let (expected, comment) = (asked.expected_version, asked.comment);
-        let applied = self.0.commit(&granted, RULES.into(), move |tx| {
+        let applied = self.base.commit(&granted, RULES.into(), move |tx| {
             let (checked, comment) = (checked.clone(), comment.clone());
             Box::pin(async move {
                 Ok(aesp_alerts::apply(tx, tenant, &checked, expected, (by, now, &comment)).await?)
@@ -119,8 +124,8 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<RollbackAlertRulesRequest>,
     ) -> Result<Response<AlertRulesVersion>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let asked = entry.message;
         let to = asked.version;
         let found = async {
@@ -128,16 +133,16 @@ impl alert_service_server::AlertService for Alerts {
                 return Err(Error::invalid("version must be given"));
             }
             let stored = self
-                .0
+                .base
                 .store
                 .run(move |tx| Box::pin(async move { aesp_alerts::version(tx, tenant, to).await }));
             // Receivers may be others than they were then.
-            Ok(self.0.alerts.check(tenant, stored.await?.text).await?)
+            Ok(self.alerts.check(tenant, stored.await?.text).await?)
         };
         let found = found.await;
-        let checked = self.0.checked(&granted, RULES, found).await?;
+        let checked = self.base.checked(&granted, RULES, found).await?;
         let (expected, comment) = (asked.expected_version, asked.comment);
-        let applied = self.0.commit(&granted, RULES.into(), move |tx| {
+        let applied = self.base.commit(&granted, RULES.into(), move |tx| {
             let (checked, comment) = (checked.clone(), comment.clone());
             Box::pin(async move {
                 let said = (by, now, comment.as_str());
@@ -152,9 +157,9 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<ListAlertRulesRequest>,
     ) -> Result<Response<ListAlertRulesResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let read = self.0.read(&granted, RULES.into(), move |tx| {
+        let read = self.base.read(&granted, RULES.into(), move |tx| {
             Box::pin(async move { Ok(aesp_alerts::rules(tx, tenant).await?) })
         });
         let (version, rules) = read.await?;
@@ -166,9 +171,9 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<GetAlertRuleRequest>,
     ) -> Result<Response<GetAlertRuleResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, name) = (granted.tenant(), entry.message.name);
-        let read = self.0.read(&granted, format!("alert-rule:{name}"), move |tx| {
+        let read = self.base.read(&granted, format!("alert-rule:{name}"), move |tx| {
             let name = name.clone();
             Box::pin(async move {
                 let (held, ruling) = aesp_alerts::rule(tx, tenant, &name).await?;
@@ -186,9 +191,9 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<GetAlertRulesRequest>,
     ) -> Result<Response<AlertRulesVersion>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, asked) = (granted.tenant(), entry.message.version);
-        let read = self.0.read(&granted, RULES.into(), move |tx| {
+        let read = self.base.read(&granted, RULES.into(), move |tx| {
             Box::pin(async move { Ok(aesp_alerts::version(tx, tenant, asked).await?) })
         });
         Ok(Response::new(version(read.await?, true)))
@@ -199,11 +204,11 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<ListAlertRuleVersionsRequest>,
     ) -> Result<Response<ListAlertRuleVersionsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let page = entry.message.page.unwrap_or_default();
         let (before, limit) = (super::cursor::<u32>(&page)?, super::limit(&page));
-        let read = self.0.read(&granted, RULES.into(), move |tx| {
+        let read = self.base.read(&granted, RULES.into(), move |tx| {
             Box::pin(async move { Ok(aesp_alerts::versions(tx, tenant, before, limit).await?) })
         });
         let rows = read.await?;
@@ -220,7 +225,7 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<TestAlertRulesRequest>,
     ) -> Result<Response<TestAlertRulesResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tried = self.tried(granted.tenant(), entry.message).await;
         Ok(Response::new(self.looked(&granted, "alert-rules tried on the audit log", tried).await?))
     }
@@ -230,8 +235,8 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<ListAlertsRequest>,
     ) -> Result<Response<ListAlertsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let page = entry.message.page.clone().unwrap_or_default();
         let (before, limit) = (super::cursor::<AlertId>(&page)?, super::limit(&page));
         let which = match entry.message.status.as_str() {
@@ -242,7 +247,7 @@ impl alert_service_server::AlertService for Alerts {
             _ => return Err(Error::invalid("status is firing, pending, resolved or all").into()),
         };
         let Some(which) = which else {
-            let read = self.0.read(&granted, "alerts".into(), move |tx| {
+            let read = self.base.read(&granted, "alerts".into(), move |tx| {
                 Box::pin(async move { Ok(aesp_alerts::list_pending(tx, tenant).await?) })
             });
             let pending = read.await?.into_iter().map(|one| Alert {
@@ -257,7 +262,7 @@ impl alert_service_server::AlertService for Alerts {
             let alerts = pending.take(limit).collect();
             return Ok(Response::new(ListAlertsResponse { alerts, next_cursor: String::new() }));
         };
-        let read = self.0.read(&granted, "alerts".into(), move |tx| {
+        let read = self.base.read(&granted, "alerts".into(), move |tx| {
             Box::pin(
                 async move { Ok(aesp_alerts::list_alerts(tx, tenant, which, before, limit, now).await?) },
             )
@@ -274,12 +279,14 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<AcknowledgeAlertRequest>,
     ) -> Result<Response<Alert>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let id = self.0.checked(&granted, "alert", super::parse::<AlertId>(&entry.message.alert_id)).await?;
+        let id =
+            self.base.checked(&granted, "alert", super::parse::<AlertId>(&entry.message.alert_id)).await?;
         let AcknowledgeAlertRequest { note, resolve, .. } = entry.message;
-        let said = Acknowledgement { by: entry.caller.principal_id(), at: self.0.clock.now(), note, resolve };
-        let changed = self.0.commit(&granted, format!("alert:{id}"), move |tx| {
+        let said =
+            Acknowledgement { by: entry.caller.principal_id(), at: self.base.clock.now(), note, resolve };
+        let changed = self.base.commit(&granted, format!("alert:{id}"), move |tx| {
             let said = said.clone();
             Box::pin(async move { Ok(aesp_alerts::acknowledge(tx, tenant, id, &said).await?) })
         });
@@ -292,22 +299,22 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<SilenceAlertsRequest>,
     ) -> Result<Response<AlertSilence>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let author = (entry.caller.principal_id(), now);
         let asked = entry.message;
         let matchers = asked.matchers.iter().map(|text| {
             text.parse::<LabelMatcher>().map_err(|error| Error::invalid(format!("`{text}`: {error}")))
         });
         let matchers =
-            self.0.checked(&granted, "alert-silence", matchers.collect::<Result<Vec<_>, _>>()).await?;
+            self.base.checked(&granted, "alert-silence", matchers.collect::<Result<Vec<_>, _>>()).await?;
         let draft = SilenceDraft {
-            id: SilenceId::timed(now, &self.0.entropy),
+            id: SilenceId::timed(now, &self.base.entropy),
             matchers,
             until: Timestamp(asked.until_ms),
             reason: asked.reason,
         };
-        let begun = self.0.commit(&granted, format!("alert-silence:{}", draft.id), move |tx| {
+        let begun = self.base.commit(&granted, format!("alert-silence:{}", draft.id), move |tx| {
             let draft = draft.clone();
             Box::pin(async move { Ok(aesp_alerts::silence(tx, tenant, &draft, author).await?) })
         });
@@ -319,9 +326,9 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<ListSilencesRequest>,
     ) -> Result<Response<ListSilencesResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, at) = (granted.tenant(), (!entry.message.all).then(|| self.0.clock.now()));
-        let read = self.0.read(&granted, "alert-silences".into(), move |tx| {
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, at) = (granted.tenant(), (!entry.message.all).then(|| self.base.clock.now()));
+        let read = self.base.read(&granted, "alert-silences".into(), move |tx| {
             Box::pin(async move { Ok(aesp_alerts::list_silences(tx, tenant, at).await?) })
         });
         Ok(Response::new(ListSilencesResponse { silences: read.await?.into_iter().map(silence).collect() }))
@@ -332,11 +339,11 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<ExpireSilenceRequest>,
     ) -> Result<Response<AlertSilence>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let id = super::parse::<SilenceId>(&entry.message.silence_id);
-        let id = self.0.checked(&granted, "alert-silence", id).await?;
-        let ended = self.0.commit(&granted, format!("alert-silence:{id}"), move |tx| {
+        let id = self.base.checked(&granted, "alert-silence", id).await?;
+        let ended = self.base.commit(&granted, format!("alert-silence:{id}"), move |tx| {
             Box::pin(async move { Ok(aesp_alerts::expire_silence(tx, tenant, id, now).await?) })
         });
         Ok(Response::new(silence(ended.await?)))
@@ -347,13 +354,13 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<ListDeliveriesRequest>,
     ) -> Result<Response<ListDeliveriesResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
         let page = asked.page.clone().unwrap_or_default();
         let (before, limit) = (super::cursor::<DeliveryId>(&page)?, super::limit(&page));
         let about = super::optional::<AlertId>(&asked.alert_id)?;
-        let read = self.0.read(&granted, "alert-deliveries".into(), move |tx| {
+        let read = self.base.read(&granted, "alert-deliveries".into(), move |tx| {
             let (receiver, outcome) = (asked.receiver.clone(), asked.outcome.clone());
             Box::pin(async move {
                 let wanted = |one: &Delivery| {
@@ -376,10 +383,10 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<ListAlertReceiversRequest>,
     ) -> Result<Response<ListAlertReceiversResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let own = granted.caller().tenant() == PLATFORM;
         let receivers =
-            self.0.alerts.receivers(granted.tenant()).into_iter().map(|(one, by_default)| AlertReceiver {
+            self.alerts.receivers(granted.tenant()).into_iter().map(|(one, by_default)| AlertReceiver {
                 name: one.name.clone(),
                 kind: one.kind.name().into(),
                 // What is asked for behind the path may be a secret.
@@ -400,10 +407,10 @@ impl alert_service_server::AlertService for Alerts {
         request: Request<TestAlertReceiverRequest>,
     ) -> Result<Response<TestAlertReceiverResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
+        let granted = self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
         let resource = format!("alert-receiver:{}", entry.message.name);
-        let told = self.0.alerts.try_receiver(&entry.message.name, entry.caller.principal_id()).await;
-        let told = self.0.settled(&granted, EventType::SystemEvent, &resource, told).await?;
+        let told = self.alerts.try_receiver(&entry.message.name, entry.caller.principal_id()).await;
+        let told = self.base.settled(&granted, EventType::SystemEvent, &resource, told).await?;
         let mut event = granted.event(EventType::SystemEvent, Outcome::Success, resource);
         let (cause, trouble) = match told.trouble {
             None => (String::new(), String::new()),
@@ -413,8 +420,8 @@ impl alert_service_server::AlertService for Alerts {
             event.outcome = Outcome::Failure;
             event.details.reason = format!("{cause}: {trouble}");
         }
-        self.0.recorder.append(vec![event]).await.map_err(Error::from)?;
-        self.0.access.still(&granted).await?;
+        self.base.recorder.append(vec![event]).await.map_err(Error::from)?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(TestAlertReceiverResponse { taken: cause.is_empty(), cause, trouble }))
     }
 }

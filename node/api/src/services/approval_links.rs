@@ -1,10 +1,10 @@
 use std::sync::Arc;
 
 use aesp_call::{Granted, Source, View};
-use aesp_governance::{Approval, Link, Verdict};
+use aesp_governance::{Approval, Link, Verdict, email_address};
 use aesp_identity::Principal;
 use aesp_proto::{
-    Error, TenantId,
+    Error, TenantId, actions,
     v1::{
         ApprovalLink, Contact, DecideByLinkRequest, GetContactRequest, ReadApprovalLinkRequest,
         SetContactRequest, approval_link_service_server,
@@ -13,47 +13,43 @@ use aesp_proto::{
 use tonic::{Request, Response, Status};
 
 use super::{
-    Context,
+    Base,
     access::name_of,
-    context::source,
+    base::source,
     decisions::{Said, may_see},
     enter, governed,
 };
 
 /// Decisions by links that approvers were sent, and where they are sent to.
-pub(crate) struct ApprovalLinks(pub(crate) Context);
-
-/// Returns where somebody is written to, and which system says so: its own word first.
-pub(crate) fn address(principal: &Principal, own: Option<&String>) -> Option<(String, String)> {
-    if let Some(own) = own {
-        return Some((own.clone(), String::new()));
-    }
-    principal.persons.iter().find_map(|person| Some((person.email.clone()?, person.source.to_string())))
+pub struct ApprovalLinks {
+    pub(super) base: Base,
 }
 
 fn contact(principal: &Principal, own: Option<&String>) -> Contact {
-    let (email, source) = address(principal, own).unwrap_or_default();
+    let (email, source) = email_address(principal, own).unwrap_or_default();
     Contact { principal_id: principal.id.to_string(), email, source }
 }
 
 impl ApprovalLinks {
     /// Finds out for whom a link is, and whether that one may do such a thing still.
     async fn open(&self, token: &str, source: Source, action: &str) -> Result<(Link, Granted), Error> {
-        let now = self.0.clock.now();
+        let now = self.base.clock.now();
         let checked = async {
             let tenant = Link::tenant_of(token)?;
             let keys = self
-                .0
+                .base
                 .store
                 .run(move |tx| Box::pin(async move { Ok::<_, Error>(tx.tenant_keys(tenant).await?) }));
             Ok::<_, Error>(Link::verify(token, &*keys.await?, now)?)
         };
         let link = match checked.await {
             Ok(link) => link,
-            Err(error) => return Err(self.0.authenticator.refused(error, &source, "approval.link")),
+            Err(error) => {
+                return Err(self.base.authenticator.refused(error, &source, actions::APPROVAL_LINK));
+            }
         };
-        let caller = self.0.authenticator.by_link(link.tenant, link.approver, source).await?;
-        let granted = self.0.grant_named(&caller, action, &link.tenant.to_string()).await?;
+        let caller = self.base.authenticator.by_link(link.tenant, link.approver, source).await?;
+        let granted = self.base.grant_named(&caller, action, &link.tenant.to_string()).await?;
         Ok((link, granted))
     }
 
@@ -69,12 +65,12 @@ impl ApprovalLinks {
             decision: if link.verdict == Verdict::Approve { "APPROVE" } else { "REJECT" }.into(),
             approver_name: name_of(view, link.approver),
             expires_at_ms: link.expires_at.0,
-            status: approval.status(self.0.clock.now()).as_str().to_uppercase(),
+            status: approval.status(self.base.clock.now()).as_str().to_uppercase(),
         }
     }
 
     async fn view(&self, tenant: TenantId) -> Result<Arc<View>, Error> {
-        Ok(self.0.views.get(tenant).await?)
+        Ok(self.base.views.get(tenant).await?)
     }
 }
 
@@ -84,9 +80,9 @@ impl approval_link_service_server::ApprovalLinkService for ApprovalLinks {
         request: Request<ReadApprovalLinkRequest>,
     ) -> Result<Response<ApprovalLink>, Status> {
         let source = source(&request);
-        let (link, granted) = self.open(&request.into_inner().token, source, "approval.read").await?;
+        let (link, granted) = self.open(&request.into_inner().token, source, &actions::APPROVAL_READ).await?;
         let (tenant, by) = (link.tenant, granted.clone());
-        let read = self.0.read(&granted, format!("approval:{}", link.approval), move |tx| {
+        let read = self.base.read(&granted, format!("approval:{}", link.approval), move |tx| {
             let by = by.clone();
             Box::pin(async move {
                 let approval = aesp_governance::get(tx, tenant, link.approval).await?;
@@ -104,32 +100,32 @@ impl approval_link_service_server::ApprovalLinkService for ApprovalLinks {
     ) -> Result<Response<ApprovalLink>, Status> {
         let source = source(&request);
         let asked = request.into_inner();
-        let (link, granted) = self.open(&asked.token, source, "approval.decide").await?;
+        let (link, granted) = self.open(&asked.token, source, &actions::APPROVAL_DECIDE).await?;
         let tenant = link.tenant;
         let stage = Some(link.stage.into());
         let said = Said { verdict: link.verdict, comments: asked.comments, conditions: Vec::new(), stage };
         // INVARIANT: a link is good once, for nobody decides twice in a stage, and a stage does not come back.
-        let approval = self.0.adjudicate(&granted, link.approval, said).await?;
+        let approval = self.base.adjudicate(&granted, link.approval, said).await?;
         Ok(Response::new(self.wire(&*self.view(tenant).await?, &link, &approval, String::new())))
     }
 
     async fn set_contact(&self, request: Request<SetContactRequest>) -> Result<Response<Contact>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let SetContactRequest { principal_id: named, email, .. } = entry.message;
         // Who gets an account's letters decides in its name, so this takes what a new key for it takes. To own the account is not
         // enough: `principal.update` makes anybody its owner.
-        self.0.access.permit_tenant(&entry.caller, "principal.rotate_key", tenant).await?;
+        self.base.access.permit_tenant(&entry.caller, &actions::PRINCIPAL_ROTATE_KEY, tenant).await?;
         let view = self.view(tenant).await?;
         let other = view.identity.by_name(&named).filter(|one| one.id != entry.caller.principal_id());
         let gained =
-            other.map(|one| view.policy.possible_roles_of(one.id, self.0.clock.now())).unwrap_or_default();
+            other.map(|one| view.policy.possible_roles_of(one.id, self.base.clock.now())).unwrap_or_default();
         if !gained.is_empty() {
-            self.0.may_give(&entry.caller, tenant, &gained).await?;
+            self.base.may_give(&entry.caller, tenant, &gained).await?;
         }
         let account = format!("letters of {named} to {email}");
-        let set = self.0.governed(
+        let set = self.base.governed(
             &granted,
             format!("contact of principal:{named}"),
             move |tx| {
@@ -152,9 +148,9 @@ impl approval_link_service_server::ApprovalLinkService for ApprovalLinks {
 
     async fn get_contact(&self, request: Request<GetContactRequest>) -> Result<Response<Contact>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, named) = (granted.tenant(), entry.message.principal_id);
-        let read = self.0.read(&granted, format!("contact of principal:{named}"), move |tx| {
+        let read = self.base.read(&granted, format!("contact of principal:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move {
                 let principal = aesp_identity::find(tx, tenant, &named).await?;

@@ -7,15 +7,17 @@ use std::pin::Pin;
 
 use aesp_audit::{Export, Query};
 use aesp_call::Granted;
+use aesp_cluster::Ownership;
 use aesp_proto::{
     Error, TenantId,
     v1::{
         AuditIndex, ConsistencyProof, EventType, ExportAuditLogsRequest, ExportAuditLogsResponse,
         FollowEventsRequest, GetAuditIndexRequest, GetAuditStatisticsRequest, GetAuditStatisticsResponse,
         GetCheckpointRequest, GetConsistencyProofRequest, GetInclusionProofRequest, GetLogKeysRequest,
-        GetLogKeysResponse, InclusionProof, LogCheckpoint, LogEventRequest, LogEventResponse, Outcome,
-        QueryEventsRequest, QueryEventsResponse, RebuildAuditIndexRequest, RebuildAuditIndexResponse,
-        RotateLogKeyRequest, RotateLogKeyResponse, enterprise_audit_service_server,
+        GetLogKeysResponse, GetLogTileRequest, InclusionProof, LogCheckpoint, LogEventRequest,
+        LogEventResponse, LogTile, Outcome, QueryEventsRequest, QueryEventsResponse,
+        RebuildAuditIndexRequest, RebuildAuditIndexResponse, RotateLogKeyRequest, RotateLogKeyResponse,
+        enterprise_audit_service_server,
     },
 };
 use aesp_search::Index;
@@ -23,22 +25,29 @@ use aesp_transparency::{Log, LogKeys};
 use futures::{Stream, StreamExt};
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter, proofs};
+use super::{Base, enter, proofs, tiles};
+use crate::Slots;
 
 /// The audit log, to be found, counted, followed and exported; and events of reporters outside the Host.
-pub(crate) struct Audit(pub(crate) Context);
+#[derive(Clone)]
+pub struct Audit {
+    pub(super) base: Base,
+    pub(super) index: Index,
+    pub(super) followers: Slots,
+    pub(super) ownership: Ownership,
+}
 
 type Parts = Pin<Box<dyn Stream<Item = Result<ExportAuditLogsResponse, Status>> + Send>>;
 
 impl Audit {
     fn log(&self, tenant: TenantId) -> Log {
-        Log::new(self.0.store.clone(), tenant)
+        Log::new(self.base.store.clone(), tenant)
     }
 
     /// Records that the log is read: reading it is itself an event.
     async fn reads(&self, granted: &Granted, what: &str) -> Result<(), Error> {
         let event = granted.event(EventType::DataAccess, Outcome::Success, what);
-        Ok(self.0.recorder.append(vec![event]).await?)
+        Ok(self.base.recorder.append(vec![event]).await?)
     }
 }
 
@@ -52,7 +61,7 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
     ) -> Result<Response<LogEventResponse>, Status> {
         let entry = enter(request)?;
         let told = entry.message.event.clone().unwrap_or_default();
-        let granted = self.0.grant(&entry, &told.tenant_id).await?;
+        let granted = self.base.grant(&entry, &told.tenant_id).await?;
         if told.event_type() == EventType::Unspecified || told.outcome() == Outcome::Unspecified {
             return Err(Error::invalid("event.event_type and event.outcome must be given").into());
         }
@@ -67,7 +76,7 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         event.details.fields.push(("reported_action".into(), told.action));
         event.details.fields.push(("reported_principal".into(), told.principal_id));
         let event_id = event.id.to_string();
-        let receipt = self.0.recorder.append_with_receipt(event).await.map_err(Error::from)?;
+        let receipt = self.base.recorder.append_with_receipt(event).await.map_err(Error::from)?;
         Ok(Response::new(LogEventResponse { event_id, receipt: Some(receipt.to_wire()) }))
     }
 
@@ -76,7 +85,7 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         request: Request<QueryEventsRequest>,
     ) -> Result<Response<QueryEventsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
         let page = asked.page.clone().unwrap_or_default();
         let query = Query {
@@ -87,9 +96,9 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
             ..Query::new(granted.tenant())
         };
         let query = filter::in_time(query, asked.start_ms, asked.end_ms);
-        let found = self.0.index.search(&query).await.map_err(Error::from)?;
+        let found = self.index.search(&query).await.map_err(Error::from)?;
         self.reads(&granted, "audit log").await?;
-        self.0.access.still(&granted).await?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(QueryEventsResponse {
             events: found.page.events,
             next_cursor: found.page.next_cursor,
@@ -102,11 +111,11 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         request: Request<GetAuditStatisticsRequest>,
     ) -> Result<Response<GetAuditStatisticsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let question = statistics::question(&entry.message, granted.tenant())?;
-        let counted = self.0.index.statistics(&question).await.map_err(Error::from)?;
+        let counted = self.index.statistics(&question).await.map_err(Error::from)?;
         self.reads(&granted, "audit log statistics").await?;
-        self.0.access.still(&granted).await?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(statistics::answer(counted)))
     }
 
@@ -115,9 +124,9 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         request: Request<FollowEventsRequest>,
     ) -> Result<Response<follow::Parts>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         // What is committed from here on comes, the record of this included.
-        let following = follow::begin(&self.0, granted.clone(), &entry.message).await?;
+        let following = follow::begin(self, granted.clone(), &entry.message).await?;
         self.reads(&granted, "audit log, followed").await?;
         Ok(Response::new(following))
     }
@@ -127,10 +136,10 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         request: Request<GetAuditIndexRequest>,
     ) -> Result<Response<AuditIndex>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (status, at_end) = self.0.index.status(granted.tenant()).await.map_err(Error::from)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (status, at_end) = self.index.status(granted.tenant()).await.map_err(Error::from)?;
         self.reads(&granted, "audit log index").await?;
-        self.0.access.still(&granted).await?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(statistics::index(&status, at_end)))
     }
 
@@ -139,9 +148,9 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         request: Request<RebuildAuditIndexRequest>,
     ) -> Result<Response<RebuildAuditIndexResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let rebuilt = self.0.commit(&granted, "audit log index".into(), move |tx| {
+        let rebuilt = self.base.commit(&granted, "audit log index".into(), move |tx| {
             Box::pin(async move { Ok(Index::rebuild(tx, tenant).await?) })
         });
         rebuilt.await?;
@@ -153,15 +162,15 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         request: Request<ExportAuditLogsRequest>,
     ) -> Result<Response<Parts>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let format = export::format(&entry.message)?;
         self.reads(&granted, "audit log export").await?;
         if let Some(format) = format {
-            return Ok(Response::new(export::export(&self.0, granted, &entry.message, format).await?));
+            return Ok(Response::new(export::export(self, granted, &entry.message, format).await?));
         }
-        let seals = self.0.store.run(|tx| Box::pin(LogKeys::seals(tx))).await.map_err(Error::from)?;
+        let seals = self.base.store.run(|tx| Box::pin(LogKeys::seals(tx))).await.map_err(Error::from)?;
         let mut export =
-            Export::open(&self.0.store, &*self.0.clock, granted.tenant()).await.map_err(Error::from)?;
+            Export::open(&self.base.store, &*self.base.clock, granted.tenant()).await.map_err(Error::from)?;
         if let Some(seals) = seals {
             export = export.with_seals(&seals).map_err(Error::from)?;
         }
@@ -173,7 +182,7 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
             export = export.resumed(&entry.message.cursor).map_err(Error::from)?;
         }
         // INVARIANT R1: an export ends with the right to it.
-        let access = self.0.access.clone();
+        let access = self.base.access.clone();
         let lines = export.into_stream().then(move |part| {
             let (access, granted) = (access.clone(), granted.clone());
             async move {
@@ -199,9 +208,15 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         request: Request<GetCheckpointRequest>,
     ) -> Result<Response<LogCheckpoint>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let checkpoint = proofs::checkpoint(&self.log(granted.tenant())).await;
-        Ok(Response::new(proofs::read(&self.0, &granted, "audit log checkpoint", checkpoint).await?))
+        Ok(Response::new(proofs::read(&self.base, &granted, "audit log checkpoint", checkpoint).await?))
+    }
+
+    async fn get_log_tile(&self, request: Request<GetLogTileRequest>) -> Result<Response<LogTile>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        Ok(Response::new(tiles::of_tenant(&self.base, &granted, &entry.message.path).await?))
     }
 
     async fn get_inclusion_proof(
@@ -209,9 +224,9 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         request: Request<GetInclusionProofRequest>,
     ) -> Result<Response<InclusionProof>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let proof = proofs::inclusion(&self.log(granted.tenant()), &entry.message).await;
-        Ok(Response::new(proofs::read(&self.0, &granted, "audit log inclusion proof", proof).await?))
+        Ok(Response::new(proofs::read(&self.base, &granted, "audit log inclusion proof", proof).await?))
     }
 
     async fn get_consistency_proof(
@@ -219,9 +234,9 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         request: Request<GetConsistencyProofRequest>,
     ) -> Result<Response<ConsistencyProof>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let proof = proofs::consistency(&self.log(granted.tenant()), &entry.message).await;
-        Ok(Response::new(proofs::read(&self.0, &granted, "audit log consistency proof", proof).await?))
+        Ok(Response::new(proofs::read(&self.base, &granted, "audit log consistency proof", proof).await?))
     }
 
     async fn get_log_keys(
@@ -229,8 +244,9 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         request: Request<GetLogKeysRequest>,
     ) -> Result<Response<GetLogKeysResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let keys = proofs::read(&self.0, &granted, "audit log keys", proofs::keys(&self.0).await).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let keys =
+            proofs::read(&self.base, &granted, "audit log keys", proofs::keys(&self.base).await).await?;
         Ok(Response::new(keys))
     }
 
@@ -239,9 +255,10 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         request: Request<RotateLogKeyRequest>,
     ) -> Result<Response<RotateLogKeyResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
-        let now = self.0.clock.now();
-        let rotated = self.0.commit(&granted, "log-key".into(), move |tx| {
+        let granted =
+            self.base.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
+        let now = self.base.clock.now();
+        let rotated = self.base.commit(&granted, "log-key".into(), move |tx| {
             Box::pin(async move { Ok(LogKeys::rotate(tx, now).await?) })
         });
         let key = proofs::key_on_the_wire(rotated.await?, now);

@@ -8,21 +8,24 @@ use aesp_proto::{
         TestAuditSinkRequest, TestAuditSinkResponse, audit_sink_service_server,
     },
 };
-use aesp_sinks::{Config, Start};
+use aesp_sinks::{Config, Sinks, Start};
 use data_encoding::HEXLOWER;
 use tonic::{Request, Response, Status};
 
-use super::{Context, Entry, enter};
+use super::{Base, Entry, enter};
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
 
 /// Where audit events are sent.
-pub(crate) struct AuditSinks(pub(crate) Context);
+pub struct AuditSinks {
+    pub(super) base: Base,
+    pub(super) sinks: Sinks,
+}
 
 impl AuditSinks {
     /// Sinks see every tenant's log: they are the platform's matter.
     async fn grant<T>(&self, entry: &Entry<T>) -> Result<Granted, Error> {
-        self.0.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await
+        self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await
     }
 
     /// Records that something was looked at, whatever came of it, and answers if it may still be seen.
@@ -32,13 +35,13 @@ impl AuditSinks {
         if let Err(error) = &found {
             event.details.reason = error.code().as_str_name().to_owned();
         }
-        self.0.recorder.append(vec![event]).await.map_err(Error::from)?;
-        self.0.access.still(granted).await?;
+        self.base.recorder.append(vec![event]).await.map_err(Error::from)?;
+        self.base.access.still(granted).await?;
         found
     }
 
     async fn describe(&self, config: &Config) -> Result<AuditSink, Error> {
-        let (row, reports) = self.0.sinks.reports(&config.name).await?;
+        let (row, reports) = self.sinks.reports(&config.name).await?;
         let nodes: Vec<AuditSinkReport> = reports
             .into_iter()
             .map(|(node, report)| AuditSinkReport {
@@ -70,7 +73,7 @@ impl AuditSinks {
     }
 
     async fn find(&self, name: &str) -> Result<AuditSink, Error> {
-        let config = self.0.sinks.configs().into_iter().find(|config| config.name == name);
+        let config = self.sinks.configs().into_iter().find(|config| config.name == name);
         match config {
             Some(config) => self.describe(config).await,
             None => Err(aesp_sinks::Error::Unknown(name.to_owned()).into()),
@@ -79,7 +82,7 @@ impl AuditSinks {
 
     /// Resolves the tenant whose log is meant; empty is the platform.
     async fn tenant<T>(&self, entry: &Entry<T>, named: &str) -> Result<TenantId, Error> {
-        if named.is_empty() { Ok(PLATFORM) } else { self.0.tenant(&entry.caller, named).await }
+        if named.is_empty() { Ok(PLATFORM) } else { self.base.tenant(&entry.caller, named).await }
     }
 }
 
@@ -95,7 +98,7 @@ impl audit_sink_service_server::AuditSinkService for AuditSinks {
         let granted = self.grant(&enter(request)?).await?;
         let found = async {
             let mut sinks = Vec::new();
-            for config in self.0.sinks.configs() {
+            for config in self.sinks.configs() {
                 sinks.push(self.describe(config).await?);
             }
             Ok(sinks)
@@ -124,7 +127,7 @@ impl audit_sink_service_server::AuditSinkService for AuditSinks {
         let mut event = granted.event(EventType::SystemEvent, Outcome::Success, resource.as_str());
         let sent = AuditEvent {
             event_id: event.id.to_string(),
-            timestamp_ms: self.0.clock.now().0,
+            timestamp_ms: self.base.clock.now().0,
             event_type: EventType::SystemEvent.into(),
             outcome: Outcome::Success.into(),
             principal_id: granted.caller().principal_id().to_string(),
@@ -134,8 +137,8 @@ impl audit_sink_service_server::AuditSinkService for AuditSinks {
             reason: "a test of this sink".into(),
             ..AuditEvent::default()
         };
-        let told = self.0.sinks.test(&entry.message.name, &sent).await;
-        let told = self.0.settled(&granted, EventType::SystemEvent, &resource, told).await?;
+        let told = self.sinks.test(&entry.message.name, &sent).await;
+        let told = self.base.settled(&granted, EventType::SystemEvent, &resource, told).await?;
         let (cause, trouble) = match told {
             Ok(()) => (String::new(), String::new()),
             Err((cause, why)) => (cause.name().to_owned(), why),
@@ -145,8 +148,8 @@ impl audit_sink_service_server::AuditSinkService for AuditSinks {
             event.details.reason = format!("{cause}: {trouble}");
         }
         let event_id = event.id.to_string();
-        self.0.recorder.append(vec![event]).await.map_err(Error::from)?;
-        self.0.access.still(&granted).await?;
+        self.base.recorder.append(vec![event]).await.map_err(Error::from)?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(TestAuditSinkResponse { taken: cause.is_empty(), cause, trouble, event_id }))
     }
 
@@ -162,7 +165,7 @@ impl audit_sink_service_server::AuditSinkService for AuditSinks {
             let tenant = self.tenant(&entry, &asked.tenant_id).await?;
             let after = read_position(&page.cursor)?;
             let limit = super::limit(&page);
-            let letters = self.0.sinks.dead_letters(&asked.name, tenant, after, limit).await?;
+            let letters = self.sinks.dead_letters(&asked.name, tenant, after, limit).await?;
             let next = letters.last().filter(|_| letters.len() == limit);
             Ok(ListAuditDeadLettersResponse {
                 next_cursor: next.map(|last| HEXLOWER.encode(&last.position)).unwrap_or_default(),
@@ -189,11 +192,12 @@ impl audit_sink_service_server::AuditSinkService for AuditSinks {
         let resource = resource(&entry.message.name);
         let retried = async {
             let tenant = self.tenant(&entry, &entry.message.tenant_id).await?;
-            let retried = self.0.sinks.retry(&entry.message.name, tenant).await?;
+            let retried = self.sinks.retry(&entry.message.name, tenant).await?;
             Ok::<_, Error>((tenant, retried))
         };
         let retried = retried.await;
-        let (tenant, retried) = self.0.settled(&granted, EventType::SystemEvent, &resource, retried).await?;
+        let (tenant, retried) =
+            self.base.settled(&granted, EventType::SystemEvent, &resource, retried).await?;
         let mut event = granted.event(EventType::SystemEvent, Outcome::Success, resource);
         event.details.reason = retried.why.clone();
         event.details.fields = vec![
@@ -201,8 +205,8 @@ impl audit_sink_service_server::AuditSinkService for AuditSinks {
             ("delivered".into(), retried.delivered.to_string()),
             ("refused".into(), retried.refused.to_string()),
         ];
-        self.0.recorder.append(vec![event]).await.map_err(Error::from)?;
-        self.0.access.still(&granted).await?;
+        self.base.recorder.append(vec![event]).await.map_err(Error::from)?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(RetryAuditDeadLettersResponse {
             delivered: retried.delivered,
             refused: retried.refused,

@@ -1,8 +1,14 @@
+use std::sync::Arc;
+
 use aesp_audit::{Event, Refused};
 use aesp_call::Source;
-use aesp_identity::{ApiKey, Claims, Grant, Refresh, RefreshTerms, RefreshToken};
+use aesp_cluster::Lease;
+use aesp_directory::Directories;
+use aesp_federation::Federation;
+use aesp_identity::{ApiKey, Claims, Grant, Refresh, RefreshTerms, RefreshToken, Tokens};
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{
-    Error, ErrorCode, TenantId,
+    Action, Error, ErrorCode, TenantId, actions,
     v1::{
         AuthenticateServiceAccountRequest, AuthenticateUserRequest, BeginLoginRequest, BeginLoginResponse,
         EndProviderLoginRequest, EnrollOneTimeCodesRequest, EnrollOneTimeCodesResponse, EventType,
@@ -14,21 +20,30 @@ use aesp_proto::{
         authenticate_user_request::Method, enterprise_authentication_service_server,
     },
 };
+use aesp_session::Sessions;
 use tonic::{Request, Response, Status};
 
-use super::{Context, context::source, enter};
-use crate::tls::PeerInfo;
+use super::{Base, base::source, enter, logins::myself};
+use crate::Precedence;
 
 /// Logs in, refreshes, revokes.
-pub(crate) struct Authentication(pub(crate) Context);
+pub struct Authentication {
+    pub(super) base: Base,
+    pub(super) tokens: Arc<Tokens>,
+    pub(super) lease: Lease,
+    pub(super) precedence: Arc<Precedence>,
+    pub(super) federation: Federation,
+    pub(super) directories: Directories,
+    pub(super) sessions: Sessions,
+}
 
 impl Authentication {
     /// Issues the access token that goes with a login.
     pub(super) async fn issue(&self, grant: &Grant) -> Result<TokenResponse, Error> {
-        let context = &self.0;
+        let base = &self.base;
         let principal = &grant.principal;
-        let style = context.token_style(principal).await?;
-        let issued = context.tokens.issue_for(grant, &style, &context.entropy, context.clock.now())?;
+        let style = base.token_style(principal).await?;
+        let issued = self.tokens.issue_for(grant, &style, &base.entropy, base.clock.now())?;
         Ok(TokenResponse {
             access_token: issued.reveal().to_owned(),
             refresh_token: grant.refresh_token.reveal().to_string(),
@@ -43,17 +58,17 @@ impl Authentication {
         source: &Source,
         tenant: TenantId,
         kind: EventType,
-        action: &str,
+        action: Action,
         outcome: Outcome,
     ) -> Event {
-        let mut event = Event::new(&self.0.entropy, tenant, kind, action, outcome);
+        let mut event = Event::new(&self.base.entropy, tenant, kind, action, outcome);
         source.tell(&mut event.details);
         event
     }
 
     /// Counts a failed login; strangers can't fill the log.
-    pub(super) fn failed(&self, source: &Source, action: &'static str, error: Error) -> Status {
-        self.0.recorder.observe_refused(Refused {
+    pub(super) fn failed(&self, source: &Source, action: Action, error: Error) -> Status {
+        self.base.recorder.observe_refused(Refused {
             source_ip: source.ip,
             action: action.into(),
             reason: error.code().as_str_name().into(),
@@ -64,11 +79,16 @@ impl Authentication {
 
     async fn by_api_key(&self, source: &Source, text: &str) -> Result<TokenResponse, Error> {
         let key: ApiKey = text.parse().map_err(|_| malformed())?;
-        let (tenant, now, entropy) = (key.tenant(), self.0.clock.now(), self.0.entropy.clone());
+        let (tenant, now, entropy) = (key.tenant(), self.base.clock.now(), self.base.entropy.clone());
         let terms = RefreshTerms { key: source.shown.key(), ..RefreshTerms::default() };
-        let event =
-            self.event(source, tenant, EventType::Authentication, "authentication.login", Outcome::Success);
-        let logged_in = self.0.recorder.record_for(tenant, move |tx| {
+        let event = self.event(
+            source,
+            tenant,
+            EventType::Authentication,
+            actions::AUTHENTICATION_LOGIN,
+            Outcome::Success,
+        );
+        let logged_in = self.base.recorder.record_for(tenant, move |tx| {
             let (key, entropy, mut event) = (key.clone(), entropy.clone(), event.clone());
             Box::pin(async move {
                 let grant = aesp_identity::login_api_key(tx, &key, &entropy, now, terms).await?;
@@ -81,16 +101,16 @@ impl Authentication {
     }
 
     async fn by_certificate(&self, source: &Source, identity: String) -> Result<TokenResponse, Error> {
-        let (now, entropy) = (self.0.clock.now(), self.0.entropy.clone());
+        let (now, entropy) = (self.base.clock.now(), self.base.entropy.clone());
         let terms = RefreshTerms { key: source.shown.key(), ..RefreshTerms::default() };
         let event = self.event(
             source,
             TenantId::PLATFORM,
             EventType::Authentication,
-            "authentication.login",
+            actions::AUTHENTICATION_LOGIN,
             Outcome::Success,
         );
-        let logged_in = self.0.recorder.record(move |tx| {
+        let logged_in = self.base.recorder.record(move |tx| {
             let (identity, entropy, mut event) = (identity.clone(), entropy.clone(), event.clone());
             Box::pin(async move {
                 let grant = aesp_identity::login_certificate(tx, &identity, &entropy, now, terms).await?;
@@ -105,14 +125,24 @@ impl Authentication {
 
     async fn by_refresh(&self, source: &Source, text: &str) -> Result<TokenResponse, Error> {
         let token: RefreshToken = text.parse().map_err(|_| malformed())?;
-        let (tenant, now) = (token.tenant(), self.0.clock.now());
+        let (tenant, now) = (token.tenant(), self.base.clock.now());
         let terms = RefreshTerms { key: source.shown.held(), ..RefreshTerms::default() };
-        let granted =
-            self.event(source, tenant, EventType::Authentication, "authentication.refresh", Outcome::Success);
-        let alert =
-            self.event(source, tenant, EventType::SecurityAlert, "authentication.refresh", Outcome::Denied);
+        let granted = self.event(
+            source,
+            tenant,
+            EventType::Authentication,
+            actions::AUTHENTICATION_REFRESH,
+            Outcome::Success,
+        );
+        let alert = self.event(
+            source,
+            tenant,
+            EventType::SecurityAlert,
+            actions::AUTHENTICATION_REFRESH,
+            Outcome::Denied,
+        );
         let refreshed = self
-            .0
+            .base
             .recorder
             .record_for(tenant, move |tx| {
                 let (token, mut granted, mut alert) = (token.clone(), granted.clone(), alert.clone());
@@ -137,15 +167,15 @@ impl Authentication {
         match refreshed {
             Refresh::Granted(grant) => self.issue(&grant).await,
             Refresh::Reused(reuse) => {
-                self.0.apply(reuse.tenant).await?;
+                self.base.propagation.apply(reuse.tenant).await?;
                 Err(reuse.refusal().into())
             }
         }
     }
 
     /// Reads an access token of the tenant's own, for those who may.
-    fn read(&self, token: &str, tenant: TenantId) -> Result<std::sync::Arc<Claims>, Error> {
-        let claims = self.0.tokens.verify(token, self.0.clock.now())?;
+    fn read(&self, token: &str, tenant: TenantId) -> Result<Arc<Claims>, Error> {
+        let claims = self.tokens.verify(token, self.base.clock.now())?;
         if claims.tenant == tenant { Ok(claims) } else { Err(aesp_call::tenant_access_denied()) }
     }
 }
@@ -183,7 +213,7 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
             }
             (None, _) => Err(Error::invalid("method is missing")),
         };
-        answer.map(Response::new).map_err(|error| self.failed(&source, "authentication.login", error))
+        answer.map(Response::new).map_err(|error| self.failed(&source, actions::AUTHENTICATION_LOGIN, error))
     }
 
     async fn authenticate_service_account(
@@ -192,7 +222,7 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
     ) -> Result<Response<TokenResponse>, Status> {
         let source = source(&request);
         let answer = self.by_api_key(&source, &request.get_ref().api_key).await;
-        answer.map(Response::new).map_err(|error| self.failed(&source, "authentication.login", error))
+        answer.map(Response::new).map_err(|error| self.failed(&source, actions::AUTHENTICATION_LOGIN, error))
     }
 
     async fn refresh_token(
@@ -201,7 +231,9 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
     ) -> Result<Response<TokenResponse>, Status> {
         let source = source(&request);
         let answer = self.by_refresh(&source, &request.get_ref().refresh_token).await;
-        answer.map(Response::new).map_err(|error| self.failed(&source, "authentication.refresh", error))
+        answer
+            .map(Response::new)
+            .map_err(|error| self.failed(&source, actions::AUTHENTICATION_REFRESH, error))
     }
 
     async fn begin_login(
@@ -210,7 +242,7 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
     ) -> Result<Response<BeginLoginResponse>, Status> {
         let source = source(&request);
         let answer = self.begin(request.into_inner()).await;
-        answer.map(Response::new).map_err(|error| self.failed(&source, "authentication.login", error))
+        answer.map(Response::new).map_err(|error| self.failed(&source, actions::AUTHENTICATION_LOGIN, error))
     }
 
     async fn finish_login(
@@ -219,14 +251,14 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
     ) -> Result<Response<FinishLoginResponse>, Status> {
         let source = source(&request);
         let answer = self.finish(&source, request.into_inner()).await;
-        answer.map(Response::new).map_err(|error| self.failed(&source, "authentication.login", error))
+        answer.map(Response::new).map_err(|error| self.failed(&source, actions::AUTHENTICATION_LOGIN, error))
     }
 
     async fn logout(&self, request: Request<LogoutRequest>) -> Result<Response<LogoutResponse>, Status> {
         let source = source(&request);
         let ended = self.end_login(&source, &request.get_ref().refresh_token).await;
         let answer = ended.map(|address| Response::new(LogoutResponse { address }));
-        answer.map_err(|error| self.failed(&source, "authentication.logout", error))
+        answer.map_err(|error| self.failed(&source, actions::AUTHENTICATION_LOGOUT, error))
     }
 
     async fn end_provider_login(
@@ -236,11 +268,11 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         let source = source(&request);
         let ended = self.end_at_provider(&source, request.into_inner()).await;
         let answer = ended.map(|()| Response::new(LogoutResponse::default()));
-        answer.map_err(|error| self.failed(&source, "authentication.logout", error))
+        answer.map_err(|error| self.failed(&source, actions::AUTHENTICATION_LOGOUT, error))
     }
 
     async fn who_am_i(&self, request: Request<WhoAmIRequest>) -> Result<Response<WhoAmIResponse>, Status> {
-        let caller = self.myself(&request).await?;
+        let caller = myself(&self.base.authenticator, &self.lease, &request).await?;
         Ok(Response::new(self.describe(&caller).await?))
     }
 
@@ -262,7 +294,7 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         &self,
         _: Request<GetSigningKeysRequest>,
     ) -> Result<Response<GetSigningKeysResponse>, Status> {
-        Ok(Response::new(GetSigningKeysResponse { jwks_json: self.0.tokens.jwks() }))
+        Ok(Response::new(GetSigningKeysResponse { jwks_json: self.tokens.jwks() }))
     }
 
     async fn validate_token(
@@ -270,17 +302,17 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         request: Request<ValidateTokenRequest>,
     ) -> Result<Response<ValidateTokenResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, "").await?;
+        let granted = self.base.grant(&entry, "").await?;
         let checked = match self.read(&entry.message.token, granted.tenant()) {
             Ok(claims) => {
-                let view = self.0.views.get(claims.tenant).await.map_err(Error::from)?;
+                let view = self.base.views.get(claims.tenant).await.map_err(Error::from)?;
                 view.identity.check(&claims).map(|_| claims).map_err(Error::from)
             }
             Err(error) => Err(error),
         };
         let event = granted.event(EventType::DataAccess, Outcome::Success, "token");
-        self.0.recorder.append(vec![event]).await.map_err(Error::from)?;
-        self.0.access.still(&granted).await?;
+        self.base.recorder.append(vec![event]).await.map_err(Error::from)?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(match checked {
             Ok(claims) => ValidateTokenResponse {
                 valid: true,
@@ -298,11 +330,11 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         request: Request<RevokeTokenRequest>,
     ) -> Result<Response<RevokeTokenResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, "").await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
+        let granted = self.base.grant(&entry, "").await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let RevokeTokenRequest { token, principal_id } = entry.message;
         if token.is_empty() {
-            self.0
+            self.base
                 .change(&granted, format!("principal:{principal_id}"), move |tx| {
                     let named = principal_id.clone();
                     Box::pin(async move {
@@ -319,8 +351,8 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         } else if let Ok(refresh) = token.parse::<RefreshToken>() {
             let own =
                 if refresh.tenant() == tenant { Ok(()) } else { Err(aesp_call::tenant_access_denied()) };
-            self.0.denied(&granted, "refresh token", own).await?;
-            self.0
+            self.base.denied(&granted, "refresh token", own).await?;
+            self.base
                 .change(&granted, "refresh token".into(), move |tx| {
                     let refresh = refresh.clone();
                     Box::pin(async move {
@@ -330,10 +362,10 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
                 })
                 .await?;
         } else {
-            let claims = self.0.denied(&granted, "token", self.read(&token, tenant)).await?;
-            self.0
+            let claims = self.base.denied(&granted, "token", self.read(&token, tenant)).await?;
+            self.base
                 .change(&granted, format!("token:{}", claims.token), move |tx| {
-                    let claims = std::sync::Arc::clone(&claims);
+                    let claims = Arc::clone(&claims);
                     Box::pin(async move { Ok(aesp_identity::revoke_access_token(tx, &claims).await?) })
                 })
                 .await?;
@@ -346,9 +378,9 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         request: Request<GetUserRolesRequest>,
     ) -> Result<Response<GetUserRolesResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (principal, view) = self.0.principal(&granted, &entry.message.principal_id).await?;
-        let now = self.0.clock.now();
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (principal, view) = self.base.principal(&granted, &entry.message.principal_id).await?;
+        let now = self.base.clock.now();
         let origins = view.policy.origins(principal.id, now);
         let roles = view.policy.roles_of(principal.id, now);
         Ok(Response::new(GetUserRolesResponse { roles, origins }))
@@ -358,7 +390,7 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         &self,
         request: Request<GetUserPermissionsRequest>,
     ) -> Result<Response<GetUserPermissionsResponse>, Status> {
-        Ok(Response::new(self.0.permissions(&enter(request)?).await?))
+        Ok(Response::new(self.base.permissions(&enter(request)?).await?))
     }
 
     async fn rotate_signing_key(
@@ -366,9 +398,10 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         request: Request<RotateSigningKeyRequest>,
     ) -> Result<Response<GetSigningKeysResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
-        let (entropy, now) = (self.0.entropy.clone(), self.0.clock.now());
-        self.0
+        let granted =
+            self.base.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
+        let (entropy, now) = (self.base.entropy.clone(), self.base.clock.now());
+        self.base
             .change(&granted, "signing key".into(), move |tx| {
                 let entropy = entropy.clone();
                 Box::pin(async move {
@@ -377,6 +410,6 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
                 })
             })
             .await?;
-        Ok(Response::new(GetSigningKeysResponse { jwks_json: self.0.tokens.jwks() }))
+        Ok(Response::new(GetSigningKeysResponse { jwks_json: self.tokens.jwks() }))
     }
 }

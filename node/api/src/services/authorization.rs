@@ -2,6 +2,7 @@ mod question;
 
 use std::collections::HashMap;
 
+use aesp_call::Calls;
 use aesp_identity::Group;
 use aesp_policy::{Parts, Role, Snapshot, StoredPolicy, Terms};
 use aesp_proto::{
@@ -15,22 +16,28 @@ use aesp_proto::{
         enterprise_authorization_service_server,
     },
 };
+use aesp_session::Sessions;
 use tonic::{Request, Response, Status};
 
-pub(super) use self::question::describe;
 use super::{
-    Context, enter, governed,
+    Base, enter, governed,
     lock_out::{self, Change},
     role_edit,
 };
 
+pub(super) use self::question::describe;
+
 /// Roles, and what they decide.
-pub(crate) struct Authorization(pub(crate) Context);
+pub struct Authorization {
+    pub(super) base: Base,
+    pub(super) calls: Calls,
+    pub(super) sessions: Sessions,
+}
 
 impl Authorization {
     /// Refuses a role for a group if a member would have two that must not be together.
     async fn separated(&self, tenant: TenantId, group: &str, role: &str) -> Result<(), Error> {
-        let (view, now) = (self.0.views.get(tenant).await?, self.0.clock.now());
+        let (view, now) = (self.base.views.get(tenant).await?, self.base.clock.now());
         let mut members = view.identity.principals().filter(|one| one.groups().any(|own| own == group));
         match members.find_map(|member| view.policy.conflict_with(member.id, role, now)) {
             Some(conflict) => Err(aesp_policy::Error::from(conflict).into()),
@@ -52,7 +59,7 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         request: Request<AuthorizeActionRequest>,
     ) -> Result<Response<AuthorizeActionResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         Ok(Response::new(self.asked(&granted, &entry.message).await?))
     }
 
@@ -61,7 +68,7 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         request: Request<CheckPermissionRequest>,
     ) -> Result<Response<CheckPermissionResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let asked = AuthorizeActionRequest {
             principal_id: entry.message.principal_id.clone(),
             action: entry.message.permission.clone(),
@@ -79,7 +86,7 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         &self,
         request: Request<GetUserPermissionsRequest>,
     ) -> Result<Response<GetUserPermissionsResponse>, Status> {
-        Ok(Response::new(self.0.permissions(&enter(request)?).await?))
+        Ok(Response::new(self.base.permissions(&enter(request)?).await?))
     }
 
     async fn evaluate_policy(
@@ -87,30 +94,30 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         request: Request<EvaluatePolicyRequest>,
     ) -> Result<Response<AuthorizeActionResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message.request.clone().unwrap_or_default();
-        let (principal, view) = self.0.principal(&granted, &asked.principal_id).await?;
-        let id = TokenId::random(&self.0.entropy);
+        let (principal, view) = self.base.principal(&granted, &asked.principal_id).await?;
+        let id = TokenId::random(&self.base.entropy);
         let text = entry.message.policy_text.clone();
-        let stored = StoredPolicy::new(id, "evaluated", text, principal.id, self.0.clock.now());
+        let stored = StoredPolicy::new(id, "evaluated", text, principal.id, self.base.clock.now());
         let policies = vec![stored.map_err(Error::from)?];
         let subjects = HashMap::from([(principal.id, aesp_call::subject(&principal))]);
         let parts = Parts { policies, subjects, ..Parts::default() };
         let policy = Snapshot::from_parts(principal.tenant, view.revision, parts).map_err(Error::from)?;
         let policy = policy.in_environment(view.policy.environment()).with_budget(view.policy.budget());
         let decision = self.decide(&policy, &view, &principal, &asked).await?;
-        self.0.access.still(&granted).await?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(describe(decision)))
     }
 
     async fn create_role(&self, request: Request<CreateRoleRequest>) -> Result<Response<v1::Role>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let role = entry.message.role.ok_or_else(|| Error::invalid("role is missing"));
-        let role: Role = self.0.checked(&granted, "role", role).await?.into();
+        let role: Role = self.base.checked(&granted, "role", role).await?.into();
         let wire = role.to_wire(tenant);
-        self.0
+        self.base
             .change(&granted, format!("role:{}", role.name), move |tx| {
                 let role = role.clone();
                 Box::pin(async move {
@@ -127,8 +134,8 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         request: Request<v1::UpdateRoleRequest>,
     ) -> Result<Response<v1::Role>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        Ok(Response::new(Box::pin(role_edit::update(&self.0, &granted, entry.message)).await?))
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        Ok(Response::new(Box::pin(role_edit::update(&self.base, &granted, entry.message)).await?))
     }
 
     async fn delete_role(
@@ -136,9 +143,9 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         request: Request<DeleteRoleRequest>,
     ) -> Result<Response<DeleteRoleResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, name, now) = (granted.tenant(), entry.message.name, self.0.clock.now());
-        self.0
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, name, now) = (granted.tenant(), entry.message.name, self.base.clock.now());
+        self.base
             .change(&granted, format!("role:{name}"), move |tx| {
                 let name = name.clone();
                 Box::pin(async move {
@@ -155,10 +162,10 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         request: Request<ListRolesRequest>,
     ) -> Result<Response<ListRolesResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        self.0.read(&granted, "roles".into(), |_| Box::pin(async { Ok(()) })).await?;
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        self.base.read(&granted, "roles".into(), |_| Box::pin(async { Ok(()) })).await?;
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let page = entry.message.page.unwrap_or_default();
         let mut roles: Vec<_> = view.policy.roles().iter().map(|role| role.to_wire(tenant)).collect();
         roles.sort_by(|a, b| a.name.cmp(&b.name));
@@ -174,13 +181,13 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         request: Request<AssignRoleRequest>,
     ) -> Result<Response<AssignRoleResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
         let terms = terms(asked.expires_at_ms, &asked.condition);
         let resource = format!("principal:{} role:{}", asked.principal_id, asked.role);
         let wanted = asked.clone();
-        self.0
+        self.base
             .governed(
                 &granted,
                 resource,
@@ -212,20 +219,20 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         request: Request<RevokeRoleRequest>,
     ) -> Result<Response<RevokeRoleResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
         let resource = format!("principal:{} role:{}", asked.principal_id, asked.role);
         if !asked.even_if_locked_out && lock_out::is_author(&granted, &asked.principal_id) {
             let author = granted.caller().principal_id();
-            let kept = lock_out::check(&self.0, &granted, Change::Revocation, |now| {
+            let kept = lock_out::check(&self.base, &granted, Change::Revocation, |now| {
                 Ok(now.without_assignment(author, &asked.role))
             })
             .await;
-            self.0.checked(&granted, &resource, kept).await?;
+            self.base.checked(&granted, &resource, kept).await?;
         }
-        let elsewhere = self.0.watch_calls(tenant, &asked.principal_id).await;
-        let revoked = self.0.commit(&granted, resource, move |tx| {
+        let elsewhere = self.base.propagation.watch_calls(tenant, &asked.principal_id).await;
+        let revoked = self.base.commit(&granted, resource, move |tx| {
             let asked = asked.clone();
             Box::pin(async move {
                 let id = aesp_identity::find(tx, tenant, &asked.principal_id).await?.id;
@@ -236,10 +243,10 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
             })
         });
         // They hear of the new revision themselves, some before this does, and end where the right was lost.
-        let running = self.0.calls.running(tenant);
+        let running = self.calls.running(tenant);
         let principal = revoked.await?;
-        self.0.apply(tenant).await?;
-        let lost = self.0.calls.lost(running, principal).await + elsewhere.lost().await;
+        self.base.propagation.apply(tenant).await?;
+        let lost = self.calls.lost(running, principal).await + elsewhere.lost().await;
         Ok(Response::new(RevokeRoleResponse { cancelled_calls: u32::try_from(lost).unwrap_or(u32::MAX) }))
     }
 
@@ -248,17 +255,17 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         request: Request<AssignGroupRoleRequest>,
     ) -> Result<Response<GroupRole>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let AssignGroupRoleRequest { group, role, expires_at_ms, condition, .. } = entry.message;
-        let group = self.0.checked(&granted, "group", group.parse::<Group>()).await?.to_string();
+        let group = self.base.checked(&granted, "group", group.parse::<Group>()).await?.to_string();
         let separated = self.separated(tenant, &group, &role).await;
-        self.0.checked(&granted, &format!("group:{group} role:{role}"), separated).await?;
+        self.base.checked(&granted, &format!("group:{group} role:{role}"), separated).await?;
         let terms = terms(expires_at_ms, &condition);
         let given = GroupRole { group, role, expires_at_ms, condition };
         let answer = given.clone();
         let wanted = given.clone();
-        self.0
+        self.base
             .governed(
                 &granted,
                 format!("group:{} role:{}", given.group, given.role),
@@ -286,20 +293,20 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         request: Request<RevokeGroupRoleRequest>,
     ) -> Result<Response<GroupRole>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let RevokeGroupRoleRequest { group, role, even_if_locked_out, .. } = entry.message;
         let resource = format!("group:{group} role:{role}");
         if !even_if_locked_out {
-            let kept = lock_out::check(&self.0, &granted, Change::Revocation, |now| {
+            let kept = lock_out::check(&self.base, &granted, Change::Revocation, |now| {
                 Ok(now.without_group_assignment(&group, &role))
             })
             .await;
-            self.0.checked(&granted, &resource, kept).await?;
+            self.base.checked(&granted, &resource, kept).await?;
         }
         let taken = GroupRole { group, role, ..GroupRole::default() };
         let answer = taken.clone();
-        self.0
+        self.base
             .change(&granted, resource, move |tx| {
                 let taken = taken.clone();
                 Box::pin(async move {
@@ -319,9 +326,9 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         request: Request<ListGroupRolesRequest>,
     ) -> Result<Response<ListGroupRolesResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let given = self.0.read(&granted, "roles of groups".into(), move |tx| {
+        let given = self.base.read(&granted, "roles of groups".into(), move |tx| {
             Box::pin(async move { Ok(aesp_policy::list_group_assignments(tx, tenant).await?) })
         });
         let wire = |given: aesp_policy::GroupAssignment| GroupRole {

@@ -1,5 +1,9 @@
-use aesp_backup::{SnapshotId, SnapshotInfo};
+use aesp_backup::{
+    SnapshotId, SnapshotInfo,
+    ops::{self as backup, Backups, DrillRow, Seen, Taken, Watched},
+};
 use aesp_call::Granted;
+use aesp_cluster::Cluster;
 use aesp_proto::{
     Error, TenantId, Timestamp,
     v1::{
@@ -10,27 +14,30 @@ use aesp_proto::{
 use aesp_storage::{ShardRow, shard_of};
 use tonic::{Request, Response, Status};
 
-use super::{Context, Entry, enter};
-use crate::backup::{self, Backups, DrillRow, Seen, Taken, Watched};
+use super::{Base, Entry, enter};
 
 /// Backups of the store.
-pub(crate) struct Backup(pub(crate) Context);
+pub struct Backup {
+    pub(super) base: Base,
+    pub(super) backups: Backups,
+    pub(super) cluster: Cluster,
+}
 
 const RESOURCE: &str = "backup";
 
 impl Backup {
     async fn grant<T>(&self, entry: &Entry<T>) -> Result<Granted, Error> {
-        self.0.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await
+        self.base.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await
     }
 
     /// Returns what the archive shows to a node that does not take the backups: until when the store can be restored, and the last
     /// snapshot.
     async fn look(&self) -> Result<(Option<(Timestamp, u64)>, Option<Taken>), Error> {
-        match &self.0.backups {
+        match &self.backups {
             Backups::Unconfigured => Err(backup::Error::Unconfigured.into()),
-            Backups::Fdb(live) => Ok(live.look(self.0.clock.now()).await?),
+            Backups::Fdb(live) => Ok(live.look(self.base.clock.now()).await?),
             Backups::Live(live) => {
-                let archive = live.archive(self.0.cluster.id()).await?;
+                let archive = live.archive(self.cluster.id()).await?;
                 let info = archive.info().await.map_err(backup::Error::from)?;
                 let snapshot = info.snapshots.into_iter().rfind(|snapshot| snapshot.restorable);
                 let end = info.lines.last().map(|line| (line.to_time, line.to.0));
@@ -41,10 +48,10 @@ impl Backup {
 
     /// Tells what is known here, or what the archive shows.
     async fn status(&self) -> Result<BackupStatus, Error> {
-        let watched = self.0.backups.watched()?;
+        let watched = self.backups.watched()?;
         let platform = shard_of(TenantId::PLATFORM.as_bytes());
         let (owner, drill) = self
-            .0
+            .base
             .store
             .run(move |tx| {
                 Box::pin(async move {
@@ -57,15 +64,15 @@ impl Backup {
         if !seen.leads {
             (seen.restorable_to, seen.snapshot) = self.look().await?;
         }
-        let mut status = wire(&seen, drill, watched, self.0.clock.now());
-        status.target = self.0.backups.target();
+        let mut status = wire(&seen, drill, watched, self.base.clock.now());
+        status.target = self.backups.target();
         status.taken_by = owner.map_or(0, |owner| owner.0);
-        status.answered_by = self.0.cluster.own().0;
+        status.answered_by = self.cluster.own().0;
         Ok(status)
     }
 
     async fn list(&self) -> Result<Vec<v1::Backup>, Error> {
-        match &self.0.backups {
+        match &self.backups {
             Backups::Unconfigured => Err(backup::Error::Unconfigured.into()),
             Backups::Fdb(live) => {
                 let listed = |taken: Taken| v1::Backup {
@@ -75,10 +82,10 @@ impl Backup {
                     rows: 0,
                     bytes: taken.bytes,
                 };
-                Ok(live.list(self.0.clock.now()).await?.into_iter().map(listed).collect())
+                Ok(live.list(self.base.clock.now()).await?.into_iter().map(listed).collect())
             }
             Backups::Live(live) => {
-                let archive = live.archive(self.0.cluster.id()).await?;
+                let archive = live.archive(self.cluster.id()).await?;
                 let info = archive.info().await.map_err(backup::Error::from)?;
                 Ok(info.snapshots.iter().filter(|snapshot| snapshot.restorable).map(listed).collect())
             }
@@ -86,11 +93,11 @@ impl Backup {
     }
 
     async fn verify(&self, named: &str) -> Result<VerifyBackupResponse, Error> {
-        let live = match &self.0.backups {
+        let live = match &self.backups {
             Backups::Unconfigured => return Err(backup::Error::Unconfigured.into()),
             Backups::Live(live) => live,
             Backups::Fdb(live) => {
-                let verified = live.verify(named, self.0.clock.now()).await?;
+                let verified = live.verify(named, self.base.clock.now()).await?;
                 return Ok(VerifyBackupResponse {
                     backup_id: verified.id,
                     bytes: verified.bytes,
@@ -100,7 +107,7 @@ impl Backup {
                 });
             }
         };
-        let archive = live.archive(self.0.cluster.id()).await?;
+        let archive = live.archive(self.cluster.id()).await?;
         let id = if named.is_empty() {
             let complete = archive.list().await.map_err(backup::Error::from)?;
             let last = complete.into_iter().rfind(|snapshot| snapshot.restorable);
@@ -171,7 +178,7 @@ impl backup_service_server::BackupService for Backup {
     ) -> Result<Response<BackupStatus>, Status> {
         let granted = self.grant(&enter(request)?).await?;
         let status = self.status().await;
-        self.0.read(&granted, RESOURCE.into(), |_| Box::pin(async { Ok(()) })).await?;
+        self.base.read(&granted, RESOURCE.into(), |_| Box::pin(async { Ok(()) })).await?;
         Ok(Response::new(status?))
     }
 
@@ -180,9 +187,9 @@ impl backup_service_server::BackupService for Backup {
         request: Request<StartBackupRequest>,
     ) -> Result<Response<BackupStatus>, Status> {
         let granted = self.grant(&enter(request)?).await?;
-        self.0.checked(&granted, RESOURCE, self.0.backups.watched().map(drop).map_err(Error::from)).await?;
-        let now = self.0.clock.now();
-        let ordered = self.0.commit(&granted, RESOURCE.into(), move |tx| {
+        self.base.checked(&granted, RESOURCE, self.backups.watched().map(drop).map_err(Error::from)).await?;
+        let now = self.base.clock.now();
+        let ordered = self.base.commit(&granted, RESOURCE.into(), move |tx| {
             Box::pin(async move { Ok(backup::order_snapshot(tx, now).await?) })
         });
         ordered.await?;
@@ -195,7 +202,7 @@ impl backup_service_server::BackupService for Backup {
     ) -> Result<Response<ListBackupsResponse>, Status> {
         let granted = self.grant(&enter(request)?).await?;
         let backups = self.list().await;
-        self.0.read(&granted, RESOURCE.into(), |_| Box::pin(async { Ok(()) })).await?;
+        self.base.read(&granted, RESOURCE.into(), |_| Box::pin(async { Ok(()) })).await?;
         Ok(Response::new(ListBackupsResponse { backups: backups? }))
     }
 
@@ -206,9 +213,10 @@ impl backup_service_server::BackupService for Backup {
         let entry = enter(request)?;
         let granted = self.grant(&entry).await?;
         let resource = format!("backup:{}", entry.message.backup_id);
-        let report = self.0.checked(&granted, &resource, self.verify(&entry.message.backup_id).await).await?;
-        self.0.recorder.append(granted.changed(resource)).await.map_err(Error::from)?;
-        self.0.access.still(&granted).await?;
+        let report =
+            self.base.checked(&granted, &resource, self.verify(&entry.message.backup_id).await).await?;
+        self.base.recorder.append(granted.changed(resource)).await.map_err(Error::from)?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(report))
     }
 }

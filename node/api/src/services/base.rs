@@ -1,66 +1,43 @@
 use std::sync::Arc;
 
-use aesp_alerts::Alerts;
+use aesp_accounts::Accounts;
 use aesp_audit::{Recorder, Refused};
-use aesp_call::{Access, Authenticator, Caller, Calls, Granted, Source, View, Views};
-use aesp_cluster::{Cluster, Ownership};
-use aesp_directory::Directories;
-use aesp_federation::Federation;
-use aesp_identity::{Principal, Tokens};
+use aesp_call::{Access, Authenticator, Caller, Granted, Source, View, Views};
+use aesp_identity::Principal;
 use aesp_proto::{
     Clock, Entropy, Error, ErrorCode, Operation, TenantId,
     v1::{EventType, GetUserPermissionsRequest, GetUserPermissionsResponse, Outcome},
 };
-use aesp_runtime::Runtimes;
-use aesp_search::Index;
-use aesp_session::{Origin, Sessions};
-use aesp_sinks::Sinks;
+use aesp_session::Origin;
 use aesp_storage::{Store, Transaction};
-use aesp_tenant::Tenants;
-use aesp_witness::Witnessing;
 use futures::{FutureExt as _, future::BoxFuture};
 use tonic::{Request, Status};
 
-use crate::{
-    backup::Backups, cluster::Others, joining::Door, keys::Duty, pki::Pki, places::Places,
-    precedence::Precedence,
-};
+use crate::Propagation;
 
-/// What the services share. Cheap to clone.
+/// What every service needs to authorise a request, record it, and make its change take effect. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Context {
-    pub(crate) store: Store,
-    pub(crate) index: Index,
-    /// Who follows an audit log at this node.
-    pub(crate) followers: Places,
-    pub(crate) damage: super::Damage,
-    pub(crate) views: Views,
-    pub(crate) listings: aesp_catalog::Listings,
-    pub(crate) authenticator: Authenticator,
-    pub(crate) access: Access,
-    pub(crate) recorder: Recorder,
-    pub(crate) tokens: Arc<Tokens>,
-    pub(crate) tenants: Tenants,
-    pub(crate) sessions: Sessions,
-    pub(crate) runtimes: Runtimes,
-    pub(crate) calls: Calls,
-    pub(crate) cluster: Cluster,
-    pub(crate) ownership: Ownership,
-    pub(crate) others: Others,
-    pub(crate) door: Arc<Door>,
-    pub(crate) pki: Pki,
-    pub(crate) backups: Backups,
-    pub(crate) sinks: Sinks,
-    pub(crate) witnessing: Witnessing,
-    pub(crate) retention: aesp_retention::Duty,
-    pub(crate) alerts: Alerts,
-    pub(crate) federation: Federation,
-    pub(crate) directories: Directories,
-    pub(crate) precedence: Arc<Precedence>,
-    pub(crate) security_tests: Arc<aesp_screening::Settings>,
-    pub(crate) duty: Duty,
-    pub(crate) entropy: Entropy,
-    pub(crate) clock: Arc<dyn Clock>,
+pub struct Base {
+    /// The store.
+    pub store: Store,
+    /// The tenants' permissions as this node has them.
+    pub views: Views,
+    /// Authenticates tokens and certificates.
+    pub authenticator: Authenticator,
+    /// Grants or denies an action.
+    pub access: Access,
+    /// The audit log.
+    pub recorder: Recorder,
+    /// Makes changes take effect on every node.
+    pub propagation: Propagation,
+    /// Hands over the accounts of a principal that a change removes.
+    pub accounts: Accounts,
+    /// Damage to audit logs that was reported already.
+    pub damage: super::Damage,
+    /// The wall clock.
+    pub clock: Arc<dyn Clock>,
+    /// For ids.
+    pub entropy: Entropy,
 }
 
 /// What is done in a transaction. Behind a pointer, what runs it is compiled once and not for each closure.
@@ -108,7 +85,7 @@ pub(crate) fn origin(granted: &Granted) -> Origin {
     }
 }
 
-impl Context {
+impl Base {
     /// Resolves the tenant that a request names by id or name; empty is the caller's own.
     pub(crate) async fn tenant(&self, caller: &Caller, named: &str) -> Result<TenantId, Error> {
         async move {
@@ -137,7 +114,7 @@ impl Context {
         self.grant_named(&entry.caller, &entry.action, tenant).await
     }
 
-    /// As [`Context::grant`], for a request that is no RPC.
+    /// As [`Base::grant`], for a request that is no RPC.
     pub(crate) async fn grant_named(
         &self,
         caller: &Caller,
@@ -178,11 +155,11 @@ impl Context {
         F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync + 'static,
     {
         let value = self.commit(granted, resource, body).await?;
-        self.apply(granted.tenant()).await?;
+        self.propagation.apply(granted.tenant()).await?;
         Ok(value)
     }
 
-    /// Performs a change and records it, in one transaction, and leaves [`Context::apply`] to the caller, who has more to end
+    /// Performs a change and records it, in one transaction, and leaves [`Propagation::apply`] to the caller, who has more to end
     /// than decisions: that must be ended also when a view can't be loaded.
     pub(crate) async fn commit<T, F>(&self, granted: &Granted, resource: String, body: F) -> Result<T, Error>
     where
@@ -192,7 +169,7 @@ impl Context {
         self.commit_with(granted, resource, &[], body).await
     }
 
-    /// As [`Context::commit`], with further fields in the record.
+    /// As [`Base::commit`], with further fields in the record.
     pub(crate) async fn commit_with<T, F>(
         &self,
         granted: &Granted,
@@ -207,7 +184,7 @@ impl Context {
         self.record(granted, resource, fields, Arc::new(body)).await
     }
 
-    /// As [`Context::commit`], with fields in the record that only the transaction knows.
+    /// As [`Base::commit`], with fields in the record that only the transaction knows.
     pub(super) async fn commit_noting<T, F>(
         &self,
         granted: &Granted,
@@ -265,7 +242,7 @@ impl Context {
         self.settled(granted, EventType::ConfigurationChange, resource, outcome).await
     }
 
-    /// As [`Context::checked`], for what is no change of the tenant's configuration. What is refused for load is only counted: a
+    /// As [`Base::checked`], for what is no change of the tenant's configuration. What is refused for load is only counted: a
     /// record of each would be more load.
     pub(crate) async fn settled<T, E: Into<Error>>(
         &self,

@@ -2,13 +2,14 @@ mod activation;
 mod batch;
 mod import;
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
-use aesp_call::{Granted, tenant_access_denied};
-use aesp_catalog::{Contract, Deprecation, Filter, Origin};
+use aesp_analysis::Analyser;
+use aesp_call::{Calls, Granted, tenant_access_denied};
+use aesp_catalog::{Contract, Deprecation, Filter, Listings, Origin};
 use aesp_governance::Entitlement;
 use aesp_proto::{
-    Error, TenantId, Timestamp,
+    Error, TenantId, Timestamp, actions,
     v1::{
         ActivateContractRequest, ActivateContractsRequest, ActivateContractsResponse, CheckContractRequest,
         ContractDraft, ContractReport, ContractStatus, ContractToActivate, CreateContractRequest,
@@ -17,12 +18,24 @@ use aesp_proto::{
         ListContractsResponse, RetireContractRequest, catalog_service_server,
     },
 };
+use aesp_runtime::Runtimes;
+use aesp_search::Index;
+use aesp_session::Sessions;
 use tonic::{Request, Response, Status};
 
-use super::{Context, access::owner_of, aside, enter};
+use super::{Base, access::owner_of, aside, enter};
 
 /// Tool contracts: drafts, activation, retirement.
-pub(crate) struct Catalog(pub(crate) Context);
+pub struct Catalog {
+    pub(super) base: Base,
+    pub(super) listings: Listings,
+    pub(super) analyser: Analyser,
+    pub(super) sessions: Sessions,
+    pub(super) calls: Calls,
+    pub(super) security_tests: Arc<aesp_screening::Settings>,
+    pub(super) runtimes: Runtimes,
+    pub(super) index: Index,
+}
 
 impl Catalog {
     /// Resolves the tenants that a contract is offered to. Only the platform offers to others than itself; who tries is refused
@@ -31,11 +44,11 @@ impl Catalog {
         let owner = granted.tenant();
         let mut offered = BTreeSet::new();
         for name in named {
-            let tenant = match self.0.tenant(granted.caller(), name).await {
+            let tenant = match self.base.tenant(granted.caller(), name).await {
                 Ok(tenant) if tenant != owner && owner != TenantId::PLATFORM => Err(tenant_access_denied()),
                 resolved => resolved,
             };
-            offered.insert(self.0.denied(granted, "contract:offered_to", tenant).await?);
+            offered.insert(self.base.denied(granted, "contract:offered_to", tenant).await?);
         }
         if offered.is_empty() {
             offered.insert(owner);
@@ -46,13 +59,13 @@ impl Catalog {
     /// Returns the tools that somebody answers for, to those who may know of owners.
     async fn owned_by(&self, granted: &Granted, named: &str) -> Result<BTreeSet<String>, Error> {
         let tenant = granted.tenant();
-        let granted = self.0.access.permit_tenant(granted.caller(), "access.list", tenant).await?;
-        let view = self.0.views.get(tenant).await?;
-        let read = self.0.read(&granted, "owners".into(), move |tx| {
+        let granted = self.base.access.permit_tenant(granted.caller(), &actions::ACCESS_LIST, tenant).await?;
+        let view = self.base.views.get(tenant).await?;
+        let read = self.base.read(&granted, "owners".into(), move |tx| {
             Box::pin(async move { Ok(aesp_governance::list_owners(tx, tenant).await?) })
         });
         let known = read.await?;
-        let who = owner_of(&view, named, self.0.clock.now())?;
+        let who = owner_of(&view, named, self.base.clock.now())?;
         let owned = known.into_iter().filter(|row| !row.owners.is_disjoint(&who));
         let tools = owned.filter_map(|row| match row.entitlement {
             Entitlement::Tool(name) => Some(name),
@@ -68,17 +81,17 @@ impl catalog_service_server::CatalogService for Catalog {
         request: Request<CreateContractRequest>,
     ) -> Result<Response<EnterpriseToolContract>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let owner = granted.tenant();
         let draft = entry.message.draft.ok_or_else(|| Error::invalid("draft is missing"));
-        let draft: ContractDraft = self.0.checked(&granted, "contract", draft).await?;
+        let draft: ContractDraft = self.base.checked(&granted, "contract", draft).await?;
         let offered = self.offered(&granted, &draft.offered_to).await?;
         let named = format!("contract:{}@{}", draft.name, draft.version);
-        let contract = self.0.checked(&granted, &named, Contract::from_draft(&draft, offered)).await?;
+        let contract = self.base.checked(&granted, &named, Contract::from_draft(&draft, offered)).await?;
         let resource = format!("contract:{}@{}", contract.name(), contract.version());
         let replace = entry.message.replace_draft;
         // A draft decides nothing, so no node has to be waited for.
-        let stored = self.0.commit_noting(&granted, &resource, move |tx| {
+        let stored = self.base.commit_noting(&granted, &resource, move |tx| {
             let (contract, origin) = (contract.clone(), Origin::Administrator);
             Box::pin(async move {
                 let (stored, replaced) = if replace {
@@ -98,11 +111,11 @@ impl catalog_service_server::CatalogService for Catalog {
         request: Request<ActivateContractRequest>,
     ) -> Result<Response<EnterpriseToolContract>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let ActivateContractRequest { name, version, expected_digest, share_percent, .. } = entry.message;
         let wanted = ContractToActivate { name, version, expected_digest };
         let stored = self.activate(&granted, wanted, share_percent).await?;
-        self.0.apply(granted.tenant()).await?;
+        self.base.propagation.apply(granted.tenant()).await?;
         Ok(Response::new(stored.to_wire(granted.tenant())))
     }
 
@@ -111,7 +124,7 @@ impl catalog_service_server::CatalogService for Catalog {
         request: Request<ActivateContractsRequest>,
     ) -> Result<Response<ActivateContractsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         Ok(Response::new(self.activate_all(&granted, entry.message.contracts).await?))
     }
 
@@ -119,14 +132,14 @@ impl catalog_service_server::CatalogService for Catalog {
         &self,
         request: Request<GetToolUsageRequest>,
     ) -> Result<Response<GetToolUsageResponse>, Status> {
-        Ok(Response::new(self.0.tool_usage(enter(request)?).await?))
+        Ok(Response::new(self.tool_usage(enter(request)?).await?))
     }
 
     async fn check_contract(
         &self,
         request: Request<CheckContractRequest>,
     ) -> Result<Response<ContractReport>, Status> {
-        Ok(Response::new(self.0.check_contract(enter(request)?).await?))
+        Ok(Response::new(self.check_contract(enter(request)?).await?))
     }
 
     async fn deprecate_contract(
@@ -134,8 +147,8 @@ impl catalog_service_server::CatalogService for Catalog {
         request: Request<DeprecateContractRequest>,
     ) -> Result<Response<EnterpriseToolContract>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (owner, now) = (granted.tenant(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (owner, now) = (granted.tenant(), self.base.clock.now());
         let asked = entry.message;
         let resource = format!("contract:{}@{}", asked.name, asked.version);
         let successor = super::optional(&asked.successor);
@@ -145,8 +158,8 @@ impl catalog_service_server::CatalogService for Catalog {
             successor,
             reason: asked.reason.chars().take(500).collect(),
         });
-        let deprecation = self.0.checked(&granted, &resource, deprecation).await?;
-        let stored = self.0.change(&granted, resource, move |tx| {
+        let deprecation = self.base.checked(&granted, &resource, deprecation).await?;
+        let stored = self.base.change(&granted, resource, move |tx| {
             let (asked, deprecation) = (asked.clone(), deprecation.clone());
             Box::pin(async move {
                 let which = (asked.name.as_str(), asked.version.as_str());
@@ -161,11 +174,11 @@ impl catalog_service_server::CatalogService for Catalog {
         request: Request<RetireContractRequest>,
     ) -> Result<Response<EnterpriseToolContract>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let owner = granted.tenant();
         let asked = entry.message;
         let stored =
-            self.0.change(&granted, format!("contract:{}@{}", asked.name, asked.version), move |tx| {
+            self.base.change(&granted, format!("contract:{}@{}", asked.name, asked.version), move |tx| {
                 let asked = asked.clone();
                 Box::pin(async move {
                     let which = (asked.name.as_str(), asked.version.as_str());
@@ -180,10 +193,10 @@ impl catalog_service_server::CatalogService for Catalog {
         request: Request<GetContractRequest>,
     ) -> Result<Response<EnterpriseToolContract>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
-        let read = self.0.read(&granted, format!("contract:{}", asked.name), move |tx| {
+        let read = self.base.read(&granted, format!("contract:{}", asked.name), move |tx| {
             let asked = asked.clone();
             Box::pin(async move {
                 let version = (!asked.version.is_empty()).then_some(asked.version.as_str());
@@ -204,7 +217,7 @@ impl catalog_service_server::CatalogService for Catalog {
         request: Request<ListContractsRequest>,
     ) -> Result<Response<ListContractsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
         let page = asked.page.unwrap_or_default();
         let after = super::optional(&page.cursor)?;
@@ -223,9 +236,9 @@ impl catalog_service_server::CatalogService for Catalog {
             },
         };
         let listed =
-            self.0.listings.page(&self.0.store, granted.tenant(), filter, after, super::limit(&page));
+            self.listings.page(&self.base.store, granted.tenant(), filter, after, super::limit(&page));
         let listed = Box::pin(listed).await.map_err(Error::from);
-        self.0.was_read(&granted, "contracts".into(), listed.as_ref().err().map(Error::code)).await?;
+        self.base.was_read(&granted, "contracts".into(), listed.as_ref().err().map(Error::code)).await?;
         Ok(Response::new(listed?))
     }
 
@@ -234,13 +247,13 @@ impl catalog_service_server::CatalogService for Catalog {
         request: Request<ImportAdmRequest>,
     ) -> Result<Response<ImportResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
         let offered_to = asked.offered_to.clone();
         let imported =
             aside::compute(move || Ok(aesp_catalog::import_adm(&asked.manifest_json, &asked.version)))
                 .await?;
-        let imported = self.0.checked(&granted, "contracts", imported).await?;
+        let imported = self.base.checked(&granted, "contracts", imported).await?;
         Ok(Response::new(self.import(granted, imported, &offered_to, Origin::Adm).await?))
     }
 
@@ -249,11 +262,11 @@ impl catalog_service_server::CatalogService for Catalog {
         request: Request<ImportMcpRequest>,
     ) -> Result<Response<ImportResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
         let offered_to = asked.offered_to.clone();
         let imported = aside::compute(move || Ok(aesp_catalog::import_mcp_with(&asked))).await?;
-        let imported = self.0.checked(&granted, "contracts", imported).await?;
+        let imported = self.base.checked(&granted, "contracts", imported).await?;
         Ok(Response::new(self.import(granted, imported, &offered_to, Origin::Mcp).await?))
     }
 }

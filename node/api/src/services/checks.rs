@@ -6,10 +6,10 @@ use std::{
     time::Duration,
 };
 
-use aesp_call::Caller;
+use aesp_call::{Caller, Calls};
 use aesp_governance::ToolReport;
 use aesp_proto::{
-    Error, ErrorCode, SessionId, TenantId,
+    Error, ErrorCode, SessionId, TenantId, actions,
     v1::{CheckContractRequest, ContractFinding, ContractReport, FunctionCall, InvokeRequest, ResultStatus},
 };
 use aesp_screening::{Answer, Report, Severity, Tool, scanners};
@@ -17,7 +17,7 @@ use aesp_sdk::ToolFailure;
 use aesp_session::NewSession;
 use serde_json::Value;
 
-use super::{Context, Entry, origin};
+use super::{Entry, catalog::Catalog, origin};
 
 /// How long the tests of one tool may take.
 const SESSION: Duration = Duration::from_secs(600);
@@ -26,7 +26,7 @@ const MAX_EXAMPLES: usize = 100;
 
 /// The tool as it is called for its tests.
 struct Sandbox {
-    context: Context,
+    calls: Calls,
     tenant_name: String,
     caller: Caller,
     session: SessionId,
@@ -48,7 +48,7 @@ impl Tool for Sandbox {
             call: Some(FunctionCall { args_json: arguments.to_string().into(), ..self.call.clone() }),
             ..InvokeRequest::default()
         };
-        match self.context.calls.invoke(self.caller.clone(), request).await {
+        match self.calls.invoke(self.caller.clone(), request).await {
             Ok(response) => {
                 let result = response.result.unwrap_or_default();
                 match result.error {
@@ -67,25 +67,25 @@ impl Tool for Sandbox {
     }
 }
 
-impl Context {
+impl Catalog {
     /// Runs the security tests of a draft, and keeps the report for those who decide on it.
     pub(super) async fn check_contract(
         &self,
         entry: Entry<CheckContractRequest>,
     ) -> Result<ContractReport, Error> {
-        let granted = self.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, by) = (granted.tenant(), entry.caller.principal_id());
         let asked = entry.message;
         let resource = format!("contract:{}@{}", asked.name, asked.version);
         let (name, version) = (asked.name.clone(), asked.version.clone());
-        let found = self.store.run(move |tx| {
+        let found = self.base.store.run(move |tx| {
             let (name, version) = (name.clone(), version.clone());
             Box::pin(async move {
                 let found = aesp_catalog::get_contract(tx, tenant, &name, Some(&version)).await?;
                 Ok::<_, Error>(found.1.contract())
             })
         });
-        let contract = self.checked(&granted, &resource, found.await).await?;
+        let contract = self.base.checked(&granted, &resource, found.await).await?;
         let prepared = async {
             if asked.examples_json.len() > MAX_EXAMPLES {
                 return Err(Error::invalid("examples_json are at most 100"));
@@ -98,16 +98,16 @@ impl Context {
                 })
                 .collect::<Result<_, _>>()?;
             let source = entry.caller.source().clone();
-            let caller = self.authenticator.by_token(&asked.sandbox_token, source).await?;
+            let caller = self.base.authenticator.by_token(&asked.sandbox_token, source).await?;
             let home = caller.tenant();
-            let view = self.views.get(home).await?;
+            let view = self.base.views.get(home).await?;
             let tested = view.catalog.find(&asked.name, Some(&asked.version)).cloned();
             let tested = tested.filter(|tested| home != tenant && tested.contract().is_same_tool(&contract));
             let tested = tested.ok_or_else(|| {
                 Error::new(ErrorCode::NotFound, "the sandbox does not have this very contract in service")
                     .remedy("activate the same contract in another tenant, whose Runtime can do no harm")
             })?;
-            let session = self.access.permit_tenant(&caller, "session.create", home).await?;
+            let session = self.base.access.permit_tenant(&caller, &actions::SESSION_CREATE, home).await?;
             let new = NewSession {
                 principal: caller.principal_id(),
                 on_behalf_of: caller.on_behalf_of(),
@@ -124,7 +124,7 @@ impl Context {
             let made = AtomicU32::new(0);
             let tenant_name = view.tenant.row().name.clone();
             let sandbox =
-                Sandbox { context: self.clone(), tenant_name, caller, session: created.id, call, made };
+                Sandbox { calls: self.calls.clone(), tenant_name, caller, session: created.id, call, made };
             let report = Box::pin(aesp_screening::run(
                 &tested,
                 &sandbox,
@@ -136,22 +136,22 @@ impl Context {
             self.sessions.destroy(home, created.id, true, origin(&session)).await?;
             Ok(report)
         };
-        let report = self.checked(&granted, &resource, Box::pin(prepared).await).await?;
+        let report = self.base.checked(&granted, &resource, Box::pin(prepared).await).await?;
         let kept = ToolReport {
             digest: *contract.digest().as_bytes(),
             passed: report.passed,
             json: serde_json::to_string(&report).map_err(Error::internal)?,
             by,
-            at: self.clock.now(),
+            at: self.base.clock.now(),
         };
         let fields = [("passed", if report.passed { "true" } else { "false" })];
         let (about, row) = (contract.clone(), kept.clone());
-        let stored = self.commit_with(&granted, resource, &fields, move |tx| {
+        let stored = self.base.commit_with(&granted, resource, &fields, move |tx| {
             let (contract, row) = (about.clone(), row.clone());
             Box::pin(async move { Ok(aesp_governance::keep_report(tx, tenant, &contract, &row).await?) })
         });
         stored.await?;
-        self.access.still(&granted).await?;
+        self.base.access.still(&granted).await?;
         Ok(wire(report, &kept, tenant, &asked))
     }
 }

@@ -1,32 +1,58 @@
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
-use aesp_cluster::{NodeStatus, peer::Topic};
+use aesp_cluster::{Cluster, NodeStatus, peer::Topic};
+use aesp_node_ops::joining::JoinGate;
 use aesp_proto::{
     Error, ErrorCode, Incarnation, TenantId,
     v1::{
         ClusterNode, ClusterStatus, CreateJoinTokenRequest, CreateJoinTokenResponse, DrainAsk,
         DrainNodeRequest, DrainNodeResponse, GetClusterAuthoritiesRequest, GetClusterAuthoritiesResponse,
-        GetClusterStatusRequest, JoinClusterRequest, JoinClusterResponse, ListJoinTokensRequest,
-        ListJoinTokensResponse, PeerAsk, PeerDone, RebalanceClusterRequest, RebalanceClusterResponse,
-        RemoveNodeRequest, RemoveNodeResponse, RevokeJoinTokenRequest, RevokeJoinTokenResponse,
-        cluster_service_server, peer_ask::Ask,
+        GetClusterStatusRequest, JobStatus, JobsAsk, JoinClusterRequest, JoinClusterResponse,
+        ListJoinTokensRequest, ListJoinTokensResponse, PeerAsk, PeerDone, RebalanceClusterRequest,
+        RebalanceClusterResponse, RemoveNodeRequest, RemoveNodeResponse, RevokeJoinTokenRequest,
+        RevokeJoinTokenResponse, cluster_service_server, peer_ask::Ask,
     },
 };
+use aesp_supervision::Jobs;
+use futures::future::join_all;
 use prost::Message;
 use tokio::time::timeout;
 use tonic::{Request, Response, Status};
 
-use super::{Context, context::source, enter};
+use super::{Base, base::source, enter};
+use crate::Others;
 
 /// How long an operator waits for a node to hand over what it owns.
 const DRAINED_WITHIN: Duration = Duration::from_secs(60);
+/// How long the status waits for another node to report its jobs.
+const JOBS_WITHIN: Duration = Duration::from_secs(1);
 
 /// The nodes of the cluster.
-pub(crate) struct Nodes(pub(crate) Context);
+pub struct Nodes {
+    pub(super) base: Base,
+    pub(super) cluster: Cluster,
+    pub(super) jobs: Jobs,
+    pub(super) others: Others,
+    pub(super) joins: Arc<JoinGate>,
+}
 
 impl Nodes {
     async fn status(&self) -> Result<Vec<NodeStatus>, Error> {
-        Ok(self.0.cluster.status().await?)
+        Ok(self.cluster.status().await?)
+    }
+
+    /// Asks a node for its background jobs; none if it doesn't answer soon.
+    async fn jobs(&self, node: Incarnation) -> Vec<JobStatus> {
+        if node == self.cluster.own() {
+            return self.jobs.status().into_iter().map(Into::into).collect();
+        }
+        let ask = PeerAsk { ask: Some(Ask::Jobs(JobsAsk {})) };
+        let asked = async {
+            let answer =
+                self.others.peers()?.request(node, Topic::Forward, ask.encode_to_vec().into()).ok()?;
+            ClusterNode::decode(timeout(JOBS_WITHIN, answer.one()).await.ok()?.ok()?).ok()
+        };
+        asked.await.unwrap_or_default().jobs
     }
 
     /// Finds a living node by its incarnation or its name.
@@ -42,7 +68,7 @@ impl Nodes {
 
     /// Refuses what makes no sense where there is one node.
     fn not_alone(&self) -> Result<(), Error> {
-        if self.0.others.peers().is_some() {
+        if self.others.peers().is_some() {
             return Ok(());
         }
         Err(Error::new(ErrorCode::StateConflict, "this node is alone: there is nobody to hand over to")
@@ -52,9 +78,10 @@ impl Nodes {
     }
 
     /// Has a node hand over its shards; returns how many are left.
+    #[expect(clippy::disallowed_methods, reason = "one drain, which goes on if the operator leaves")]
     async fn drain(&self, node: Incarnation) -> Result<usize, Error> {
-        if node == self.0.cluster.own() {
-            let cluster = self.0.cluster.clone();
+        if node == self.cluster.own() {
+            let cluster = self.cluster.clone();
             // Goes to its end also if the operator stops waiting.
             let draining = tokio::spawn(async move { cluster.drain().await });
             return match timeout(DRAINED_WITHIN, draining).await {
@@ -66,7 +93,7 @@ impl Nodes {
             Error::new(ErrorCode::ServiceUnavailable, "the node can't be reached from this one")
                 .remedy("ask the node itself, or remove it if it is dead: aesp cluster remove")
         };
-        let peers = self.0.others.peers().ok_or_else(unreachable)?;
+        let peers = self.others.peers().ok_or_else(unreachable)?;
         let ask = PeerAsk { ask: Some(Ask::Drain(DrainAsk {})) };
         let answer = peers.request(node, Topic::Forward, ask.encode_to_vec().into());
         let answer = answer.map_err(|error| unreachable().because(error))?;
@@ -90,7 +117,7 @@ fn small(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
-fn wire(node: NodeStatus) -> ClusterNode {
+fn wire((node, jobs): (NodeStatus, Vec<JobStatus>)) -> ClusterNode {
     ClusterNode {
         name: node.name,
         incarnation: node.incarnation.0,
@@ -110,6 +137,7 @@ fn wire(node: NodeStatus) -> ClusterNode {
         protocol: node.protocol,
         datacenter: node.locality.datacenter,
         zone: node.locality.zone,
+        jobs,
     }
 }
 
@@ -119,14 +147,16 @@ impl cluster_service_server::ClusterService for Nodes {
         request: Request<GetClusterStatusRequest>,
     ) -> Result<Response<ClusterStatus>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
-        let own = self.0.cluster.own();
+        let granted =
+            self.base.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
+        let own = self.cluster.own();
         let status = self.status().await;
-        self.0.read(&granted, "cluster".into(), |_| Box::pin(async { Ok(()) })).await?;
+        let jobs = join_all(status.iter().flatten().map(|node| self.jobs(node.incarnation))).await;
+        self.base.read(&granted, "cluster".into(), |_| Box::pin(async { Ok(()) })).await?;
         Ok(Response::new(ClusterStatus {
-            cluster_id: self.0.cluster.id().to_owned(),
+            cluster_id: self.cluster.id().to_owned(),
             answered_by: own.0,
-            nodes: status?.into_iter().map(wire).collect(),
+            nodes: status?.into_iter().zip(jobs).map(wire).collect(),
         }))
     }
 
@@ -135,12 +165,13 @@ impl cluster_service_server::ClusterService for Nodes {
         request: Request<DrainNodeRequest>,
     ) -> Result<Response<DrainNodeResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
+        let granted =
+            self.base.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
         let resource = format!("node:{}", entry.message.node);
-        self.0.checked(&granted, &resource, self.not_alone()).await?;
-        let node = self.0.checked(&granted, &resource, self.find(&entry.message.node).await).await?;
-        self.0.recorder.append(granted.changed(format!("node:{node}"))).await.map_err(Error::from)?;
-        let left = self.0.checked(&granted, &resource, self.drain(node).await).await?;
+        self.base.checked(&granted, &resource, self.not_alone()).await?;
+        let node = self.base.checked(&granted, &resource, self.find(&entry.message.node).await).await?;
+        self.base.recorder.append(granted.changed(format!("node:{node}"))).await.map_err(Error::from)?;
+        let left = self.base.checked(&granted, &resource, self.drain(node).await).await?;
         Ok(Response::new(DrainNodeResponse { incarnation: node.0, shards_left: small(left) }))
     }
 
@@ -149,9 +180,10 @@ impl cluster_service_server::ClusterService for Nodes {
         request: Request<RebalanceClusterRequest>,
     ) -> Result<Response<RebalanceClusterResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
-        self.0.recorder.append(granted.changed("cluster")).await.map_err(Error::from)?;
-        let moving = self.0.checked(&granted, "cluster", self.0.cluster.rebalance().await).await?;
+        let granted =
+            self.base.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
+        self.base.recorder.append(granted.changed("cluster")).await.map_err(Error::from)?;
+        let moving = self.base.checked(&granted, "cluster", self.cluster.rebalance().await).await?;
         Ok(Response::new(RebalanceClusterResponse { moving: small(moving) }))
     }
 
@@ -160,12 +192,13 @@ impl cluster_service_server::ClusterService for Nodes {
         request: Request<RemoveNodeRequest>,
     ) -> Result<Response<RemoveNodeResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
+        let granted =
+            self.base.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
         let resource = format!("node:{}", entry.message.node);
-        self.0.checked(&granted, &resource, self.not_alone()).await?;
-        let node = self.0.checked(&granted, &resource, self.find(&entry.message.node).await).await?;
-        self.0.recorder.append(granted.changed(format!("node:{node}"))).await.map_err(Error::from)?;
-        self.0.checked(&granted, &resource, self.0.cluster.remove(node).await).await?;
+        self.base.checked(&granted, &resource, self.not_alone()).await?;
+        let node = self.base.checked(&granted, &resource, self.find(&entry.message.node).await).await?;
+        self.base.recorder.append(granted.changed(format!("node:{node}"))).await.map_err(Error::from)?;
+        self.base.checked(&granted, &resource, self.cluster.remove(node).await).await?;
         Ok(Response::new(RemoveNodeResponse { incarnation: node.0 }))
     }
 

@@ -15,12 +15,14 @@ use serde_json::json;
 use tonic::{Request, Response, Status};
 
 use super::{
-    Context, enter,
+    Base, enter,
     governed::{self, Wanted},
 };
 
 /// The tenants' typed configuration.
-pub(crate) struct Configuration(pub(crate) Context);
+pub struct Configuration {
+    pub(super) base: Base,
+}
 
 fn wire(change: aesp_tenant::Change) -> ConfigChange {
     ConfigChange { value: Some(change.value.into()), initial: change.initial }
@@ -45,9 +47,9 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
         request: Request<GetConfigValueRequest>,
     ) -> Result<Response<ConfigValue>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, key) = (granted.tenant(), entry.message.key);
-        let read = self.0.read(&granted, format!("config:{key}"), move |tx| {
+        let read = self.base.read(&granted, format!("config:{key}"), move |tx| {
             let key = key.clone();
             Box::pin(async move { Ok(aesp_tenant::config_get(tx, tenant, &key).await?) })
         });
@@ -59,11 +61,11 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
         request: Request<SetConfigValueRequest>,
     ) -> Result<Response<ConfigValue>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let asked = entry.message;
         let (key, to) = (asked.key.clone(), asked.value.clone());
-        let set = self.0.governed(
+        let set = self.base.governed(
             &granted,
             format!("config:{key}"),
             move |tx| {
@@ -86,8 +88,8 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
         request: Request<ListConfigKeysRequest>,
     ) -> Result<Response<ListConfigKeysResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        self.0.read(&granted, "config keys".into(), |_| Box::pin(async { Ok(()) })).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        self.base.read(&granted, "config keys".into(), |_| Box::pin(async { Ok(()) })).await?;
         let keys = aesp_tenant::KEYS.iter().map(|key| ConfigKey {
             key: key.name.to_owned(),
             r#type: key.type_name().to_owned(),
@@ -103,18 +105,18 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
         request: Request<SubscribeToChangesRequest>,
     ) -> Result<Response<Changes>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        self.0.read(&granted, "config changes".into(), |_| Box::pin(async { Ok(()) })).await?;
-        let changes = aesp_tenant::config_changes(self.0.store.clone(), tenant, &entry.message.keys);
+        self.base.read(&granted, "config changes".into(), |_| Box::pin(async { Ok(()) })).await?;
+        let changes = aesp_tenant::config_changes(self.base.store.clone(), tenant, &entry.message.keys);
         let changes = changes.map_err(Error::from)?;
         // INVARIANT R1: a subscription ends with the right to it.
-        let (context, caller, action) = (self.0.clone(), entry.caller, entry.action);
+        let (base, caller, action) = (self.base.clone(), entry.caller, entry.action);
         let permitted = changes.then(move |changes| {
-            let (context, caller, action) = (context.clone(), caller.clone(), action.clone());
+            let (base, caller, action) = (base.clone(), caller.clone(), action.clone());
             async move {
-                context.authenticator.recheck(&caller).await?;
-                context.access.permit_tenant(&caller, &action, tenant).await?;
+                base.authenticator.recheck(&caller).await?;
+                base.access.permit_tenant(&caller, &action, tenant).await?;
                 Ok::<_, Error>(changes?)
             }
         });
@@ -138,12 +140,12 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
         request: Request<GetConfigHistoryRequest>,
     ) -> Result<Response<GetConfigHistoryResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, key) = (granted.tenant(), entry.message.key);
         let page: v1::Page = entry.message.page.unwrap_or_default();
         let limit = super::limit(&page);
         let before: Option<u32> = super::optional(&page.cursor)?;
-        let read = self.0.read(&granted, format!("config:{key}"), move |tx| {
+        let read = self.base.read(&granted, format!("config:{key}"), move |tx| {
             let key = key.clone();
             Box::pin(async move { Ok(aesp_tenant::config_history(tx, tenant, &key, before, limit).await?) })
         });
@@ -160,11 +162,11 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
         request: Request<RollbackConfigRequest>,
     ) -> Result<Response<ConfigValue>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let asked = entry.message;
         let (key, version) = (asked.key.clone(), asked.version);
-        let set = self.0.governed(
+        let set = self.base.governed(
             &granted,
             format!("config:{key}"),
             move |tx| {

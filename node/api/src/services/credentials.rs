@@ -8,10 +8,12 @@ use aesp_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter};
+use super::{Base, enter};
 
 /// What the caller has at what is behind the tools.
-pub(crate) struct Credentials(pub(crate) Context);
+pub struct Credentials {
+    pub(super) base: Base,
+}
 
 /// Returns whose credentials a caller's are: of an agent that acts for a person, the person's.
 fn owner(caller: &Caller) -> PrincipalId {
@@ -28,10 +30,10 @@ impl credential_service_server::CredentialService for Credentials {
         request: Request<PutCredentialRequest>,
     ) -> Result<Response<Credential>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, "").await?;
-        let (tenant, owner, now) = (granted.tenant(), owner(&entry.caller), self.0.clock.now());
+        let granted = self.base.grant(&entry, "").await?;
+        let (tenant, owner, now) = (granted.tenant(), owner(&entry.caller), self.base.clock.now());
         let asked = entry.message;
-        let stored = self.0.commit(&granted, resource(&asked.name), move |tx| {
+        let stored = self.base.commit(&granted, resource(&asked.name), move |tx| {
             let asked = asked.clone();
             Box::pin(async move { Ok(aesp_identity::put_credential(tx, tenant, owner, &asked, now).await?) })
         });
@@ -43,9 +45,9 @@ impl credential_service_server::CredentialService for Credentials {
         request: Request<ListCredentialsRequest>,
     ) -> Result<Response<ListCredentialsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, "").await?;
+        let granted = self.base.grant(&entry, "").await?;
         let (tenant, owner) = (granted.tenant(), owner(&entry.caller));
-        let read = self.0.read(&granted, "credentials".into(), move |tx| {
+        let read = self.base.read(&granted, "credentials".into(), move |tx| {
             Box::pin(async move { Ok(aesp_identity::list_credentials(tx, tenant, owner).await?) })
         });
         Ok(Response::new(ListCredentialsResponse { credentials: read.await? }))
@@ -56,9 +58,9 @@ impl credential_service_server::CredentialService for Credentials {
         request: Request<DeleteCredentialRequest>,
     ) -> Result<Response<DeleteCredentialResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, "").await?;
+        let granted = self.base.grant(&entry, "").await?;
         let (tenant, owner, name) = (granted.tenant(), owner(&entry.caller), entry.message.name);
-        let deleted = self.0.change(&granted, resource(&name), move |tx| {
+        let deleted = self.base.change(&granted, resource(&name), move |tx| {
             let name = name.clone();
             Box::pin(async move {
                 Ok::<_, Error>(aesp_identity::delete_credential(tx, tenant, owner, &name).await?)

@@ -9,21 +9,21 @@ use std::{
 
 use aesp_audit::Event;
 use aesp_proto::{
-    Error, TenantId,
+    Error, TenantId, actions,
     v1::{EventType, Outcome},
 };
 use aesp_transparency::Error as LogError;
 use tokio::time::Instant;
 use tracing::{error, warn};
 
-use super::Context;
+use super::Base;
 
 /// How long it is not said again of a log, however often that is read.
 const QUIET: Duration = Duration::from_secs(3_600);
 
 /// When this node last told of damage, by log.
 #[derive(Clone, Default)]
-pub(crate) struct Damage(Arc<Mutex<HashMap<Option<TenantId>, Instant>>>);
+pub struct Damage(Arc<Mutex<HashMap<Option<TenantId>, Instant>>>);
 
 impl Damage {
     fn told(&self) -> MutexGuard<'_, HashMap<Option<TenantId>, Instant>> {
@@ -40,14 +40,14 @@ impl Damage {
     }
 }
 
-impl Context {
+impl Base {
     /// Records `log.damaged` if that is why the log of a tenant, or without one the platform log, could not be read.
     pub(crate) async fn note_damage(&self, log: Option<TenantId>, failure: &Error) {
         let Some(what) = damage(failure).filter(|_| self.damage.is_news(log)) else { return };
         let resource = log.map_or_else(|| "platform-log".to_owned(), |tenant| format!("tenant:{tenant}"));
         error!(resource, what, "what was read of a log is not what was signed");
         let (kind, outcome) = (EventType::SecurityAlert, Outcome::Failure);
-        let mut event = Event::new(&self.entropy, TenantId::PLATFORM, kind, "log.damaged", outcome);
+        let mut event = Event::new(&self.entropy, TenantId::PLATFORM, kind, actions::LOG_DAMAGED, outcome);
         (event.details.resource, event.details.reason) = (resource, what);
         if let Err(error) = self.recorder.append(vec![event]).await {
             warn!(%error, "a damaged log is not on record");

@@ -1,16 +1,14 @@
 //! Decisions on requests for approval, by whichever way somebody takes them.
 
-use std::collections::BTreeSet;
-
 use aesp_audit::Event;
-use aesp_call::{Granted, View};
-use aesp_governance::{AccessRequest, Approval, Approver, Decider, Sort, Verdict};
+use aesp_call::Granted;
+use aesp_governance::{AccessRequest, Approval, Decider, Sort, TenantView, Verdict};
 use aesp_proto::{
-    ApprovalId, Error, PrincipalId, TenantId, Timestamp,
+    ApprovalId, Error, PrincipalId, actions,
     v1::{ApprovalDecision, EventType, Outcome},
 };
 
-use super::Context;
+use super::Base;
 
 /// What somebody says on a request.
 #[derive(Clone, Debug)]
@@ -30,28 +28,14 @@ pub(super) fn may_see(granted: &Granted, approval: &Approval) -> Result<(), Erro
     Ok(())
 }
 
-/// Returns all that somebody of the view's tenant is for workflows and reviews of `tenant`.
-pub(crate) fn holds(view: &View, who: PrincipalId, tenant: TenantId, now: Timestamp) -> BTreeSet<Approver> {
-    let (home, roles) = (view.tenant.id(), view.policy.roles_of(who, now));
-    let mut holds = BTreeSet::from([Approver::Principal(who)]);
-    if home == TenantId::PLATFORM {
-        holds.extend(roles.iter().cloned().map(Approver::Platform));
-    }
-    if home == tenant {
-        holds.extend(roles.into_iter().map(Approver::Role));
-        let groups = view.identity.principal(who).into_iter().flat_map(|one| one.groups());
-        holds.extend(groups.map(Approver::Group));
-    }
-    holds
-}
-
-impl Context {
+impl Base {
     /// Returns all that the caller is for workflows and reviews of the tenant, and in whose place it may decide.
     pub(crate) async fn decider(&self, granted: &Granted) -> Result<Decider, Error> {
         let (caller, tenant, now) = (granted.caller(), granted.tenant(), self.clock.now());
         let principal = caller.principal_id();
         let view = self.views.get(caller.tenant()).await?;
-        let holds = |who: PrincipalId| holds(&view, who, tenant, now);
+        let members = TenantView::from(&*view);
+        let holds = |who: PrincipalId| members.approver_identities(who, tenant, now);
         let home = caller.tenant();
         let delegated = self.store.run(move |tx| {
             Box::pin(
@@ -111,7 +95,7 @@ impl Context {
         });
         let (approval, given) = self.checked(granted, &resource, decided.await).await?;
         if given {
-            self.apply(tenant).await?;
+            self.propagation.apply(tenant).await?;
         }
         Ok(approval)
     }
@@ -119,7 +103,7 @@ impl Context {
 
 /// Says what was given, to whom, until when, and at which request.
 fn tell(event: &mut Event, given: &AccessRequest, request: ApprovalId) {
-    event.action = "access.grant".into();
+    event.action = actions::ACCESS_GRANT.into();
     event.details.resource = format!("principal:{} role:{}", given.principal, given.role());
     event.details.fields.extend([
         ("access".to_owned(), given.entitlement.to_string()),

@@ -12,10 +12,13 @@ use aesp_session::Origin;
 use aesp_storage::Transaction;
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter};
+use super::{Base, enter};
 
 /// The directories of the tenants' people.
-pub(crate) struct Directories(pub(crate) Context);
+pub struct Directories {
+    pub(super) base: Base,
+    pub(super) directories: aesp_directory::Directories,
+}
 
 fn resource(name: &str) -> String {
     format!("directory:{name}")
@@ -49,30 +52,21 @@ fn wire(tenant: TenantId, directory: aesp_directory::Directory, state: State) ->
     }
 }
 
-/// Makes what directories take hold on every node.
-#[tonic::async_trait]
-impl Settle for Directories {
-    async fn settle(&self, tenant: TenantId, turned_away: Vec<PrincipalId>) -> Result<(), Error> {
-        let why = "its directory does not let it in any more";
-        self.0.settle_people(tenant, &turned_away, why, Origin::default()).await
-    }
-}
-
 impl directory_service_server::DirectoryService for Directories {
     async fn apply_directory(
         &self,
         request: Request<ApplyDirectoryRequest>,
     ) -> Result<Response<Directory>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let asked = entry.message;
         let read = || {
             let name: SourceName = asked.name.parse()?;
             Ok::<_, Error>((name, Settings::parse(&asked.settings, &asked.ca_pem)?))
         };
-        let (name, settings) = self.0.checked(&granted, &resource(&asked.name), read()).await?;
-        let applied = self.0.change(&granted, resource(name.as_str()), move |tx| {
+        let (name, settings) = self.base.checked(&granted, &resource(&asked.name), read()).await?;
+        let applied = self.base.change(&granted, resource(name.as_str()), move |tx| {
             let (name, settings) = (name.clone(), settings.clone());
             Box::pin(async move {
                 let applied = aesp_directory::apply(tx, tenant, &name, &settings, (by, now)).await?;
@@ -87,9 +81,9 @@ impl directory_service_server::DirectoryService for Directories {
         request: Request<ListDirectoriesRequest>,
     ) -> Result<Response<ListDirectoriesResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let read = self.0.read(&granted, "directories".into(), move |tx| {
+        let read = self.base.read(&granted, "directories".into(), move |tx| {
             Box::pin(async move {
                 let mut directories = Vec::new();
                 for directory in aesp_directory::list(tx, tenant).await? {
@@ -106,17 +100,18 @@ impl directory_service_server::DirectoryService for Directories {
         request: Request<TestDirectoryRequest>,
     ) -> Result<Response<TestDirectoryResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
         let tested = async {
             let name: SourceName = asked.name.parse()?;
-            Ok(self.0.directories.test(granted.tenant(), &name, &asked.username).await?)
+            Ok(self.directories.test(granted.tenant(), &name, &asked.username).await?)
         };
         let tested: Result<Report, Error> = tested.await;
-        let report = self.0.settled(&granted, EventType::DataAccess, &resource(&asked.name), tested).await?;
+        let report =
+            self.base.settled(&granted, EventType::DataAccess, &resource(&asked.name), tested).await?;
         let event = granted.event(EventType::DataAccess, Outcome::Success, resource(&asked.name));
-        self.0.recorder.append(vec![event]).await.map_err(Error::from)?;
-        self.0.access.still(&granted).await?;
+        self.base.recorder.append(vec![event]).await.map_err(Error::from)?;
+        self.base.access.still(&granted).await?;
         let servers = report.servers.into_iter().map(|(address, trouble)| DirectoryServer {
             address: address.to_string(),
             trouble: trouble.map(|trouble| trouble.to_string()).unwrap_or_default(),
@@ -132,11 +127,11 @@ impl directory_service_server::DirectoryService for Directories {
         request: Request<SyncDirectoryRequest>,
     ) -> Result<Response<Directory>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now, accept) = (granted.tenant(), self.0.clock.now(), entry.message.accept);
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now, accept) = (granted.tenant(), self.base.clock.now(), entry.message.accept);
         let name = entry.message.name;
-        let parsed = self.0.checked(&granted, &resource(&name), name.parse::<SourceName>()).await?;
-        let asked = self.0.commit(&granted, resource(&name), move |tx| {
+        let parsed = self.base.checked(&granted, &resource(&name), name.parse::<SourceName>()).await?;
+        let asked = self.base.commit(&granted, resource(&name), move |tx| {
             let name = parsed.clone();
             Box::pin(async move {
                 let directory = aesp_directory::ask(tx, tenant, &name, accept, now).await?;
@@ -151,17 +146,26 @@ impl directory_service_server::DirectoryService for Directories {
         request: Request<RemoveDirectoryRequest>,
     ) -> Result<Response<RemoveDirectoryResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, name) = (granted.tenant(), entry.message.name);
-        let parsed = self.0.checked(&granted, &resource(&name), name.parse::<SourceName>()).await?;
+        let parsed = self.base.checked(&granted, &resource(&name), name.parse::<SourceName>()).await?;
         let removed = parsed.clone();
-        self.0
+        self.base
             .commit(&granted, resource(&name), move |tx| {
                 let name = removed.clone();
                 Box::pin(async move { Ok(aesp_directory::remove(tx, tenant, &name).await?) })
             })
             .await?;
-        self.0.shut_out(&granted, &parsed, "its directory was removed").await?;
+        self.base.shut_out(&granted, &parsed, "its directory was removed").await?;
         Ok(Response::new(RemoveDirectoryResponse {}))
+    }
+}
+
+/// Makes what directories take hold on every node.
+#[tonic::async_trait]
+impl Settle for Base {
+    async fn settle(&self, tenant: TenantId, turned_away: Vec<PrincipalId>) -> Result<(), Error> {
+        let why = "its directory does not let it in any more";
+        self.settle_people(tenant, &turned_away, why, Origin::default()).await
     }
 }

@@ -3,10 +3,12 @@ use std::{sync::Arc, time::Duration};
 use aesp_audit::{Event, Refused};
 use aesp_call::Source;
 use aesp_identity::{Invitation, JoinState, RuntimeToken, Wanted, kind};
+use aesp_node_ops::joining::fingerprint;
+use aesp_node_tls as tls;
 use aesp_outbound::Cause;
 use aesp_pki::{Issued, Renewal, chain, jitter, key_pin};
 use aesp_proto::{
-    Error, ErrorCode, TenantId, TokenId,
+    Action, Error, ErrorCode, TenantId, TokenId, actions,
     v1::{
         self, CreateRuntimeTokenRequest, CreateRuntimeTokenResponse, EnrolRuntimeRequest, EnrolledRuntime,
         EventType, ListRuntimeTokensRequest, ListRuntimeTokensResponse, Outcome,
@@ -18,10 +20,9 @@ use aesp_runtime::Registration;
 use aesp_storage::Transaction;
 
 use super::{Entry, pki::Certificates};
-use crate::{joining::fingerprint, tls};
 
-const ENROL: &str = "runtime.enrol";
-const RENEW: &str = "runtime.renew";
+const ENROL: Action = actions::RUNTIME_ENROL;
+const RENEW: Action = actions::RUNTIME_RENEW;
 const USUAL_LIFE: Duration = Duration::from_secs(15 * 60);
 const LONGEST_LIFE: Duration = Duration::from_secs(24 * 3_600);
 
@@ -50,7 +51,7 @@ impl Certificates {
         &self,
         entry: Entry<CreateRuntimeTokenRequest>,
     ) -> Result<CreateRuntimeTokenResponse, Error> {
-        let context = &self.0;
+        let context = &self.base;
         let granted = context.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
         let CreateRuntimeTokenRequest { runtime_id, ttl_seconds } = entry.message;
         let resource = format!("runtime:{runtime_id}");
@@ -92,7 +93,7 @@ impl Certificates {
         &self,
         entry: Entry<ListRuntimeTokensRequest>,
     ) -> Result<ListRuntimeTokensResponse, Error> {
-        let context = &self.0;
+        let context = &self.base;
         let granted = context.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
         let found = context.read(&granted, "join-tokens of Runtimes".into(), |tx| {
             Box::pin(async move { Ok(aesp_identity::list_join_tokens::<kind::RuntimeToken>(tx).await?) })
@@ -107,7 +108,7 @@ impl Certificates {
         &self,
         entry: Entry<RevokeRuntimeTokenRequest>,
     ) -> Result<RevokeRuntimeTokenResponse, Error> {
-        let context = &self.0;
+        let context = &self.base;
         let granted = context.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
         let named = entry.message.token_id.parse::<TokenId>();
         let named = named.map_err(|_| Error::invalid("token_id is not the id of a token"));
@@ -143,10 +144,10 @@ impl Certificates {
     fn settle(
         &self,
         source: &Source,
-        action: &'static str,
+        action: Action,
         outcome: Result<RuntimeCertificate, Refusal>,
     ) -> Result<RuntimeCertificate, Error> {
-        let metrics = self.0.pki.metrics();
+        let metrics = self.pki.metrics();
         match outcome {
             Ok(given) => {
                 metrics.issued("issued");
@@ -154,7 +155,7 @@ impl Certificates {
             }
             Err(Refusal { reason, error }) => {
                 metrics.issued(reason);
-                self.0.recorder.observe_refused(Refused {
+                self.base.recorder.observe_refused(Refused {
                     source_ip: source.ip,
                     action: action.into(),
                     reason: reason.into(),
@@ -170,7 +171,7 @@ impl Certificates {
         source: &Source,
         request: EnrolRuntimeRequest,
     ) -> Result<RuntimeCertificate, Refusal> {
-        let (context, now) = (&self.0, self.0.clock.now());
+        let (context, now) = (&self.base, self.base.clock.now());
         self.admit(source)?;
         let EnrolRuntimeRequest { join_token, certificate_request } = request;
         let token: RuntimeToken =
@@ -229,7 +230,7 @@ impl Certificates {
         request: RenewRuntimeCertificateRequest,
     ) -> Result<RuntimeCertificate, Refusal> {
         self.admit(source)?;
-        let registration = self.0.views.registrations().of_identity(identity).ok_or_else(|| {
+        let registration = self.base.views.registrations().of_identity(identity).ok_or_else(|| {
             let error =
                 Error::new(ErrorCode::CertificateInvalid, "the certificate is registered for no Runtime");
             because("not_registered")(
@@ -240,7 +241,7 @@ impl Certificates {
         let authorities = self.authorities().await?;
         let event = self.event(source, RENEW, &registration.runtime_id, &issued);
         let enrolled = self.enrolled(&registration, &issued);
-        let noted = self.0.recorder.record(move |tx| {
+        let noted = self.base.recorder.record(move |tx| {
             let (event, enrolled) = (event.clone(), enrolled.clone());
             Box::pin(async move {
                 aesp_pki::note_runtime(tx, enrolled).await?;
@@ -252,8 +253,8 @@ impl Certificates {
     }
 
     fn admit(&self, source: &Source) -> Result<(), Refusal> {
-        self.0.door.admit(source.ip).map_err(because("rate_limited"))?;
-        if self.0.cluster.lease().is_held() {
+        self.joins.admit(source.ip).map_err(because("rate_limited"))?;
+        if self.cluster.lease().is_held() {
             return Ok(());
         }
         let error = Error::new(ErrorCode::ServiceUnavailable, "this node has no place in its cluster");
@@ -262,11 +263,11 @@ impl Certificates {
 
     /// Finds a Runtime that a certificate may be made for.
     fn registered(&self, runtime_id: &str) -> Result<Arc<Registration>, Error> {
-        let registration = self.0.views.registrations().get(runtime_id).ok_or_else(|| {
+        let registration = self.base.views.registrations().get(runtime_id).ok_or_else(|| {
             Error::new(ErrorCode::NotFound, "there is no such Runtime")
                 .remedy("register it first: aesp runtime register; see who is: aesp runtime registrations")
         })?;
-        if self.0.pki.is_of_a_node(&registration.certificate_identity) {
+        if self.pki.is_of_a_node(&registration.certificate_identity) {
             return Err(Error::new(
                 ErrorCode::StateConflict,
                 "the Runtime is registered with the identity of a node",
@@ -292,8 +293,8 @@ impl Certificates {
             );
             return Err(because("not_pinned")(error));
         }
-        let now = self.0.clock.now();
-        let issued = self.0.pki.issue_for_runtime(request, &registration.certificate_identity, now).await;
+        let now = self.base.clock.now();
+        let issued = self.pki.issue_for_runtime(request, &registration.certificate_identity, now).await;
         let issued = issued.map_err(|failure| {
             // What an issuer says is for operators.
             tracing::warn!(%failure, runtime_id = registration.runtime_id, "no certificate was made for a Runtime");
@@ -310,7 +311,7 @@ impl Certificates {
         })?;
         // One that the nodes would refuse helps nobody.
         let (files, certificates) =
-            (self.0.pki.tls().clone(), chain(issued.pem.as_bytes()).unwrap_or_default());
+            (self.pki.tls().clone(), chain(issued.pem.as_bytes()).unwrap_or_default());
         let checked = tokio::task::spawn_blocking(move || tls::refusal(&files, &certificates, now)).await;
         match checked.map_err(Error::internal).and_then(|checked| checked.map_err(Error::internal)) {
             Ok(None) => Ok(issued),
@@ -331,15 +332,15 @@ impl Certificates {
             identity: registration.certificate_identity.clone(),
             serial: issued.certificate.serial.clone(),
             issuer: issued.certificate.issuer.clone(),
-            issued_at_ms: self.0.clock.now().0,
+            issued_at_ms: self.base.clock.now().0,
             not_after_ms: issued.certificate.not_after.0,
             state: String::new(),
         }
     }
 
-    fn event(&self, source: &Source, action: &str, runtime_id: &str, issued: &Issued) -> Event {
+    fn event(&self, source: &Source, action: Action, runtime_id: &str, issued: &Issued) -> Event {
         let kind = EventType::Authentication;
-        let mut event = Event::new(&self.0.entropy, TenantId::PLATFORM, kind, action, Outcome::Success);
+        let mut event = Event::new(&self.base.entropy, TenantId::PLATFORM, kind, action, Outcome::Success);
         event.details.resource = format!("runtime:{runtime_id}");
         source.tell(&mut event.details);
         event.details.fields = vec![("serial".into(), issued.certificate.serial.clone())];
@@ -348,7 +349,7 @@ impl Certificates {
 
     /// Reads whom the nodes believe.
     async fn authorities(&self) -> Result<Vec<u8>, Refusal> {
-        let door = Arc::clone(&self.0.door);
+        let door = Arc::clone(&self.joins);
         let authorities = tokio::task::spawn_blocking(move || door.authorities()).await;
         authorities.map_err(Error::internal).flatten().map_err(because("store"))
     }
@@ -360,7 +361,7 @@ impl Certificates {
         authorities: Vec<u8>,
     ) -> RuntimeCertificate {
         let until = issued.certificate.not_after;
-        let renewal = Renewal::new(self.0.clock.now(), until, jitter(&self.0.entropy));
+        let renewal = Renewal::new(self.base.clock.now(), until, jitter(&self.base.entropy));
         RuntimeCertificate {
             runtime_id: registration.runtime_id.clone(),
             identity: registration.certificate_identity.clone(),
@@ -374,7 +375,7 @@ impl Certificates {
 
     /// Returns the fingerprint of the authority that the node's own certificate is from; empty if that is none of `tls.client_ca`.
     async fn authority(&self) -> Result<String, Error> {
-        let files = self.0.pki.tls().clone();
+        let files = self.pki.tls().clone();
         let found = tokio::task::spawn_blocking(move || {
             let read = |path: &std::path::Path| {
                 chain(&zeroize::Zeroizing::new(std::fs::read(path)?))
@@ -392,7 +393,7 @@ impl Certificates {
     }
 
     fn wire(&self, id: TokenId, invitation: Invitation) -> v1::RuntimeToken {
-        let open = invitation.is_open(self.0.clock.now());
+        let open = invitation.is_open(self.base.clock.now());
         let (state, serial) = match invitation.state {
             JoinState::Open if open => ("open", String::new()),
             JoinState::Open => ("expired", String::new()),

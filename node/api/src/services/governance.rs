@@ -17,13 +17,15 @@ use serde_json::json;
 use tonic::{Request, Response, Status};
 
 use super::{
-    Context,
+    Base,
     decisions::{Said, may_see},
     enter, governed,
 };
 
 /// Who must agree before something holds.
-pub(crate) struct Governance(pub(crate) Context);
+pub struct Governance {
+    pub(super) base: Base,
+}
 
 impl Governance {
     /// Reads a workflow that is to hold, and what its change needs.
@@ -34,7 +36,7 @@ impl Governance {
     ) -> Result<(Workflow, String), Error> {
         let workflow = wire.ok_or_else(|| Error::invalid("workflow is missing"));
         let workflow = workflow.and_then(|wire| Ok(Workflow::from_wire(wire)?));
-        let workflow = self.0.checked(granted, "workflow", workflow).await?;
+        let workflow = self.base.checked(granted, "workflow", workflow).await?;
         let resource = format!("workflow:{}", workflow.name);
         Ok((workflow, resource))
     }
@@ -50,8 +52,8 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         request: Request<RequestApprovalRequest>,
     ) -> Result<Response<v1::Approval>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, requester, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, requester, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let asked = entry.message;
         let wish = (|| {
             if asked.artifact_type != Sort::Contract.as_str() {
@@ -74,10 +76,10 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
                 on_behalf_of: granted.caller().on_behalf_of(),
             })
         })();
-        let wish = self.0.checked(&granted, "approval", wish).await?;
-        let id = ApprovalId::timed(now, &self.0.entropy);
+        let wish = self.base.checked(&granted, "approval", wish).await?;
+        let id = ApprovalId::timed(now, &self.base.entropy);
         let resource = format!("approval of contract:{}", asked.artifact_id);
-        let filed = self.0.commit(&granted, resource, move |tx| {
+        let filed = self.base.commit(&granted, resource, move |tx| {
             let (asked, wish) = (asked.clone(), wish.clone());
             Box::pin(async move {
                 let (name, version) = version_of(&asked.artifact_id)?;
@@ -100,8 +102,8 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         request: Request<AdjudicateApprovalRequest>,
     ) -> Result<Response<v1::Approval>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let asked = entry.message;
         let verdict = match asked.decision() {
             ApprovalDecision::Approve => Ok(Verdict::Approve),
@@ -109,9 +111,9 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
             ApprovalDecision::Unspecified => Err(Error::invalid("decision is APPROVE or REJECT")),
         };
         let id = super::parse::<ApprovalId>(&asked.approval_id).and_then(|id| Ok((id, verdict?)));
-        let (id, verdict) = self.0.checked(&granted, "approval", id).await?;
+        let (id, verdict) = self.base.checked(&granted, "approval", id).await?;
         let said = Said { verdict, comments: asked.comments, conditions: asked.conditions, stage: None };
-        let decided = self.0.adjudicate(&granted, id, said).await?;
+        let decided = self.base.adjudicate(&granted, id, said).await?;
         Ok(Response::new(decided.to_wire(tenant, now)))
     }
 
@@ -120,11 +122,11 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         request: Request<ListPendingApprovalsRequest>,
     ) -> Result<Response<ListPendingApprovalsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let page = entry.message.page.unwrap_or_default();
         let (after, limit) = (super::cursor::<ApprovalId>(&page)?, super::limit(&page));
-        let read = self.0.read(&granted, "approvals".into(), move |tx| {
+        let read = self.base.read(&granted, "approvals".into(), move |tx| {
             Box::pin(async move { Ok(aesp_governance::open_requests(tx, tenant, after, limit).await?) })
         });
         let found = read.await?;
@@ -141,11 +143,11 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         request: Request<GetApprovalRequest>,
     ) -> Result<Response<v1::Approval>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let id = super::parse::<ApprovalId>(&entry.message.approval_id)?;
         let by = granted.clone();
-        let read = self.0.read(&granted, format!("approval:{id}"), move |tx| {
+        let read = self.base.read(&granted, format!("approval:{id}"), move |tx| {
             let by = by.clone();
             Box::pin(async move {
                 let approval = aesp_governance::get(tx, tenant, id).await?;
@@ -167,14 +169,14 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         request: Request<GetApprovalHistoryRequest>,
     ) -> Result<Response<GetApprovalHistoryResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let asked = entry.message;
         let page = asked.page.clone().unwrap_or_default();
         let (before, limit) = (super::cursor::<ApprovalId>(&page)?, super::limit(&page));
         let sort = super::optional::<Sort>(&asked.artifact_type)?;
         let by = granted.clone();
-        let read = self.0.read(&granted, "approvals".into(), move |tx| {
+        let read = self.base.read(&granted, "approvals".into(), move |tx| {
             let (by, thing) = (by.clone(), asked.artifact_id.clone());
             Box::pin(async move {
                 let wanted = move |one: &Approval| {
@@ -197,18 +199,18 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         request: Request<DelegateApprovalsRequest>,
     ) -> Result<Response<ApprovalDelegation>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, principal, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, principal, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let asked = entry.message;
         let home = if tenant == entry.caller.tenant() {
             Ok(())
         } else {
             Err(Error::invalid("decisions are delegated within one's own tenant"))
         };
-        self.0.checked(&granted, "delegation", home).await?;
+        self.base.checked(&granted, "delegation", home).await?;
         let until_ms = if asked.delegate_id.is_empty() { 0 } else { asked.until_ms };
         let resource = format!("principal:{principal} delegate:{}", asked.delegate_id);
-        let delegated = self.0.commit(&granted, resource, move |tx| {
+        let delegated = self.base.commit(&granted, resource, move |tx| {
             let named = asked.delegate_id.clone();
             Box::pin(async move {
                 let delegate = match named.as_str() {
@@ -229,13 +231,13 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         request: Request<CreateApprovalWorkflowRequest>,
     ) -> Result<Response<ApprovalWorkflow>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let (workflow, resource) = self.workflow(&granted, entry.message.workflow).await?;
         // A new one can take the place of stricter ones, if a policy names it.
         let content = serde_json::to_value(&workflow).map_err(Error::internal)?;
         let wanted = governed::known(Sort::Workflow, &workflow.name, content);
-        let created = self.0.governed(&granted, resource, wanted, move |tx| {
+        let created = self.base.governed(&granted, resource, wanted, move |tx| {
             let workflow = workflow.clone();
             Box::pin(async move { Ok(aesp_governance::create_workflow(tx, tenant, &workflow).await?) })
         });
@@ -247,12 +249,12 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         request: Request<UpdateApprovalWorkflowRequest>,
     ) -> Result<Response<ApprovalWorkflow>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let (workflow, resource) = self.workflow(&granted, entry.message.workflow).await?;
         let content = serde_json::to_value(&workflow).map_err(Error::internal)?;
         let wanted = governed::known(Sort::Workflow, &workflow.name, content);
-        let updated = self.0.governed(&granted, resource, wanted, move |tx| {
+        let updated = self.base.governed(&granted, resource, wanted, move |tx| {
             let workflow = workflow.clone();
             Box::pin(async move { Ok(aesp_governance::update_workflow(tx, tenant, &workflow).await?) })
         });
@@ -264,10 +266,10 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         request: Request<DeleteApprovalWorkflowRequest>,
     ) -> Result<Response<DeleteApprovalWorkflowResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, name) = (granted.tenant(), entry.message.name);
         let wanted = governed::known(Sort::Workflow, &name, json!({ "deleted": name }));
-        let deleted = self.0.governed(&granted, format!("workflow:{name}"), wanted, move |tx| {
+        let deleted = self.base.governed(&granted, format!("workflow:{name}"), wanted, move |tx| {
             let name = name.clone();
             Box::pin(async move { Ok(aesp_governance::delete_workflow(tx, tenant, &name).await?) })
         });
@@ -280,9 +282,9 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         request: Request<ListApprovalWorkflowsRequest>,
     ) -> Result<Response<ListApprovalWorkflowsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let read = self.0.read(&granted, "workflows".into(), move |tx| {
+        let read = self.base.read(&granted, "workflows".into(), move |tx| {
             Box::pin(async move { Ok(aesp_governance::list_workflows(tx, tenant).await?) })
         });
         let workflows = read.await?.into_iter().map(|(owner, workflow)| workflow.to_wire(owner)).collect();

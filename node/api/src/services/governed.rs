@@ -3,20 +3,20 @@ use std::sync::Arc;
 use aesp_call::Granted;
 use aesp_governance::{Artifact, Sort, Status, Wish};
 use aesp_proto::{
-    ApprovalId, Error, ErrorCode, TenantId,
+    ApprovalId, Error, ErrorCode, TenantId, actions,
     v1::{EventType, Outcome},
 };
 use aesp_storage::Transaction;
 use futures::{FutureExt as _, future::BoxFuture};
 use serde_json::{Value, json};
 
-use super::{Context, context::Body};
+use super::{Base, base::Body};
 
 /// What may need an approval, each with its content for those who decide.
 pub(crate) type Wanted = Vec<(Artifact, Value)>;
 
-impl Context {
-    /// As [`Context::change`], for what workflows of approval may be demanded for. `wanted` says what that is. Where an approval is
+impl Base {
+    /// As [`Base::change`], for what workflows of approval may be demanded for. `wanted` says what that is. Where an approval is
     /// missing it is asked for, and the refusal names the request; the same change succeeds when it is repeated after the approval.
     pub(crate) async fn governed<T, W, F>(
         &self,
@@ -31,11 +31,11 @@ impl Context {
         F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync + 'static,
     {
         let value = self.commit_governed(granted, resource, wanted, body).await?;
-        self.apply(granted.tenant()).await?;
+        self.propagation.apply(granted.tenant()).await?;
         Ok(value)
     }
 
-    /// As [`Context::governed`], and leaves [`Context::apply`] to the caller.
+    /// As [`Base::governed`], and leaves [`Base::apply`] to the caller.
     pub(super) async fn commit_governed<T, W, F>(
         &self,
         granted: &Granted,
@@ -81,7 +81,7 @@ impl Context {
         let requester = granted.caller().principal_id();
         let wish = Wish { on_behalf_of: granted.caller().on_behalf_of(), ..Wish::default() };
         let mut event = granted.event(EventType::ConfigurationChange, Outcome::Success, "");
-        event.action = "approval.request".into();
+        event.action = actions::APPROVAL_REQUEST.into();
         let entropy = self.entropy.clone();
         let asked = self.recorder.record_for(tenant, move |tx| {
             let (wanted, event, entropy) = (Arc::clone(&wanted), event.clone(), entropy.clone());
@@ -145,7 +145,7 @@ pub(crate) async fn roles(
     Ok(wanted)
 }
 
-/// Says for [`Context::governed`] what is to hold of one thing, where that is known beforehand.
+/// Says for [`Base::governed`] what is to hold of one thing, where that is known beforehand.
 pub(crate) fn known(
     sort: Sort,
     name: &str,

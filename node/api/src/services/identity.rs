@@ -4,7 +4,7 @@ use aesp_audit::{Filter, Query};
 use aesp_call::Caller;
 use aesp_identity::{CertificateIdentity, Principal, PrincipalName};
 use aesp_proto::{
-    Error, ErrorCode, PrincipalId, TenantId, Timestamp,
+    Error, ErrorCode, PrincipalId, TenantId, Timestamp, actions,
     v1::{
         self, BindCertificateRequest, CreateServiceAccountRequest, CreateServiceAccountResponse, EventType,
         GetPrincipalAuditTrailRequest, GetPrincipalDetailsRequest, ListPrincipalsRequest,
@@ -13,17 +13,23 @@ use aesp_proto::{
         UpdatePrincipalRolesRequest, UpdateServiceAccountRequest, enterprise_identity_service_server,
     },
 };
+use aesp_search::Index;
+use aesp_session::Sessions;
 use aesp_storage::Transaction;
 use futures::future::try_join_all;
 use tonic::{Request, Response, Status};
 
-use super::{Context, agent::shows, enter, governed, lock_out, logins::SESSIONS_SHOWN};
+use super::{Base, agent::shows, enter, governed, lock_out, logins::SESSIONS_SHOWN};
 
 /// How long two API keys of one account may hold.
 const LONGEST_OVERLAP: Duration = Duration::from_secs(30 * 24 * 3_600);
 
 /// Principals and what they prove themselves with.
-pub(crate) struct Identity(pub(crate) Context);
+pub struct Identity {
+    pub(super) base: Base,
+    pub(super) sessions: Sessions,
+    pub(super) index: Index,
+}
 
 /// Shows a principal with the roles that it was given, and when it last logged in with a key.
 pub(super) async fn wire(
@@ -37,7 +43,7 @@ pub(super) async fn wire(
     Ok(v1::Principal { roles, last_used_at_ms: last_used.map_or(0, |at| at.0), ..principal.into() })
 }
 
-impl Context {
+impl Base {
     /// Checks that somebody may let an account have these roles. To give more than one has oneself, and for ever, is a right of its own.
     pub(super) async fn may_give(
         &self,
@@ -48,7 +54,7 @@ impl Context {
         let view = self.views.get(caller.tenant()).await?;
         let lasting = view.policy.roles_of(caller.principal_id(), Timestamp(i64::MAX));
         if caller.tenant() != tenant || !roles.iter().all(|role| lasting.contains(role)) {
-            self.access.permit_tenant(caller, "role.assign", tenant).await?;
+            self.access.permit_tenant(caller, &actions::ROLE_ASSIGN, tenant).await?;
         }
         Ok(())
     }
@@ -63,10 +69,10 @@ impl Identity {
         id: PrincipalId,
     ) -> Result<Vec<String>, Error> {
         let resource = aesp_policy::Resource::Tenant(tenant);
-        if self.0.access.would_permit(caller, "session.list", tenant, resource).await.is_err() {
+        if self.base.access.would_permit(caller, &actions::SESSION_LIST, tenant, resource).await.is_err() {
             return Ok(Vec::new());
         }
-        let (sessions, _) = self.0.sessions.list(tenant, Some(id), None, usize::MAX).await?;
+        let (sessions, _) = self.sessions.list(tenant, Some(id), None, usize::MAX).await?;
         let living =
             sessions.iter().filter(|one| one.status == v1::SessionStatus::Active && shows(caller, one));
         Ok(living.take(SESSIONS_SHOWN).map(|one| one.id.to_string()).collect())
@@ -79,7 +85,7 @@ impl Identity {
         page: v1::Page,
     ) -> Result<ListPrincipalsResponse, Error> {
         let tenant = granted.tenant();
-        let read = self.0.read(granted, "principals".into(), move |tx| {
+        let read = self.base.read(granted, "principals".into(), move |tx| {
             let page = page.clone();
             Box::pin(async move {
                 let listed = aesp_identity::list(tx, tenant, kind, &page.cursor, super::limit(&page)).await?;
@@ -98,18 +104,18 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         request: Request<CreateServiceAccountRequest>,
     ) -> Result<Response<CreateServiceAccountResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let name: PrincipalName =
-            self.0.checked(&granted, "principal", entry.message.name.parse::<PrincipalName>()).await?;
+            self.base.checked(&granted, "principal", entry.message.name.parse::<PrincipalName>()).await?;
         let roles = entry.message.roles;
-        let (entropy, now) = (self.0.entropy.clone(), self.0.clock.now());
-        self.0.may_give(&entry.caller, tenant, &roles).await?;
+        let (entropy, now) = (self.base.entropy.clone(), self.base.clock.now());
+        self.base.may_give(&entry.caller, tenant, &roles).await?;
         let owner = entry.message.owner;
         let creator = (entry.caller.tenant() == tenant).then(|| entry.caller.principal_id());
         let ends = (entry.message.expires_at_ms > 0).then_some(Timestamp(entry.message.expires_at_ms));
         let new = (format!("new account {name}"), roles.clone());
-        let created = self.0.governed(
+        let created = self.base.governed(
             &granted,
             format!("principal:{name}"),
             move |tx| {
@@ -145,7 +151,7 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         request: Request<ListServiceAccountsRequest>,
     ) -> Result<Response<ListPrincipalsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let page = entry.message.page.unwrap_or_default();
         Ok(Response::new(self.list(&granted, Some(PrincipalType::ServiceAccount), page).await?))
     }
@@ -155,10 +161,10 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         request: Request<RevokeServiceAccountRequest>,
     ) -> Result<Response<v1::Principal>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let named = entry.message.principal_id;
-        let revoked = self.0.commit(&granted, format!("principal:{named}"), move |tx| {
+        let revoked = self.base.commit(&granted, format!("principal:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move {
                 let id = aesp_identity::find(tx, tenant, &named).await?.id;
@@ -166,10 +172,14 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
             })
         });
         let principal = revoked.await?;
-        let applied = self.0.apply(tenant).await;
+        let applied = self.base.propagation.apply(tenant).await;
         let scope = aesp_session::Scope::Principal(tenant, principal.id);
-        let ended = self.0.end_sessions(scope, "the account was revoked", super::origin(&granted)).await;
-        self.0.pass_on(tenant, principal.id).await;
+        let ended = self
+            .base
+            .propagation
+            .end_sessions(scope, "the account was revoked", super::origin(&granted))
+            .await;
+        self.base.pass_on(tenant, principal.id).await;
         applied.and(ended)?;
         Ok(Response::new((&principal).into()))
     }
@@ -179,7 +189,7 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         request: Request<RotateApiKeyRequest>,
     ) -> Result<Response<CreateServiceAccountResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, named) = (granted.tenant(), entry.message.principal_id);
         let overlap = Duration::from_secs(entry.message.overlap_seconds.into());
         let allowed = if overlap <= LONGEST_OVERLAP {
@@ -187,19 +197,19 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         } else {
             Err(Error::invalid("two keys hold side by side for 30 days at most"))
         };
-        self.0.checked(&granted, &format!("principal:{named}"), allowed).await?;
-        let (entropy, now) = (self.0.entropy.clone(), self.0.clock.now());
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        self.base.checked(&granted, &format!("principal:{named}"), allowed).await?;
+        let (entropy, now) = (self.base.entropy.clone(), self.base.clock.now());
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let caller = entry.caller.principal_id();
         // Whoever has the key of another account is that account.
         let others =
             view.identity.by_name(&named).filter(|one| one.id != caller && one.owner != Some(caller));
         let gained = others.map(|other| view.policy.possible_roles_of(other.id, now)).unwrap_or_default();
         if !gained.is_empty() {
-            self.0.may_give(&entry.caller, tenant, &gained).await?;
+            self.base.may_give(&entry.caller, tenant, &gained).await?;
         }
         let (account, key_of) = (format!("key of {named}"), named.clone());
-        let rotated = self.0.governed(
+        let rotated = self.base.governed(
             &granted,
             format!("principal:{named}"),
             move |tx| {
@@ -226,10 +236,10 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         request: Request<UpdateServiceAccountRequest>,
     ) -> Result<Response<v1::Principal>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
-        let updated = self.0.change(&granted, format!("principal:{}", asked.principal_id), move |tx| {
+        let updated = self.base.change(&granted, format!("principal:{}", asked.principal_id), move |tx| {
             let asked = asked.clone();
             Box::pin(async move {
                 let known = aesp_identity::find(tx, tenant, &asked.principal_id).await?;
@@ -253,9 +263,9 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         request: Request<ResetOneTimeCodesRequest>,
     ) -> Result<Response<v1::Principal>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, named) = (granted.tenant(), entry.message.principal_id);
-        let reset = self.0.change(&granted, format!("principal:{named}"), move |tx| {
+        let reset = self.base.change(&granted, format!("principal:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move {
                 let principal = aesp_identity::find(tx, tenant, &named).await?;
@@ -271,12 +281,12 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         request: Request<BindCertificateRequest>,
     ) -> Result<Response<v1::Principal>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         if entry.caller.tenant() != TenantId::PLATFORM {
             // Whoever binds an identity decides whom its holder acts as, and identities belong to no tenant.
             let resource = format!("principal:{}", entry.message.principal_id);
             let event = granted.event(EventType::Authorization, Outcome::Denied, resource);
-            self.0.recorder.append(vec![event]).await.map_err(Error::from)?;
+            self.base.recorder.append(vec![event]).await.map_err(Error::from)?;
             let error =
                 Error::new(ErrorCode::AuthorizationDenied, "only platform administrators bind certificates");
             return Err(error.remedy("ask the operators of the platform").into());
@@ -285,8 +295,8 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         let asked = entry.message;
         let named = format!("principal:{}", asked.principal_id);
         let identity = asked.certificate_identity.parse::<CertificateIdentity>();
-        let identity = self.0.checked(&granted, &named, identity).await?;
-        let bound = self.0.change(&granted, named, move |tx| {
+        let identity = self.base.checked(&granted, &named, identity).await?;
+        let bound = self.base.change(&granted, named, move |tx| {
             let (named, identity) = (asked.principal_id.clone(), identity.clone());
             Box::pin(async move {
                 let id = aesp_identity::find(tx, tenant, &named).await?.id;
@@ -302,12 +312,12 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         request: Request<v1::UnbindCertificateRequest>,
     ) -> Result<Response<v1::Principal>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, asked) = (granted.tenant(), entry.message);
         let named = format!("principal:{}", asked.principal_id);
         let identity = asked.certificate_identity.parse::<CertificateIdentity>();
-        let identity = self.0.checked(&granted, &named, identity).await?;
-        let unbound = self.0.change(&granted, named, move |tx| {
+        let identity = self.base.checked(&granted, &named, identity).await?;
+        let unbound = self.base.change(&granted, named, move |tx| {
             let (named, identity) = (asked.principal_id.clone(), identity.clone());
             Box::pin(async move {
                 let id = aesp_identity::find(tx, tenant, &named).await?.id;
@@ -323,7 +333,7 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         request: Request<ListPrincipalsRequest>,
     ) -> Result<Response<ListPrincipalsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let kind = Some(entry.message.r#type()).filter(|kind| *kind != PrincipalType::Unspecified);
         let page = entry.message.page.unwrap_or_default();
         Ok(Response::new(self.list(&granted, kind, page).await?))
@@ -334,10 +344,10 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         request: Request<GetPrincipalDetailsRequest>,
     ) -> Result<Response<v1::Principal>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, named) = (granted.tenant(), entry.message.principal_id);
-        let now = self.0.clock.now();
-        let read = self.0.read(&granted, format!("principal:{named}"), move |tx| {
+        let now = self.base.clock.now();
+        let read = self.base.read(&granted, format!("principal:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move {
                 let principal = aesp_identity::find(tx, tenant, &named).await?;
@@ -349,9 +359,9 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
             })
         });
         let (id, mut shown) = read.await?;
-        shown.role_origins = self.0.views.get(tenant).await.map_err(Error::from)?.policy.origins(id, now);
+        shown.role_origins = self.base.views.get(tenant).await.map_err(Error::from)?.policy.origins(id, now);
         shown.session_ids = self.sessions_of(&entry.caller, tenant, id).await?;
-        self.0.access.still(&granted).await?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(shown))
     }
 
@@ -360,14 +370,14 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         request: Request<UpdatePrincipalRolesRequest>,
     ) -> Result<Response<v1::Principal>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
         let resource = format!("principal:{}", asked.principal_id);
-        let kept = lock_out::check_role_list(&self.0, &granted, &asked.principal_id, &asked.roles).await;
-        self.0.checked(&granted, &resource, kept).await?;
+        let kept = lock_out::check_role_list(&self.base, &granted, &asked.principal_id, &asked.roles).await;
+        self.base.checked(&granted, &resource, kept).await?;
         let wanted = asked.clone();
-        let changed = self.0.governed(
+        let changed = self.base.governed(
             &granted,
             resource,
             move |tx| {
@@ -400,8 +410,8 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         request: Request<GetPrincipalAuditTrailRequest>,
     ) -> Result<Response<QueryEventsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (principal, _) = self.0.principal(&granted, &entry.message.principal_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (principal, _) = self.base.principal(&granted, &entry.message.principal_id).await?;
         let page = entry.message.page.unwrap_or_default();
         let query = Query {
             filter: Filter { principals: vec![principal.id], ..Filter::default() },
@@ -410,8 +420,8 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
             cursor: page.cursor,
             ..Query::new(granted.tenant())
         };
-        let found = self.0.index.search(&query).await.map_err(Error::from)?;
-        self.0.access.still(&granted).await?;
+        let found = self.index.search(&query).await.map_err(Error::from)?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(QueryEventsResponse {
             events: found.page.events,
             next_cursor: found.page.next_cursor,

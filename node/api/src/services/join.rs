@@ -3,8 +3,12 @@ use std::{sync::Arc, time::Duration};
 use aesp_audit::{Event, Refused};
 use aesp_call::Source;
 use aesp_identity::{Invitation, JoinState, JoinToken, Wanted, kind};
+use aesp_node_ops::{
+    init::{self, SigningRequest},
+    joining::JoinGate,
+};
 use aesp_proto::{
-    Error, ErrorCode, TenantId, TokenId,
+    Action, Error, ErrorCode, TenantId, TokenId, actions,
     v1::{
         self, CreateJoinTokenRequest, CreateJoinTokenResponse, EventType, GetClusterAuthoritiesResponse,
         JoinClusterRequest, JoinClusterResponse, ListJoinTokensRequest, ListJoinTokensResponse, Outcome,
@@ -13,12 +17,8 @@ use aesp_proto::{
 };
 
 use super::{Entry, cluster::Nodes};
-use crate::{
-    init::{self, SigningRequest},
-    joining::Door,
-};
 
-const ACTION: &str = "cluster.join";
+const ACTION: Action = actions::CLUSTER_JOIN;
 const USUAL_LIFE: Duration = Duration::from_secs(15 * 60);
 const LONGEST_LIFE: Duration = Duration::from_secs(24 * 3_600);
 const MOST_HOSTS: usize = 16;
@@ -41,12 +41,12 @@ impl Nodes {
         entry: Entry<CreateJoinTokenRequest>,
     ) -> Result<CreateJoinTokenResponse, Error> {
         const RESOURCE: &str = "join-token";
-        let context = &self.0;
+        let context = &self.base;
         let granted = context.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
         let wanted = wanted(entry.message, granted.caller().principal_id());
         let wanted = context.checked(&granted, RESOURCE, wanted).await?;
         // A token that can't be used here is of no use.
-        let signer = with(&context.door, Door::signer).await;
+        let signer = with(&self.joins, JoinGate::signer).await;
         let ca_fingerprint = context.checked(&granted, RESOURCE, signer).await?;
         let (entropy, now, template) =
             (context.entropy.clone(), context.clock.now(), granted.changed(RESOURCE));
@@ -75,7 +75,7 @@ impl Nodes {
         &self,
         entry: Entry<ListJoinTokensRequest>,
     ) -> Result<ListJoinTokensResponse, Error> {
-        let context = &self.0;
+        let context = &self.base;
         let granted = context.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
         let found = context.read(&granted, "join-tokens".into(), |tx| {
             Box::pin(async move { Ok(aesp_identity::list_join_tokens::<kind::JoinToken>(tx).await?) })
@@ -90,7 +90,7 @@ impl Nodes {
         &self,
         entry: Entry<RevokeJoinTokenRequest>,
     ) -> Result<RevokeJoinTokenResponse, Error> {
-        let context = &self.0;
+        let context = &self.base;
         let granted = context.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
         let named = entry.message.token_id.parse::<TokenId>();
         let named = named.map_err(|_| Error::invalid("token_id is not the id of a token"));
@@ -103,7 +103,7 @@ impl Nodes {
     }
 
     pub(super) async fn authorities(&self) -> Result<GetClusterAuthoritiesResponse, Error> {
-        Ok(GetClusterAuthoritiesResponse { authorities: with(&self.0.door, Door::authorities).await? })
+        Ok(GetClusterAuthoritiesResponse { authorities: with(&self.joins, JoinGate::authorities).await? })
     }
 
     /// Lets a machine in, or counts why not: strangers can't fill the log.
@@ -114,12 +114,12 @@ impl Nodes {
     ) -> Result<JoinClusterResponse, Error> {
         match self.let_in(source, request).await {
             Ok(answer) => {
-                self.0.door.count("joined");
+                self.joins.count("joined");
                 Ok(answer)
             }
             Err(Refusal { reason, error }) => {
-                self.0.door.count(reason);
-                self.0.recorder.observe_refused(Refused {
+                self.joins.count(reason);
+                self.base.recorder.observe_refused(Refused {
                     source_ip: source.ip,
                     action: ACTION.into(),
                     reason: reason.into(),
@@ -135,9 +135,9 @@ impl Nodes {
         source: &Source,
         request: JoinClusterRequest,
     ) -> Result<JoinClusterResponse, Refusal> {
-        let (context, now) = (&self.0, self.0.clock.now());
-        context.door.admit(source.ip).map_err(Refusal::because("rate_limited"))?;
-        if !context.cluster.lease().is_held() {
+        let now = self.base.clock.now();
+        self.joins.admit(source.ip).map_err(Refusal::because("rate_limited"))?;
+        if !self.cluster.lease().is_held() {
             let error = Error::new(ErrorCode::ServiceUnavailable, "this node has no place in its cluster");
             return Err(Refusal { reason: "no_lease", error: error.remedy("ask another node") });
         }
@@ -153,8 +153,7 @@ impl Nodes {
                 .remedy("send PKCS#10 in DER, signed with the node's own key");
             Refusal { reason: "bad_request", error }
         })?;
-        let nodes =
-            context.cluster.status().await.map_err(|error| Refusal::because("store")(error.into()))?;
+        let nodes = self.cluster.status().await.map_err(|error| Refusal::because("store")(error.into()))?;
         if nodes.iter().any(|living| living.name == node) {
             let error = Error::new(ErrorCode::StateConflict, "a node of this name lives")
                 .remedy("choose another name, or stop that node first: aesp cluster status");
@@ -163,8 +162,8 @@ impl Nodes {
         let seeds = nodes.into_iter().map(|node| node.endpoint).filter(|seed| !seed.is_empty()).collect();
 
         let (name, hosts) = (node.clone(), invitation.hosts.clone());
-        let id = context.cluster.id().to_owned();
-        let given = with(&context.door, move |door| {
+        let id = self.cluster.id().to_owned();
+        let given = with(&self.joins, move |door| {
             Ok((door.sign(request, &name, &hosts, now)?, door.gives(&id, seeds)?))
         });
         let (signed, answer) = given.await.map_err(Refusal::because("no_authority"))?;
@@ -179,8 +178,8 @@ impl Nodes {
 
     /// Tells what the token is good for, without using it.
     async fn invitation(&self, token: &JoinToken, node: &str) -> Result<Invitation, Refusal> {
-        let (token, node, now) = (token.clone(), node.to_owned(), self.0.clock.now());
-        let found = self.0.store.run(move |tx| {
+        let (token, node, now) = (token.clone(), node.to_owned(), self.base.clock.now());
+        let found = self.base.store.run(move |tx| {
             let (token, node) = (token.clone(), node.clone());
             Box::pin(async move { aesp_identity::find_join_token(tx, &token, Some(&node), now).await })
         });
@@ -201,14 +200,14 @@ impl Nodes {
         node: String,
         signed: &init::Signed,
     ) -> Result<(), Refusal> {
-        let (now, serial) = (self.0.clock.now(), signed.serial.clone());
+        let (now, serial) = (self.base.clock.now(), signed.serial.clone());
         let kind = EventType::Authentication;
-        let mut event = Event::new(&self.0.entropy, TenantId::PLATFORM, kind, ACTION, Outcome::Success);
+        let mut event = Event::new(&self.base.entropy, TenantId::PLATFORM, kind, ACTION, Outcome::Success);
         event.details.resource = format!("node:{node}");
         source.tell(&mut event.details);
         event.details.fields =
             vec![("token".into(), token.id().to_string()), ("serial".into(), serial.clone())];
-        let used = self.0.recorder.record(move |tx| {
+        let used = self.base.recorder.record(move |tx| {
             let (token, node, serial) = (token.clone(), node.clone(), serial.clone());
             let mut event = event.clone();
             Box::pin(async move {
@@ -229,7 +228,7 @@ impl Nodes {
     }
 
     fn wire_token(&self, id: TokenId, invitation: Invitation) -> v1::JoinToken {
-        let open = invitation.is_open(self.0.clock.now());
+        let open = invitation.is_open(self.base.clock.now());
         let (state, used_by, serial) = match invitation.state {
             JoinState::Open if open => ("open", String::new(), String::new()),
             JoinState::Open => ("expired", String::new(), String::new()),
@@ -252,8 +251,8 @@ impl Nodes {
 
 /// Lets the door do what reads files, away from the threads that serve.
 async fn with<T: Send + 'static>(
-    door: &Arc<Door>,
-    what: impl FnOnce(&Door) -> Result<T, Error> + Send + 'static,
+    door: &Arc<JoinGate>,
+    what: impl FnOnce(&JoinGate) -> Result<T, Error> + Send + 'static,
 ) -> Result<T, Error> {
     let door = Arc::clone(door);
     tokio::task::spawn_blocking(move || what(&door)).await.map_err(Error::internal)?

@@ -1,5 +1,7 @@
 use std::collections::BTreeMap;
 
+use aesp_cluster::Cluster;
+use aesp_node_ops::keys::Rotation;
 use aesp_proto::{
     Error, ErrorCode, TenantId,
     v1::{
@@ -11,7 +13,7 @@ use aesp_proto::{
 use aesp_storage::{DataKeyRotation, Error as StoreError, KeyVersion, MasterKeyRewrap, Scan};
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter};
+use super::{Base, enter};
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
 /// Tenants in one transaction of the count.
@@ -20,13 +22,17 @@ const PAGE: usize = 500;
 const ROTATIONS: usize = 1_000;
 
 /// The keys that protect the data.
-pub(crate) struct Keys(pub(crate) Context);
+pub struct Keys {
+    pub(super) base: Base,
+    pub(super) cluster: Cluster,
+    pub(super) rotation: Rotation,
+}
 
 impl Keys {
     /// Refuses a file of this machine that other machines can't see.
     fn may_rotate(&self) -> Result<(), Error> {
-        let others = self.0.cluster.nodes().borrow().len() > 1;
-        if others && self.0.duty.keys_lie_apart() {
+        let others = self.cluster.nodes().borrow().len() > 1;
+        if others && self.rotation.keys_lie_apart() {
             return Err(Error::new(
                 ErrorCode::StateConflict,
                 "the master key is a file of each node: one node can't rotate it for the others",
@@ -43,7 +49,7 @@ impl Keys {
         let mut counted = BTreeMap::new();
         let mut after = None;
         loop {
-            let page = self.0.store.run(move |tx| {
+            let page = self.base.store.run(move |tx| {
                 Box::pin(async move {
                     let mut versions = Vec::new();
                     let tenants = aesp_tenant::list(tx, after, PAGE).await?;
@@ -65,7 +71,7 @@ impl Keys {
     }
 
     async fn tenant(&self, tenant: TenantId) -> Result<TenantKeyStatus, Error> {
-        let read = self.0.store.run(move |tx| {
+        let read = self.base.store.run(move |tx| {
             Box::pin(async move {
                 let wrapped = tx.wrapped_under(tenant).await?;
                 let keys = match tx.tenant_keys(tenant).await {
@@ -89,7 +95,7 @@ impl Keys {
     }
 
     async fn status(&self, tenant: Option<TenantId>) -> Result<KeyStatus, Error> {
-        let store = &self.0.store;
+        let store = &self.base.store;
         let current = store.master_key_version().await;
         let health = store.key_health();
         let counted = self.count().await?;
@@ -149,15 +155,19 @@ impl key_service_server::KeyService for Keys {
         request: Request<GetKeyStatusRequest>,
     ) -> Result<Response<KeyStatus>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
+        let granted = self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
         let named = &entry.message.tenant_id;
         let tenant = if named.is_empty() {
             None
         } else {
-            Some(self.0.denied(&granted, "tenant:unknown", self.0.tenant(&entry.caller, named).await).await?)
+            Some(
+                self.base
+                    .denied(&granted, "tenant:unknown", self.base.tenant(&entry.caller, named).await)
+                    .await?,
+            )
         };
         let status = self.status(tenant).await;
-        self.0.read(&granted, "keys".into(), |_| Box::pin(async { Ok(()) })).await?;
+        self.base.read(&granted, "keys".into(), |_| Box::pin(async { Ok(()) })).await?;
         Ok(Response::new(status?))
     }
 
@@ -166,13 +176,13 @@ impl key_service_server::KeyService for Keys {
         request: Request<RotateMasterKeyRequest>,
     ) -> Result<Response<RotateMasterKeyResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
-        self.0.checked(&granted, "master-key", self.may_rotate()).await?;
+        let granted = self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
+        self.base.checked(&granted, "master-key", self.may_rotate()).await?;
         // On record before the key manager hears of it.
-        self.0.recorder.append(granted.changed("master-key")).await.map_err(Error::from)?;
-        let rotated = self.0.store.rotate_master_key().await;
-        let version = self.0.checked(&granted, "master-key", rotated).await?;
-        self.0.duty.wake();
+        self.base.recorder.append(granted.changed("master-key")).await.map_err(Error::from)?;
+        let rotated = self.base.store.rotate_master_key().await;
+        let version = self.base.checked(&granted, "master-key", rotated).await?;
+        self.rotation.wake();
         Ok(Response::new(RotateMasterKeyResponse { version: version.to_string() }))
     }
 
@@ -181,11 +191,11 @@ impl key_service_server::KeyService for Keys {
         request: Request<RewrapKeysRequest>,
     ) -> Result<Response<RewrapKeysResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
-        let current = self.0.store.master_key_version().await;
-        let current = self.0.checked(&granted, "keys", current).await?;
-        let (version, now) = (current.clone(), self.0.clock.now());
-        self.0
+        let granted = self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
+        let current = self.base.store.master_key_version().await;
+        let current = self.base.checked(&granted, "keys", current).await?;
+        let (version, now) = (current.clone(), self.base.clock.now());
+        self.base
             .commit(&granted, "keys".into(), move |tx| {
                 let version = version.clone();
                 Box::pin(
@@ -193,7 +203,7 @@ impl key_service_server::KeyService for Keys {
                 )
             })
             .await?;
-        self.0.duty.wake();
+        self.rotation.wake();
         Ok(Response::new(RewrapKeysResponse { version: current.to_string() }))
     }
 
@@ -202,20 +212,20 @@ impl key_service_server::KeyService for Keys {
         request: Request<RotateDataKeyRequest>,
     ) -> Result<Response<RotateDataKeyResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
+        let granted = self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
         if entry.message.tenant_id.is_empty() {
             let which =
                 Err::<(), _>(Error::invalid("tenant_id names no tenant").remedy("say whose data key"));
-            self.0.checked(&granted, "tenant:unknown", which).await?;
+            self.base.checked(&granted, "tenant:unknown", which).await?;
         }
-        let tenant = self.0.tenant(&entry.caller, &entry.message.tenant_id).await;
-        let tenant = self.0.denied(&granted, "tenant:unknown", tenant).await?;
-        let now = self.0.clock.now();
-        let begun = self.0.commit(&granted, format!("tenant:{tenant}"), move |tx| {
+        let tenant = self.base.tenant(&entry.caller, &entry.message.tenant_id).await;
+        let tenant = self.base.denied(&granted, "tenant:unknown", tenant).await?;
+        let now = self.base.clock.now();
+        let begun = self.base.commit(&granted, format!("tenant:{tenant}"), move |tx| {
             Box::pin(async move { begin(tx.begin_data_key_rotation(tenant, now).await) })
         });
         let version = begun.await?;
-        self.0.duty.wake();
+        self.rotation.wake();
         Ok(Response::new(RotateDataKeyResponse { tenant_id: tenant.to_string(), version: version.0 }))
     }
 }

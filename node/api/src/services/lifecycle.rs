@@ -1,3 +1,4 @@
+use aesp_accounts::{DAY, Unused};
 use aesp_identity::Exemption;
 use aesp_proto::{
     Error, PrincipalId, TenantId, Timestamp,
@@ -10,16 +11,17 @@ use aesp_proto::{
 use tonic::{Request, Response, Status};
 use tracing::warn;
 
-use super::{Context, enter, identity::wire};
-use crate::accounts::{self, DAY, Unused};
+use super::{Base, enter, identity::wire};
 
 /// What becomes of accounts that nobody uses, or whose owner leaves.
-pub(crate) struct Lifecycle(pub(crate) Context);
+pub struct Lifecycle {
+    pub(super) base: Base,
+}
 
-impl Context {
+impl Base {
     /// Has somebody else answer for the accounts of an owner who has left. Where that fails it is tried again by itself.
     pub(super) async fn pass_on(&self, tenant: TenantId, left: PrincipalId) {
-        if let Err(error) = accounts::hand_over(self, tenant, left, None).await {
+        if let Err(error) = self.accounts.hand_over(tenant, left, None).await {
             warn!(%tenant, owner = %left, %error, "accounts whose owner has left were not handed over yet");
         }
     }
@@ -46,19 +48,19 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
         request: Request<ListUnusedAccountsRequest>,
     ) -> Result<Response<ListUnusedAccountsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let config = view.tenant.config();
         let days = if entry.message.days == 0 { config.unused_days() } else { entry.message.days };
         let page = entry.message.page.unwrap_or_default();
         let skip: usize = if page.cursor.is_empty() { 0 } else { super::parse(&page.cursor)? };
         let limit = super::limit(&page);
-        let found = accounts::unused(&self.0, &view, DAY * days.min(36_500), now).await?;
+        let found = self.base.accounts.unused(view.tenant.id(), DAY * days.min(36_500), now).await?;
         let more = found.len() > skip.saturating_add(limit);
         let shown: Vec<_> = found.into_iter().skip(skip).take(limit).collect();
         let known: Vec<_> = shown.iter().map(|one| one.account.clone()).collect();
-        let read = self.0.read(&granted, "unused accounts".into(), move |tx| {
+        let read = self.base.read(&granted, "unused accounts".into(), move |tx| {
             let known = known.clone();
             Box::pin(async move {
                 let mut principals = Vec::with_capacity(known.len());
@@ -81,11 +83,11 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
         request: Request<ExemptAccountRequest>,
     ) -> Result<Response<UnusedAccount>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
         let exempted =
-            self.0.commit(&granted, format!("exemption of principal:{}", asked.principal_id), move |tx| {
+            self.base.commit(&granted, format!("exemption of principal:{}", asked.principal_id), move |tx| {
                 let asked = asked.clone();
                 Box::pin(async move {
                     let principal = aesp_identity::find(tx, tenant, &asked.principal_id).await?;
@@ -100,12 +102,12 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
                 })
             });
         let (principal, care, used, wire) = exempted.await?;
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let since =
             principal.created_at.max(used.unwrap_or_default()).max(care.enabled_at.unwrap_or_default());
         let one = Unused { account: principal.into(), since, care };
         let rule = view.tenant.config().disable_unused_days();
-        Ok(Response::new(told_of(&one, wire, rule, self.0.clock.now())))
+        Ok(Response::new(told_of(&one, wire, rule, self.base.clock.now())))
     }
 
     async fn enable_account(
@@ -113,9 +115,9 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
         request: Request<EnableAccountRequest>,
     ) -> Result<Response<v1::Principal>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, named, now) = (granted.tenant(), entry.message.principal_id, self.0.clock.now());
-        let enabled = self.0.change(&granted, format!("principal:{named}"), move |tx| {
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, named, now) = (granted.tenant(), entry.message.principal_id, self.base.clock.now());
+        let enabled = self.base.change(&granted, format!("principal:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move {
                 let id = aesp_identity::find(tx, tenant, &named).await?.id;
@@ -131,11 +133,11 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
         request: Request<SetSuccessorRequest>,
     ) -> Result<Response<Successor>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
         let set =
-            self.0.commit(&granted, format!("successor of principal:{}", asked.principal_id), move |tx| {
+            self.base.commit(&granted, format!("successor of principal:{}", asked.principal_id), move |tx| {
                 let asked = asked.clone();
                 Box::pin(async move {
                     let id = aesp_identity::find(tx, tenant, &asked.principal_id).await?.id;
@@ -158,9 +160,9 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
         request: Request<HandOverAccountsRequest>,
     ) -> Result<Response<HandOverAccountsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let asked = entry.message;
         let found = |named: &str| {
             let missing = || Error::new(aesp_proto::ErrorCode::NotFound, "there is no such principal");
@@ -174,10 +176,10 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
             Ok((from, to))
         });
         let resource = format!("accounts of principal:{}", asked.principal_id);
-        let (from, to) = self.0.checked(&granted, &resource, read).await?;
-        let handed = accounts::hand_over(&self.0, tenant, from, to).await;
-        let handed = self.0.checked(&granted, &resource, handed).await?;
-        self.0.recorder.append(granted.changed(resource)).await.map_err(Error::from)?;
+        let (from, to) = self.base.checked(&granted, &resource, read).await?;
+        let handed = self.base.accounts.hand_over(tenant, from, to).await;
+        let handed = self.base.checked(&granted, &resource, handed).await?;
+        self.base.recorder.append(granted.changed(resource)).await.map_err(Error::from)?;
         Ok(Response::new(HandOverAccountsResponse { accounts: handed.iter().map(Into::into).collect() }))
     }
 }

@@ -3,9 +3,9 @@
 
 use aesp_call::Granted;
 use aesp_policy::{OwnedAuthentication, OwnedResource, Question, Snapshot, Verdict};
-use aesp_proto::{Error, ErrorCode, PrincipalId};
+use aesp_proto::{Action, Error, ErrorCode, PrincipalId, actions};
 
-use super::Context;
+use super::Base;
 
 /// What may lock its author out.
 #[derive(Clone, Copy)]
@@ -19,11 +19,11 @@ pub(super) enum Change {
 
 impl Change {
     /// Returns the actions that it is taken back with.
-    fn way_back(self) -> &'static [&'static str] {
+    fn way_back(self) -> &'static [Action] {
         match self {
-            Self::PolicyText | Self::PolicyRemoval => &["policy.activate"],
-            Self::RoleEdit => &["role.update", "role.create", "role.assign"],
-            Self::Revocation | Self::RoleList => &["role.assign"],
+            Self::PolicyText | Self::PolicyRemoval => &[actions::POLICY_ACTIVATE],
+            Self::RoleEdit => &[actions::ROLE_UPDATE, actions::ROLE_CREATE, actions::ROLE_ASSIGN],
+            Self::Revocation | Self::RoleList => &[actions::ROLE_ASSIGN],
         }
     }
 
@@ -48,7 +48,7 @@ impl Change {
 
 /// Refuses a change if its author could not take it back with the rights that it `leaves` of those in force.
 pub(super) async fn check(
-    context: &Context,
+    base: &Base,
     granted: &Granted,
     change: Change,
     leaves: impl FnOnce(&Snapshot) -> Result<Snapshot, Error> + Send,
@@ -57,9 +57,9 @@ pub(super) async fn check(
     if granted.caller().tenant() != granted.tenant() {
         return Ok(());
     }
-    let view = context.views.get(granted.tenant()).await?;
+    let view = base.views.get(granted.tenant()).await?;
     let has_way_back =
-        |rights: &Snapshot| change.way_back().iter().all(|action| may(context, granted, action, rights));
+        |rights: &Snapshot| change.way_back().iter().all(|action| may(base, granted, action, rights));
     // Who may only remove, as in an emergency, has nothing to lose.
     if (change.is_removal() && !has_way_back(&view.policy)) || has_way_back(&leaves(&view.policy)?) {
         return Ok(());
@@ -70,7 +70,7 @@ pub(super) async fn check(
 
 /// As [`check`], for replacing the roles of the principal that is `named`. Only the roles that stay count, not those that come.
 pub(super) async fn check_role_list(
-    context: &Context,
+    base: &Base,
     granted: &Granted,
     named: &str,
     roles: &[String],
@@ -79,12 +79,12 @@ pub(super) async fn check_role_list(
         return Ok(());
     }
     let (tenant, author) = (granted.tenant(), granted.caller().principal_id());
-    let held = context.store.run(move |tx| {
+    let held = base.store.run(move |tx| {
         Box::pin(async move { Ok::<_, Error>(aesp_policy::list_assignments(tx, tenant, author).await?) })
     });
     let mut lost = held.await?;
     lost.retain(|given| !roles.contains(&given.role));
-    check(context, granted, Change::RoleList, |now| {
+    check(base, granted, Change::RoleList, |now| {
         Ok(lost.iter().fold(now.clone(), |then, given| then.without_assignment(author, &given.role)))
     })
     .await
@@ -98,7 +98,7 @@ pub(super) fn is_author(granted: &Granted, named: &str) -> bool {
 }
 
 /// Tells whether the author of a change could do something in the tenant under these rights.
-fn may(context: &Context, granted: &Granted, action: &str, rights: &Snapshot) -> bool {
+fn may(base: &Base, granted: &Granted, action: &str, rights: &Snapshot) -> bool {
     let caller = granted.caller();
     let question = Question {
         principal: caller.principal_id(),
@@ -107,7 +107,7 @@ fn may(context: &Context, granted: &Granted, action: &str, rights: &Snapshot) ->
         on_behalf_of: None,
         action: action.into(),
         resource: OwnedResource::Tenant(granted.tenant()),
-        now: context.clock.now(),
+        now: base.clock.now(),
         source_ip: caller.source().ip,
         session: None,
         depth: 0,
@@ -119,5 +119,5 @@ fn may(context: &Context, granted: &Granted, action: &str, rights: &Snapshot) ->
             amr: proof.amr.clone(),
         }),
     };
-    aesp_policy::authorize(rights, &context.entropy, &question.as_request()).verdict() == Verdict::Permit
+    aesp_policy::authorize(rights, &base.entropy, &question.as_request()).verdict() == Verdict::Permit
 }

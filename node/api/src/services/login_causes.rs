@@ -5,7 +5,7 @@ use std::error::Error as _;
 use aesp_audit::Refused;
 use aesp_call::Source;
 use aesp_identity::Refusal;
-use aesp_proto::{Error, TenantId};
+use aesp_proto::{Error, TenantId, actions};
 
 use super::authentication::Authentication;
 
@@ -19,8 +19,8 @@ impl Authentication {
     ) -> Result<T, Error> {
         let outcome = outcome.map_err(Into::into);
         if let Some(cause) = outcome.as_ref().err().and_then(cause) {
-            let (action, reason) = ("authentication.login".into(), cause.into());
-            self.0.recorder.observe_cause(Refused {
+            let (action, reason) = (actions::AUTHENTICATION_LOGIN.into(), cause.into());
+            self.base.recorder.observe_cause(Refused {
                 source_ip: source.ip,
                 action,
                 reason,

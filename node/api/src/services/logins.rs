@@ -2,11 +2,14 @@
 
 use std::{collections::HashSet, net::IpAddr, sync::Arc};
 
-use aesp_call::{Caller, Granted, Means, Source};
+use aesp_audit::Details;
+use aesp_call::{Authenticator, Caller, Granted, Means, Source};
+use aesp_cluster::Lease;
 use aesp_federation::{Answered, Arrival, LoggedOut, Polled};
 use aesp_identity::{
     Change, Claims, Grant, Person, Principal, Proof, RefreshTerms, RefreshToken, SourceName, TokenStyle,
 };
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error, ErrorCode, PrincipalId, TenantId,
     v1::{
@@ -19,15 +22,13 @@ use aesp_session::{Origin, Scope};
 use aesp_tenant::Place;
 use tonic::Request;
 
-use super::{
-    Context, Entry, authentication::Authentication, context::source, login_causes::for_federated_user,
-};
-use crate::{guard::bearer, tls::PeerInfo};
+use super::{Base, Entry, authentication::Authentication, base::source, login_causes::for_federated_user};
+use crate::guard::bearer;
 
 /// How many sessions are shown with a principal.
 pub(super) const SESSIONS_SHOWN: usize = 100;
 
-impl Context {
+impl Base {
     /// Makes what another system said of a tenant's people hold everywhere, and ends the sessions of those whom it does not let in.
     pub(crate) async fn settle_people(
         &self,
@@ -36,14 +37,14 @@ impl Context {
         reason: &str,
         origin: Origin,
     ) -> Result<(), Error> {
-        let mut settled = self.apply(tenant).await;
+        let mut settled = self.propagation.apply(tenant).await;
         // Found once for all of them: it takes a look at every principal.
         let view = self.views.peek(tenant).filter(|_| turned_away.len() > 1);
         let owners: Option<HashSet<_>> =
             view.map(|view| view.identity.principals().filter_map(|one| one.owner).collect());
         for principal in turned_away {
             let scope = Scope::Principal(tenant, *principal);
-            settled = settled.and(self.end_sessions(scope, reason, origin.clone()).await);
+            settled = settled.and(self.propagation.end_sessions(scope, reason, origin.clone()).await);
             if owners.as_ref().is_none_or(|owners| owners.contains(principal)) {
                 self.pass_on(tenant, *principal).await;
             }
@@ -76,7 +77,7 @@ impl Context {
             cursor = step.next_cursor;
             // Until a pass finds nobody: a login that was on its way may have come in behind the cursor.
             if cursor.is_empty() && !std::mem::take(&mut changed) {
-                return self.apply(tenant).await;
+                return self.propagation.apply(tenant).await;
             }
         }
     }
@@ -119,7 +120,7 @@ impl Context {
 }
 
 /// Returns where browsers come back to that log in for somebody else's program.
-pub(crate) fn callback(issuer: &str) -> String {
+pub fn callback(issuer: &str) -> String {
     format!("{}/oauth/callback", issuer.trim_end_matches('/'))
 }
 
@@ -131,12 +132,19 @@ fn provider(named: &str) -> Result<Option<SourceName>, Error> {
     }
 }
 
+/// Returns what audit events record of a request's source.
+fn details(source: &Source) -> Details {
+    let mut details = Details::default();
+    source.tell(&mut details);
+    details
+}
+
 impl Authentication {
     /// Finds the tenant of a login, and waits until calls leave room for it.
     async fn turn_at(&self, source: &Source, tenant: &str) -> Result<TenantId, Error> {
-        let tenant = self.0.tenant_of_stranger(tenant).await?;
-        let known = self.0.views.peek(tenant).map(|_| tenant);
-        self.0.precedence.admit(known, source.ip).await?;
+        let tenant = self.base.tenant_of_stranger(tenant).await?;
+        let known = self.base.views.peek(tenant).map(|_| tenant);
+        self.precedence.admit(known, source.ip).await?;
         Ok(tenant)
     }
 
@@ -149,7 +157,7 @@ impl Authentication {
     ) -> Result<TokenResponse, Error> {
         let tenant = self.turn_at(source, tenant).await?;
         let named = provider(named)?;
-        let arrival = self.0.federation.token(tenant, token, named.as_ref(), source.shown.held()).await;
+        let arrival = self.federation.token(tenant, token, named.as_ref(), source.shown.held()).await;
         let arrival = self.noting_cause(source, tenant, arrival)?;
         self.issue(&self.arrive(source, tenant, arrival, None).await?).await
     }
@@ -162,14 +170,14 @@ impl Authentication {
         login: &UsernamePassword,
     ) -> Result<TokenResponse, Error> {
         let tenant = self.turn_at(source, tenant).await?;
-        let vouched = self.0.directories.log_in(tenant, &login.username, &login.password, source.ip).await;
+        let vouched = self.directories.log_in(tenant, &login.username, &login.password, source.ip).await;
         let vouched = vouched.map_err(|error| {
             // Why, is for those who look after the Host; whoever tries names out hears the same of all.
             tracing::info!(%tenant, %error, correlation_id = source.correlation_id, "a login at a directory came to nothing");
             Error::from(error)
         });
         let vouched = self.noting_cause(source, tenant, vouched)?;
-        let proof = Proof { at: self.0.clock.now(), acr: None, amr: vec!["pwd".into()] };
+        let proof = Proof { at: self.base.clock.now(), acr: None, amr: vec!["pwd".into()] };
         let (person, on_taken_name) = (vouched.person, vouched.on_taken_name);
         let session = RefreshTerms::default().total;
         let arrival = Arrival {
@@ -194,62 +202,21 @@ impl Authentication {
         arrival: Arrival,
         from: Option<IpAddr>,
     ) -> Result<Grant, Error> {
-        let (now, entropy) = (self.0.clock.now(), self.0.entropy.clone());
-        let key = arrival.key.or(source.shown.key());
-        let event = |kind, action| self.event(source, tenant, kind, action, Outcome::Success);
-        let login = event(EventType::Authentication, "authentication.login");
-        let provided = event(EventType::ConfigurationChange, "principal.provision");
-        let arrived = self.0.recorder.record_for(tenant, move |tx| {
-            let (arrival, entropy) = (arrival.clone(), entropy.clone());
-            let (mut login, mut provided) = (login.clone(), provided.clone());
-            Box::pin(async move {
-                let (person, session) = arrival.weigh(tx, tenant, now).await?;
-                let Arrival { proof, on_taken_name, came_of, .. } = arrival;
-                let usual = RefreshTerms::default();
-                let lifetime = RefreshTerms { idle: usual.idle.min(session), total: session, key };
-                let known =
-                    aesp_identity::provision_from(tx, tenant, &person, from, on_taken_name, &entropy, now)
-                        .await?;
-                let principal = known.principal();
-                let groups: Vec<_> = principal.groups().collect();
-                let grant = match aesp_policy::check_separation(tx, tenant, principal.id, &groups).await {
-                    Ok(()) => {
-                        let told = (proof, came_of);
-                        Ok(aesp_identity::login_person(tx, &known, told, &entropy, now, lifetime).await?)
-                    }
-                    // What the provider says of the person holds all the same.
-                    Err(refusal @ aesp_policy::Error::Separated { .. }) => {
-                        login.outcome = Outcome::Denied;
-                        login.details.reason = refusal.to_string();
-                        Err(Error::from(refusal))
-                    }
-                    Err(error) => return Err(error.into()),
-                };
-                login.principal = Some(principal.id);
-                login.details.resource = format!("provider:{}", person.source);
-                let mut events = vec![login];
-                if known.change() != Change::None {
-                    provided.principal = Some(principal.id);
-                    provided.details.resource = format!("principal:{}", principal.name);
-                    provided.details.fields.push(("source".into(), person.source.to_string()));
-                    events.push(provided);
-                }
-                Ok::<_, Error>(((grant, known.change()), events))
-            })
-        });
-        let (grant, change) = self.noting_cause(source, tenant, arrived.await).map_err(for_federated_user)?;
+        let arrival = Arrival { key: arrival.key.or(source.shown.key()), ..arrival };
+        let arrived = self.base.accounts.log_in(tenant, arrival, from, &details(source)).await;
+        let (grant, change) = self.noting_cause(source, tenant, arrived).map_err(for_federated_user)?;
         if change != Change::None {
             // Every node must know the person before its first call, and what it may no more.
-            self.0.apply(tenant).await?;
+            self.base.propagation.apply(tenant).await?;
         }
         grant
     }
 
     pub(super) async fn begin(&self, asked: BeginLoginRequest) -> Result<BeginLoginResponse, Error> {
-        let tenant = self.0.tenant_of_stranger(&asked.tenant_id).await?;
+        let tenant = self.base.tenant_of_stranger(&asked.tenant_id).await?;
         let named = provider(&asked.provider)?;
         if asked.redirect_uri.is_empty() {
-            let (provider, device) = self.0.federation.begin_device(tenant, named.as_ref()).await?;
+            let (provider, device) = self.federation.begin_device(tenant, named.as_ref()).await?;
             let seconds = |seconds: u64| u32::try_from(seconds).unwrap_or(u32::MAX);
             return Ok(BeginLoginResponse {
                 provider: provider.to_string(),
@@ -264,7 +231,7 @@ impl Authentication {
         }
         // Plain HTTP is taken for this machine only, which is where a program waits for its own browser (RFC 8252 §7.3).
         let here = aesp_outbound::url(&asked.redirect_uri).is_some_and(|address| address.scheme() == "http");
-        if !here && asked.redirect_uri != callback(self.0.tokens.issuer()) {
+        if !here && asked.redirect_uri != callback(self.tokens.issuer()) {
             return Err(Error::invalid("redirect_uri must be an address of the machine that logs in")
                 .remedy("listen at http://127.0.0.1:PORT/ and name that"));
         }
@@ -274,7 +241,7 @@ impl Authentication {
                 .remedy("make a new random secret for each login, and give it as code_verifier at its end"));
         }
         let (back, challenge) = (&asked.redirect_uri, &asked.code_challenge);
-        let begun = self.0.federation.begin(tenant, named.as_ref(), back, challenge).await?;
+        let begun = self.federation.begin(tenant, named.as_ref(), back, challenge).await?;
         Ok(BeginLoginResponse {
             provider: begun.provider.to_string(),
             authorization_url: begun.address,
@@ -298,9 +265,9 @@ impl Authentication {
                 issuer: &asked.issuer,
                 code_verifier: &asked.code_verifier,
             };
-            self.noting_cause(source, tenant, self.0.federation.finish(tenant, &named, answered).await)?
+            self.noting_cause(source, tenant, self.federation.finish(tenant, &named, answered).await)?
         } else {
-            let polled = self.0.federation.poll_device(tenant, &named, &asked.device_code).await;
+            let polled = self.federation.poll_device(tenant, &named, &asked.device_code).await;
             match self.noting_cause(source, tenant, polled)? {
                 Polled::Arrived(arrival) => *arrival,
                 Polled::Later(after) => {
@@ -316,22 +283,11 @@ impl Authentication {
     /// Ends a login by its refresh token, which is proof enough. Returns where a browser ends the one at the provider that it came of.
     pub(super) async fn end_login(&self, source: &Source, text: &str) -> Result<String, Error> {
         let token: RefreshToken = text.parse().map_err(|_| super::authentication::malformed())?;
-        let (tenant, now) = (token.tenant(), self.0.clock.now());
-        let kind = EventType::Authentication;
-        let event = self.event(source, tenant, kind, "authentication.logout", Outcome::Success);
-        let ended = self.0.recorder.record_for(tenant, move |tx| {
-            let (token, mut event) = (token.clone(), event.clone());
-            Box::pin(async move {
-                let (principal, came_of) = aesp_identity::revoke_refresh_token(tx, &token, now).await?;
-                event.principal = Some(principal);
-                Ok::<_, Error>((came_of, vec![event]))
-            })
-        });
-        let came_of = ended.await?;
-        self.0.apply(tenant).await?;
+        let tenant = token.tenant();
+        let came_of = self.base.accounts.log_out(token, &details(source)).await?;
         let Some(there) = came_of else { return Ok(String::new()) };
         // Here it has ended, whatever becomes of the other one.
-        let address = self.0.federation.end_login(tenant, &there).await.unwrap_or_else(|error| {
+        let address = self.federation.end_login(tenant, &there).await.unwrap_or_else(|error| {
             tracing::info!(%tenant, provider = %there.source, %error, "a login goes on at the identity provider");
             None
         });
@@ -344,9 +300,9 @@ impl Authentication {
         from: &Source,
         asked: EndProviderLoginRequest,
     ) -> Result<(), Error> {
-        let tenant = self.0.tenant_of_stranger(&asked.tenant_id).await?;
+        let tenant = self.base.tenant_of_stranger(&asked.tenant_id).await?;
         let named = provider(&asked.provider)?.ok_or(aesp_federation::Error::Unknown)?;
-        let left = self.0.federation.logout(tenant, &named, &asked.logout_token).await?;
+        let left = self.federation.logout(tenant, &named, &asked.logout_token).await?;
         self.end_logins_of(from, tenant, left).await
     }
 
@@ -357,51 +313,17 @@ impl Authentication {
         tenant: TenantId,
         left: LoggedOut,
     ) -> Result<(), Error> {
-        let kind = EventType::Authentication;
-        let event = self.event(from, tenant, kind, "authentication.logout", Outcome::Success);
-        let now = self.0.clock.now();
-        let ended = self.0.recorder.record_for(tenant, move |tx| {
-            let (left, mut event) = (left.clone(), event.clone());
-            Box::pin(async move {
-                left.count(tx, tenant, now).await?;
-                let known = aesp_identity::find_person(tx, tenant, &left.source, &left.external_id).await?;
-                let Some(principal) = known.map(|principal| principal.id) else { return Ok((None, vec![])) };
-                aesp_identity::revoke_all(tx, tenant, principal).await?;
-                event.principal = Some(principal);
-                event.details.resource = format!("provider:{}", left.source);
-                Ok::<_, Error>((Some(principal), vec![event]))
-            })
-        });
-        let Some(principal) = ended.await? else { return Ok(()) };
+        let ended = self.base.accounts.log_out_everywhere(tenant, left, &details(from)).await?;
+        let Some(principal) = ended else { return Ok(()) };
         let reason = "the person logged out at the identity provider";
-        self.0.settle_people(tenant, &[principal], reason, Origin::default()).await
-    }
-
-    /// Authenticates a request that needs no permission.
-    pub(super) async fn myself<T>(&self, request: &Request<T>) -> Result<Caller, Error> {
-        if !self.0.cluster.lease().is_held() {
-            return Err(Error::new(ErrorCode::ServiceUnavailable, "this node has no place in its cluster")
-                .remedy("ask again, at another node"));
-        }
-        let source = source(request);
-        let peer = request.extensions().get::<PeerInfo>().cloned().unwrap_or_default();
-        let headers = request.metadata().clone().into_headers();
-        match (bearer(&headers), &peer.identity) {
-            (Some(token), _) => self.0.authenticator.by_token(token, source).await,
-            (None, Some(peer)) => self.0.authenticator.by_certificate(&peer.identity, source).await,
-            (None, None) => {
-                let error = Error::new(ErrorCode::AuthenticationFailed, "no credentials were presented")
-                    .remedy("log in first: aesp login");
-                Err(self.0.authenticator.refused(error, &source, "none"))
-            }
-        }
+        self.base.settle_people(tenant, &[principal], reason, Origin::default()).await
     }
 
     pub(super) async fn describe(&self, caller: &Caller) -> Result<WhoAmIResponse, Error> {
-        let (tenant, now) = (caller.tenant(), self.0.clock.now());
-        let view = self.0.views.get(tenant).await?;
+        let (tenant, now) = (caller.tenant(), self.base.clock.now());
+        let view = self.base.views.get(tenant).await?;
         let own = Some(caller.principal_id());
-        let (sessions, _) = self.0.sessions.list(tenant, own, None, SESSIONS_SHOWN).await?;
+        let (sessions, _) = self.sessions.list(tenant, own, None, SESSIONS_SHOWN).await?;
         let lives = sessions.into_iter().filter(|session| session.status == SessionStatus::Active);
         let wire = |principal: &Principal| v1::Principal {
             roles: view.policy.roles_of(principal.id, now),
@@ -426,26 +348,26 @@ impl Authentication {
 
     /// Gives the caller a token by which it acts for whoever the other token is of.
     pub(super) async fn exchange(&self, entry: Entry<ExchangeTokenRequest>) -> Result<TokenResponse, Error> {
-        let granted = self.0.grant(&entry, "").await?;
+        let granted = self.base.grant(&entry, "").await?;
         let (caller, tenant) = (&entry.caller, granted.tenant());
         let subject = match caller.on_behalf_of() {
             None => self.subject(caller, tenant, &entry.message).await,
             Some(_) => Err(Error::invalid("who acts for somebody can't act for another through them")
                 .remedy("exchange the token with the agent's own token")),
         };
-        let subject = self.0.settled(&granted, EventType::Authentication, "token", subject).await?;
-        let (entropy, now) = (&self.0.entropy, self.0.clock.now());
-        let represented = self.0.views.get(tenant).await?.identity.principal(subject.principal).cloned();
-        let style = self.0.token_style(represented.as_deref().unwrap_or(caller.principal())).await?;
+        let subject = self.base.settled(&granted, EventType::Authentication, "token", subject).await?;
+        let (entropy, now) = (&self.base.entropy, self.base.clock.now());
+        let represented = self.base.views.get(tenant).await?.identity.principal(subject.principal).cloned();
+        let style = self.base.token_style(represented.as_deref().unwrap_or(caller.principal())).await?;
         // A bound token buys no unbound one.
         let bound = if let Means::Token(claims) = caller.means() { claims.key } else { None };
         let actor = (caller.principal(), bound.or(caller.source().shown.key()));
-        let issued = self.0.tokens.issue_delegated(&subject, actor, &style, entropy, now)?;
+        let issued = self.tokens.issue_delegated(&subject, actor, &style, entropy, now)?;
         let resource = format!("principal:{}", subject.principal);
         let mut event = granted.event(EventType::Authentication, Outcome::Success, resource);
         event.on_behalf_of = Some(subject.principal);
-        self.0.recorder.append(vec![event]).await?;
-        self.0.access.still(&granted).await?;
+        self.base.recorder.append(vec![event]).await?;
+        self.base.access.still(&granted).await?;
         Ok(TokenResponse {
             access_token: issued.reveal().to_owned(),
             refresh_token: String::new(),
@@ -462,20 +384,44 @@ impl Authentication {
         tenant: TenantId,
         asked: &ExchangeTokenRequest,
     ) -> Result<Arc<Claims>, Error> {
-        let now = self.0.clock.now();
-        if let Ok(claims) = self.0.tokens.verify(&asked.subject_token, now) {
+        let now = self.base.clock.now();
+        if let Ok(claims) = self.tokens.verify(&asked.subject_token, now) {
             if claims.key.is_some() {
                 // Only who has the key may use it, and that is the person.
                 return Err(aesp_identity::Error::Token(aesp_identity::Refusal::Bound).into());
             }
-            self.0.views.get(tenant).await?.identity.check(&claims)?;
+            self.base.views.get(tenant).await?.identity.check(&claims)?;
             return Ok(claims);
         }
         let named = provider(&asked.provider)?;
-        let arrival = self.0.federation.token(tenant, &asked.subject_token, named.as_ref(), None).await?;
+        let arrival = self.federation.token(tenant, &asked.subject_token, named.as_ref(), None).await?;
         // Its own login lasts no longer than this request; what is left of it is the token of both.
         let grant = self.arrive(caller.source(), tenant, arrival, None).await?;
-        let issued = self.0.tokens.issue_for(&grant, &TokenStyle::default(), &self.0.entropy, now)?;
+        let issued = self.tokens.issue_for(&grant, &TokenStyle::default(), &self.base.entropy, now)?;
         Ok(issued.claims)
+    }
+}
+
+/// Authenticates a request that needs no permission.
+pub(super) async fn myself<T>(
+    authenticator: &Authenticator,
+    lease: &Lease,
+    request: &Request<T>,
+) -> Result<Caller, Error> {
+    if !lease.is_held() {
+        return Err(Error::new(ErrorCode::ServiceUnavailable, "this node has no place in its cluster")
+            .remedy("ask again, at another node"));
+    }
+    let source = source(request);
+    let peer = request.extensions().get::<PeerInfo>().cloned().unwrap_or_default();
+    let headers = request.metadata().clone().into_headers();
+    match (bearer(&headers), &peer.identity) {
+        (Some(token), _) => authenticator.by_token(token, source).await,
+        (None, Some(peer)) => authenticator.by_certificate(&peer.identity, source).await,
+        (None, None) => {
+            let error = Error::new(ErrorCode::AuthenticationFailed, "no credentials were presented")
+                .remedy("log in first: aesp login");
+            Err(authenticator.refused(error, &source, "none"))
+        }
     }
 }

@@ -5,28 +5,28 @@ mod access_evaluation;
 mod access_report;
 mod agent;
 mod alerts;
-pub(crate) mod approval_links;
+mod approval_links;
 mod aside;
 mod audit;
 mod audit_sinks;
-pub(crate) mod authentication;
+mod authentication;
 mod authorization;
 mod backup;
+mod base;
 mod catalog;
 mod checks;
 mod cluster;
+mod components;
 mod configuration;
-mod context;
 mod credentials;
 mod damage;
-pub(crate) mod decisions;
+mod decisions;
 mod directory;
 mod enrolment;
-mod everywhere;
 mod explanation;
 mod governance;
 mod governed;
-pub(crate) mod identity;
+mod identity;
 mod join;
 mod keys;
 mod lifecycle;
@@ -51,12 +51,9 @@ mod saml;
 mod scim;
 mod separation;
 mod session_history;
-mod simulation;
-pub(crate) mod tenant;
-#[cfg(test)]
-mod tests;
+mod tenant;
+mod tiles;
 mod usage;
-pub(crate) mod visibility;
 
 use aesp_proto::v1::{
     access_evaluation_service_server::AccessEvaluationServiceServer,
@@ -85,92 +82,70 @@ use aesp_proto::v1::{
 };
 use tonic::{codec::CompressionEncoding, service::Routes};
 
-pub(crate) use context::{Context, Entry, enter, origin};
-pub(crate) use damage::Damage;
-pub(crate) use logins::callback;
+pub use base::Base;
+pub(crate) use base::{Entry, enter, origin};
+pub use components::{AuditHandles, CallHandles, Components, IdentityHandles, NodeHandles, PolicyHandles};
+pub use damage::Damage;
+pub use logins::callback;
 pub(crate) use page::{cursor, limit, optional, parse};
-pub(crate) use saml::MESSAGE_BYTES as SAML_BYTES;
-
-/// Returns what makes changes of directories hold on every node.
-pub(crate) fn settle(context: &Context) -> std::sync::Arc<dyn aesp_directory::Settle> {
-    std::sync::Arc::new(directory::Directories(context.clone()))
-}
+pub use saml::MESSAGE_BYTES as SAML_BYTES;
 
 /// The longest message that strangers may send: they are to cost little.
-pub(crate) const STRANGERS_BYTES: usize = 64 << 10;
+pub const STRANGERS_BYTES: usize = 64 << 10;
 /// How a client may encode its messages. The limit holds for what is decoded.
 const GZIP: CompressionEncoding = CompressionEncoding::Gzip;
 
 /// Makes the routes of every service. Messages above `message_bytes` are refused.
-pub(crate) fn routes(context: &Context, message_bytes: usize) -> Routes {
-    let own = || context.clone();
-    let agent = AgentServiceServer::new(agent::Agent(own()));
-    let runtime = RuntimeServiceServer::new(runtime::Runtime(own()));
-    let catalog = CatalogServiceServer::new(catalog::Catalog(own()));
-    let authentication = EnterpriseAuthenticationServiceServer::new(authentication::Authentication(own()));
-    let authorization = EnterpriseAuthorizationServiceServer::new(authorization::Authorization(own()));
-    let configuration = EnterpriseConfigurationServiceServer::new(configuration::Configuration(own()));
-    let identity = EnterpriseIdentityServiceServer::new(identity::Identity(own()));
-    let providers = IdentityProviderServiceServer::new(providers::Providers(own()));
-    let policy = EnterprisePolicyServiceServer::new(policy::Policies(own()));
-    let lint = PolicyLintServiceServer::new(lint::Lint(own()));
-    let governance = EnterpriseGovernanceServiceServer::new(governance::Governance(own()));
-    let lifecycle = AccountLifecycleServiceServer::new(lifecycle::Lifecycle(own()));
-    let links = ApprovalLinkServiceServer::new(approval_links::ApprovalLinks(own()));
-    let access = AccessServiceServer::new(access::Access(own()));
-    let reviews = AccessReviewServiceServer::new(reviews::Reviews(own()));
-    let registry = RuntimeRegistryServiceServer::new(registry::Registry(own()));
-    let audit = EnterpriseAuditServiceServer::new(audit::Audit(own()));
-    let sinks = AuditSinkServiceServer::new(audit_sinks::AuditSinks(own()));
-    let platform_log = PlatformLogServiceServer::new(platform_log::PlatformLogs(own()));
-    let retention = RetentionServiceServer::new(retention::Retention(own()));
-    let reports = AccessReportServiceServer::new(access_report::AccessReports(own()));
-    let alerts = AlertServiceServer::new(alerts::Alerts(own()));
-    let directories = DirectoryServiceServer::new(directory::Directories(own()));
-    let saml = SamlServiceServer::new(saml::Saml(authentication::Authentication(own())));
-    let evaluation = AccessEvaluationServiceServer::new(access_evaluation::AccessEvaluation(own()));
-    let separations = SeparationOfDutyServiceServer::new(separation::Separations(own()));
-    let histories = SessionHistoryServiceServer::new(session_history::SessionHistories(own()));
-    let credentials = CredentialServiceServer::new(credentials::Credentials(own()));
-    let scim = ScimServiceServer::new(scim::Scim(own()));
-    let tenant = TenantServiceServer::new(tenant::Tenants(own()));
-    let cluster = ClusterServiceServer::new(cluster::Nodes(own()));
-    let backup = BackupServiceServer::new(backup::Backup(own()));
-    let keys = KeyServiceServer::new(keys::Keys(own()));
-    let pki = PkiServiceServer::new(pki::Certificates(own()));
-    // What strangers may call takes no encoding, for the same reason.
-    Routes::new(agent.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(runtime.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(catalog.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(authentication.max_decoding_message_size(STRANGERS_BYTES))
-        .add_service(authorization.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(configuration.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(identity.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(providers.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(policy.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(governance.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(lint.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(lifecycle.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(links.max_decoding_message_size(STRANGERS_BYTES))
-        .add_service(access.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(reviews.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(registry.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(audit.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(sinks.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(platform_log.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(retention.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(reports.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(alerts.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(directories.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(saml.max_decoding_message_size(SAML_BYTES))
-        .add_service(evaluation.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(separations.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(histories.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(credentials.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(scim.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(tenant.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(keys.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(cluster.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(backup.max_decoding_message_size(message_bytes).accept_compressed(GZIP))
-        .add_service(pki.max_decoding_message_size(STRANGERS_BYTES))
+#[must_use]
+pub fn routes(components: &Components, message_bytes: usize) -> Routes {
+    // Generated servers share these methods, but no trait.
+    macro_rules! limited {
+        ($server:expr) => {
+            $server.max_decoding_message_size(message_bytes).accept_compressed(GZIP)
+        };
+    }
+    Routes::default()
+        .add_service(limited!(AgentServiceServer::new(components.agent_service())))
+        .add_service(limited!(RuntimeServiceServer::new(components.runtime_service())))
+        .add_service(limited!(CatalogServiceServer::new(components.catalog_service())))
+        .add_service(limited!(EnterpriseAuthorizationServiceServer::new(components.authorization_service())))
+        .add_service(limited!(EnterpriseConfigurationServiceServer::new(components.configuration_service())))
+        .add_service(limited!(EnterpriseIdentityServiceServer::new(components.identity_service())))
+        .add_service(limited!(IdentityProviderServiceServer::new(components.providers_service())))
+        .add_service(limited!(EnterprisePolicyServiceServer::new(components.policy_service())))
+        .add_service(limited!(PolicyLintServiceServer::new(components.lint_service())))
+        .add_service(limited!(EnterpriseGovernanceServiceServer::new(components.governance_service())))
+        .add_service(limited!(AccountLifecycleServiceServer::new(components.lifecycle_service())))
+        .add_service(limited!(AccessServiceServer::new(components.access_service())))
+        .add_service(limited!(AccessReviewServiceServer::new(components.reviews_service())))
+        .add_service(limited!(RuntimeRegistryServiceServer::new(components.registry_service())))
+        .add_service(limited!(EnterpriseAuditServiceServer::new(components.audit_service())))
+        .add_service(limited!(AuditSinkServiceServer::new(components.audit_sinks_service())))
+        .add_service(limited!(PlatformLogServiceServer::new(components.platform_log_service())))
+        .add_service(limited!(RetentionServiceServer::new(components.retention_service())))
+        .add_service(limited!(AccessReportServiceServer::new(components.access_report_service())))
+        .add_service(limited!(AlertServiceServer::new(components.alerts_service())))
+        .add_service(limited!(DirectoryServiceServer::new(components.directory_service())))
+        .add_service(limited!(AccessEvaluationServiceServer::new(components.access_evaluation_service())))
+        .add_service(limited!(SeparationOfDutyServiceServer::new(components.separation_service())))
+        .add_service(limited!(SessionHistoryServiceServer::new(components.session_history_service())))
+        .add_service(limited!(CredentialServiceServer::new(components.credentials_service())))
+        .add_service(limited!(ScimServiceServer::new(components.scim_service())))
+        .add_service(limited!(TenantServiceServer::new(components.tenant_service())))
+        .add_service(limited!(ClusterServiceServer::new(components.cluster_service())))
+        .add_service(limited!(BackupServiceServer::new(components.backup_service())))
+        .add_service(limited!(KeyServiceServer::new(components.keys_service())))
+        // Unauthenticated clients may call these, so they take small messages and no compression.
+        .add_service(
+            EnterpriseAuthenticationServiceServer::new(components.authentication_service())
+                .max_decoding_message_size(STRANGERS_BYTES),
+        )
+        .add_service(
+            ApprovalLinkServiceServer::new(components.approval_links_service())
+                .max_decoding_message_size(STRANGERS_BYTES),
+        )
+        .add_service(SamlServiceServer::new(components.saml_service()).max_decoding_message_size(SAML_BYTES))
+        .add_service(
+            PkiServiceServer::new(components.pki_service()).max_decoding_message_size(STRANGERS_BYTES),
+        )
 }

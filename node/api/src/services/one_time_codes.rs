@@ -3,7 +3,7 @@
 use aesp_call::Source;
 use aesp_identity::{ApiKey, CodeLogin as Login, RefreshTerms};
 use aesp_proto::{
-    Error, ErrorCode,
+    Error, ErrorCode, actions,
     v1::{
         CodeLogin, EnrollOneTimeCodesRequest, EnrollOneTimeCodesResponse, EventType, Outcome, TokenResponse,
     },
@@ -18,13 +18,13 @@ impl Authentication {
     /// Logs an account in with its API key and a code. A wrong one is on record: whoever gave it has the key.
     pub(super) async fn by_code(&self, source: &Source, login: &CodeLogin) -> Result<TokenResponse, Error> {
         let key: ApiKey = login.api_key.parse().map_err(|_| malformed())?;
-        let (tenant, now, entropy) = (key.tenant(), self.0.clock.now(), self.0.entropy.clone());
+        let (tenant, now, entropy) = (key.tenant(), self.base.clock.now(), self.base.entropy.clone());
         let terms = RefreshTerms { key: source.shown.key(), ..RefreshTerms::default() };
-        let event = |kind, outcome| self.event(source, tenant, kind, "authentication.login", outcome);
+        let event = |kind, outcome| self.event(source, tenant, kind, actions::AUTHENTICATION_LOGIN, outcome);
         let granted = event(EventType::Authentication, Outcome::Success);
         let refused = event(EventType::SecurityAlert, Outcome::Denied);
         let code = login.code.trim().to_owned();
-        let outcome = self.0.recorder.record_for(tenant, move |tx| {
+        let outcome = self.base.recorder.record_for(tenant, move |tx| {
             let (key, code, entropy) = (key.clone(), code.clone(), entropy.clone());
             let (mut granted, mut refused) = (granted.clone(), refused.clone());
             Box::pin(async move {
@@ -59,12 +59,12 @@ impl Authentication {
         &self,
         entry: Entry<EnrollOneTimeCodesRequest>,
     ) -> Result<EnrollOneTimeCodesResponse, Error> {
-        let granted = self.0.grant(&entry, "").await?;
+        let granted = self.base.grant(&entry, "").await?;
         let (tenant, principal) = (granted.tenant(), entry.caller.principal_id());
-        let (code, now) = (entry.message.code, self.0.clock.now());
+        let (code, now) = (entry.message.code, self.base.clock.now());
         let resource = format!("principal:{principal}");
         if !code.is_empty() {
-            let confirmed = self.0.commit(&granted, resource, move |tx| {
+            let confirmed = self.base.commit(&granted, resource, move |tx| {
                 let code = code.clone();
                 Box::pin(async move {
                     Ok(aesp_identity::confirm_codes(tx, tenant, principal, code.trim(), now).await?)
@@ -73,11 +73,11 @@ impl Authentication {
             confirmed.await?;
             return Ok(EnrollOneTimeCodesResponse { enrolled: true, ..Default::default() });
         }
-        let secret = self.0.commit(&granted, resource, move |tx| {
+        let secret = self.base.commit(&granted, resource, move |tx| {
             Box::pin(async move { Ok(aesp_identity::enroll_codes(tx, tenant, principal).await?) })
         });
         let secret = secret.await?;
-        self.0.access.still(&granted).await?;
+        self.base.access.still(&granted).await?;
         let name = &entry.caller.principal().name;
         // As apps read it: https://github.com/google/google-authenticator/wiki/Key-Uri-Format
         let uri = format!("otpauth://totp/AESP:{name}?secret={}&issuer=AESP", secret.as_str());

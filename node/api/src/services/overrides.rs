@@ -41,8 +41,8 @@ fn wire(one: Override, tenant: TenantId, now: Timestamp) -> EmergencyOverride {
 
 impl Governance {
     pub(super) async fn begin(&self, entry: Entry<BeginOverrideRequest>) -> Result<EmergencyOverride, Error> {
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, holder, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, holder, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let asked = entry.message;
         let scope =
             Scope { actions: asked.actions.into_iter().collect(), tools: asked.tools.into_iter().collect() };
@@ -51,7 +51,7 @@ impl Governance {
         } else {
             Err(Error::invalid("an emergency override is for one's own tenant"))
         };
-        self.0.checked(&granted, "override", checked).await?;
+        self.base.checked(&granted, "override", checked).await?;
         let content = json!({
             "holder": holder,
             "actions": scope.actions,
@@ -60,21 +60,21 @@ impl Governance {
             "ticket": asked.ticket,
             "minutes": asked.minutes,
         });
-        let view = self.0.views.get(tenant).await?;
+        let view = self.base.views.get(tenant).await?;
         let id = format!("{holder} {}", asked.ticket);
         let artifact = Artifact {
             always: !view.tenant.config().alone_in_emergencies(),
             ..Artifact::change(Sort::Override, asked.ticket.clone(), id, content.to_string().as_bytes())
         };
         let wanted = Emergency {
-            id: OverrideId::timed(now, &self.0.entropy),
+            id: OverrideId::timed(now, &self.base.entropy),
             holder,
             scope,
             reason: asked.reason,
             ticket: asked.ticket,
             lasts: Duration::from_secs(u64::from(asked.minutes) * 60),
         };
-        let begun = self.0.governed(
+        let begun = self.base.governed(
             &granted,
             format!("override:{}", wanted.id),
             move |_| {
@@ -90,11 +90,11 @@ impl Governance {
     }
 
     pub(super) async fn end(&self, entry: Entry<EndOverrideRequest>) -> Result<EmergencyOverride, Error> {
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let id = super::parse::<OverrideId>(&entry.message.override_id);
-        let id = self.0.checked(&granted, "override", id).await?;
-        let ended = self.0.change(&granted, format!("override:{id}"), move |tx| {
+        let id = self.base.checked(&granted, "override", id).await?;
+        let ended = self.base.change(&granted, format!("override:{id}"), move |tx| {
             Box::pin(async move { Ok(aesp_governance::end_override(tx, tenant, id, by, now).await?) })
         });
         Ok(wire(ended.await?, tenant, now))
@@ -104,12 +104,12 @@ impl Governance {
         &self,
         entry: Entry<ReviewOverrideRequest>,
     ) -> Result<EmergencyOverride, Error> {
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let id = super::parse::<OverrideId>(&entry.message.override_id);
-        let id = self.0.checked(&granted, "override", id).await?;
+        let id = self.base.checked(&granted, "override", id).await?;
         let findings = entry.message.findings;
-        let reviewed = self.0.commit(&granted, format!("override:{id}"), move |tx| {
+        let reviewed = self.base.commit(&granted, format!("override:{id}"), move |tx| {
             let findings = findings.clone();
             Box::pin(async move {
                 Ok(aesp_governance::review_override(tx, tenant, id, (by, &findings), now).await?)
@@ -122,11 +122,11 @@ impl Governance {
         &self,
         entry: Entry<ListOverridesRequest>,
     ) -> Result<ListOverridesResponse, Error> {
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let page = entry.message.page.unwrap_or_default();
         let (before, limit) = (super::cursor::<OverrideId>(&page)?, super::limit(&page));
-        let read = self.0.read(&granted, "overrides".into(), move |tx| {
+        let read = self.base.read(&granted, "overrides".into(), move |tx| {
             Box::pin(async move { Ok(aesp_governance::list_overrides(tx, tenant, before, limit).await?) })
         });
         let found = read.await?;

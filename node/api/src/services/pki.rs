@@ -1,3 +1,8 @@
+use std::sync::Arc;
+
+use aesp_cluster::Cluster;
+use aesp_node_ops::{joining::JoinGate, pki::Pki};
+use aesp_node_tls::PeerInfo;
 use aesp_pki::Standing;
 use aesp_proto::{
     Error, ErrorCode, TenantId, Timestamp,
@@ -10,14 +15,18 @@ use aesp_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use super::{Context, context::source, enter};
-use crate::tls::PeerInfo;
+use super::{Base, base::source, enter};
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
 const RESOURCE: &str = "certificates";
 
 /// Certificates of nodes and Runtimes.
-pub(crate) struct Certificates(pub(crate) Context);
+pub struct Certificates {
+    pub(super) base: Base,
+    pub(super) pki: Pki,
+    pub(super) joins: Arc<JoinGate>,
+    pub(super) cluster: Cluster,
+}
 
 fn standing(from: i64, until: i64, now: Timestamp) -> String {
     Standing::of(Timestamp(from), Timestamp(until), now).name().to_owned()
@@ -46,9 +55,9 @@ impl pki_service_server::PkiService for Certificates {
         request: Request<GetPkiStatusRequest>,
     ) -> Result<Response<PkiStatus>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
-        let now = self.0.clock.now();
-        let read = self.0.read(&granted, RESOURCE.into(), move |tx| {
+        let granted = self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
+        let now = self.base.clock.now();
+        let read = self.base.read(&granted, RESOURCE.into(), move |tx| {
             Box::pin(async move {
                 let nodes = aesp_pki::reports(tx, now).await?;
                 Ok(PkiStatus { nodes, runtimes: aesp_pki::runtime_certificates(tx).await? })
@@ -64,10 +73,10 @@ impl pki_service_server::PkiService for Certificates {
         request: Request<RenewNodeCertificatesRequest>,
     ) -> Result<Response<RenewNodeCertificatesResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
-        let (named, now) = (entry.message.node, self.0.clock.now());
+        let granted = self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
+        let (named, now) = (entry.message.node, self.base.clock.now());
         let resource = if named.is_empty() { RESOURCE.into() } else { format!("node:{named}") };
-        let asked = self.0.commit(&granted, resource, move |tx| {
+        let asked = self.base.commit(&granted, resource, move |tx| {
             let named = named.clone();
             Box::pin(async move {
                 let mut nodes = Vec::new();

@@ -1,35 +1,42 @@
 use aesp_call::Granted;
+use aesp_cluster::Lease;
 use aesp_merkle::Checkpoint;
 use aesp_proto::{
     Error, TenantId,
     v1::{
-        Anchor, GetHeadProofRequest, GetPlatformConsistencyProofRequest, GetPlatformLogRequest, HeadProof,
-        ListWitnessesRequest, ListWitnessesResponse, PlatformConsistencyProof, PlatformLog,
-        ResetWitnessRequest, ResetWitnessResponse, Witness, platform_log_service_server,
+        Anchor, GetHeadProofRequest, GetPlatformConsistencyProofRequest, GetPlatformLogRequest,
+        GetPlatformLogTileRequest, HeadProof, ListWitnessesRequest, ListWitnessesResponse, LogTile,
+        PlatformConsistencyProof, PlatformLog, ResetWitnessRequest, ResetWitnessResponse, Witness,
+        platform_log_service_server,
     },
 };
-use aesp_witness::{Config, WitnessRow};
+use aesp_witness::{Config, WitnessRow, Witnessing};
 use tonic::{Request, Response, Status};
 
-use super::{Context, Entry, enter, proofs};
+use super::{Base, Entry, enter, logins::myself, proofs, tiles};
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
 
 /// The platform log, its witnesses and its anchors.
-pub(crate) struct PlatformLogs(pub(crate) Context);
+pub struct PlatformLogs {
+    pub(super) base: Base,
+    pub(super) witnessing: Witnessing,
+    pub(super) public: bool,
+    pub(super) lease: Lease,
+}
 
 impl PlatformLogs {
     /// Witnesses see every tenant's head: they are the platform's matter.
     async fn operator<T>(&self, entry: &Entry<T>) -> Result<Granted, Error> {
-        self.0.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await
+        self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await
     }
 
     async fn platform_log(&self) -> Result<PlatformLog, Error> {
-        let log = self.0.witnessing.log();
+        let log = self.witnessing.log();
         let (note, status) = (log.checkpoint().await?, log.status().await?);
         let head = Checkpoint::glance(&note)
             .ok_or_else(|| aesp_transparency::Error::Damaged("the last checkpoint is none".into()))?;
-        let keys = proofs::public_keys(&self.0).await?;
+        let keys = proofs::public_keys(&self.base).await?;
         let key = keys.last().and_then(|key| aesp_merkle::Verifier::new(&*head.origin, key.0).ok());
         Ok(PlatformLog {
             checkpoint: note,
@@ -42,7 +49,7 @@ impl PlatformLogs {
     }
 
     async fn head_proof(&self, tenant: TenantId, size: u64) -> Result<HeadProof, Error> {
-        let proof = self.0.witnessing.log().head_proof(tenant, size).await?;
+        let proof = self.witnessing.log().head_proof(tenant, size).await?;
         Ok(HeadProof {
             leaf: proof.leaf,
             leaf_index: proof.index,
@@ -58,7 +65,7 @@ impl PlatformLogs {
         &self,
         asked: &GetPlatformConsistencyProofRequest,
     ) -> Result<PlatformConsistencyProof, Error> {
-        let log = self.0.witnessing.log();
+        let log = self.witnessing.log();
         let proof = log.consistency_of(&asked.origin, asked.from_size, asked.to_size).await?;
         Ok(PlatformConsistencyProof {
             origin: proof.origin,
@@ -71,7 +78,7 @@ impl PlatformLogs {
     }
 
     async fn witnesses(&self) -> Result<ListWitnessesResponse, Error> {
-        let witnessing = &self.0.witnessing;
+        let witnessing = &self.witnessing;
         let status = match witnessing.log().status().await {
             Ok(status) => Some(status),
             Err(aesp_transparency::Error::Empty) => None,
@@ -120,9 +127,23 @@ impl platform_log_service_server::PlatformLogService for PlatformLogs {
         request: Request<GetPlatformLogRequest>,
     ) -> Result<Response<PlatformLog>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let log = self.platform_log().await;
-        Ok(Response::new(proofs::read_platform(&self.0, &granted, "platform log", log).await?))
+        Ok(Response::new(proofs::read_platform(&self.base, &granted, "platform log", log).await?))
+    }
+
+    async fn get_platform_log_tile(
+        &self,
+        request: Request<GetPlatformLogTileRequest>,
+    ) -> Result<Response<LogTile>, Status> {
+        if !self.public {
+            myself(&self.base.authenticator, &self.lease, &request).await?;
+        }
+        let tile = tiles::of_platform(self.witnessing.log(), &request.get_ref().path).await;
+        if let Err(error) = &tile {
+            self.base.note_damage(None, error).await;
+        }
+        Ok(Response::new(tile?))
     }
 
     async fn get_head_proof(
@@ -130,9 +151,11 @@ impl platform_log_service_server::PlatformLogService for PlatformLogs {
         request: Request<GetHeadProofRequest>,
     ) -> Result<Response<HeadProof>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let proof = self.head_proof(granted.tenant(), entry.message.size).await;
-        Ok(Response::new(proofs::read_platform(&self.0, &granted, "platform log head proof", proof).await?))
+        Ok(Response::new(
+            proofs::read_platform(&self.base, &granted, "platform log head proof", proof).await?,
+        ))
     }
 
     async fn get_platform_consistency_proof(
@@ -140,10 +163,10 @@ impl platform_log_service_server::PlatformLogService for PlatformLogs {
         request: Request<GetPlatformConsistencyProofRequest>,
     ) -> Result<Response<PlatformConsistencyProof>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let proof = self.consistency(&entry.message).await;
         Ok(Response::new(
-            proofs::read_platform(&self.0, &granted, "platform log consistency proof", proof).await?,
+            proofs::read_platform(&self.base, &granted, "platform log consistency proof", proof).await?,
         ))
     }
 
@@ -153,7 +176,7 @@ impl platform_log_service_server::PlatformLogService for PlatformLogs {
     ) -> Result<Response<ListWitnessesResponse>, Status> {
         let granted = self.operator(&enter(request)?).await?;
         let found = self.witnesses().await;
-        Ok(Response::new(proofs::read_platform(&self.0, &granted, "witnesses", found).await?))
+        Ok(Response::new(proofs::read_platform(&self.base, &granted, "witnesses", found).await?))
     }
 
     async fn reset_witness(
@@ -162,8 +185,8 @@ impl platform_log_service_server::PlatformLogService for PlatformLogs {
     ) -> Result<Response<ResetWitnessResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.operator(&entry).await?;
-        let (name, witnessing) = (entry.message.name, self.0.witnessing.clone());
-        let reset = self.0.commit(&granted, format!("witness:{name}"), move |tx| {
+        let (name, witnessing) = (entry.message.name, self.witnessing.clone());
+        let reset = self.base.commit(&granted, format!("witness:{name}"), move |tx| {
             let (name, witnessing) = (name.clone(), witnessing.clone());
             Box::pin(async move { Ok(witnessing.reset(tx, &name).await?) })
         });

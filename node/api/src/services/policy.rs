@@ -1,11 +1,12 @@
 mod precautions;
 mod records;
 
+use aesp_analysis::{Analyser, Review};
 use aesp_call::Granted;
-use aesp_governance::Sort;
+use aesp_governance::{Sort, TenantView};
 use aesp_policy::{Canary, Change, Policy, PolicyVersion, Proposal, StoredPolicy, Tested, Version};
 use aesp_proto::{
-    Error, TenantId, TokenId,
+    Error, TenantId, TokenId, actions,
     v1::{
         ActivatePolicyRequest, CreatePolicyRequest, DeletePolicyRequest, DeletePolicyResponse,
         GetPolicyRequest, ListPoliciesRequest, ListPoliciesResponse, ListPolicyVersionsRequest,
@@ -22,18 +23,18 @@ use self::{
     precautions::missing_stage,
     records::{fields, tried_with},
 };
-use super::{
-    Context, aside, enter, governed, simulation,
-    visibility::{self, Review},
-};
+use super::{Base, aside, enter, governed};
 
 /// The Cedar policies of a tenant.
-pub(crate) struct Policies(pub(crate) Context);
+pub struct Policies {
+    pub(super) base: Base,
+    pub(super) analyser: Analyser,
+}
 
 impl Policies {
     /// Says who changes a policy under a grant, and what they saw of it.
     fn change(&self, granted: &Granted, seen: Option<u32>) -> Change {
-        Change { by: granted.caller().principal_id(), at: self.0.clock.now(), seen }
+        Change { by: granted.caller().principal_id(), at: self.base.clock.now(), seen }
     }
 
     /// Validates a text, compares it with the contracts and runs its tests; returns the warnings too. A refusal is recorded.
@@ -46,26 +47,29 @@ impl Policies {
         guard_rail: bool,
     ) -> Result<(Tested, Vec<String>), Error> {
         let (text, tests) = (text.to_owned(), tests.to_owned());
-        let view = self.0.views.get(granted.tenant()).await?;
+        let view = self.base.views.get(granted.tenant()).await?;
+        let view = TenantView::from(&*view);
         let tested = aside::compute(move || {
-            let tested =
-                Tested::against(&text, &tests, &|name, version| visibility::offered(&view, name, version))?;
+            let tested = Tested::against(&text, &tests, &|name, version| {
+                aesp_analysis::offered(&view, name, version)
+            })?;
             let review = Review::of(&view, &text);
             Ok((tested, if guard_rail { review.of_guard_rail() } else { review }))
         });
         let accepted = tested.await.and_then(|(tested, review)| Ok((tested, review.accept()?)));
-        self.0.checked(granted, resource, accepted).await
+        self.base.checked(granted, resource, accepted).await
     }
 
     /// Compares a valid text with the contracts.
     async fn review(&self, tenant: TenantId, text: String) -> Result<Review, Error> {
-        let view = self.0.views.get(tenant).await?;
+        let view = self.base.views.get(tenant).await?;
+        let view = TenantView::from(&*view);
         aside::compute(move || Ok(Review::of(&view, &text))).await
     }
 
     async fn find(&self, granted: &Granted, named: &str) -> Result<Policy, Error> {
         let (tenant, named) = (granted.tenant(), named.to_owned());
-        let found = self.0.store.run(move |tx| {
+        let found = self.base.store.run(move |tx| {
             let named = named.clone();
             Box::pin(async move { Ok::<_, Error>(aesp_policy::find_policy(tx, tenant, &named).await?) })
         });
@@ -79,7 +83,7 @@ impl Policies {
         version: Option<Version>,
     ) -> Result<(Policy, PolicyVersion), Error> {
         let (tenant, named) = (granted.tenant(), named.to_owned());
-        let found = self.0.store.run(move |tx| {
+        let found = self.base.store.run(move |tx| {
             let (named, version) = (named.clone(), version.clone());
             Box::pin(async move { chosen(tx, tenant, &named, version.as_ref()).await })
         });
@@ -95,21 +99,21 @@ fn version(text: &str) -> Result<Option<Version>, Error> {
 impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
     async fn create_policy(&self, request: Request<CreatePolicyRequest>) -> Result<Response<Wire>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, author, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, author, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let CreatePolicyRequest { name, description, text, .. } = entry.message;
         let version = Some(Version::new(1, 0, 0));
         let proposal = Proposal { name, description, text, ..Proposal::default() };
-        let (id, resource) = (TokenId::random(&self.0.entropy), format!("policy:{}", proposal.name));
+        let (id, resource) = (TokenId::random(&self.base.entropy), format!("policy:{}", proposal.name));
         let granted = granted.noting(fields(id, version.as_ref(), None));
         let in_order = self.in_order(&granted, Some("apply")).await;
-        self.0.checked(&granted, &resource, in_order).await?;
+        self.base.checked(&granted, &resource, in_order).await?;
         let (tested, warnings) =
             self.test(&granted, &resource, &proposal.text, &proposal.tests, proposal.guard_rail).await?;
         let kept = self.keeps_author(&granted, id, proposal.text.clone()).await;
-        self.0.checked(&granted, &resource, kept).await?;
+        self.base.checked(&granted, &resource, kept).await?;
         let wanted = governed::known(Sort::Policy, &proposal.name, json!({ "text": proposal.text }));
-        let created = self.0.governed(&granted, resource, wanted, move |tx| {
+        let created = self.base.governed(&granted, resource, wanted, move |tx| {
             let (proposal, tested) = (proposal.clone(), tested.clone());
             Box::pin(async move {
                 Ok(aesp_policy::create_policy(tx, tenant, id, &proposal, &tested, author, now).await?)
@@ -123,10 +127,10 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         request: Request<UpdatePolicyRequest>,
     ) -> Result<Response<WireVersion>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
         let resource = format!("policy:{}", asked.name);
-        let version = self.0.checked(&granted, &resource, version(&asked.version)).await?;
+        let version = self.base.checked(&granted, &resource, version(&asked.version)).await?;
         let change = self.change(&granted, asked.expected_version);
         let proposal = Proposal {
             name: asked.name,
@@ -137,11 +141,11 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             comment: asked.comment,
             guard_rail: asked.guard_rail,
         };
-        let (id, tenant) = (TokenId::random(&self.0.entropy), granted.tenant());
+        let (id, tenant) = (TokenId::random(&self.base.entropy), granted.tenant());
         let (tested, warnings) =
             self.test(&granted, &resource, &proposal.text, &proposal.tests, proposal.guard_rail).await?;
         let failed_tests = tested.failed().to_vec();
-        let proposed = self.0.commit_noting(&granted, &resource, move |tx| {
+        let proposed = self.base.commit_noting(&granted, &resource, move |tx| {
             let (proposal, tested) = (proposal.clone(), tested.clone());
             Box::pin(async move {
                 let (policy, version) =
@@ -158,19 +162,19 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         request: Request<ActivatePolicyRequest>,
     ) -> Result<Response<Wire>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
         let (tenant, resource) = (granted.tenant(), format!("policy:{}", asked.policy_id));
         let rollout = version(&asked.version).and_then(|version| {
             let canary = asked.canary.as_ref().map(Canary::from_wire).transpose()?;
             Ok((version, canary))
         });
-        let (version, canary) = self.0.checked(&granted, &resource, rollout).await?;
+        let (version, canary) = self.base.checked(&granted, &resource, rollout).await?;
         let found = self.find_version(&granted, &asked.policy_id, version).await;
-        let (policy, chosen) = self.0.checked(&granted, &resource, found).await?;
+        let (policy, chosen) = self.base.checked(&granted, &resource, found).await?;
         let granted = granted.noting(fields(policy.id, Some(&chosen.version), canary.as_ref()));
         let in_order = self.in_order(&granted, missing_stage(&policy, &chosen, canary.as_ref())).await;
-        self.0.checked(&granted, &resource, in_order).await?;
+        self.base.checked(&granted, &resource, in_order).await?;
         if !asked.even_if_locked_out && !policy.guard_rail {
             let author = granted.caller().principal_id();
             let taken =
@@ -178,7 +182,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             // Who is left out of this canary may have had their right from the one before.
             let text = if taken { &chosen.text } else { &policy.text };
             let kept = self.keeps_author(&granted, policy.id, text.clone()).await;
-            self.0.checked(&granted, &resource, kept).await?;
+            self.base.checked(&granted, &resource, kept).await?;
         }
         let (tested, warnings) =
             self.test(&granted, &resource, &chosen.text, &chosen.tests, policy.guard_rail).await?;
@@ -188,7 +192,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let content = json!({ "version": version.to_string(), "text": chosen.text, "canary": tried_with });
         let wanted = governed::known(Sort::Policy, &policy.name, content);
         let change = self.change(&granted, asked.expected_version);
-        let activated = self.0.governed(&granted, resource, wanted, move |tx| {
+        let activated = self.base.governed(&granted, resource, wanted, move |tx| {
             let (named, version, canary) = (named.clone(), version.clone(), canary.clone());
             let tested = tested.clone();
             Box::pin(async move {
@@ -205,14 +209,14 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         request: Request<SimulatePolicyRequest>,
     ) -> Result<Response<SimulatePolicyResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, asked) = (granted.tenant(), entry.message);
         // The answer tells who called what.
-        self.0.access.permit_tenant(&entry.caller, "audit.query", tenant).await?;
+        self.base.access.permit_tenant(&entry.caller, &actions::AUDIT_QUERY, tenant).await?;
         let resource = format!("policy:{}", asked.policy_id);
-        let wanted = self.0.checked(&granted, &resource, version(&asked.version)).await?;
+        let wanted = self.base.checked(&granted, &resource, version(&asked.version)).await?;
         let (named, text) = (asked.policy_id.clone(), asked.text.clone());
-        let found = self.0.store.run(move |tx| {
+        let found = self.base.store.run(move |tx| {
             let (named, text, wanted) = (named.clone(), text.clone(), wanted.clone());
             Box::pin(async move {
                 if text.is_empty() {
@@ -226,22 +230,22 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
                 }
             })
         });
-        let (id, text, stored) = self.0.checked(&granted, &resource, found.await).await?;
+        let (id, text, stored) = self.base.checked(&granted, &resource, found.await).await?;
         let granted = granted.noting(id.map(|id| fields(id, stored.as_ref(), None)).unwrap_or_default());
-        let id = id.unwrap_or_else(|| TokenId::random(&self.0.entropy));
+        let id = id.unwrap_or_else(|| TokenId::random(&self.base.entropy));
         let change = self.change(&granted, None);
         let tried = StoredPolicy::new(id, "", text, change.by, change.at).map_err(Error::from);
-        let tried = self.0.checked(&granted, &resource, tried).await?;
+        let tried = self.base.checked(&granted, &resource, tried).await?;
         // Of a policy that can't see its arguments, "nothing would change" would mislead.
         let reviewed = self.review(tenant, tried.text.clone()).await.and_then(Review::accept);
-        self.0.checked(&granted, &resource, reviewed).await?;
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        self.base.checked(&granted, &resource, reviewed).await?;
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let then = view.policy.with_policy(&tried);
-        let replayed = simulation::replay(&self.0, &view, &then, &asked).await;
-        let answer = self.0.checked(&granted, &resource, replayed).await?;
+        let replayed = self.analyser.simulate(&TenantView::from(&*view), &then, &asked).await;
+        let answer = self.base.checked(&granted, &resource, replayed).await?;
         // A range without calls has shown nothing about the version.
         let stored = stored.filter(|_| answer.replayed > 0);
-        let noted = self.0.read(&granted, resource, move |tx| {
+        let noted = self.base.read(&granted, resource, move |tx| {
             let stored = stored.clone();
             Box::pin(async move {
                 if let Some(version) = stored {
@@ -259,15 +263,15 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         request: Request<RollbackPolicyRequest>,
     ) -> Result<Response<Wire>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, named) = (granted.tenant(), entry.message.policy_id);
         let change = self.change(&granted, entry.message.expected_version);
         let resource = format!("policy:{named}");
         if !entry.message.even_if_locked_out {
             let kept = self.rollback_keeps_author(&granted, &named).await;
-            self.0.checked(&granted, &resource, kept).await?;
+            self.base.checked(&granted, &resource, kept).await?;
         }
-        let rolled_back = self.0.commit_noting(&granted, &resource, move |tx| {
+        let rolled_back = self.base.commit_noting(&granted, &resource, move |tx| {
             let named = named.clone();
             Box::pin(async move {
                 let before = aesp_policy::find_policy(tx, tenant, &named).await?;
@@ -279,7 +283,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             })
         });
         let policy = rolled_back.await?;
-        self.0.apply(tenant).await?;
+        self.base.propagation.apply(tenant).await?;
         // The way back is never barred, so what would be refused is a warning here.
         let review = self.review(tenant, policy.text.clone()).await?;
         let warnings = [review.errors(), review.warnings].concat();
@@ -291,18 +295,18 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         request: Request<DeletePolicyRequest>,
     ) -> Result<Response<DeletePolicyResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, named) = (granted.tenant(), entry.message.policy_id);
         let resource = format!("policy:{named}");
         let found = self.find(&granted, &named).await;
-        let Policy { id, name, active, .. } = self.0.checked(&granted, &resource, found).await?;
+        let Policy { id, name, active, .. } = self.base.checked(&granted, &resource, found).await?;
         let granted = granted.noting(fields(id, active.as_ref(), None));
         if !entry.message.even_if_locked_out {
             let kept = self.keeps_author(&granted, id, String::new()).await;
-            self.0.checked(&granted, &resource, kept).await?;
+            self.base.checked(&granted, &resource, kept).await?;
         }
         let wanted = governed::known(Sort::Policy, &name, json!({ "deleted": name }));
-        let deleted = self.0.governed(&granted, resource, wanted, move |tx| {
+        let deleted = self.base.governed(&granted, resource, wanted, move |tx| {
             Box::pin(async move { Ok(aesp_policy::delete_policy(tx, tenant, &id.to_string()).await?) })
         });
         deleted.await?;
@@ -311,9 +315,9 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
 
     async fn get_policy(&self, request: Request<GetPolicyRequest>) -> Result<Response<Wire>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, named) = (granted.tenant(), entry.message.policy_id);
-        let read = self.0.read(&granted, format!("policy:{named}"), move |tx| {
+        let read = self.base.read(&granted, format!("policy:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move { Ok(aesp_policy::find_policy(tx, tenant, &named).await?) })
         });
@@ -325,11 +329,11 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         request: Request<ListPoliciesRequest>,
     ) -> Result<Response<ListPoliciesResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let page = entry.message.page.unwrap_or_default();
         let (after, limit) = (super::cursor::<TokenId>(&page)?, super::limit(&page));
-        let read = self.0.read(&granted, "policies".into(), move |tx| {
+        let read = self.base.read(&granted, "policies".into(), move |tx| {
             Box::pin(async move { Ok(aesp_policy::list_policies(tx, tenant, after, limit).await?) })
         });
         let listed = read.await?;
@@ -344,9 +348,9 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         request: Request<ListPolicyVersionsRequest>,
     ) -> Result<Response<ListPolicyVersionsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, named) = (granted.tenant(), entry.message.policy_id);
-        let read = self.0.read(&granted, format!("policy:{named}"), move |tx| {
+        let read = self.base.read(&granted, format!("policy:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move {
                 let policy = aesp_policy::find_policy(tx, tenant, &named).await?;
@@ -364,16 +368,17 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         request: Request<ValidatePolicyRequest>,
     ) -> Result<Response<ValidatePolicyResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        self.0.read(&granted, "policy text".into(), |_| Box::pin(async { Ok(()) })).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        self.base.read(&granted, "policy text".into(), |_| Box::pin(async { Ok(()) })).await?;
         let ValidatePolicyRequest { text, tests, .. } = entry.message;
-        let view = self.0.views.get(granted.tenant()).await.map_err(Error::from)?;
+        let view = self.base.views.get(granted.tenant()).await.map_err(Error::from)?;
         let validated = aside::compute(move || {
             let errors = aesp_policy::validate_policy(&text);
             if !errors.is_empty() {
                 return Ok(ValidatePolicyResponse { errors, ..Default::default() });
             }
-            let offered = |name: &str, version: Option<&str>| visibility::offered(&view, name, version);
+            let view = TenantView::from(&*view);
+            let offered = |name: &str, version: Option<&str>| aesp_analysis::offered(&view, name, version);
             let failed_tests = aesp_policy::run_tests_against(&text, &tests, &offered)?;
             let review = Review::of(&view, &text);
             let errors = review.errors();

@@ -12,7 +12,7 @@ use aesp_proto::{
 };
 use aesp_transparency::{Entry, Log, LogKeys};
 
-use super::Context;
+use super::Base;
 
 /// Returns the newest checkpoint.
 pub(super) async fn checkpoint(log: &Log) -> Result<LogCheckpoint, Error> {
@@ -58,14 +58,14 @@ pub(super) async fn consistency(
 }
 
 /// Returns the public keys that sign checkpoints, the one that does now last.
-pub(super) async fn public_keys(context: &Context) -> Result<Vec<PublicKey>, Error> {
-    let keys = context.store.run(|tx| Box::pin(LogKeys::all(tx))).await?;
+pub(super) async fn public_keys(base: &Base) -> Result<Vec<PublicKey>, Error> {
+    let keys = base.store.run(|tx| Box::pin(LogKeys::all(tx))).await?;
     Ok(keys.into_iter().map(|key| key.public).collect())
 }
 
 /// Returns the keys that sign checkpoints, and those that sign batches with their certificates.
-pub(super) async fn keys(context: &Context) -> Result<GetLogKeysResponse, Error> {
-    let read = context.store.run(|tx| {
+pub(super) async fn keys(base: &Base) -> Result<GetLogKeysResponse, Error> {
+    let read = base.store.run(|tx| {
         Box::pin(async move {
             Ok::<_, aesp_transparency::Error>((LogKeys::seals(tx).await?, LogKeys::since(tx).await?))
         })
@@ -94,26 +94,26 @@ pub(super) fn key_on_the_wire(key: aesp_audit::LogKey, since: aesp_proto::Timest
 
 /// Records that something was read of the log, or asked for in vain, before it goes out; it goes out only if it may be still.
 pub(super) async fn read<T>(
-    context: &Context,
+    base: &Base,
     granted: &Granted,
     what: &str,
     outcome: Result<T, Error>,
 ) -> Result<T, Error> {
-    record(context, granted, Some(granted.tenant()), what, outcome).await
+    record(base, granted, Some(granted.tenant()), what, outcome).await
 }
 
 /// As [`read`], of the platform log.
 pub(super) async fn read_platform<T>(
-    context: &Context,
+    base: &Base,
     granted: &Granted,
     what: &str,
     outcome: Result<T, Error>,
 ) -> Result<T, Error> {
-    record(context, granted, None, what, outcome).await
+    record(base, granted, None, what, outcome).await
 }
 
 async fn record<T>(
-    context: &Context,
+    base: &Base,
     granted: &Granted,
     log: Option<TenantId>,
     what: &str,
@@ -123,10 +123,10 @@ async fn record<T>(
     let mut event = granted.event(EventType::DataAccess, ended, what);
     let failure = outcome.as_ref().err();
     if let Some(error) = failure {
-        context.note_damage(log, error).await;
+        base.note_damage(log, error).await;
         event.details.reason = error.code().as_str_name().to_owned();
     }
-    context.recorder.append(vec![event]).await?;
-    context.access.still(granted).await?;
+    base.recorder.append(vec![event]).await?;
+    base.access.still(granted).await?;
     outcome
 }

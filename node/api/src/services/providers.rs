@@ -1,6 +1,6 @@
 use std::convert::Infallible;
 
-use aesp_federation::{Error as FederationError, Provider};
+use aesp_federation::{Error as FederationError, Federation, Provider};
 use aesp_identity::{Change, Principal, Provisioned, SourceName, provision};
 use aesp_proto::{
     Error, PrincipalId, TenantId,
@@ -13,13 +13,16 @@ use aesp_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter};
+use super::{Base, enter};
 
 /// How many people are logged out in one transaction.
 const A_STEP: usize = 200;
 
 /// The identity providers that tenants trust.
-pub(crate) struct Providers(pub(crate) Context);
+pub struct Providers {
+    pub(super) base: Base,
+    pub(super) federation: Federation,
+}
 
 /// How a login ends that is only tried.
 #[derive(Debug)]
@@ -37,7 +40,7 @@ impl<E: Into<aesp_identity::Error>> From<E> for Tried {
 impl Providers {
     /// Returns who comes from a source.
     async fn people(&self, tenant: TenantId, source: &SourceName) -> Result<Vec<PrincipalId>, Error> {
-        let view = self.0.views.get(tenant).await?;
+        let view = self.base.views.get(tenant).await?;
         let people = view.identity.principals();
         let people = people.filter(|one| one.persons.iter().any(|person| person.source == *source));
         Ok(people.map(|one| one.id).collect())
@@ -50,13 +53,13 @@ impl Providers {
         name: &SourceName,
         token: &str,
     ) -> Result<Vec<TokenStep>, Error> {
-        let (mut steps, arrival) = self.0.federation.explain(tenant, name, token).await?;
+        let (mut steps, arrival) = self.federation.explain(tenant, name, token).await?;
         let Some(arrival) = arrival.filter(|_| steps.iter().all(|step| step.passed)) else {
             return Ok(steps);
         };
-        let (now, entropy) = (self.0.clock.now(), self.0.entropy.clone());
+        let (now, entropy) = (self.base.clock.now(), self.base.entropy.clone());
         // The login's own steps, in a transaction that always fails, so that nothing of them is kept.
-        let tried = self.0.store.run::<Infallible, Tried, _>(move |tx| {
+        let tried = self.base.store.run::<Infallible, Tried, _>(move |tx| {
             let (arrival, entropy) = (arrival.clone(), entropy.clone());
             Box::pin(async move {
                 let (person, _) = arrival.weigh(tx, tenant, now).await?;
@@ -90,12 +93,12 @@ impl identity_provider_service_server::IdentityProviderService for Providers {
         request: Request<PutIdentityProviderRequest>,
     ) -> Result<Response<IdentityProvider>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let provider = Provider::try_from(entry.message.provider.unwrap_or_default());
-        let provider = self.0.checked(&granted, "provider", provider).await?;
+        let provider = self.base.checked(&granted, "provider", provider).await?;
         let answer = (&provider).into();
-        self.0
+        self.base
             .change(&granted, format!("provider:{}", provider.name), move |tx| {
                 let provider = provider.clone();
                 Box::pin(async move { Ok(aesp_federation::put_provider(tx, tenant, &provider).await?) })
@@ -109,13 +112,13 @@ impl identity_provider_service_server::IdentityProviderService for Providers {
         request: Request<RemoveIdentityProviderRequest>,
     ) -> Result<Response<RemoveIdentityProviderResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let resource = format!("provider:{}", entry.message.name);
         let name = entry.message.name.parse::<SourceName>();
-        let name = self.0.checked(&granted, &resource, name).await?;
+        let name = self.base.checked(&granted, &resource, name).await?;
         let removed = name.clone();
-        self.0
+        self.base
             .change(&granted, resource.clone(), move |tx| {
                 let name = removed.clone();
                 Box::pin(async move { Ok(aesp_federation::remove_provider(tx, tenant, &name).await?) })
@@ -125,7 +128,7 @@ impl identity_provider_service_server::IdentityProviderService for Providers {
         let people = self.people(tenant, &name).await?;
         for some in people.chunks(A_STEP) {
             let some = some.to_vec();
-            let ended = self.0.commit(&granted, resource.clone(), move |tx| {
+            let ended = self.base.commit(&granted, resource.clone(), move |tx| {
                 let some = some.clone();
                 Box::pin(async move {
                     for principal in some {
@@ -136,7 +139,7 @@ impl identity_provider_service_server::IdentityProviderService for Providers {
             });
             ended.await?;
         }
-        self.0.shut_out(&granted, &name, "its identity provider was removed").await?;
+        self.base.shut_out(&granted, &name, "its identity provider was removed").await?;
         let principals = u32::try_from(people.len()).unwrap_or(u32::MAX);
         Ok(Response::new(RemoveIdentityProviderResponse { principals }))
     }
@@ -146,9 +149,9 @@ impl identity_provider_service_server::IdentityProviderService for Providers {
         request: Request<ListIdentityProvidersRequest>,
     ) -> Result<Response<ListIdentityProvidersResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let listed = self.0.read(&granted, "providers".into(), move |tx| {
+        let listed = self.base.read(&granted, "providers".into(), move |tx| {
             Box::pin(async move { Ok(aesp_federation::list_providers(tx, tenant).await?) })
         });
         let providers = listed.await?.iter().map(Into::into).collect();
@@ -160,12 +163,12 @@ impl identity_provider_service_server::IdentityProviderService for Providers {
         request: Request<TestIdentityProviderRequest>,
     ) -> Result<Response<TestIdentityProviderResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let resource = format!("provider:{}", entry.message.name);
         let name = entry.message.name.parse::<SourceName>();
-        let name = self.0.checked(&granted, &resource, name).await?;
-        self.0.read(&granted, resource, |_| Box::pin(async { Ok(()) })).await?;
-        let mut answer = match self.0.federation.test(granted.tenant(), &name).await {
+        let name = self.base.checked(&granted, &resource, name).await?;
+        self.base.read(&granted, resource, |_| Box::pin(async { Ok(()) })).await?;
+        let mut answer = match self.federation.test(granted.tenant(), &name).await {
             Ok(found) => TestIdentityProviderResponse {
                 keys: u32::try_from(found.keys).unwrap_or(u32::MAX),
                 browser: found.browser,
@@ -185,7 +188,7 @@ impl identity_provider_service_server::IdentityProviderService for Providers {
         if !token.is_empty() {
             answer.steps = self.explain(granted.tenant(), &name, token).await?;
         }
-        self.0.access.still(&granted).await?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(answer))
     }
 }

@@ -13,25 +13,28 @@ use aesp_proto::{
     },
 };
 use aesp_retention::{
-    Destruction, Hold, HoldScope, Limits, NewHold, NewPolicy, NewRule, Partition, Released, destructions,
-    erase, holds, partitions, place_hold, release_hold, set_policy, wanted_version,
+    Destruction, Enforcer, Hold, HoldScope, Limits, NewHold, NewPolicy, NewRule, Partition, Released,
+    destructions, erase, holds, partitions, place_hold, release_hold, set_policy, wanted_version,
 };
 use aesp_storage::AuditKeyName;
 use data_encoding::HEXLOWER;
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter, parse};
+use super::{Base, enter, parse};
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
 /// How long one request moves old events.
 const RUN: Duration = Duration::from_secs(20);
 
 /// How long audit events are kept, and what was erased.
-pub(crate) struct Retention(pub(crate) Context);
+pub struct Retention {
+    pub(super) base: Base,
+    pub(super) retention: Enforcer,
+}
 
 impl Retention {
     fn limits(&self) -> Limits {
-        self.0.retention.limits()
+        self.retention.limits()
     }
 }
 
@@ -41,9 +44,9 @@ impl retention_service_server::RetentionService for Retention {
         request: Request<GetRetentionPolicyRequest>,
     ) -> Result<Response<RetentionPolicy>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, version) = (granted.tenant(), entry.message.version);
-        let rules = self.0.read(&granted, "retention policy".into(), move |tx| {
+        let rules = self.base.read(&granted, "retention policy".into(), move |tx| {
             Box::pin(async move { Ok(wanted_version(tx, tenant, version).await?) })
         });
         Ok(Response::new(policy_on_the_wire(tenant, &rules.await?, &self.limits())))
@@ -54,20 +57,20 @@ impl retention_service_server::RetentionService for Retention {
         request: Request<SetRetentionPolicyRequest>,
     ) -> Result<Response<RetentionPolicy>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, limits) = (granted.tenant(), self.limits());
-        let by = (granted.caller().principal_id(), self.0.clock.now());
+        let by = (granted.caller().principal_id(), self.base.clock.now());
         let expected = entry.message.expected_version;
         let new = NewPolicy {
             rules: entry.message.rules.into_iter().map(rule_asked_for).collect(),
             standard_days: entry.message.standard_days,
         };
-        let set = self.0.commit(&granted, "retention policy".into(), move |tx| {
+        let set = self.base.commit(&granted, "retention policy".into(), move |tx| {
             let new = new.clone();
             Box::pin(async move { Ok(set_policy(tx, tenant, &new, &limits, expected, by).await?) })
         });
         let rules = set.await?;
-        self.0.retention.wake();
+        self.retention.wake();
         Ok(Response::new(policy_on_the_wire(tenant, &rules, &limits)))
     }
 
@@ -76,9 +79,9 @@ impl retention_service_server::RetentionService for Retention {
         request: Request<PlaceLegalHoldRequest>,
     ) -> Result<Response<LegalHold>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let id = HoldId::random(&self.0.entropy);
+        let id = HoldId::random(&self.base.entropy);
         let resource = format!("legal-hold:{id}");
         let asked = entry.message;
         let moment = |ms: i64| (ms != 0).then_some(Timestamp(ms));
@@ -88,15 +91,15 @@ impl retention_service_server::RetentionService for Retention {
                 named => self.subject(tenant, named).await.map(Some),
             }
         };
-        let principal = self.0.checked(&granted, &resource, principal.await).await?;
+        let principal = self.base.checked(&granted, &resource, principal.await).await?;
         let new = NewHold {
             scope: HoldScope { principal, from: moment(asked.from_ms), to: moment(asked.to_ms) },
             reason: asked.reason,
-            at: self.0.clock.now(),
+            at: self.base.clock.now(),
             by: granted.caller().principal_id(),
             of_platform: granted.caller().tenant() == PLATFORM,
         };
-        let placed = self.0.commit(&granted, resource, move |tx| {
+        let placed = self.base.commit(&granted, resource, move |tx| {
             let new = new.clone();
             Box::pin(async move { Ok(place_hold(tx, tenant, id, new).await?) })
         });
@@ -108,22 +111,22 @@ impl retention_service_server::RetentionService for Retention {
         request: Request<ReleaseLegalHoldRequest>,
     ) -> Result<Response<LegalHold>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let id = parse::<HoldId>(&entry.message.hold_id);
-        let id = self.0.checked(&granted, "legal-hold:unknown", id).await?;
+        let id = self.base.checked(&granted, "legal-hold:unknown", id).await?;
         let released = Released {
-            at: self.0.clock.now(),
+            at: self.base.clock.now(),
             by: granted.caller().principal_id(),
             reason: entry.message.reason,
         };
         let of_platform = granted.caller().tenant() == PLATFORM;
-        let ended = self.0.commit(&granted, format!("legal-hold:{id}"), move |tx| {
+        let ended = self.base.commit(&granted, format!("legal-hold:{id}"), move |tx| {
             let released = released.clone();
             Box::pin(async move { Ok(release_hold(tx, tenant, id, released, of_platform).await?) })
         });
         let hold = ended.await?;
-        self.0.retention.wake();
+        self.retention.wake();
         Ok(Response::new(hold_on_the_wire(id, hold)))
     }
 
@@ -132,9 +135,9 @@ impl retention_service_server::RetentionService for Retention {
         request: Request<ListLegalHoldsRequest>,
     ) -> Result<Response<ListLegalHoldsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let found = self.0.read(&granted, "legal holds".into(), move |tx| {
+        let found = self.base.read(&granted, "legal holds".into(), move |tx| {
             Box::pin(async move { Ok(holds(tx, tenant).await?) })
         });
         let mut holds: Vec<_> =
@@ -148,20 +151,20 @@ impl retention_service_server::RetentionService for Retention {
         request: Request<EraseSubjectRequest>,
     ) -> Result<Response<EraseSubjectResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let subject = self.subject(tenant, &entry.message.principal_id).await;
-        let subject = self.0.checked(&granted, "subject:unknown", subject).await?;
-        let by = (granted.caller().principal_id(), self.0.clock.now());
+        let subject = self.base.checked(&granted, "subject:unknown", subject).await?;
+        let by = (granted.caller().principal_id(), self.base.clock.now());
         let reason = entry.message.reason;
         // Not `principal:…`: the record of an erasure is about who did it, and must not be erased with the subject.
-        let erased = self.0.commit(&granted, format!("subject:{subject}"), move |tx| {
+        let erased = self.base.commit(&granted, format!("subject:{subject}"), move |tx| {
             let reason = reason.clone();
             Box::pin(async move { Ok(erase(tx, tenant, subject, &reason, by).await?) })
         });
         let erased = erased.await?;
-        self.0.retention.metrics().erased(erased.keys.len());
-        self.0.retention.wake();
+        self.retention.metrics().erased(erased.keys.len());
+        self.retention.wake();
         let key_ids = erased.keys.iter().map(|key| HEXLOWER.encode(&key.to_bytes())).collect();
         Ok(Response::new(EraseSubjectResponse { key_ids }))
     }
@@ -171,11 +174,11 @@ impl retention_service_server::RetentionService for Retention {
         request: Request<ListDestructionsRequest>,
     ) -> Result<Response<ListDestructionsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let page = entry.message.page.unwrap_or_default();
         let limit = super::limit(&page);
-        let found = self.0.read(&granted, "destroyed audit keys".into(), move |tx| {
+        let found = self.base.read(&granted, "destroyed audit keys".into(), move |tx| {
             let cursor = page.cursor.clone();
             Box::pin(async move { Ok(destructions(tx, tenant, read_cursor(&cursor)?, limit).await?) })
         });
@@ -191,9 +194,9 @@ impl retention_service_server::RetentionService for Retention {
         request: Request<ListAuditPartitionsRequest>,
     ) -> Result<Response<ListAuditPartitionsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, limits, now) = (granted.tenant(), self.limits(), self.0.clock.now());
-        let found = self.0.read(&granted, "audit partitions".into(), move |tx| {
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, limits, now) = (granted.tenant(), self.limits(), self.base.clock.now());
+        let found = self.base.read(&granted, "audit partitions".into(), move |tx| {
             Box::pin(async move { Ok(partitions(tx, tenant, &limits, now).await?) })
         });
         let partitions = found.await?.into_iter().map(partition_on_the_wire).collect();
@@ -205,15 +208,15 @@ impl retention_service_server::RetentionService for Retention {
         request: Request<GetAuditArchiveRequest>,
     ) -> Result<Response<AuditArchive>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let found = self.0.read(&granted, "audit archive".into(), move |tx| {
+        let found = self.base.read(&granted, "audit archive".into(), move |tx| {
             Box::pin(async move { Ok(bundles(tx, tenant).await?) })
         });
         let found = found.await?;
         let last = found.last().map(|(_, bundle)| bundle);
         Ok(Response::new(AuditArchive {
-            configured: self.0.retention.archive().is_ok(),
+            configured: self.retention.archive().is_ok(),
             bundles: found.len() as u64,
             events: found.iter().map(|(_, bundle)| bundle.events).sum(),
             bytes: found.iter().map(|(_, bundle)| bundle.object_bytes).sum(),
@@ -227,20 +230,20 @@ impl retention_service_server::RetentionService for Retention {
         request: Request<RunAuditArchiveRequest>,
     ) -> Result<Response<RunAuditArchiveResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, retention) = (granted.tenant(), &self.0.retention);
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, retention) = (granted.tenant(), &self.retention);
         // At whichever node: what is moved is decided by the row of the last bundle, and of two one finds that the other was faster.
         let moved = async {
-            let (archive, clock) = (retention.archive()?, &*self.0.clock);
-            archive.run(&self.0.store, tenant, clock, None, retention.metrics(), RUN).await
+            let (archive, clock) = (retention.archive()?, &*self.base.clock);
+            archive.run(&self.base.store, tenant, clock, None, retention.metrics(), RUN).await
         };
-        let moved = self.0.checked(&granted, "audit archive", moved.await).await?;
+        let moved = self.base.checked(&granted, "audit archive", moved.await).await?;
         let mut events = granted.changed("audit archive");
         for event in &mut events {
             event.details.fields.push(("events".into(), moved.events.to_string()));
         }
-        self.0.recorder.append(events).await.map_err(Error::from)?;
-        self.0.access.still(&granted).await?;
+        self.base.recorder.append(events).await.map_err(Error::from)?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(RunAuditArchiveResponse { bundles: moved.bundles, events: moved.events }))
     }
 }
@@ -251,7 +254,7 @@ impl Retention {
         if let Ok(id) = named.parse() {
             return Ok(id);
         }
-        let view = self.0.views.get(tenant).await?;
+        let view = self.base.views.get(tenant).await?;
         let found = view.identity.by_name(named).map(|principal| principal.id);
         found.ok_or_else(|| {
             Error::new(aesp_proto::ErrorCode::NotFound, "there is no such principal")

@@ -4,7 +4,7 @@ use aesp_audit_formats::{csv, rfc3339};
 use aesp_call::View;
 use aesp_governance::{AccessReview, Entitlement, Error as Refusal, Plan, ReviewItem, Unconfirmed, Who};
 use aesp_proto::{
-    Error, PrincipalId, ReviewId, Timestamp,
+    Error, PrincipalId, ReviewId, Timestamp, actions,
     v1::{
         self, BeginReviewRequest, CancelReviewRequest, DecideReviewRequest, GetReviewReportRequest,
         GetReviewRequest, GetReviewResponse, ListReviewsRequest, ListReviewsResponse, ReviewReport,
@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use tonic::{Request, Response, Status};
 
 use super::{
-    Context,
+    Base,
     access::{name_of, people},
     enter,
 };
@@ -24,7 +24,9 @@ use super::{
 const ALL: usize = 10_000;
 
 /// Reviews of who has access.
-pub(crate) struct Reviews(pub(crate) Context);
+pub struct Reviews {
+    pub(super) base: Base,
+}
 
 fn review(one: &AccessReview) -> v1::AccessReview {
     let plan = &one.plan;
@@ -196,17 +198,17 @@ impl access_review_service_server::AccessReviewService for Reviews {
         request: Request<BeginReviewRequest>,
     ) -> Result<Response<v1::AccessReview>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         // Whoever begins a review says who takes roles from others, and that time does.
-        self.0.access.permit_tenant(&entry.caller, "role.revoke", tenant).await?;
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        self.base.access.permit_tenant(&entry.caller, &actions::ROLE_REVOKE, tenant).await?;
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let asked = entry.message;
         let plan = Self::plan(&asked, &view, now);
         let plan =
-            self.0.checked(&granted, &format!("review of {}:{}", asked.kind, asked.name), plan).await?;
-        let id = ReviewId::timed(now, &self.0.entropy);
-        let begun = self.0.commit(&granted, format!("review:{id} of {}", plan.entitlement), move |tx| {
+            self.base.checked(&granted, &format!("review of {}:{}", asked.kind, asked.name), plan).await?;
+        let id = ReviewId::timed(now, &self.base.entropy);
+        let begun = self.base.commit(&granted, format!("review:{id} of {}", plan.entitlement), move |tx| {
             let (plan, view) = (plan.clone(), view.clone());
             Box::pin(async move {
                 let alive = |who: PrincipalId| view.identity.active(who).is_some();
@@ -221,11 +223,11 @@ impl access_review_service_server::AccessReviewService for Reviews {
         request: Request<ListReviewsRequest>,
     ) -> Result<Response<ListReviewsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let page = entry.message.page.unwrap_or_default();
         let (before, limit) = (super::cursor::<ReviewId>(&page)?, super::limit(&page));
-        let read = self.0.read(&granted, "reviews".into(), move |tx| {
+        let read = self.base.read(&granted, "reviews".into(), move |tx| {
             Box::pin(async move { Ok(aesp_governance::list_reviews(tx, tenant, before, limit).await?) })
         });
         let found = read.await?;
@@ -243,20 +245,20 @@ impl access_review_service_server::AccessReviewService for Reviews {
         request: Request<GetReviewRequest>,
     ) -> Result<Response<GetReviewResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
         let id = super::parse::<ReviewId>(&asked.review_id)?;
         let page = asked.page.unwrap_or_default();
         let (after, limit) = (super::cursor::<u32>(&page)?, super::limit(&page));
-        let read = self.0.read(&granted, format!("review:{id}"), move |tx| {
+        let read = self.base.read(&granted, format!("review:{id}"), move |tx| {
             Box::pin(async move {
                 let review = aesp_governance::get_review(tx, tenant, id).await?;
                 Ok((review, aesp_governance::review_items(tx, tenant, id, after, limit).await?))
             })
         });
         let (found, items) = read.await?;
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let next = items.last().filter(|_| items.len() == limit).map(|last| last.number.to_string());
         let shown = items.iter().filter(|one| !asked.open || one.outcome.is_none());
         Ok(Response::new(GetReviewResponse {
@@ -271,8 +273,8 @@ impl access_review_service_server::AccessReviewService for Reviews {
         request: Request<DecideReviewRequest>,
     ) -> Result<Response<v1::ReviewItem>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let asked = entry.message;
         let confirms = match asked.decision.as_str() {
             "CONFIRM" => Ok(true),
@@ -283,10 +285,10 @@ impl access_review_service_server::AccessReviewService for Reviews {
             Ok((super::parse::<ReviewId>(&asked.review_id)?, super::parse::<u32>(&asked.item_id)?, confirms))
         });
         let named = format!("review:{} item:{}", asked.review_id, asked.item_id);
-        let (id, number, confirms) = self.0.checked(&granted, &named, read).await?;
-        let decider = self.0.decider(&granted).await?;
+        let (id, number, confirms) = self.base.checked(&granted, &named, read).await?;
+        let decider = self.base.decider(&granted).await?;
         let (fields, reason) = ([("decision", asked.decision.as_str())], asked.reason.clone());
-        let decided = self.0.commit_with(&granted, named, &fields, move |tx| {
+        let decided = self.base.commit_with(&granted, named, &fields, move |tx| {
             let (decider, reason) = (decider.clone(), reason.clone());
             Box::pin(async move {
                 let said = (confirms, reason.as_str());
@@ -295,8 +297,8 @@ impl access_review_service_server::AccessReviewService for Reviews {
         });
         let (_, decided) = decided.await?;
         // INVARIANT R1: what was taken back is gone everywhere when this returns.
-        self.0.apply(tenant).await?;
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        self.base.propagation.apply(tenant).await?;
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         Ok(Response::new(item(&view, &decided)))
     }
 
@@ -305,16 +307,16 @@ impl access_review_service_server::AccessReviewService for Reviews {
         request: Request<CancelReviewRequest>,
     ) -> Result<Response<v1::AccessReview>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let asked = entry.message;
         let read = super::parse::<ReviewId>(&asked.review_id).and_then(|id| {
             let said = !asked.reason.trim().is_empty() && asked.reason.len() <= 1_000;
             if said { Ok(id) } else { Err(Refusal::Invalid("reason has 1 to 1000 bytes".into()).into()) }
         });
-        let id = self.0.checked(&granted, &format!("review:{}", asked.review_id), read).await?;
+        let id = self.base.checked(&granted, &format!("review:{}", asked.review_id), read).await?;
         let fields = [("reason", asked.reason.as_str())];
-        let cancelled = self.0.commit_with(&granted, format!("review:{id}"), &fields, move |tx| {
+        let cancelled = self.base.commit_with(&granted, format!("review:{id}"), &fields, move |tx| {
             Box::pin(async move { Ok(aesp_governance::cancel_review(tx, tenant, id, by, now).await?) })
         });
         Ok(Response::new(v1::AccessReview { tenant_id: tenant.to_string(), ..review(&cancelled.await?) }))
@@ -325,17 +327,17 @@ impl access_review_service_server::AccessReviewService for Reviews {
         request: Request<GetReviewReportRequest>,
     ) -> Result<Response<ReviewReport>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let id = super::parse::<ReviewId>(&entry.message.review_id)?;
-        let read = self.0.read(&granted, format!("report of review:{id}"), move |tx| {
+        let read = self.base.read(&granted, format!("report of review:{id}"), move |tx| {
             Box::pin(async move {
                 let review = aesp_governance::get_review(tx, tenant, id).await?;
                 Ok((review, aesp_governance::review_items(tx, tenant, id, None, ALL).await?))
             })
         });
         let (found, items) = read.await?;
-        let view = self.0.views.get(tenant).await.map_err(Error::from)?;
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         Ok(Response::new(report(&view, &found, &items, &entry.message.format)?))
     }
 }

@@ -5,29 +5,29 @@ use std::{collections::BTreeSet, sync::Arc};
 use aesp_call::Granted;
 use aesp_governance::Sort;
 use aesp_policy::{Role, RoleEdit};
-use aesp_proto::{Error, TenantId, v1};
+use aesp_proto::{Error, TenantId, actions, v1};
 use aesp_storage::Transaction;
 use serde_json::json;
 
 use super::{
-    Context, aside,
-    context::Fields,
+    Base, aside,
+    base::Fields,
     governed,
     lock_out::{self, Change},
 };
 
 /// Changes a role, and returns it when it holds on every node.
 pub(super) async fn update(
-    context: &Context,
+    base: &Base,
     granted: &Granted,
     asked: v1::UpdateRoleRequest,
 ) -> Result<v1::Role, Error> {
     let tenant = granted.tenant();
-    context.access.permit_tenant(granted.caller(), "role.create", tenant).await?;
-    context.access.permit_tenant(granted.caller(), "role.assign", tenant).await?;
+    base.access.permit_tenant(granted.caller(), &actions::ROLE_CREATE, tenant).await?;
+    base.access.permit_tenant(granted.caller(), &actions::ROLE_ASSIGN, tenant).await?;
     let warned = asked.even_if_locked_out;
-    let edit = context.checked(granted, "role", read(asked)).await?;
-    let view = context.views.get(tenant).await?;
+    let edit = base.checked(granted, "role", read(asked)).await?;
+    let view = base.views.get(tenant).await?;
     // If the view is behind, the transaction finds that the stored role is not `before`.
     let edit = Arc::new(match view.policy.role(&edit.after.name) {
         Some(stored) => edit.keeping_inert(stored),
@@ -36,18 +36,18 @@ pub(super) async fn update(
     let (wire, resource) = (edit.after.to_wire(tenant), format!("role:{}", edit.after.name));
     let granted = &granted.clone().noting(difference(&edit));
     // Who gets a second role at this very moment has neither: the snapshot sees to that.
-    let (role, now) = (edit.after.clone(), context.clock.now());
+    let (role, now) = (edit.after.clone(), base.clock.now());
     let then = aside::compute(move || {
         view.policy.check_edit(&role, now)?;
         view.policy.with_role(&role)
     });
-    let then = context.checked(granted, &resource, then.await).await?;
+    let then = base.checked(granted, &resource, then.await).await?;
     if !warned {
-        let kept = lock_out::check(context, granted, Change::RoleEdit, move |_| Ok(then)).await;
-        context.checked(granted, &resource, kept).await?;
+        let kept = lock_out::check(base, granted, Change::RoleEdit, move |_| Ok(then)).await;
+        base.checked(granted, &resource, kept).await?;
     }
     let shown = Arc::clone(&edit);
-    let changed = context.governed(
+    let changed = base.governed(
         granted,
         resource,
         move |tx| {

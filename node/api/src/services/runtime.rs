@@ -1,18 +1,21 @@
 use std::pin::Pin;
 
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{
-    Error, ErrorCode,
+    Error, ErrorCode, actions,
     v1::{HostFrame, RuntimeFrame, runtime_service_server},
 };
-use aesp_runtime::PeerIdentity;
+use aesp_runtime::{PeerIdentity, Runtimes};
 use futures::Stream;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{Context, context::source};
-use crate::tls::PeerInfo;
+use super::{Base, base::source};
 
 /// The stream that Runtimes dial in on.
-pub(crate) struct Runtime(pub(crate) Context);
+pub struct Runtime {
+    pub(super) base: Base,
+    pub(super) runtimes: Runtimes,
+}
 
 type Frames = Pin<Box<dyn Stream<Item = Result<HostFrame, Status>> + Send>>;
 
@@ -24,23 +27,23 @@ impl runtime_service_server::RuntimeService for Runtime {
         let identity =
             peer.ok_or_else(|| Error::new(ErrorCode::CertificateInvalid, "no client certificate"))?;
         let source = source(&request);
-        let registrations = self.0.views.registrations();
+        let registrations = self.base.views.registrations();
         if !registrations.knows_identity(&identity.identity) {
             let error =
                 Error::new(ErrorCode::CertificateInvalid, "the certificate is registered for no Runtime")
                     .remedy("have an administrator register it: aesp runtime register");
-            return Err(self.0.authenticator.refused(error, &source, "runtime.connect").into());
+            return Err(self.base.authenticator.refused(error, &source, actions::RUNTIME_CONNECT).into());
         }
         // The connection looks its tenants up in the views; they must be there before it announces itself.
         for tenant in registrations.tenants_of(&identity.identity) {
-            self.0.views.get(tenant).await.map_err(Error::from)?;
+            self.base.views.get(tenant).await.map_err(Error::from)?;
         }
         let peer = PeerIdentity {
             identities: vec![identity.identity.clone()],
             key_pin: identity.key_pin.clone(),
             address: source.ip,
         };
-        let frames = self.0.runtimes.connect(peer, request.into_inner()).await.map_err(Error::from)?;
+        let frames = self.runtimes.connect(peer, request.into_inner()).await.map_err(Error::from)?;
         Ok(Response::new(Box::pin(frames)))
     }
 }

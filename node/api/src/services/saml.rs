@@ -3,7 +3,7 @@ use aesp_call::Source;
 use aesp_federation::{Error as FederationError, Left, Taken};
 use aesp_identity::SourceName;
 use aesp_proto::{
-    Error, TenantId,
+    Action, Error, TenantId, actions,
     v1::{
         GetSamlFormRequest, GetSamlFormResponse, GetSamlMetadataRequest, GetSamlMetadataResponse,
         TakeSamlAnswerRequest, TakeSamlAnswerResponse, TakeSamlLogoutRequest, TakeSamlLogoutResponse,
@@ -13,45 +13,39 @@ use aesp_proto::{
 use aesp_saml::Message;
 use tonic::{Request, Response, Status};
 
-use super::{authentication::Authentication, context::source};
+use super::{authentication::Authentication, base::source};
 
 /// The longest message that a browser may bring: an assertion with hundreds of groups, encrypted, fits.
-pub(crate) const MESSAGE_BYTES: usize = 256 << 10;
-const LOGIN: &str = "authentication.login";
-const LOGOUT: &str = "authentication.logout";
+pub const MESSAGE_BYTES: usize = 256 << 10;
+const LOGIN: Action = actions::AUTHENTICATION_LOGIN;
+const LOGOUT: Action = actions::AUTHENTICATION_LOGOUT;
 
 /// What browsers carry between this Host and identity providers that speak SAML.
-pub(crate) struct Saml(pub(crate) Authentication);
+pub struct Saml(pub(crate) Authentication);
 
 impl Saml {
     async fn named(&self, tenant: &str, provider: &str) -> Result<(TenantId, SourceName), Error> {
-        let tenant = self.0.0.tenant_of_stranger(tenant).await?;
+        let tenant = self.0.base.tenant_of_stranger(tenant).await?;
         Ok((tenant, provider.parse().map_err(|_| FederationError::Unknown)?))
     }
 
     async fn metadata(&self, asked: GetSamlMetadataRequest) -> Result<GetSamlMetadataResponse, Error> {
         let (tenant, provider) = self.named(&asked.tenant_id, &asked.provider).await?;
-        Ok(GetSamlMetadataResponse { metadata: self.0.0.federation.saml_metadata(tenant, &provider).await? })
+        Ok(GetSamlMetadataResponse { metadata: self.0.federation.saml_metadata(tenant, &provider).await? })
     }
 
     async fn form(&self, asked: GetSamlFormRequest) -> Result<GetSamlFormResponse, Error> {
         let (tenant, provider) = self.named(&asked.tenant_id, &asked.provider).await?;
-        let form = self.0.0.federation.saml_form(tenant, &provider, &asked.query).await?;
+        let form = self.0.federation.saml_form(tenant, &provider, &asked.query).await?;
         Ok(GetSamlFormResponse { address: form.address, fields: form.fields })
     }
 
     /// Counts what was refused. Why a provider's message was, the tenant's administrators see; whoever brought it does not.
-    fn refused(
-        &self,
-        source: &Source,
-        action: &'static str,
-        tenant: TenantId,
-        error: FederationError,
-    ) -> Status {
+    fn refused(&self, source: &Source, action: Action, tenant: TenantId, error: FederationError) -> Status {
         let FederationError::Refused(refusal) = &error else {
             return self.0.failed(source, action, error.into());
         };
-        self.0.0.recorder.observe_refused(Refused {
+        self.0.base.recorder.observe_refused(Refused {
             source_ip: source.ip,
             action: action.into(),
             reason: refusal.name().into(),
@@ -89,7 +83,7 @@ impl saml_service_server::SamlService for Saml {
         let named = self.named(&asked.tenant_id, &asked.provider).await;
         let (tenant, provider) = named.map_err(|error| self.0.failed(&source, LOGIN, error))?;
         let brought = (asked.saml_response.as_str(), asked.relay_state.as_str());
-        let taken = self.0.0.federation.take_response(tenant, &provider, brought).await;
+        let taken = self.0.federation.take_response(tenant, &provider, brought).await;
         let taken = taken.map_err(|error| self.refused(&source, LOGIN, tenant, error))?;
         Ok(Response::new(match taken {
             Taken::Back(address) => TakeSamlAnswerResponse { address, code: String::new() },
@@ -113,7 +107,7 @@ impl saml_service_server::SamlService for Saml {
             Message::Form(asked.saml_response)
         };
         let relay_state = Some(asked.relay_state.as_str()).filter(|state| !state.is_empty());
-        let left = self.0.0.federation.take_logout(tenant, &provider, message, relay_state).await;
+        let left = self.0.federation.take_logout(tenant, &provider, message, relay_state).await;
         let address = match left.map_err(|error| self.refused(&source, LOGOUT, tenant, error))? {
             Left::There(left, answer) => {
                 let ended = self.0.end_logins_of(&source, tenant, left).await;

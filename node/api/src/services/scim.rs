@@ -6,10 +6,12 @@ use aesp_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter};
+use super::{Base, enter};
 
 /// People and groups that an identity provider tells of.
-pub(crate) struct Scim(pub(crate) Context);
+pub struct Scim {
+    pub(super) base: Base,
+}
 
 fn asked(message: ScimRequest) -> Asked {
     Asked {
@@ -46,11 +48,11 @@ impl Scim {
         error: aesp_directory::Error,
     ) -> Result<ScimResponse, Error> {
         let aesp_directory::Error::Scim(refusal) = error else {
-            return self.0.settled(granted, kind, resource, Err(error)).await;
+            return self.base.settled(granted, kind, resource, Err(error)).await;
         };
         let (status, body) = (refusal.status(), refusal.body());
         let events = granted.failed(kind, resource, &aesp_directory::Error::Scim(refusal).into());
-        self.0.recorder.append(events).await?;
+        self.base.recorder.append(events).await?;
         Ok(wire(Answer { status, body: Some(body), ..Answer::default() }))
     }
 }
@@ -58,32 +60,33 @@ impl Scim {
 impl scim_service_server::ScimService for Scim {
     async fn read_scim(&self, request: Request<ScimRequest>) -> Result<Response<ScimResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, asked) = (granted.tenant(), asked(entry.message));
         let resource = resource(&asked);
-        let read = self.0.store.run(move |tx| {
+        let read = self.base.store.run(move |tx| {
             let asked = asked.clone();
             Box::pin(async move { scim::read(tx, tenant, &asked).await })
         });
         let answer = match read.await {
             Ok(answer) => {
                 let event = granted.event(EventType::DataAccess, Outcome::Success, resource);
-                self.0.recorder.append(vec![event]).await.map_err(Error::from)?;
+                self.base.recorder.append(vec![event]).await.map_err(Error::from)?;
                 wire(answer)
             }
             Err(error) => self.refused(&granted, EventType::DataAccess, &resource, error).await?,
         };
-        self.0.access.still(&granted).await?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(answer))
     }
 
     async fn write_scim(&self, request: Request<ScimRequest>) -> Result<Response<ScimResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, asked) = (granted.tenant(), asked(entry.message));
         let resource = resource(&asked);
-        let (events, entropy, now) = (granted.changed(&resource), self.0.entropy.clone(), self.0.clock.now());
-        let written = self.0.recorder.record_for(tenant, move |tx| {
+        let (events, entropy, now) =
+            (granted.changed(&resource), self.base.entropy.clone(), self.base.clock.now());
+        let written = self.base.recorder.record_for(tenant, move |tx| {
             let (asked, events, entropy) = (asked.clone(), events.clone(), entropy.clone());
             Box::pin(async move {
                 let answer = scim::write(tx, tenant, &asked, &entropy, now).await?;
@@ -95,7 +98,7 @@ impl scim_service_server::ScimService for Scim {
                 // INVARIANT R1: who was removed is out everywhere once the identity provider hears that it is.
                 let why = "its identity provider does not let it in any more";
                 let origin = super::origin(&granted);
-                self.0.settle_people(tenant, &written.turned_away, why, origin).await?;
+                self.base.settle_people(tenant, &written.turned_away, why, origin).await?;
                 Ok(Response::new(wire(written.answer)))
             }
             Err(error) => {

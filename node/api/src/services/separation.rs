@@ -8,18 +8,20 @@ use aesp_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter};
+use super::{Base, enter};
 
 /// Conflicts that a list shows.
 const CONFLICTS: usize = 1_000;
 
 /// Roles that nobody may have together.
-pub(crate) struct Separations(pub(crate) Context);
+pub struct Separations {
+    pub(super) base: Base,
+}
 
 impl Separations {
     /// Refuses a separation that somebody breaks already.
     async fn is_kept(&self, tenant: aesp_proto::TenantId, wanted: &Separation) -> Result<(), Error> {
-        let (view, now) = (self.0.views.get(tenant).await?, self.0.clock.now());
+        let (view, now) = (self.base.views.get(tenant).await?, self.base.clock.now());
         let wanted = std::slice::from_ref(wanted);
         let broken: Vec<_> = view
             .identity
@@ -43,14 +45,14 @@ impl separation_of_duty_service_server::SeparationOfDutyService for Separations 
         request: Request<PutSeparationRequest>,
     ) -> Result<Response<v1::Separation>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let named = entry.message.separation.ok_or_else(|| Error::invalid("separation is missing"));
-        let wanted: Separation = self.0.checked(&granted, "separation", named).await?.into();
+        let wanted: Separation = self.base.checked(&granted, "separation", named).await?.into();
         let (wire, resource) = (wanted.to_wire(), format!("separation:{}", wanted.name));
         let kept = self.is_kept(tenant, &wanted).await;
-        self.0.checked(&granted, &resource, kept).await?;
-        let put = self.0.change(&granted, resource, move |tx| {
+        self.base.checked(&granted, &resource, kept).await?;
+        let put = self.base.change(&granted, resource, move |tx| {
             let wanted = wanted.clone();
             Box::pin(async move { Ok(aesp_policy::put_separation(tx, tenant, &wanted).await?) })
         });
@@ -63,9 +65,9 @@ impl separation_of_duty_service_server::SeparationOfDutyService for Separations 
         request: Request<DeleteSeparationRequest>,
     ) -> Result<Response<DeleteSeparationResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, name) = (granted.tenant(), entry.message.name);
-        let deleted = self.0.change(&granted, format!("separation:{name}"), move |tx| {
+        let deleted = self.base.change(&granted, format!("separation:{name}"), move |tx| {
             let name = name.clone();
             Box::pin(async move {
                 if aesp_policy::delete_separation(tx, tenant, &name).await? {
@@ -84,10 +86,10 @@ impl separation_of_duty_service_server::SeparationOfDutyService for Separations 
         request: Request<ListSeparationsRequest>,
     ) -> Result<Response<ListSeparationsResponse>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
-        self.0.read(&granted, "separations".into(), |_| Box::pin(async { Ok(()) })).await?;
-        let view = self.0.views.get(granted.tenant()).await.map_err(Error::from)?;
-        let (all, now) = (view.policy.separations(), self.0.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        self.base.read(&granted, "separations".into(), |_| Box::pin(async { Ok(()) })).await?;
+        let view = self.base.views.get(granted.tenant()).await.map_err(Error::from)?;
+        let (all, now) = (view.policy.separations(), self.base.clock.now());
         let mut separations: Vec<_> = all.iter().map(Separation::to_wire).collect();
         separations.sort_by(|a, b| a.name.cmp(&b.name));
         let conflicts = view.identity.principals().flat_map(|principal| {

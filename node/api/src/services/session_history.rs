@@ -7,10 +7,12 @@ use aesp_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use super::{Context, enter};
+use super::{Base, enter};
 
 /// Tells what sessions did, as far as a policy looks at that.
-pub(crate) struct SessionHistories(pub(crate) Context);
+pub struct SessionHistories {
+    pub(super) base: Base,
+}
 
 fn described(history: &History, now: Timestamp) -> SessionHistory {
     let counts = |within: Option<Window>| history.counts(within.map(|window| (window, now)));
@@ -40,15 +42,15 @@ impl session_history_service_server::SessionHistoryService for SessionHistories 
         request: Request<GetSessionHistoryRequest>,
     ) -> Result<Response<SessionHistory>, Status> {
         let entry = enter(request)?;
-        let granted = self.0.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let named = aesp_call::session_id(&entry.message.session_id);
-        let session = self.0.checked(&granted, "session", named).await?;
+        let session = self.base.checked(&granted, "session", named).await?;
         // As it is stored: the session may be another node's.
-        let read = self.0.read(&granted, format!("session:{session}"), move |tx| {
+        let read = self.base.read(&granted, format!("session:{session}"), move |tx| {
             Box::pin(async move { Ok::<_, Error>(tx.get::<History>(tenant, &session).await?) })
         });
         let history = read.await?.unwrap_or_default();
-        Ok(Response::new(described(&history, self.0.clock.now())))
+        Ok(Response::new(described(&history, self.base.clock.now())))
     }
 }

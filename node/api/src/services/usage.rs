@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use aesp_audit::{Filter, Query};
 use aesp_governance::Artifact;
 use aesp_proto::{
-    Error, PrincipalId, TenantId, Timestamp,
+    Error, PrincipalId, TenantId, Timestamp, actions,
     v1::{EventType, GetToolUsageRequest, GetToolUsageResponse, Outcome, ToolUsage},
 };
 use aesp_search::{GroupBy, Question};
 
 use self::quality::Quality;
-use super::{Context, Entry};
+use super::{Entry, catalog::Catalog};
 
 /// Parts of a count that one answer adds up.
 const PARTS: usize = 200;
@@ -32,18 +32,18 @@ struct Count {
     denied: u64,
 }
 
-impl Context {
+impl Catalog {
     pub(super) async fn tool_usage(
         &self,
         entry: Entry<GetToolUsageRequest>,
     ) -> Result<GetToolUsageResponse, Error> {
-        let granted = self.grant(&entry, &entry.message.tenant_id).await?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let usage = self.usage(tenant, &entry.message).await;
         let outcome = if usage.is_ok() { Outcome::Success } else { Outcome::Failure };
         let event = granted.event(EventType::DataAccess, outcome, "tool usage");
-        self.recorder.append(vec![event]).await?;
-        self.access.still(&granted).await?;
+        self.base.recorder.append(vec![event]).await?;
+        self.base.access.still(&granted).await?;
         usage
     }
 
@@ -52,7 +52,7 @@ impl Context {
         tenant: TenantId,
         asked: &GetToolUsageRequest,
     ) -> Result<GetToolUsageResponse, Error> {
-        let view = self.views.get(tenant).await?;
+        let view = self.base.views.get(tenant).await?;
         let mut counts = self.counted(tenant, asked).await?;
         let in_service: BTreeSet<String> =
             view.catalog.all().map(|compiled| compiled.contract().name().to_owned()).collect();
@@ -97,8 +97,8 @@ impl Context {
     }
 
     async fn time_to_approve_ms(&self, tenant: TenantId, artifact: Artifact) -> Result<Option<u64>, Error> {
-        let now = self.clock.now();
-        let found = self.store.run(move |tx| {
+        let now = self.base.clock.now();
+        let found = self.base.store.run(move |tx| {
             let artifact = artifact.clone();
             Box::pin(async move {
                 Ok::<_, Error>(aesp_governance::time_to_approve_ms(tx, tenant, &artifact, now).await?)
@@ -176,7 +176,7 @@ fn moment(ms: i64) -> Option<Timestamp> {
 fn filter(asked: &GetToolUsageRequest) -> Filter {
     Filter {
         kinds: vec![EventType::ToolInvocation],
-        actions: vec!["tool.invoke".into()],
+        actions: vec![actions::TOOL_INVOKE.into()],
         tools: Some(asked.tool.clone()).filter(|tool| !tool.is_empty()).into_iter().collect(),
         ..Filter::default()
     }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::filter::{Filter, Times};
-use crate::cli::{context::Context, failure::Failure, progress};
+use crate::{context::Context, failure::Failure, progress};
 
 /// The ending of the file that says where an export goes on.
 const PROGRESS: &str = ".progress";

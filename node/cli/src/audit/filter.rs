@@ -3,7 +3,7 @@ use aesp_proto::{Timestamp, v1};
 use clap::{Args, ValueEnum};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
-use crate::cli::failure::Failure;
+use crate::failure::Failure;
 
 /// Which events are wanted. Each flag may be repeated: then one of its values must fit; all flags must.
 #[derive(Args, Debug)]
@@ -92,7 +92,7 @@ pub(crate) fn moment(text: &str) -> Result<i64, String> {
 
 impl Times {
     /// Returns the range; nothing if neither end was given.
-    pub(in crate::cli) fn range(&self) -> Result<Option<TimeRange>, Failure> {
+    pub(crate) fn range(&self) -> Result<Option<TimeRange>, Failure> {
         if self.start.is_none() && self.end.is_none() {
             return Ok(None);
         }

@@ -1,7 +1,7 @@
 use aesp_proto::v1;
 use clap::Subcommand;
 
-use crate::cli::{context::Context, failure::Failure};
+use crate::{context::Context, failure::Failure};
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Index {

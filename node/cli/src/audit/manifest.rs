@@ -7,7 +7,7 @@ use std::{
 use aesp_audit::{PublicKey, verify_manifest};
 use serde_json::json;
 
-use crate::cli::{context::Context, failure::Failure};
+use crate::{context::Context, failure::Failure};
 
 /// Checks a file by its manifest, offline.
 pub(super) fn verify(ctx: &Context, file: &Path, manifest: &Path, keys: &[PublicKey]) -> Result<(), Failure> {

@@ -2,7 +2,7 @@ use aesp_proto::v1;
 use clap::{Args, Subcommand};
 
 use super::filter::{Times, event_type, moment};
-use crate::cli::{context::Context, failure::Failure, page::Page};
+use crate::{context::Context, failure::Failure, page::Page};
 
 const RULES: &[&str] = &["name", "retain_days", "event_types", "action_prefix", "classifications"];
 const HOLDS: &[&str] = &["hold_id", "active", "principal_id", "from_ms", "to_ms", "reason"];

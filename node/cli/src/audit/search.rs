@@ -5,7 +5,7 @@ use clap::Args;
 use tokio::time::{Instant, sleep};
 
 use super::filter::{Filter, Times};
-use crate::cli::{context::Context, failure::Failure, page::Page};
+use crate::{context::Context, failure::Failure, page::Page};
 
 const COLUMNS: &[&str] =
     &["timestamp_ms", "event_type", "action", "outcome", "principal_id", "resource", "reason", "event_id"];

@@ -4,7 +4,7 @@ use aesp_proto::v1;
 use clap::{Args, ValueEnum};
 
 use super::filter::{Filter, Times};
-use crate::cli::{context::Context, failure::Failure};
+use crate::{context::Context, failure::Failure};
 
 #[derive(Args, Debug)]
 pub(crate) struct Stats {

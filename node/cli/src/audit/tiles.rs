@@ -11,7 +11,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::export;
-use crate::cli::{context::Context, failure::Failure, verify};
+use crate::{context::Context, failure::Failure, verify};
 
 #[derive(Args, Debug)]
 pub(crate) struct Tiles {

@@ -2,6 +2,7 @@
 
 use std::{io::Write, path::Path, time::Duration};
 
+use aesp_node_ops::init::{Authority, Issued, Subject, TRUST_DOMAIN};
 use aesp_proto::{
     Clock, Entropy, Error, SystemClock,
     v1::{
@@ -11,8 +12,6 @@ use aesp_proto::{
 };
 use aesp_sdk::Client;
 use anyhow::Context as _;
-
-use crate::init::{Authority, Issued, Subject, TRUST_DOMAIN};
 
 /// The tenant, by its name.
 pub(crate) const TENANT: &str = "dev";

@@ -3,7 +3,7 @@
 use aesp_proto::v1::IdentityProvider;
 use clap::ValueEnum;
 
-use crate::cli::failure::Failure;
+use crate::failure::Failure;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Preset {

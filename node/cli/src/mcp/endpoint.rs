@@ -28,7 +28,7 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use crate::cli::{
+use crate::{
     context::{Context, USUAL_CA},
     failure::Failure,
     remembered::Remembered,

@@ -3,7 +3,7 @@ use std::collections::HashMap;
 use aesp_proto::v1;
 use clap::Args;
 
-use crate::cli::{context::Context, failure::Failure};
+use crate::{context::Context, failure::Failure};
 
 const COLUMNS: &[&str] = &[
     "timestamp_ms",
@@ -85,7 +85,7 @@ fn hint(tenant: &str, event: &v1::AuditEvent) -> Option<String> {
         ("--resource ", if named { event.resource.as_str() } else { "" }),
         ("--context sourceIp=", event.source_ip.as_str()),
         ("--context session=", event.session_id.as_str()),
-        ("--context depth=", event.metadata.get(aesp_call::DEPTH).map_or("", String::as_str)),
+        ("--context depth=", event.metadata.get(aesp_audit::fields::DEPTH).map_or("", String::as_str)),
     ];
     let mut text = "what would have to change, by the rights of now:\n  aesp policy explain".to_owned();
     for (flag, value) in flags.into_iter().filter(|(_, value)| !value.is_empty()) {
@@ -95,7 +95,7 @@ fn hint(tenant: &str, event: &v1::AuditEvent) -> Option<String> {
         }
         text.extend([" ", flag, value]);
     }
-    if event.metadata.contains_key(aesp_call::POLICY_ARGUMENTS) {
+    if event.metadata.contains_key(aesp_audit::fields::POLICY_ARGUMENTS) {
         text.push_str("\nadd the call's --args: the record has only those that are visible and not redacted");
     } else if event.resource.starts_with("tool:") && !event.policy_violations.is_empty() {
         text.push_str("\nadd the call's --args if the policy reads them: the record doesn't have them");

@@ -1,7 +1,7 @@
 use aesp_proto::v1;
 use clap::Args;
 
-use crate::cli::{audit::Times, context::Context, failure::Failure};
+use crate::{audit::Times, context::Context, failure::Failure};
 
 const COLUMNS: &[&str] = &["finding", "policy_name", "role", "tool", "principal_name", "text"];
 

@@ -4,7 +4,7 @@ use aesp_proto::v1;
 use clap::Args;
 
 use super::files;
-use crate::cli::{audit::Times, context::Context, failure::Failure};
+use crate::{audit::Times, context::Context, failure::Failure};
 
 const COLUMNS: &[&str] = &["principal_name", "tool", "now", "then", "count", "last_at_ms", "last_event_id"];
 

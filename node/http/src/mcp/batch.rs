@@ -16,15 +16,15 @@ use futures::{
 };
 
 use super::{
-    door::{Door, json},
+    endpoint::{Endpoint, json},
     events::{as_events, is_events, streamed},
     post::Post,
 };
-use crate::web::login::Visitor;
+use crate::login::HttpCaller;
 
-impl Door {
+impl Endpoint {
     /// Serves the messages concurrently, each as if it had come alone. The answers are one array, unless one of them streams: then all are events.
-    pub(super) async fn batch(self: &Arc<Self>, post: Post, visitor: Visitor, all: Vec<Bytes>) -> Response {
+    pub(super) async fn batch(self: &Arc<Self>, post: Post, visitor: HttpCaller, all: Vec<Bytes>) -> Response {
         let headers = post.headers();
         let mut revision = match headers.revision() {
             Ok(revision) => revision,

@@ -2,6 +2,7 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_call::UNADMITTED;
 use aesp_mcp::{Call, Id, Level, Meta, Progress, Revision, Sought};
+use aesp_node_api::forward::REPEATED_HEADER;
 use aesp_proto::{
     Error, ErrorCode, RequestId,
     v1::{FunctionCall, InvokeRequest, InvokeResponse, InvokeStreamResponse},
@@ -19,12 +20,12 @@ use tokio::time::timeout;
 use tonic::{Status, Streaming};
 
 use super::{
-    door::{Door, Visit},
+    endpoint::{Endpoint, McpRequest},
     flow::Flow,
+    notifications::Target,
     sessions::agent,
-    told::Target,
 };
-use crate::{forward::REPEATED_HEADER, web::login::Visitor};
+use crate::login::HttpCaller;
 
 /// Sessions whose clients said which log messages they want.
 const LEVELS: usize = 10_000;
@@ -71,13 +72,13 @@ impl Running {
     }
 
     /// Says that a request is answered by another call now.
-    pub(super) fn renew(&self, visit: &Visit, invocation: &str) {
+    pub(super) fn renew(&self, visit: &McpRequest, invocation: &str) {
         if let Some(session) = &visit.named {
             self.0.calls.insert((session.clone(), visit.id.clone()), invocation.to_owned());
         }
     }
 
-    pub(super) fn keep(&self, visit: &Visit, invocation: &str) -> Cancellable {
+    pub(super) fn keep(&self, visit: &McpRequest, invocation: &str) -> Cancellable {
         self.renew(visit, invocation);
         let key = visit.named.clone().map(|session| (session, visit.id.clone()));
         Cancellable { running: self.clone(), key }
@@ -97,9 +98,9 @@ enum Begun {
     Parts(Parts),
 }
 
-impl Door {
+impl Endpoint {
     /// Has a tool, resource or prompt called, and says how it goes if the client wants to know.
-    pub(super) async fn call(self: &Arc<Self>, visit: Visit, call: Call, meta: Meta) -> Response {
+    pub(super) async fn call(self: &Arc<Self>, visit: McpRequest, call: Call, meta: Meta) -> Response {
         let running = &self.front.conversations.running;
         let level = match (&visit.named, visit.revision) {
             (_, Revision::Stateless) => meta.log_level,
@@ -144,7 +145,7 @@ impl Door {
     /// Puts a call as the Host's services take it.
     fn request(&self, call: &Call, meta: &Meta) -> InvokeRequest {
         let inputs = call.inputs();
-        let drawn = || RequestId::random(&self.front.context.entropy).to_string();
+        let drawn = || RequestId::random(&self.front.handles.entropy).to_string();
         let named =
             |key: &String| if inputs.is_empty() { key.clone() } else { answering(key, inputs.as_bytes()) };
         InvokeRequest {
@@ -164,7 +165,7 @@ impl Door {
     /// request did nothing. The outer error is that there was no session, and nothing was done; the inner result is what came of asking.
     pub(super) async fn within<T, F>(
         &self,
-        visitor: &Visitor,
+        visitor: &HttpCaller,
         named: Option<&str>,
         did_nothing: fn(&Status) -> bool,
         ask: impl Fn(String) -> F,

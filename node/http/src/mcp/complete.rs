@@ -8,14 +8,14 @@ use serde_json::{Value, json};
 
 use super::{
     call::unadmitted,
-    door::{Door, Visit, refused},
+    endpoint::{Endpoint, McpRequest, refused},
     sessions::agent,
 };
 
-impl Door {
+impl Endpoint {
     /// Proposes how an argument may go on: the contract that is there for it is called as any other, and without one the values that the
     /// schema lists are proposed.
-    pub(super) async fn complete(&self, visit: &Visit, asked: &Completing) -> Result<Response, Response> {
+    pub(super) async fn complete(&self, visit: &McpRequest, asked: &Completing) -> Result<Response, Response> {
         let (kind, sought, name) = match &asked.of {
             Reference::Prompt { name } => (ContractKind::Prompt, Sought::Prompt, name),
             Reference::Resource { uri } => (ContractKind::Resource, Sought::Resource, uri),
@@ -42,7 +42,7 @@ impl Door {
         let answered = self.within(&visit.visitor, named, unadmitted, |session_id| {
             let request = InvokeRequest {
                 session_id,
-                invocation_id: RequestId::random(&self.front.context.entropy).to_string(),
+                invocation_id: RequestId::random(&self.front.handles.entropy).to_string(),
                 call: Some(call.clone()),
                 unnamed: true,
                 ..InvokeRequest::default()

@@ -1,5 +1,6 @@
 use std::sync::Arc;
 
+use aesp_node_api::forward;
 use aesp_proto::v1::{McpSessionAsk, McpSessionFound, mcp_session_ask::Said};
 use quick_cache::sync::Cache;
 use serde_json::json;
@@ -11,7 +12,7 @@ const FOLLOWED: usize = 100_000;
 
 /// What goes on between this node and the clients of sessions, beyond single requests. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Conversations {
+pub struct Conversations {
     pub(super) running: Running,
     pub(super) answers: Answers,
     pub(super) subscribed: Arc<Subscribed>,
@@ -20,7 +21,7 @@ pub(crate) struct Conversations {
 }
 
 impl Conversations {
-    pub(crate) fn new() -> Self {
+    pub fn new() -> Self {
         Self {
             running: Running::new(),
             answers: Answers::default(),
@@ -29,8 +30,26 @@ impl Conversations {
         }
     }
 
-    /// Takes what a session's own client said, here or at another node.
-    pub(crate) fn hear(&self, ask: &McpSessionAsk) -> McpSessionFound {
+    /// Takes over what another node knows of a session.
+    pub(super) fn adopt(&self, session: &str, known: &McpSessionFound) {
+        // What was heard meanwhile is newer.
+        if self.running.level(session).is_none() {
+            self.set_level(session, &known.level);
+        }
+        for uri in &known.subscribed {
+            self.subscribed.set(session, uri, true);
+        }
+    }
+
+    fn set_level(&self, session: &str, level: &str) {
+        if let Ok(level) = serde_json::from_str(level) {
+            self.running.set_level(session, level);
+        }
+    }
+}
+
+impl forward::Conversations for Conversations {
+    fn hear(&self, ask: &McpSessionAsk) -> McpSessionFound {
         let session = ask.session_id.as_str();
         let mut known = McpSessionFound::default();
         match &ask.said {
@@ -52,22 +71,5 @@ impl Conversations {
             None => {}
         }
         known
-    }
-
-    /// Takes over what another node knows of a session.
-    pub(super) fn adopt(&self, session: &str, known: &McpSessionFound) {
-        // What was heard meanwhile is newer.
-        if self.running.level(session).is_none() {
-            self.set_level(session, &known.level);
-        }
-        for uri in &known.subscribed {
-            self.subscribed.set(session, uri, true);
-        }
-    }
-
-    fn set_level(&self, session: &str, level: &str) {
-        if let Ok(level) = serde_json::from_str(level) {
-            self.running.set_level(session, level);
-        }
     }
 }

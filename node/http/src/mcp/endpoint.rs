@@ -5,8 +5,11 @@ use aesp_mcp::{
     Abilities, Accept, Discovered, Id, Initialized, List, Listing, Method, Refusal, Request as Asked,
     Revision, Threshold, answer, empty, refusal,
 };
+use aesp_node_api::{Slots, guard::bearer};
+use aesp_node_config::Config;
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{
-    Error, ErrorCode,
+    Error, ErrorCode, actions,
     v1::{ContractKind, ListToolsRequest, ListToolsResponse, Page, ToolSummary, mcp_session_ask::Said},
 };
 use axum::{
@@ -21,16 +24,10 @@ use super::{
     listen,
     metadata::{self, challenge},
     metrics::Metrics,
+    notifications::Target,
     sessions::{Sessions, agent},
-    told::Target,
 };
-use crate::{
-    Config,
-    guard::bearer,
-    places::Places,
-    tls::PeerInfo,
-    web::{Front, login::Visitor, problem::problem},
-};
+use crate::{Front, login::HttpCaller, problem::problem};
 
 pub(super) const SESSION_HEADER: &str = "mcp-session-id";
 const JSON: &str = "application/json";
@@ -41,20 +38,20 @@ const LISTENERS_A_TENANT: usize = 1_000;
 const LISTENERS: usize = 10_000;
 
 /// What the door's requests have in common.
-pub(super) struct Door {
+pub(super) struct Endpoint {
     pub(super) front: Front,
     pub(super) threshold: Threshold,
     /// Who issues tokens.
     pub(super) issuer: String,
     pub(super) sessions: Sessions,
-    pub(super) listeners: Places,
+    pub(super) listeners: Slots,
     pub(super) metrics: Metrics,
     pub(super) message_bytes: usize,
 }
 
 /// A request whose sender is known.
-pub(super) struct Visit {
-    pub(super) visitor: Visitor,
+pub(super) struct McpRequest {
+    pub(super) visitor: HttpCaller,
     pub(super) id: Id,
     pub(super) revision: Revision,
     /// What its client can be asked.
@@ -68,7 +65,7 @@ pub(super) struct Visit {
 }
 
 /// Ends a session.
-pub(super) async fn delete(State(door): State<Arc<Door>>, request: Request) -> Response {
+pub(super) async fn delete(State(door): State<Arc<Endpoint>>, request: Request) -> Response {
     let metadata = metadata::address(&request);
     let (parts, _) = request.into_parts();
     let visitor = match door.enter(&parts, &metadata).await {
@@ -106,7 +103,7 @@ pub(super) fn refused(id: Option<&Id>, why: &Refusal) -> Response {
     json(why.status(), refusal(id, why))
 }
 
-impl Door {
+impl Endpoint {
     pub(super) fn new(front: Front, config: &Config, registry: &Registry) -> Result<Self, prometheus::Error> {
         let metrics = Metrics::register(registry)?;
         Ok(Self {
@@ -114,7 +111,7 @@ impl Door {
             threshold: Threshold::new(&config.mcp.hosts, &config.mcp.origins),
             issuer: config.issuer(),
             sessions: Sessions::new(),
-            listeners: Places::new(metrics.listening.clone(), LISTENERS_A_TENANT, LISTENERS),
+            listeners: Slots::new(metrics.listening.clone(), LISTENERS_A_TENANT, LISTENERS),
             metrics,
             message_bytes: config.limits.message_bytes as usize,
         })
@@ -123,16 +120,16 @@ impl Door {
     /// Counts what came no further than the door, in the metrics and, together with its like, in the platform's log.
     pub(super) fn turn_away(&self, extensions: &Extensions, reason: &'static str) {
         self.metrics.refused.with_label_values(&[reason]).inc();
-        self.front.context.recorder.observe_refused(Refused {
+        self.front.handles.recorder.observe_refused(Refused {
             source_ip: extensions.get::<PeerInfo>().and_then(|peer| peer.remote).map(|address| address.ip()),
-            action: "mcp.request".into(),
+            action: actions::MCP_REQUEST.into(),
             reason: reason.into(),
             tenant: None,
         });
     }
 
     /// Finds out who sent a request, or says how to become known.
-    pub(super) async fn enter(&self, parts: &Parts, metadata: &str) -> Result<Visitor, Response> {
+    pub(super) async fn enter(&self, parts: &Parts, metadata: &str) -> Result<HttpCaller, Response> {
         let peer = parts.extensions.get::<PeerInfo>().cloned().unwrap_or_default();
         let visitor = self.front.visitor(&parts.headers, &peer).await;
         visitor.map_err(|error| {
@@ -141,7 +138,7 @@ impl Door {
         })
     }
 
-    pub(super) async fn serve(self: &Arc<Self>, visit: Visit, asked: Asked) -> Result<Response, Response> {
+    pub(super) async fn serve(self: &Arc<Self>, visit: McpRequest, asked: Asked) -> Result<Response, Response> {
         // What is seldom is boxed, or each call would carry and move the room that it takes.
         Ok(match asked.method {
             Method::Initialize { abilities } => {
@@ -174,7 +171,7 @@ impl Door {
     }
 
     /// Gathers the service's pages into one that is as large as clients can take.
-    async fn page(&self, visit: &Visit, of: List, mut cursor: String) -> Result<Listing, Error> {
+    async fn page(&self, visit: &McpRequest, of: List, mut cursor: String) -> Result<Listing, Error> {
         let list = |limit, cursor| {
             self.list(&visit.visitor, visit.named.as_deref(), kind(of), Page { limit, cursor })
         };
@@ -199,7 +196,7 @@ impl Door {
     /// Lists what of a kind the caller may use.
     pub(super) async fn list(
         &self,
-        visitor: &Visitor,
+        visitor: &HttpCaller,
         named: Option<&str>,
         kind: ContractKind,
         page: Page,
@@ -216,7 +213,7 @@ impl Door {
     /// As [`list`](Self::list), the whole list.
     pub(super) async fn all(
         &self,
-        visitor: &Visitor,
+        visitor: &HttpCaller,
         named: Option<&str>,
         kind: ContractKind,
     ) -> Result<Vec<ToolSummary>, Error> {
@@ -242,7 +239,7 @@ pub(super) fn kind(of: List) -> ContractKind {
     }
 }
 
-impl Visit {
+impl McpRequest {
     pub(super) fn reply(&self, result: &impl Serialize) -> Response {
         json(200, answer(self.revision, &self.id, result))
     }

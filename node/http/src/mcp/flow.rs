@@ -12,10 +12,10 @@ use tokio::{
 
 use super::{
     call::{Cancellable, Parts, answering, whole},
-    door::{Door, Visit},
+    endpoint::{Endpoint, McpRequest},
     events::{event, events_response},
+    notifications::Target,
     sessions::agent,
-    told::Target,
 };
 
 /// How long somebody may take who is asked something.
@@ -25,8 +25,8 @@ const ROUNDS: usize = 10;
 
 /// A call whose client is told how it goes, and asked what the tool wants to know. When the client leaves, this is dropped, and the call cancelled.
 pub(super) struct Flow {
-    door: Arc<Door>,
-    visit: Visit,
+    door: Arc<Endpoint>,
+    visit: McpRequest,
     target: Target,
     /// The call, to be made again with the answers.
     request: InvokeRequest,
@@ -47,8 +47,8 @@ struct Asked {
 
 impl Flow {
     pub(super) fn new(
-        door: Arc<Door>,
-        visit: Visit,
+        door: Arc<Endpoint>,
+        visit: McpRequest,
         target: Target,
         request: InvokeRequest,
         call: Cancellable,

@@ -6,7 +6,8 @@ use std::{
 
 use aesp_call::View;
 use aesp_mcp::{Filter, Id, List, Listening, Revision, acknowledged, answer, list_changed, resource_updated};
-use aesp_proto::{Error, ErrorCode, Revision as Rights, v1::ToolSummary};
+use aesp_node_api::Slot;
+use aesp_proto::{Error, ErrorCode, Revision as Revisions, v1::ToolSummary};
 use aws_lc_rs::digest::{SHA256, digest};
 use axum::{
     extract::{Request, State},
@@ -21,15 +22,12 @@ use tokio::{
 };
 
 use super::{
-    door::{Door, SESSION_HEADER, Visit, accept, kind, text},
+    endpoint::{Endpoint, SESSION_HEADER, McpRequest, accept, kind, text},
     events::{event, events_response},
     metadata,
     subscribed::Updates,
 };
-use crate::{
-    places::Place,
-    web::{login::Visitor, problem::problem},
-};
+use crate::{login::HttpCaller, problem::problem};
 
 /// How often it is looked whether a silent client may still listen.
 const LOOK: Duration = Duration::from_secs(15);
@@ -43,12 +41,12 @@ type Fingerprint = [u8; 32];
 
 /// A client that is told when what it may use changes.
 struct Listener {
-    door: Arc<Door>,
-    visitor: Visitor,
+    door: Arc<Endpoint>,
+    visitor: HttpCaller,
     /// The request that opened the subscription; sessions have one without a name.
     subscription: Option<Id>,
     wanted: Filter,
-    rights: watch::Receiver<Rights>,
+    rights: watch::Receiver<Revisions>,
     /// The resources that a session's client wants to hear of.
     subscribed: Option<watch::Receiver<BTreeSet<String>>>,
     updates: Updates,
@@ -58,13 +56,13 @@ struct Listener {
     view: Option<Arc<View>>,
     waiting: VecDeque<Event>,
     over: bool,
-    _place: Place,
+    _place: Slot,
 }
 
 /// Opens the stream of a session.
 ///
 /// Source: MCP 2025-11-25, "Listening for Messages from the Server".
-pub(super) async fn get(State(door): State<Arc<Door>>, request: Request) -> Response {
+pub(super) async fn get(State(door): State<Arc<Endpoint>>, request: Request) -> Response {
     let metadata = metadata::address(&request);
     let (parts, _) = request.into_parts();
     let visitor = match door.enter(&parts, &metadata).await {
@@ -98,7 +96,7 @@ pub(super) async fn get(State(door): State<Arc<Door>>, request: Request) -> Resp
 /// Opens a subscription.
 ///
 /// Source: MCP 2026-07-28, "Subscriptions".
-pub(super) async fn subscribe(door: Arc<Door>, visit: Visit, mut filter: Filter) -> Response {
+pub(super) async fn subscribe(door: Arc<Endpoint>, visit: McpRequest, mut filter: Filter) -> Response {
     // What can't be told is left out of what is acknowledged.
     let mut told = Vec::new();
     for uri in std::mem::take(&mut filter.resource_subscriptions) {
@@ -127,10 +125,15 @@ enum Opened {
 }
 
 impl Listener {
-    async fn begin(door: Arc<Door>, visitor: Visitor, opened: Opened, wanted: Filter) -> Result<Self, Error> {
+    async fn begin(
+        door: Arc<Endpoint>,
+        visitor: HttpCaller,
+        opened: Opened,
+        wanted: Filter,
+    ) -> Result<Self, Error> {
         let tenant = visitor.caller.tenant();
         let place = door.listeners.take(tenant)?;
-        let rights = door.front.context.views.subscribe(tenant).await?;
+        let rights = door.front.handles.views.subscribe(tenant).await?;
         let (session, subscription) = match opened {
             Opened::Session(session) => (Some(session), None),
             Opened::Request(id) => (None, Some(id)),
@@ -191,10 +194,10 @@ impl Listener {
                 sleep(GATHER).await;
                 self.rights.mark_unchanged();
             }
-            let context = &self.door.front.context;
+            let handles = &self.door.front.handles;
             // INVARIANT R1: whoever lost the right to ask is told nothing more. A node that leaves sends its clients to others.
-            let may = context.authenticator.recheck(&self.visitor.caller).await.is_ok();
-            if !may || !context.ownership.holds_any() || matches!(moved, Ok(Err(_))) {
+            let may = handles.authenticator.recheck(&self.visitor.caller).await.is_ok();
+            if !may || !handles.ownership.holds_any() || matches!(moved, Ok(Err(_))) {
                 self.end();
                 continue;
             }
@@ -230,9 +233,9 @@ impl Listener {
             return Ok(());
         }
         let door = Arc::clone(&self.door);
-        let (context, caller) = (&door.front.context, &self.visitor.caller);
-        let view = context.views.get(caller.tenant()).await?;
-        let changes = self.view.take().and_then(|before| context.calls.list_changes(caller, &before, &view));
+        let (handles, caller) = (&door.front.handles, &self.visitor.caller);
+        let view = handles.views.get(caller.tenant()).await?;
+        let changes = self.view.take().and_then(|before| handles.calls.list_changes(caller, &before, &view));
         for (number, of) in LISTS.into_iter().enumerate() {
             if !wanted[number] {
                 continue;
@@ -252,7 +255,7 @@ impl Listener {
             }
         }
         // A list that was read during a change is of no one view.
-        let steady = changes.is_some() || context.views.get(caller.tenant()).await?.same_rights(&view);
+        let steady = changes.is_some() || handles.views.get(caller.tenant()).await?.same_rights(&view);
         self.view = steady.then_some(view);
         Ok(())
     }

@@ -9,13 +9,13 @@ use axum::{
 };
 use serde_json::json;
 
-use super::{door::Door, threshold::host};
-use crate::web::problem::problem;
+use super::{endpoint::Endpoint, threshold::host};
+use crate::problem::problem;
 
 /// Says who issues the tokens that the door takes.
 ///
 /// Source: RFC 9728 §2, §3: `resource` is the address that the client used.
-pub(super) async fn serve(State(door): State<Arc<Door>>, request: Request) -> Response {
+pub(super) async fn serve(State(door): State<Arc<Endpoint>>, request: Request) -> Response {
     let metadata = json!({
         "resource": format!("https://{}{}", host(&request).unwrap_or_default(), path(&request)),
         "authorization_servers": [door.issuer],

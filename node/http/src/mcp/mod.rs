@@ -8,21 +8,22 @@ mod batch;
 mod call;
 mod complete;
 mod conversations;
-mod door;
+mod endpoint;
 mod events;
 mod flow;
 mod listen;
 mod metadata;
 mod metrics;
+mod notifications;
 mod post;
 mod relay;
 mod sessions;
 mod subscribed;
 mod threshold;
-mod told;
 
 use std::sync::Arc;
 
+use aesp_node_config::Config;
 use axum::{
     Router, middleware,
     routing::{get, post},
@@ -30,9 +31,9 @@ use axum::{
 use prometheus::Registry;
 
 use super::{Front, with_slashes};
-use crate::Config;
-pub(crate) use conversations::Conversations;
-use door::Door;
+use endpoint::Endpoint;
+
+pub use conversations::Conversations;
 
 /// Returns the routes of the door.
 pub(super) fn router(
@@ -40,10 +41,10 @@ pub(super) fn router(
     config: &Config,
     registry: &Registry,
 ) -> Result<Router, prometheus::Error> {
-    let door = Arc::new(Door::new(front, config, registry)?);
+    let door = Arc::new(Endpoint::new(front, config, registry)?);
     let knock = middleware::from_fn_with_state(Arc::clone(&door), threshold::knock);
     let routes = with_slashes([
-        ("/mcp", post(post::post).get(listen::get).delete(door::delete)),
+        ("/mcp", post(post::post).get(listen::get).delete(endpoint::delete)),
         // Clients look beside the path first, then at the root.
         ("/.well-known/oauth-protected-resource/mcp", get(metadata::serve)),
         ("/.well-known/oauth-protected-resource", get(metadata::serve)),

@@ -7,7 +7,7 @@ use aesp_proto::{
 };
 use axum::response::Response;
 
-use super::door::{Visit, json};
+use super::endpoint::{McpRequest, json};
 
 /// What a client called.
 pub(super) struct Target {
@@ -19,7 +19,7 @@ fn is_question(status: ResultStatus) -> bool {
     status == ResultStatus::InputRequired
 }
 
-impl Visit {
+impl McpRequest {
     /// Returns what the tool asks first, of a client that is asked in its session.
     pub(super) fn question(&self, answer: &InvokeResponse) -> Option<Question> {
         let may = self.streams && self.named.is_some();

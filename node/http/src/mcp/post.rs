@@ -12,12 +12,12 @@ use axum::{
 };
 
 use super::{
-    door::{Door, SESSION_HEADER, Visit, accept, json, refused, text},
+    endpoint::{Endpoint, SESSION_HEADER, McpRequest, accept, json, refused, text},
     events::as_events,
     metadata::{self, challenge},
     sessions::Terms,
 };
-use crate::web::{login::Visitor, problem::problem};
+use crate::{login::HttpCaller, problem::problem};
 
 /// What the messages of one POST have in common.
 pub(super) struct Post {
@@ -30,7 +30,7 @@ pub(super) struct Post {
 }
 
 /// Answers a message or a batch.
-pub(super) async fn post(State(door): State<Arc<Door>>, request: Request) -> Response {
+pub(super) async fn post(State(door): State<Arc<Endpoint>>, request: Request) -> Response {
     door.take(request).await.unwrap_or_else(|refused| refused)
 }
 
@@ -54,7 +54,7 @@ impl Post {
     }
 }
 
-impl Door {
+impl Endpoint {
     async fn take(self: &Arc<Self>, request: Request) -> Result<Response, Response> {
         let metadata = metadata::address(&request);
         let (parts, body) = request.into_parts();
@@ -91,7 +91,7 @@ impl Door {
     }
 
     /// Answers one message.
-    pub(super) async fn message(self: &Arc<Self>, post: &Post, visitor: Visitor, body: &[u8]) -> Response {
+    pub(super) async fn message(self: &Arc<Self>, post: &Post, visitor: HttpCaller, body: &[u8]) -> Response {
         let headers = post.headers();
         let (id, method, params) = match Message::parse(body) {
             Ok(Message::Request { id, method, params }) => (id, method, params),
@@ -121,7 +121,7 @@ impl Door {
                 &Refusal::invalid_request("initialize is not sent in a batch"),
             );
         }
-        let mut visit = Visit {
+        let mut visit = McpRequest {
             visitor,
             id,
             revision: asked.revision,

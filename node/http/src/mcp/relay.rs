@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use aesp_cluster::peer::Topic;
 use aesp_mcp::Id;
+use aesp_node_api::forward::Conversations as _;
 use aesp_proto::{
     Error, Incarnation, RequestId,
     v1::{
@@ -20,23 +21,23 @@ use prost::Message;
 use tokio::time::timeout;
 use tracing::debug;
 
-use super::{door::Door, sessions::agent};
-use crate::web::login::Visitor;
+use super::{endpoint::Endpoint, sessions::agent};
+use crate::login::HttpCaller;
 
 /// How long another node may take to say that it has heard.
 const HEARD_WITHIN: Duration = Duration::from_secs(2);
 /// The longest id or URI that goes to all nodes, so that no client fills the links between them.
 pub(super) const RELAYED_BYTES: usize = 4_096;
 
-impl Door {
+impl Endpoint {
     /// Draws the id of a question to a client. It names this node, where the answer is waited for.
     pub(super) fn question_id(&self) -> String {
-        let context = &self.front.context;
-        format!("aesp-{}-{}", context.ownership.own().0, RequestId::random(&context.entropy))
+        let handles = &self.front.handles;
+        format!("aesp-{}-{}", handles.ownership.own().0, RequestId::random(&handles.entropy))
     }
 
     /// Takes an answer: only a client that has the session can answer what it was asked there.
-    pub(super) async fn answered(&self, visitor: &Visitor, session: &str, id: Id, result: Option<&str>) {
+    pub(super) async fn answered(&self, visitor: &HttpCaller, session: &str, id: Id, result: Option<&str>) {
         let Some(id) = id.text() else { return };
         let Some(node) = id.split('-').nth(1).and_then(|node| node.parse().ok()) else { return };
         if self.sessions.of(visitor, Some(session)).await.is_ok() {
@@ -46,7 +47,7 @@ impl Door {
     }
 
     /// Cancels a call, if it runs.
-    pub(super) async fn cancel(&self, visitor: &Visitor, session: &str, id: Id) {
+    pub(super) async fn cancel(&self, visitor: &HttpCaller, session: &str, id: Id) {
         let id = id.as_json().to_owned();
         if id.len() > RELAYED_BYTES || self.sessions.of(visitor, Some(session)).await.is_err() {
             return;
@@ -64,7 +65,7 @@ impl Door {
         let conversations = &self.front.conversations;
         // A node that has just started asks when it has links.
         let linked =
-            self.front.context.others.peers().is_some_and(|peers| !peers.connected().borrow().is_empty());
+            self.front.handles.others.peers().is_some_and(|peers| !peers.connected().borrow().is_empty());
         if !linked || conversations.followed.get(session).is_some() {
             return;
         }
@@ -88,7 +89,7 @@ impl Door {
         if here.found {
             return Some(here);
         }
-        let peers = self.front.context.others.peers()?;
+        let peers = self.front.handles.others.peers()?;
         let payload = Bytes::from(PeerAsk { ask: Some(Ask::McpSession(ask)) }.encode_to_vec());
         let mut nodes = peers.connected().borrow().to_vec();
         nodes.retain(|node| only.is_none_or(|only| only == *node));

@@ -11,7 +11,7 @@ use aesp_proto::{
 use quick_cache::sync::Cache;
 use tokio::time::Instant;
 
-use crate::web::{inside::AsClient, login::Visitor};
+use crate::{inside::AsClient, login::HttpCaller};
 
 /// Sessions that are known to live, at about 150 bytes each.
 const REMEMBERED: usize = 100_000;
@@ -23,7 +23,7 @@ type Worker = (PrincipalId, Option<PrincipalId>);
 
 /// The sessions that clients work in. They are renewed as they are used, at most four times in their time to live and node.
 pub(super) struct Sessions {
-    standing: Cache<Worker, Standing>,
+    standing: Cache<Worker, DefaultSession>,
     renewed: Cache<(PrincipalId, String), Kept>,
 }
 
@@ -47,14 +47,14 @@ const REVISION: &str = "mcp.revision";
 const ABILITIES: &str = "mcp.capabilities";
 
 #[derive(Clone)]
-struct Standing {
+struct DefaultSession {
     session: String,
     /// Until when nobody needs to look whether it lives.
     until: Instant,
 }
 
 /// Returns the client of the services; what they answer is the Host's own, however large.
-pub(super) fn agent(visitor: &Visitor) -> AgentServiceClient<AsClient> {
+pub(super) fn agent(visitor: &HttpCaller) -> AgentServiceClient<AsClient> {
     AgentServiceClient::new(visitor.services.clone()).max_decoding_message_size(usize::MAX)
 }
 
@@ -76,7 +76,7 @@ impl Sessions {
     /// Creates a session for a client that keeps it.
     pub(super) async fn create(
         &self,
-        visitor: &Visitor,
+        visitor: &HttpCaller,
         revision: Revision,
         abilities: Abilities,
     ) -> Result<String, Error> {
@@ -94,18 +94,18 @@ impl Sessions {
     }
 
     /// Returns the session that a request is in: the one that it names, if the caller has it, or the caller's standing one.
-    pub(super) async fn of(&self, visitor: &Visitor, named: Option<&str>) -> Result<String, Error> {
+    pub(super) async fn of(&self, visitor: &HttpCaller, named: Option<&str>) -> Result<String, Error> {
         let Some(named) = named else { return self.standing(visitor).await };
         self.kept(visitor, named).await?;
         Ok(named.to_owned())
     }
 
     /// Returns the terms of a session that the caller has, and keeps it alive.
-    pub(super) async fn terms(&self, visitor: &Visitor, named: &str) -> Result<Terms, Error> {
+    pub(super) async fn terms(&self, visitor: &HttpCaller, named: &str) -> Result<Terms, Error> {
         Ok(self.kept(visitor, named).await?.terms)
     }
 
-    async fn kept(&self, visitor: &Visitor, named: &str) -> Result<Kept, Error> {
+    async fn kept(&self, visitor: &HttpCaller, named: &str) -> Result<Kept, Error> {
         let key = (visitor.caller.principal_id(), named.to_owned());
         loop {
             let kept = self
@@ -119,7 +119,7 @@ impl Sessions {
         }
     }
 
-    async fn standing(&self, visitor: &Visitor) -> Result<String, Error> {
+    async fn standing(&self, visitor: &HttpCaller) -> Result<String, Error> {
         let worker = worker(visitor);
         loop {
             let found =
@@ -132,13 +132,13 @@ impl Sessions {
     }
 
     /// Forgets a session that has ended.
-    pub(super) fn forget(&self, visitor: &Visitor, session: &str) {
+    pub(super) fn forget(&self, visitor: &HttpCaller, session: &str) {
         self.standing.remove_if(&worker(visitor), |held| held.session == session);
         self.renewed.remove(&(visitor.caller.principal_id(), session.to_owned()));
     }
 
     /// Has the session that a request was in looked for again.
-    pub(super) fn doubt(&self, visitor: &Visitor, named: Option<&str>) {
+    pub(super) fn doubt(&self, visitor: &HttpCaller, named: Option<&str>) {
         match named {
             Some(named) => self.forget(visitor, named),
             None => drop(self.standing.remove(&worker(visitor))),
@@ -146,7 +146,7 @@ impl Sessions {
     }
 
     /// Ends a client's session, with what runs in it.
-    pub(super) async fn end(&self, visitor: &Visitor, session: &str) -> Result<(), Error> {
+    pub(super) async fn end(&self, visitor: &HttpCaller, session: &str) -> Result<(), Error> {
         self.forget(visitor, session);
         let request = DestroySessionRequest { session_id: session.to_owned(), force: true };
         let ended = agent(visitor).destroy_session(request).await;
@@ -154,21 +154,21 @@ impl Sessions {
     }
 }
 
-fn worker(visitor: &Visitor) -> Worker {
+fn worker(visitor: &HttpCaller) -> Worker {
     (visitor.caller.principal_id(), visitor.caller.on_behalf_of())
 }
 
-async fn renew(visitor: &Visitor, session: &str) -> Result<Kept, Error> {
+async fn renew(visitor: &HttpCaller, session: &str) -> Result<Kept, Error> {
     let request = RenewSessionRequest { session_id: session.to_owned() };
     let renewed = agent(visitor).renew_session(request).await;
     Ok(kept(renewed.map_err(|status| Error::from_status(&status))?.get_ref()))
 }
 
-async fn stand(visitor: &Visitor) -> Result<Standing, Error> {
+async fn stand(visitor: &HttpCaller) -> Result<DefaultSession, Error> {
     let ttl_seconds = u32::try_from(STANDING.as_secs()).unwrap_or(u32::MAX);
     let request = CreateSessionRequest { standing: true, ttl_seconds, ..CreateSessionRequest::default() };
     let found = agent(visitor).create_session(request).await;
     let session = found.map_err(|status| Error::from_status(&status))?.into_inner().session_id;
     let until = renew(visitor, &session).await?.until;
-    Ok(Standing { session, until })
+    Ok(DefaultSession { session, until })
 }

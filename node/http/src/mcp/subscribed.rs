@@ -15,11 +15,11 @@ use tokio::{
 
 use super::{
     call::unadmitted,
-    door::{Door, Visit, refused},
+    endpoint::{Endpoint, McpRequest, refused},
     relay::RELAYED_BYTES,
     sessions::agent,
 };
-use crate::web::login::Visitor;
+use crate::login::HttpCaller;
 
 /// Sessions whose clients want to hear of resources.
 const SESSIONS: usize = 10_000;
@@ -35,8 +35,8 @@ pub(super) struct Subscribed(Cache<String, Arc<watch::Sender<Uris>>>);
 
 /// What is listened to for one client. Dropping it ends that.
 pub(super) struct Updates {
-    door: Arc<Door>,
-    visitor: Visitor,
+    door: Arc<Endpoint>,
+    visitor: HttpCaller,
     session: Option<String>,
     listening: Uris,
     tasks: JoinSet<()>,
@@ -75,11 +75,11 @@ impl Subscribed {
     }
 }
 
-impl Door {
+impl Endpoint {
     /// Notes whether a session's client wants to hear of a resource. It hears on the session's own stream.
     pub(super) async fn subscribe(
         &self,
-        visit: &Visit,
+        visit: &McpRequest,
         uri: String,
         wanted: bool,
     ) -> Result<Response, Response> {
@@ -111,7 +111,7 @@ impl Door {
     /// Tells whether the caller may use a resource that tells of its changes.
     pub(super) async fn tells(
         &self,
-        visitor: &Visitor,
+        visitor: &HttpCaller,
         named: Option<&str>,
         uri: &str,
     ) -> Result<bool, Error> {
@@ -124,7 +124,7 @@ impl Door {
 }
 
 impl Updates {
-    pub(super) fn new(door: Arc<Door>, visitor: Visitor, session: Option<String>) -> Self {
+    pub(super) fn new(door: Arc<Endpoint>, visitor: HttpCaller, session: Option<String>) -> Self {
         let (told, updated) = mpsc::channel(MOST);
         Self { door, visitor, session, listening: Uris::new(), tasks: JoinSet::new(), told, updated }
     }
@@ -156,8 +156,8 @@ impl Updates {
 /// Has a resource tell of its changes, by a call that is permitted, recorded and ended as any other. Its time is bounded by the contract, and then
 /// it is asked anew.
 async fn listen(
-    door: Arc<Door>,
-    visitor: Visitor,
+    door: Arc<Endpoint>,
+    visitor: HttpCaller,
     session: Option<String>,
     uri: String,
     told: mpsc::Sender<String>,
@@ -167,7 +167,7 @@ async fn listen(
         let begun = door.within(&visitor, session.as_deref(), unadmitted, |session_id| {
             let request = InvokeRequest {
                 session_id,
-                invocation_id: RequestId::random(&door.front.context.entropy).to_string(),
+                invocation_id: RequestId::random(&door.front.handles.entropy).to_string(),
                 call: Some(call.clone()),
                 unnamed: true,
                 ..InvokeRequest::default()

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use aesp_mcp::Stranger;
+use aesp_mcp::ForeignRequest;
 use aesp_proto::{Error, ErrorCode};
 use axum::{
     extract::{Request, State},
@@ -9,15 +9,15 @@ use axum::{
     response::{IntoResponse, Response},
 };
 
-use super::door::Door;
-use crate::web::problem::problem;
+use super::endpoint::Endpoint;
+use crate::problem::problem;
 
 const ALLOWED_HEADERS: &str =
     "authorization, content-type, accept, mcp-protocol-version, mcp-session-id, mcp-method, mcp-name";
 const EXPOSED_HEADERS: &str = "mcp-session-id, www-authenticate, retry-after";
 
 /// Lets in who came under one of the door's names and, if a browser sent them, from a page that may.
-pub(super) async fn knock(State(door): State<Arc<Door>>, request: Request, next: Next) -> Response {
+pub(super) async fn knock(State(door): State<Arc<Endpoint>>, request: Request, next: Next) -> Response {
     let origin = request.headers().get(header::ORIGIN).cloned();
     let shown = origin.as_ref().map(|origin| origin.to_str().unwrap_or_default());
     // Whoever names it twice names it the same way.
@@ -60,20 +60,20 @@ fn share(headers: &mut HeaderMap, origin: HeaderValue) {
     }
 }
 
-fn reason(stranger: Stranger) -> &'static str {
+fn reason(stranger: ForeignRequest) -> &'static str {
     match stranger {
-        Stranger::Host => "host",
-        Stranger::Origin => "origin",
+        ForeignRequest::Host => "host",
+        ForeignRequest::Origin => "origin",
     }
 }
 
-fn refusal(stranger: Stranger) -> Error {
+fn refusal(stranger: ForeignRequest) -> Error {
     let (text, step) = match stranger {
-        Stranger::Host => (
+        ForeignRequest::Host => (
             "this is not a name of the MCP door",
             "connect by a name in mcp.hosts, or have an administrator add this one",
         ),
-        Stranger::Origin => (
+        ForeignRequest::Origin => (
             "pages of this origin may not use the MCP door",
             "have an administrator add the origin to mcp.origins",
         ),

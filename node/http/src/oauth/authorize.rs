@@ -1,6 +1,8 @@
 use std::sync::Arc;
 
 use aesp_federation::{code_challenge, code_verifier};
+use aesp_node_api::services::callback;
+use aesp_node_tls::PeerInfo;
 use aesp_oauth::{
     AuthorizationRequest, Code, Error as Refusal, ErrorKind, Parameters, Pending, Registration, Seal, Url,
     names_document,
@@ -16,8 +18,11 @@ use axum::{
     response::{IntoResponse, Redirect, Response},
 };
 
-use super::{Door, page, page::Page, told};
-use crate::{services::callback, tls::PeerInfo};
+use super::{
+    Server,
+    page::{self, Page},
+    told,
+};
 
 /// Ties what is sent to a page that this browser was shown: a page of somebody else can't send it (SameSite=Strict).
 const PAGE: &str = "__Host-aesp-page";
@@ -25,7 +30,7 @@ const PAGE: &str = "__Host-aesp-page";
 const LOGIN: &str = "__Host-aesp-login";
 
 /// Shows whoever is to log in what a client wants.
-pub(super) async fn ask(State(door): State<Arc<Door>>, RawQuery(query): RawQuery) -> Response {
+pub(super) async fn ask(State(door): State<Arc<Server>>, RawQuery(query): RawQuery) -> Response {
     let query = query.unwrap_or_default();
     match door.request(&query).await {
         Ok((request, _)) => door.show(&request, &query, ""),
@@ -35,7 +40,7 @@ pub(super) async fn ask(State(door): State<Arc<Door>>, RawQuery(query): RawQuery
 
 /// Logs somebody in with an API key, or sends it to its identity provider.
 pub(super) async fn log_in(
-    State(door): State<Arc<Door>>,
+    State(door): State<Arc<Server>>,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
     body: String,
@@ -62,7 +67,7 @@ pub(super) async fn log_in(
         };
     }
     let tenant = sent.get("tenant").unwrap_or_default().trim().to_owned();
-    let code_verifier = code_verifier(&door.front.context.entropy);
+    let code_verifier = code_verifier(&door.front.handles.entropy);
     let begin = BeginLoginRequest {
         tenant_id: tenant.clone(),
         provider: sent.get("provider").unwrap_or_default().trim().to_owned(),
@@ -74,7 +79,7 @@ pub(super) async fn log_in(
             let begun = begun.into_inner();
             let (provider, state) = (begun.provider, begun.state);
             let pending = Pending { request, tenant, provider, state, code_verifier };
-            let value = pending.seal(&seal, door.front.context.clock.now());
+            let value = pending.seal(&seal, door.front.handles.clock.now());
             let mut response = Redirect::to(&begun.authorization_url).into_response();
             set(&mut response, LOGIN, &value, "Lax; Max-Age=600");
             response
@@ -85,7 +90,7 @@ pub(super) async fn log_in(
 
 /// Takes the answer of an identity provider.
 pub(super) async fn come_back(
-    State(door): State<Arc<Door>>,
+    State(door): State<Arc<Server>>,
     Extension(peer): Extension<PeerInfo>,
     RawQuery(query): RawQuery,
     headers: HeaderMap,
@@ -95,7 +100,7 @@ pub(super) async fn come_back(
         let seal = door.seal().await.map_err(|error| told(&error))?;
         let state = answer.need("state")?;
         let brought = cookie(&headers, LOGIN).unwrap_or_default();
-        let pending = Pending::open(brought, state, &seal, door.front.context.clock.now())?;
+        let pending = Pending::open(brought, state, &seal, door.front.handles.clock.now())?;
         Ok::<_, Refusal>((answer, seal, pending))
     };
     let (answer, seal, pending) = match taken.await {
@@ -130,7 +135,7 @@ pub(super) async fn come_back(
     response
 }
 
-impl Door {
+impl Server {
     /// Reads what a client wants; what is wrong with it is told to a client of the person's own machine, and to the person if it is none.
     async fn request(&self, query: &str) -> Result<(AuthorizationRequest, Seal), Box<Response>> {
         let seal = self.seal().await.map_err(|error| super::problem(&error))?;
@@ -158,7 +163,7 @@ impl Door {
     }
 
     fn show(&self, request: &AuthorizationRequest, query: &str, problem: &str) -> Response {
-        let token = Id::<kind::Request>::random(&self.front.context.entropy).to_string();
+        let token = Id::<kind::Request>::random(&self.front.handles.entropy).to_string();
         let page = Page {
             client: &request.client_name,
             redirect_uri: &request.redirect_uri,
@@ -173,7 +178,7 @@ impl Door {
 
     /// Sends the client its code.
     fn grant(&self, request: &AuthorizationRequest, seal: &Seal, tokens: TokenResponse) -> Response {
-        let code = Code::issue(request, tokens.refresh_token, seal, self.front.context.clock.now());
+        let code = Code::issue(request, tokens.refresh_token, seal, self.front.handles.clock.now());
         Redirect::to(&request.answer(&self.issuer, &code)).into_response()
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use aesp_node_config::Mcp;
 use aesp_oauth::{Error as Refusal, ErrorKind, Registration, Url, document_address};
 use aesp_outbound::{Endpoint, Http};
 use axum::http::{HeaderMap, Request, StatusCode, header};
@@ -9,8 +10,6 @@ use bytes::Bytes;
 use prometheus::{IntCounterVec, Opts, Registry};
 use quick_cache::sync::Cache;
 use tokio::{sync::Semaphore, time::Instant};
-
-use crate::config::Mcp;
 
 const DOCUMENT_BYTES: usize = 16 << 10;
 const TIMEOUT: Duration = Duration::from_secs(5);

@@ -13,6 +13,8 @@ mod token;
 use std::sync::Arc;
 
 use aesp_mcp::Threshold;
+use aesp_node_config::Config;
+use aesp_node_tls::PeerInfo;
 use aesp_oauth::{Error as Refusal, ErrorKind, Registration, RegistrationRequest, Seal};
 use aesp_proto::{
     Error, ErrorCode, TenantId,
@@ -34,13 +36,12 @@ use serde_json::json;
 
 use self::documents::Documents;
 use super::{Front, inside::AsClient, problem::problem, with_slashes};
-use crate::{Config, tls::PeerInfo};
 
 /// No request of the protocol is larger.
 const BODY_BYTES: usize = 64 * 1024;
 
 /// What the endpoints have in common.
-struct Door {
+struct Server {
     front: Front,
     issuer: String,
     /// The names of what clients log in for.
@@ -50,9 +51,9 @@ struct Door {
 
 /// Returns the routes of the door.
 pub(super) fn router(front: Front, config: &Config, registry: &Registry) -> anyhow::Result<Router> {
-    let issuer = front.context.tokens.issuer().to_owned();
+    let issuer = front.handles.tokens.issuer().to_owned();
     let names = Threshold::new(&config.mcp.hosts, &[]);
-    let door = Arc::new(Door { front, issuer, names, documents: Documents::new(&config.mcp, registry)? });
+    let door = Arc::new(Server { front, issuer, names, documents: Documents::new(&config.mcp, registry)? });
     let routes = with_slashes([
         ("/.well-known/oauth-authorization-server", get(metadata)),
         ("/oauth/register", post(register)),
@@ -70,11 +71,11 @@ pub(super) fn router(front: Front, config: &Config, registry: &Registry) -> anyh
         .merge(saml::router(door)))
 }
 
-impl Door {
+impl Server {
     async fn seal(&self) -> Result<Seal, Error> {
         let keys = self
             .front
-            .context
+            .handles
             .store
             .run(|tx| Box::pin(async move { Ok::<_, Error>(tx.tenant_keys(TenantId::PLATFORM).await?) }));
         Ok(Seal::new(&*keys.await?))
@@ -86,7 +87,7 @@ impl Door {
     }
 }
 
-async fn metadata(State(door): State<Arc<Door>>) -> Response {
+async fn metadata(State(door): State<Arc<Server>>) -> Response {
     (
         [(header::CACHE_CONTROL, "public, max-age=300")],
         Json(aesp_oauth::metadata(&door.issuer, door.documents.are_supported())),
@@ -95,14 +96,14 @@ async fn metadata(State(door): State<Arc<Door>>) -> Response {
 }
 
 /// Tells whoever takes a tenant's access tokens how they are verified, where they are from an issuer of the tenant's own.
-async fn tenant_metadata(State(door): State<Arc<Door>>, Path(tenant): Path<String>) -> Response {
+async fn tenant_metadata(State(door): State<Arc<Server>>, Path(tenant): Path<String>) -> Response {
     let Ok(tenant) = tenant.parse() else { return StatusCode::NOT_FOUND.into_response() };
     let metadata = aesp_oauth::issuer_metadata(&door.issuer, &aesp_identity::issuer_of(&door.issuer, tenant));
     ([(header::CACHE_CONTROL, "public, max-age=300")], Json(metadata)).into_response()
 }
 
 /// Source: RFC 7591 §3.
-async fn register(State(door): State<Arc<Door>>, body: Bytes) -> Response {
+async fn register(State(door): State<Arc<Server>>, body: Bytes) -> Response {
     let Ok(asked) = serde_json::from_slice::<RegistrationRequest>(&body) else {
         return refused(&Refusal::new(ErrorKind::InvalidRequest, "a registration is a JSON object"));
     };
@@ -110,7 +111,7 @@ async fn register(State(door): State<Arc<Door>>, body: Bytes) -> Response {
         Ok(seal) => seal,
         Err(error) => return problem(&error),
     };
-    match Registration::new(asked, door.front.context.clock.now()) {
+    match Registration::new(asked, door.front.handles.clock.now()) {
         Ok(client) => (StatusCode::CREATED, UNCACHED, Json(client.to_json(&seal))).into_response(),
         Err(refusal) => refused(&refusal),
     }
@@ -118,7 +119,7 @@ async fn register(State(door): State<Arc<Door>>, body: Bytes) -> Response {
 
 /// Source: OpenID Connect Back-Channel Logout §2.5, §2.8.
 async fn logged_out(
-    State(door): State<Arc<Door>>,
+    State(door): State<Arc<Server>>,
     Path((tenant_id, provider)): Path<(String, String)>,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,

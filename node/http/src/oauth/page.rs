@@ -7,7 +7,7 @@ use axum::{
     response::Response,
 };
 
-use crate::web::page::{escape, page};
+use crate::page::{escape, page};
 
 /// The one script of all pages, by its digest in the page's policy.
 const SUBMIT: &str = "document.forms[0].submit()";
@@ -106,7 +106,7 @@ mod tests {
     use http_body_util::BodyExt as _;
 
     use super::*;
-    use crate::web::page::POLICY;
+    use crate::page::POLICY;
 
     #[tokio::test]
     async fn a_form_goes_on_by_itself_and_holds_no_other_script() {

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use aesp_node_api::services::SAML_BYTES;
+use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error,
     v1::{
@@ -18,13 +20,12 @@ use axum::{
 };
 use tonic::Status;
 
-use super::{Door, UNCACHED, page};
-use crate::{services::SAML_BYTES, tls::PeerInfo};
+use super::{Server, UNCACHED, page};
 
 type Named = Path<(String, String)>;
 
 /// Returns the routes.
-pub(super) fn router(door: Arc<Door>) -> Router {
+pub(super) fn router(door: Arc<Server>) -> Router {
     Router::new()
         .route("/identity/{tenant}/{provider}/saml", axum::routing::post(log_in))
         .route("/identity/{tenant}/{provider}/saml/metadata", get(metadata))
@@ -36,7 +37,7 @@ pub(super) fn router(door: Arc<Door>) -> Router {
 }
 
 async fn metadata(
-    State(door): State<Arc<Door>>,
+    State(door): State<Arc<Server>>,
     Path((tenant_id, provider)): Named,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
@@ -52,7 +53,7 @@ async fn metadata(
 }
 
 async fn form(
-    State(door): State<Arc<Door>>,
+    State(door): State<Arc<Server>>,
     Path((tenant_id, provider)): Named,
     Extension(peer): Extension<PeerInfo>,
     RawQuery(query): RawQuery,
@@ -68,7 +69,7 @@ async fn form(
 }
 
 async fn log_in(
-    State(door): State<Arc<Door>>,
+    State(door): State<Arc<Server>>,
     Path((tenant_id, provider)): Named,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
@@ -89,7 +90,7 @@ async fn log_in(
 }
 
 async fn log_out_by_query(
-    State(door): State<Arc<Door>>,
+    State(door): State<Arc<Server>>,
     Path((tenant_id, provider)): Named,
     Extension(peer): Extension<PeerInfo>,
     RawQuery(query): RawQuery,
@@ -104,7 +105,7 @@ async fn log_out_by_query(
 }
 
 async fn log_out_by_form(
-    State(door): State<Arc<Door>>,
+    State(door): State<Arc<Server>>,
     Path((tenant_id, provider)): Named,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
@@ -127,7 +128,7 @@ async fn log_out_by_form(
 }
 
 async fn log_out(
-    door: &Door,
+    door: &Server,
     headers: &HeaderMap,
     peer: &PeerInfo,
     request: TakeSamlLogoutRequest,

@@ -1,5 +1,7 @@
 use std::sync::Arc;
 
+use aesp_node_api::guard::credentials;
+use aesp_node_tls::PeerInfo;
 use aesp_oauth::{Code, Error as Refusal, ErrorKind, Parameters, Redemption};
 use aesp_proto::{
     Error,
@@ -18,8 +20,7 @@ use data_encoding::BASE64;
 use serde_json::{Value, json};
 use tonic::Status;
 
-use super::{Door, UNCACHED, refused, told};
-use crate::{guard::credentials, tls::PeerInfo};
+use super::{Server, UNCACHED, refused, told};
 
 const EXCHANGE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
 const ACCESS_TOKEN: &str = "urn:ietf:params:oauth:token-type:access_token";
@@ -28,7 +29,7 @@ const ACCESS_TOKEN: &str = "urn:ietf:params:oauth:token-type:access_token";
 ///
 /// Source: RFC 6749 §4.1.3, §4.4, §6; RFC 8693 §2.
 pub(super) async fn give(
-    State(door): State<Arc<Door>>,
+    State(door): State<Arc<Server>>,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
     body: String,
@@ -58,7 +59,7 @@ pub(super) async fn give(
 
 /// Source: RFC 7009 §2.
 pub(super) async fn revoke(
-    State(door): State<Arc<Door>>,
+    State(door): State<Arc<Server>>,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
     body: String,
@@ -99,7 +100,7 @@ fn answer(tokens: TokenResponse, peer: &PeerInfo) -> Value {
     answer
 }
 
-impl Door {
+impl Server {
     async fn by_code(
         &self,
         headers: &HeaderMap,
@@ -113,7 +114,7 @@ impl Door {
             redirect_uri: shown.need("redirect_uri")?,
             verifier: shown.need("code_verifier")?,
         };
-        let token = Code::redeem(shown, &seal, self.front.context.clock.now())?;
+        let token = Code::redeem(shown, &seal, self.front.handles.clock.now())?;
         self.by_refresh(headers, peer, token).await
     }
 

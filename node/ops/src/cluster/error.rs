@@ -2,7 +2,7 @@ use std::{net::SocketAddr, path::PathBuf};
 
 /// Why a node can't take its place in a cluster. All of them are for whoever configures it.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Error {
+pub enum Error {
     /// The file of the secrets can't be read.
     #[error("can't read {}", path.display())]
     Unreadable {

@@ -10,14 +10,14 @@ use super::Error;
 ///
 /// # Errors
 /// When the system has no randomness.
-pub(crate) fn fresh_secret() -> anyhow::Result<String> {
+pub fn fresh_secret() -> anyhow::Result<String> {
     let mut secret = [0; SHORTEST_SECRET_BYTES];
     aws_lc_rs::rand::fill(&mut secret).map_err(|_| anyhow!("the system gave no random bytes"))?;
     Ok(format!("{}\n", HEXLOWER.encode(&secret)))
 }
 
 /// Reads a secret file: a secret a line, the newest first. Empty lines and those that begin with `#` are passed over.
-pub(crate) fn read_secrets(path: &Path) -> Result<Secrets, Error> {
+pub fn read_secrets(path: &Path) -> Result<Secrets, Error> {
     let unreadable = |source| Error::Unreadable { path: path.into(), source };
     let mode = fs::metadata(path).map_err(unreadable)?.permissions().mode() & 0o777;
     if mode & 0o077 != 0 {

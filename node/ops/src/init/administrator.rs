@@ -1,20 +1,23 @@
+//! Creates the platform's first administrator.
+
+use aesp_node_config::Config;
 use aesp_policy::Terms;
 use aesp_proto::{Clock as _, Entropy, SystemClock, TenantId};
 use aesp_storage::Store;
 
-use crate::{Config, keys, wiring};
+use crate::{keys, open_store};
 
 /// Prepares a new store and makes the platform's first administrator; returns the API key's text, which is shown once.
 ///
 /// # Errors
 /// When the store can't be created or has an administrator already.
 pub(crate) async fn first_administrator(config: &Config) -> anyhow::Result<String> {
-    let store = wiring::open_store(config, keys::create(&config.keys).await?).await?;
+    let store = open_store(config, keys::create(&config.keys).await?).await?;
     store.initialise().await?;
     make_administrator(&store).await
 }
 
-pub(crate) async fn make_administrator(store: &Store) -> anyhow::Result<String> {
+pub async fn make_administrator(store: &Store) -> anyhow::Result<String> {
     let (clock, entropy) = (SystemClock, Entropy::from_system());
     let key = store
         .run(move |tx| {

@@ -5,47 +5,52 @@ use std::{
     time::Duration,
 };
 
+use aesp_node_config::{self as config, Config};
 use aesp_proto::{Clock, Entropy};
 use anyhow::Context;
 
 use super::{Authority, Subject, administrator::first_administrator, files};
-use crate::{Config, cluster, config};
+use crate::cluster;
 
 const NODE_LIFE: Duration = Duration::from_secs(397 * 86_400);
 pub(super) const SECRET_FILE: &str = "cluster.secret";
 
 /// What a data directory is made for.
 #[derive(Clone, Debug)]
-pub(crate) struct Wanted {
+pub struct Wanted {
     /// Must not exist, or be empty.
-    pub(crate) data_dir: PathBuf,
-    pub(crate) node_name: Option<String>,
+    pub data_dir: PathBuf,
+    /// The node's name, if not the default.
+    pub node_name: Option<String>,
     /// Further names and addresses of the node, for its certificate.
-    pub(crate) names: Vec<String>,
-    pub(crate) grpc: Option<SocketAddr>,
-    pub(crate) https: Option<SocketAddr>,
-    pub(crate) metrics: Option<SocketAddr>,
+    pub names: Vec<String>,
+    /// Where it listens for gRPC, if not at the default.
+    pub grpc: Option<SocketAddr>,
+    /// The same for HTTPS.
+    pub https: Option<SocketAddr>,
+    /// The same for metrics.
+    pub metrics: Option<SocketAddr>,
     /// Where other nodes reach it; makes it the first node of a cluster.
-    pub(crate) peers: Option<SocketAddr>,
+    pub peers: Option<SocketAddr>,
     /// Where the store is, as `store.path` says it; absent for LMDB in the data directory.
-    pub(crate) store: Option<String>,
+    pub store: Option<String>,
     /// Further keys of the configuration, as `SECTION.KEY` and value.
-    pub(crate) set: Vec<(String, String)>,
+    pub set: Vec<(String, String)>,
 }
 
 /// A data directory that was made.
-pub(crate) struct Made {
-    pub(crate) config: PathBuf,
-    pub(crate) ca: PathBuf,
+pub struct Made {
+    pub config: PathBuf,
+    pub ca: PathBuf,
     /// Shown once, stored nowhere.
-    pub(crate) api_key: String,
+    pub api_key: String,
 }
 
 /// Makes a data directory, wholly or not at all.
 ///
 /// # Errors
 /// When there is something in its place, or a part can't be made.
-pub(crate) async fn make(wanted: &Wanted, clock: &dyn Clock, entropy: &Entropy) -> anyhow::Result<Made> {
+pub async fn make(wanted: &Wanted, clock: &dyn Clock, entropy: &Entropy) -> anyhow::Result<Made> {
     ensure_free(&wanted.data_dir)?;
     let parent = wanted.data_dir.parent().filter(|p| !p.as_os_str().is_empty()).unwrap_or(Path::new("."));
     fs::create_dir_all(parent).with_context(|| format!("can't make {}", parent.display()))?;
@@ -74,7 +79,7 @@ pub(crate) async fn make(wanted: &Wanted, clock: &dyn Clock, entropy: &Entropy) 
 
 /// # Errors
 /// When there is anything at the place.
-pub(crate) fn ensure_free(data_dir: &Path) -> anyhow::Result<()> {
+pub fn ensure_free(data_dir: &Path) -> anyhow::Result<()> {
     let free = match fs::read_dir(data_dir) {
         Ok(mut entries) => entries.next().is_none(),
         Err(error) => error.kind() == io::ErrorKind::NotFound,

@@ -5,6 +5,7 @@ use std::{
     sync::Arc,
 };
 
+use aesp_node_config::{self as config, Config};
 use aesp_proto::{
     Clock, Entropy,
     v1::{JoinClusterResponse, SharedFile, SharedSettings},
@@ -13,29 +14,34 @@ use anyhow::Context;
 use rcgen::{CertificateParams, DistinguishedName, DnType, KeyPair};
 
 use super::{directory::SECRET_FILE, ensure_free, files};
-use crate::{Config, cluster, config};
+use crate::cluster;
 
 /// A node that joins, and where it is to be reached.
 #[derive(Clone, Debug)]
-pub(crate) struct NewNode {
-    pub(crate) name: String,
-    pub(crate) grpc: Option<SocketAddr>,
-    pub(crate) https: Option<SocketAddr>,
-    pub(crate) metrics: Option<SocketAddr>,
-    pub(crate) peers: Option<SocketAddr>,
+pub struct NewNode {
+    /// The node's name.
+    pub name: String,
+    /// Where it listens for gRPC, if not at the default.
+    pub grpc: Option<SocketAddr>,
+    /// The same for HTTPS.
+    pub https: Option<SocketAddr>,
+    /// The same for metrics.
+    pub metrics: Option<SocketAddr>,
+    /// The same for other nodes.
+    pub peers: Option<SocketAddr>,
     /// Where other nodes reach it, when that is not where it is bound.
-    pub(crate) advertise: Option<String>,
+    pub advertise: Option<String>,
 }
 
 /// A key that stays on this machine.
-pub(crate) struct NodeKey(KeyPair);
+pub struct NodeKey(KeyPair);
 
 impl NodeKey {
     /// Makes one.
     ///
     /// # Errors
     /// When the cryptographic provider refuses.
-    pub(crate) fn generate() -> Result<Self, rcgen::Error> {
+    pub fn generate() -> Result<Self, rcgen::Error> {
         Ok(Self(KeyPair::generate()?))
     }
 
@@ -43,7 +49,7 @@ impl NodeKey {
     ///
     /// # Errors
     /// When the name can't stand in one.
-    pub(crate) fn request(&self, name: &str) -> Result<Vec<u8>, rcgen::Error> {
+    pub fn request(&self, name: &str) -> Result<Vec<u8>, rcgen::Error> {
         let mut params = CertificateParams::default();
         params.distinguished_name = DistinguishedName::new();
         params.distinguished_name.push(DnType::CommonName, name);
@@ -53,19 +59,19 @@ impl NodeKey {
 
 /// A data directory that is being made: wholly or not at all. It begins before a token is used, so that a place that can't be
 /// written to costs none.
-pub(crate) struct Draft {
+pub struct Draft {
     folder: PathBuf,
     place: PathBuf,
 }
 
 /// A data directory that was made.
 #[derive(Debug)]
-pub(crate) struct Joined {
-    pub(crate) config: PathBuf,
+pub struct Joined {
+    pub config: PathBuf,
     /// Files of other nodes of this machine that the node uses where they are.
-    pub(crate) shared: Vec<PathBuf>,
+    pub shared: Vec<PathBuf>,
     /// What the operator has to see to before the node can start.
-    pub(crate) missing: Vec<String>,
+    pub missing: Vec<String>,
 }
 
 impl Draft {
@@ -73,7 +79,7 @@ impl Draft {
     ///
     /// # Errors
     /// When something is there, or it can't be written to.
-    pub(crate) fn begin(data_dir: &Path, entropy: &Entropy) -> anyhow::Result<Self> {
+    pub fn begin(data_dir: &Path, entropy: &Entropy) -> anyhow::Result<Self> {
         ensure_free(data_dir)?;
         let parent = data_dir.parent().filter(|p| !p.as_os_str().is_empty()).unwrap_or(Path::new("."));
         fs::create_dir_all(parent).with_context(|| format!("can't make {}", parent.display()))?;
@@ -86,7 +92,7 @@ impl Draft {
     ///
     /// # Errors
     /// When the answer is not whole or not for this node, or a file can't be written; then nothing is left.
-    pub(crate) fn finish(
+    pub fn finish(
         self,
         wanted: &NewNode,
         key: &NodeKey,

@@ -1,14 +1,10 @@
-//! What `aesp init` and `aesp pki` make: a data directory and the certificates of a development authority.
+//! Creates data directories: for `aesp init`, and for a node that joins a cluster.
 
-pub(crate) mod administrator;
-mod authority;
+pub mod administrator;
 mod directory;
-mod files;
-mod issue;
 mod joined;
-mod revoked;
 
-pub(crate) use authority::{Authority, Error};
-pub(crate) use directory::{Wanted, ensure_free, make};
-pub(crate) use issue::{Issued, Signed, SigningRequest, Subject, TRUST_DOMAIN};
-pub(crate) use joined::{Draft, NewNode, NodeKey};
+use aesp_node_tls::ca::files;
+pub use aesp_node_tls::ca::{Authority, Error, Issued, Signed, SigningRequest, Subject, TRUST_DOMAIN};
+pub use directory::{Wanted, ensure_free, make};
+pub use joined::{Draft, NewNode, NodeKey};

@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use aesp_node_config::{self as config, Config};
 use aesp_proto::{
     Clock, Entropy, Error, ErrorCode, Timestamp,
     v1::{JoinClusterResponse, SharedFile, SharedSettings},
@@ -15,7 +16,6 @@ use tokio::time::Instant;
 
 use super::{Throttle, fingerprint};
 use crate::{
-    Config, config,
     init::{self, SigningRequest, Subject},
     pki::Development,
 };
@@ -24,7 +24,7 @@ use crate::{
 const NODE_LIFE: Duration = Duration::from_secs(397 * 86_400);
 
 /// Where machines that join the cluster come in.
-pub(crate) struct Door {
+pub struct JoinGate {
     /// None for a node that is alone.
     shares: Option<Shares>,
     development: Development,
@@ -42,12 +42,12 @@ struct Shares {
     settings: SharedSettings,
 }
 
-impl Door {
+impl JoinGate {
     /// Makes the one of this node.
     ///
     /// # Errors
     /// When a path can't be made absolute, or the registry has the metric already.
-    pub(crate) fn new(
+    pub fn new(
         config: &Config,
         registry: &Registry,
         clock: Arc<dyn Clock>,
@@ -68,7 +68,7 @@ impl Door {
     ///
     /// # Errors
     /// `RATE_LIMIT_EXCEEDED`, with the time to wait.
-    pub(crate) fn admit(&self, from: Option<IpAddr>) -> Result<(), Error> {
+    pub fn admit(&self, from: Option<IpAddr>) -> Result<(), Error> {
         self.throttle.admit(from, Instant::now()).map_err(|wait| {
             Error::new(ErrorCode::RateLimitExceeded, "too many attempts to join come from this network")
                 .retry_after(wait)
@@ -76,7 +76,7 @@ impl Door {
     }
 
     /// Counts an attempt; `outcome` is one of few constants.
-    pub(crate) fn count(&self, outcome: &str) {
+    pub fn count(&self, outcome: &str) {
         self.attempts.with_label_values(&[outcome]).inc();
     }
 
@@ -84,7 +84,7 @@ impl Door {
     ///
     /// # Errors
     /// That the file can't be read.
-    pub(crate) fn authorities(&self) -> Result<Vec<u8>, Error> {
+    pub fn authorities(&self) -> Result<Vec<u8>, Error> {
         read(&self.client_ca)
     }
 
@@ -92,7 +92,7 @@ impl Door {
     ///
     /// # Errors
     /// That nothing can be signed here.
-    pub(crate) fn signer(&self) -> Result<String, Error> {
+    pub fn signer(&self) -> Result<String, Error> {
         self.shares()?;
         Ok(fingerprint(&self.development.open()?.1))
     }
@@ -101,7 +101,7 @@ impl Door {
     ///
     /// # Errors
     /// That nothing can be signed here.
-    pub(crate) fn sign(
+    pub fn sign(
         &self,
         request: SigningRequest,
         node: &str,
@@ -118,7 +118,7 @@ impl Door {
     ///
     /// # Errors
     /// That a file can't be read.
-    pub(crate) fn gives(&self, cluster_id: &str, seeds: Vec<String>) -> Result<JoinClusterResponse, Error> {
+    pub fn gives(&self, cluster_id: &str, seeds: Vec<String>) -> Result<JoinClusterResponse, Error> {
         let shares = self.shares()?;
         let lists = shares.tls.crls.iter().map(|path| shared(path)).collect::<Result<_, _>>()?;
         let settings = SharedSettings { cluster_id: cluster_id.to_owned(), seeds, ..shares.settings.clone() };

@@ -1,10 +1,10 @@
 //! What a node gives to a machine that joins its cluster: a certificate from the authority, if its key is here, and what all nodes
 //! share.
 
-mod door;
 mod fingerprint;
+mod gate;
 mod throttle;
 
-pub(crate) use door::Door;
-pub(crate) use fingerprint::fingerprint;
+pub use fingerprint::fingerprint;
+pub use gate::JoinGate;
 use throttle::Throttle;

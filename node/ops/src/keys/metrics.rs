@@ -3,7 +3,7 @@ use prometheus::{Gauge, IntCounter, IntGauge, Opts, Registry};
 
 /// What is shown of the keys of this node.
 #[derive(Clone)]
-pub(crate) struct Metrics {
+pub struct Metrics {
     provider: aesp_keys::Metrics,
     up: IntGauge,
     cached: IntGauge,
@@ -14,7 +14,8 @@ pub(crate) struct Metrics {
 }
 
 impl Metrics {
-    pub(crate) fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
+    /// Creates the metrics and registers them.
+    pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
         let gauge = |name: &str, help: &str| IntGauge::with_opts(Opts::new(name, help));
         let counter = |name: &str, help: &str| IntCounter::with_opts(Opts::new(name, help));
         let metrics = Self {
@@ -49,7 +50,7 @@ impl Metrics {
     }
 
     /// Returns the counters of the provider itself.
-    pub(crate) fn provider(&self) -> aesp_keys::Metrics {
+    pub fn provider(&self) -> aesp_keys::Metrics {
         self.provider.clone()
     }
 

@@ -1,19 +1,19 @@
 use std::{sync::Arc, time::Duration};
 
-use aesp_proto::{Error, TenantId};
-use aesp_storage::{DataKeyRotation, Error as StoreError, KeyVersion, MasterKeyRewrap, Scan, Transaction};
+use aesp_cluster::Ownership;
+use aesp_node_config::{Config, Engine, KeysProvider};
+use aesp_proto::{Clock, Error, TenantId};
+use aesp_storage::{
+    DataKeyRotation, Error as StoreError, KeyVersion, MasterKeyRewrap, Scan, Store, Transaction,
+};
+use aesp_supervision::{Job, JobError, Jobs, Schedule};
+use async_trait::async_trait;
 use tokio::{
     sync::Notify,
-    time::{Instant, sleep, timeout},
+    time::{Instant, sleep},
 };
-use tokio_util::sync::CancellationToken;
 
 use super::{Metrics, Watch};
-use crate::{
-    Config,
-    config::{Engine, KeysProvider},
-    services::Context,
-};
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
 /// How often it is looked whether something is to be done.
@@ -30,54 +30,63 @@ const LOOKED_AGAIN: Duration = Duration::from_secs(3_600);
 /// What follows a rotation, done by the home of whose keys they are: tenants' keys are wrapped under the new master key, rows sealed under
 /// the new data key. Each step is a small transaction that notes how far it came, so that another node goes on after a crash.
 #[derive(Clone)]
-pub(crate) struct Duty {
+pub struct Rotation {
     wake: Arc<Notify>,
     apart: bool,
 }
 
-impl Duty {
-    pub(crate) fn new(config: &Config) -> Self {
+impl Rotation {
+    /// Prepares the job; [`start`](Self::start) starts it.
+    pub fn new(config: &Config) -> Self {
         let file = config.keys.provider == KeysProvider::File;
         Self { wake: Arc::default(), apart: file && matches!(config.store.engine(), Some(Engine::Fdb(_))) }
     }
 
     /// Tells whether each node may have a master key file of its own: only the nodes of an embedded store are on one machine.
-    pub(crate) fn keys_lie_apart(&self) -> bool {
+    pub fn keys_lie_apart(&self) -> bool {
         self.apart
     }
 
-    /// Begins, until `closing`.
-    pub(crate) fn start(&self, context: Context, watch: Watch, metrics: Metrics, closing: CancellationToken) {
-        let wake = Arc::clone(&self.wake);
-        tokio::spawn(async move {
-            let work = Work { context, watch, metrics, closing: closing.clone() };
-            while !closing.is_cancelled() {
-                // Looks also when nobody wakes it: another node has rotated, or its home has moved here.
-                let woken = timeout(LOOK, wake.notified());
-                if closing.run_until_cancelled(woken).await.is_none() {
-                    return;
-                }
-                if let Err(error) = Box::pin(work.rewrap()).await {
-                    tracing::warn!(%error, "tenants' keys were not wrapped anew; tried again later");
-                }
-                if let Err(error) = Box::pin(work.reseal()).await {
-                    tracing::warn!(%error, "rows were not sealed anew; tried again later");
-                }
-            }
-        });
+    /// Starts the job.
+    pub fn start(
+        &self,
+        jobs: &Jobs,
+        store: Store,
+        ownership: Ownership,
+        clock: Arc<dyn Clock>,
+        watch: &Watch,
+    ) {
+        let (wake, watch) = (Arc::clone(&self.wake), watch.clone());
+        let work = Work { store, ownership, clock, metrics: watch.metrics.clone(), watch, wake };
+        jobs.start(Schedule::new("key-rotation", LOOK), move || work.clone());
     }
 
     /// Has it look now.
-    pub(crate) fn wake(&self) {
+    pub fn wake(&self) {
         self.wake.notify_one();
     }
 }
 
+#[derive(Clone)]
 struct Work {
-    context: Context,
+    store: Store,
+    ownership: Ownership,
+    clock: Arc<dyn Clock>,
     watch: Watch,
     metrics: Metrics,
-    closing: CancellationToken,
+    wake: Arc<Notify>,
+}
+
+#[async_trait]
+impl Job for Work {
+    async fn run(&mut self) -> Result<(), JobError> {
+        let rewrapped = Box::pin(self.rewrap()).await;
+        Ok(rewrapped.and(Box::pin(self.reseal()).await)?)
+    }
+
+    async fn woken(&mut self) {
+        self.wake.notified().await;
+    }
 }
 
 impl Work {
@@ -85,10 +94,10 @@ impl Work {
     async fn rewrap(&self) -> Result<(), Error> {
         let Some(current) = self.watch.version() else { return Ok(()) };
         loop {
-            let Ok(fence) = self.context.ownership.fence(PLATFORM.as_bytes()) else { return Ok(()) };
+            let Ok(fence) = self.ownership.fence(PLATFORM.as_bytes()) else { return Ok(()) };
             let began = Instant::now();
-            let (version, now) = (current.clone(), self.context.clock.now());
-            let step = self.context.store.run(move |tx| {
+            let (version, now) = (current.clone(), self.clock.now());
+            let step = self.store.run(move |tx| {
                 let version = version.clone();
                 Box::pin(async move {
                     fence.check(tx).await?;
@@ -100,16 +109,17 @@ impl Work {
             if rewrapped > 0 {
                 tracing::info!(tenants = rewrapped, version = %current, "tenants' keys were wrapped anew");
             }
-            if !more || !self.pause(began).await {
+            if !more {
                 return Ok(());
             }
+            throttle(began).await;
         }
     }
 
     /// Goes on with the rotations of the tenants whose home this node is, a step each in turn.
     async fn reseal(&self) -> Result<(), Error> {
         loop {
-            let rotations = self.context.store.run(|tx| {
+            let rotations = self.store.run(|tx| {
                 Box::pin(async move {
                     tx.scan::<DataKeyRotation>(PLATFORM, Scan { limit: ROTATIONS, ..Scan::default() }).await
                 })
@@ -118,7 +128,7 @@ impl Work {
                 .await?
                 .into_iter()
                 .filter_map(|(tenant, row)| {
-                    Some((tenant, row, self.context.ownership.fence(tenant.as_bytes()).ok()?))
+                    Some((tenant, row, self.ownership.fence(tenant.as_bytes()).ok()?))
                 })
                 .collect();
             self.metrics.rotating(rotations.len());
@@ -127,7 +137,7 @@ impl Work {
             }
             for (tenant, before, fence) in rotations {
                 let began = Instant::now();
-                let step = self.context.store.run(move |tx| {
+                let step = self.store.run(move |tx| {
                     Box::pin(async move {
                         fence.check(tx).await?;
                         tx.step_data_key_rotation(tenant).await
@@ -139,17 +149,9 @@ impl Work {
                         tracing::info!(%tenant, version = before.to, "the old data key of a tenant is dropped")
                     }
                 }
-                if !self.pause(began).await {
-                    return Ok(());
-                }
+                throttle(began).await;
             }
         }
-    }
-
-    /// Leaves as much time to others as a step took; tells whether to go on.
-    async fn pause(&self, began: Instant) -> bool {
-        let pause = began.elapsed().max(SHORTEST_PAUSE);
-        self.closing.run_until_cancelled(sleep(pause)).await.is_some()
     }
 }
 
@@ -190,4 +192,9 @@ async fn rewrap(
     let done = row.done;
     tx.put(PLATFORM, &(), &row).await?;
     Ok((!done, rewrapped))
+}
+
+/// Leaves as much time to other work as a step took.
+async fn throttle(began: Instant) {
+    sleep(began.elapsed().max(SHORTEST_PAUSE)).await;
 }

@@ -1,37 +1,31 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_storage::{Error, KeyHealth, KeyVersion, Store};
+use aesp_supervision::{Jobs, Schedule};
 use arc_swap::ArcSwapOption;
-use tokio::time::{MissedTickBehavior, interval};
-use tokio_util::sync::CancellationToken;
 
 use super::Metrics;
-use crate::Component;
 
 /// How often the key provider is asked whether it answers, which also keeps its login alive.
 const INTERVAL: Duration = Duration::from_secs(5);
 
 /// Looks after the key provider: whether it answers, and which version of the master key wraps.
 #[derive(Clone)]
-pub(crate) struct Watch {
+pub struct Watch {
     store: Store,
-    metrics: Metrics,
+    pub(super) metrics: Metrics,
     version: Arc<ArcSwapOption<KeyVersion>>,
 }
 
 impl Watch {
-    /// Begins to look, until `closing`.
-    pub(crate) fn start(store: Store, metrics: Metrics, closing: CancellationToken) -> Self {
+    /// Starts the job that polls the provider.
+    pub fn start(jobs: &Jobs, store: Store, metrics: Metrics) -> Self {
         let watch = Self { store, metrics, version: Arc::default() };
-        let looking = watch.clone();
-        tokio::spawn(async move {
-            let mut ticks = interval(INTERVAL);
-            ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-            while closing.run_until_cancelled(ticks.tick()).await.is_some() {
-                let seen = looking.store.master_key_version().await;
-                looking.version.store(seen.ok().map(Arc::new));
-                looking.metrics.show(&looking.store.key_health());
-            }
+        jobs.every(Schedule::new("key-provider", INTERVAL), watch.clone(), |watch| async move {
+            let seen = watch.store.master_key_version().await;
+            watch.version.store(seen.as_ref().ok().cloned().map(Arc::new));
+            watch.metrics.show(&watch.store.key_health());
+            seen.map(drop)
         });
         watch
     }
@@ -41,14 +35,10 @@ impl Watch {
         self.version.load().as_deref().cloned()
     }
 
-    /// Tells how the keys are, for health checks: the node is ready as long as the keys in memory hold.
-    pub(crate) fn component(&self) -> Component {
+    /// Returns the provider's state, and whether the node can't serve without it: it can as long as the cached keys last.
+    pub fn health(&self) -> (Result<(), String>, bool) {
         let health = self.store.key_health();
-        Component {
-            name: "keys",
-            state: state(&health),
-            needed: !health.platform && health.trouble.is_some(),
-        }
+        (state(&health), !health.platform && health.trouble.is_some())
     }
 }
 

@@ -1,22 +1,20 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
+use aesp_node_config::Config;
 use aesp_outbound::{Cause, Failure};
 use aesp_pki::{Issuer, Order, Purpose};
 use aesp_proto::{Clock, Entropy, Error, ErrorCode};
 use async_trait::async_trait;
 use rustls::pki_types::{CertificateDer, pem::PemObject};
 
-use crate::{
-    Config,
-    init::{self, Authority, SigningRequest, Subject},
-};
+use crate::init::{self, Authority, SigningRequest, Subject};
 
 /// How long a certificate holds that nobody said more about. Its holder renews it.
 const LIFE: Duration = Duration::from_secs(30 * 86_400);
 
 /// The development authority, where its key is: in the folder that `aesp init` made.
 #[derive(Clone)]
-pub(crate) struct Development {
+pub struct Development {
     folder: PathBuf,
     client_ca: PathBuf,
     clock: Arc<dyn Clock>,

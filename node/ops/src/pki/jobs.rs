@@ -1,20 +1,21 @@
-use std::{collections::BTreeMap, sync::atomic::Ordering, time::Duration};
+use std::{
+    collections::BTreeMap,
+    convert::Infallible,
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
 
-use aesp_audit::Event;
-use aesp_pki::{Happening, Standing};
+use aesp_audit::{Event, Outbox};
+use aesp_pki::{Happening, CertificateState};
 use aesp_proto::{
-    Error, TenantId, Timestamp,
+    Action, Clock, Entropy, Error, Incarnation, TenantId, Timestamp, actions,
     v1::{EventType, NodeCertificates, Outcome},
 };
-use tokio::{
-    sync::mpsc,
-    time::{Interval, MissedTickBehavior, interval},
-};
-use tokio_util::sync::CancellationToken;
-use tracing::warn;
+use aesp_storage::Store;
+use aesp_supervision::{Job, JobError, Jobs, Schedule};
+use async_trait::async_trait;
 
 use super::Pki;
-use crate::services::Context;
 
 /// How often it is looked whether something is to be renewed or fetched.
 const LOOK: Duration = Duration::from_millis(500);
@@ -24,81 +25,71 @@ const REPORT: Duration = Duration::from_secs(2);
 const SAY_AGAIN: Duration = Duration::from_secs(60);
 /// How often it is put on record that a certificate ends soon: an alert on it lasts a little longer.
 const REMIND: Duration = Duration::from_secs(24 * 3_600);
-/// Events that may wait for a store that is away.
-const WAITING: usize = 256;
+
+/// What the certificate jobs need of the node.
+#[derive(Clone)]
+pub struct Wiring {
+    /// Has each node's report of its certificates.
+    pub store: Store,
+    /// Records renewals and failures.
+    pub events: Outbox,
+    /// This node.
+    pub node: Incarnation,
+    /// The wall clock.
+    pub clock: Arc<dyn Clock>,
+    /// For the ids of events.
+    pub entropy: Entropy,
+}
 
 impl Pki {
-    /// Begins to renew the node's certificate, to fetch revocation lists, and to tell of both, until `closing`.
-    pub(crate) fn start(&self, context: &Context, closing: CancellationToken) {
-        let (events, waiting) = mpsc::channel(WAITING);
-        let duty = Duty { pki: self.clone(), context: context.clone(), events };
-        tokio::spawn(record(context.clone(), waiting));
-        // Each goes its own way: a source that is slow must not hold up the certificate.
-        let (renewing, closed) = (duty.clone(), closing.clone());
-        tokio::spawn(async move {
-            let mut looks = every(LOOK);
-            while closed.run_until_cancelled(looks.tick()).await.is_some() {
-                renewing.renew().await;
-            }
+    /// Starts the jobs that renew the node's certificate, fetch revocation lists, and report both. They are separate, so that a slow
+    /// list doesn't hold up the certificate.
+    pub fn start(&self, jobs: &Jobs, wiring: Wiring) {
+        let work = Work { pki: self.clone(), wiring };
+        jobs.every(Schedule::new("certificate-renewal", LOOK), work.clone(), |work| async move {
+            work.renew().await;
+            Ok::<_, Infallible>(())
         });
-        let (fetching, closed) = (duty.clone(), closing.clone());
-        tokio::spawn(async move {
-            let mut looks = every(LOOK);
-            while closed.run_until_cancelled(looks.tick()).await.is_some() {
-                fetching.fetch().await;
-            }
+        jobs.every(Schedule::new("revocation-lists", LOOK), work.clone(), |work| async move {
+            work.fetch().await;
+            Ok::<_, Infallible>(())
         });
-        tokio::spawn(async move {
-            let (mut looks, mut told) = (every(REPORT), Told::default());
-            while closing.run_until_cancelled(looks.tick()).await.is_some() {
-                if let Err(error) = duty.tell(&mut told).await {
-                    warn!(%error, "the other nodes were not told of this one's certificates; told again later");
-                }
-            }
+        jobs.start(Schedule::new("certificate-report", REPORT), move || {
+            ReportJob(work.clone(), Reported::default())
         });
-    }
-}
-
-fn every(time: Duration) -> Interval {
-    let mut ticks = interval(time);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    ticks
-}
-
-async fn record(context: Context, mut waiting: mpsc::Receiver<Event>) {
-    while let Some(event) = waiting.recv().await {
-        while let Err(error) = context.recorder.append(vec![event.clone()]).await {
-            if matches!(error, aesp_audit::Error::Stopped) {
-                return;
-            }
-            warn!(%error, action = event.action, "an event of certificates waits for the audit log");
-            tokio::time::sleep(REPORT).await;
-        }
     }
 }
 
 #[derive(Clone)]
-struct Duty {
+struct Work {
     pki: Pki,
-    context: Context,
-    events: mpsc::Sender<Event>,
+    wiring: Wiring,
+}
+
+struct ReportJob(Work, Reported);
+
+#[async_trait]
+impl Job for ReportJob {
+    async fn run(&mut self) -> Result<(), JobError> {
+        Ok(self.0.tell(&mut self.1).await?)
+    }
 }
 
 /// What the other nodes and the record know.
 #[derive(Default)]
-struct Told {
+struct Reported {
     report: Option<NodeCertificates>,
     /// Certificates that end soon, and when that was last put on record.
     ending: BTreeMap<String, Timestamp>,
 }
 
-impl Duty {
+impl Work {
     async fn renew(&self) {
         let mut own = self.pki.0.own.lock().await;
         let Some(own) = &mut *own else { return };
         let asked = Timestamp(self.pki.0.asked.load(Ordering::Relaxed));
         let metrics = self.pki.metrics();
-        let happening = own.step(self.context.clock.now(), asked).await;
+        let happening = own.step(self.wiring.clock.now(), asked).await;
         let certificate = own.certificate();
         let fields =
             [("serial", certificate.serial.clone()), ("not_after_ms", certificate.not_after.0.to_string())];
@@ -106,33 +97,33 @@ impl Duty {
             None => {}
             Some(Happening::Renewed) => {
                 metrics.renewed("succeeded");
-                self.note("pki.renew", Outcome::Success, String::new(), &fields);
+                self.note(actions::PKI_RENEW, Outcome::Success, String::new(), &fields);
             }
             Some(Happening::Failed { why, first }) => {
                 metrics.renewed("failed");
                 if first {
-                    self.note("pki.renewal_failed", Outcome::Failure, why, &fields);
+                    self.note(actions::PKI_RENEWAL_FAILED, Outcome::Failure, why, &fields);
                 }
             }
         }
     }
 
     async fn fetch(&self) {
-        let (away, back) = self.pki.0.lists.lock().await.step(self.context.clock.now()).await;
+        let (away, back) = self.pki.0.lists.lock().await.step(self.wiring.clock.now()).await;
         for url in away {
             let why = "what was fetched before holds until its end";
-            self.note("pki.list_away", Outcome::Failure, why.into(), &[("url", url)]);
+            self.note(actions::PKI_LIST_AWAY, Outcome::Failure, why.into(), &[("url", url)]);
         }
         for url in back {
-            self.note("pki.list_back", Outcome::Success, String::new(), &[("url", url)]);
+            self.note(actions::PKI_LIST_BACK, Outcome::Success, String::new(), &[("url", url)]);
         }
     }
 
     /// Looks at everything, and stores what has changed.
-    async fn tell(&self, told: &mut Told) -> Result<(), Error> {
-        let now = self.context.clock.now();
-        let report = self.pki.look(self.context.cluster.own().0, now).await;
-        for one in report.certificates.iter().filter(|one| one.state != Standing::Good.name()) {
+    async fn tell(&self, told: &mut Reported) -> Result<(), Error> {
+        let now = self.wiring.clock.now();
+        let report = self.pki.look(self.wiring.node.0, now).await;
+        for one in report.certificates.iter().filter(|one| one.state != CertificateState::Good.name()) {
             let recorded = told.ending.entry(format!("{} {}", one.serial, one.state)).or_default();
             if now.since(*recorded) >= REMIND {
                 *recorded = now;
@@ -141,7 +132,12 @@ impl Duty {
                     ("serial", one.serial.clone()),
                     ("not_after_ms", one.not_after_ms.to_string()),
                 ];
-                self.note("pki.ending", Outcome::Failure, format!("{} is {}", one.file, one.state), &fields);
+                self.note(
+                    actions::PKI_ENDING,
+                    Outcome::Failure,
+                    format!("{} is {}", one.file, one.state),
+                    &fields,
+                );
             }
         }
         let known = told.report.as_ref().is_some_and(|before| {
@@ -149,7 +145,7 @@ impl Duty {
             same && now.since(Timestamp(before.seen_at_ms)) < SAY_AGAIN
         });
         let (node, telling) = (report.node.clone(), (!known).then(|| report.clone()));
-        let asked = self.context.store.run(move |tx| {
+        let asked = self.wiring.store.run(move |tx| {
             let (node, telling) = (node.clone(), telling.clone());
             Box::pin(async move {
                 if let Some(report) = telling {
@@ -165,18 +161,13 @@ impl Duty {
         Ok(())
     }
 
-    fn note(&self, action: &'static str, outcome: Outcome, reason: String, fields: &[(&str, String)]) {
+    fn note(&self, action: Action, outcome: Outcome, reason: String, fields: &[(&str, String)]) {
         let kind = EventType::SystemEvent;
-        let mut event = Event::new(&self.context.entropy, TenantId::PLATFORM, kind, action, outcome);
+        let mut event = Event::new(&self.wiring.entropy, TenantId::PLATFORM, kind, action, outcome);
         event.details.resource = format!("node:{}", self.pki.0.node);
         event.details.reason = reason;
         event.details.fields =
             fields.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect();
-        if self.events.try_send(event).is_err() {
-            tracing::error!(
-                action,
-                "an event of certificates is not in the audit log: too many wait for the store"
-            );
-        }
+        self.wiring.events.push(event);
     }
 }

@@ -1,7 +1,7 @@
 //! Where certificates come from: that of this node, those of Runtimes that enrol, and that of a client who asks for its own.
 
 mod development;
-mod duty;
+mod jobs;
 mod report;
 
 use std::{
@@ -12,6 +12,7 @@ use std::{
     time::Duration,
 };
 
+use aesp_node_config::{self as config, Config};
 use aesp_outbound::{Cause, Failure};
 use aesp_pki::{
     AcmeIssuer, Issued, Issuer, IssuerKind, Lists, Metrics, Name, Order, OwnCertificate, Purpose,
@@ -25,9 +26,8 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-pub(crate) use development::Development;
-
-use crate::{Config, config};
+pub use development::Development;
+pub use jobs::Wiring;
 
 /// How long a starting node waits for an issuer or a revocation list that is away, where it can't do without.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -35,7 +35,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 /// The certificates of this node, and who makes those of Runtimes. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Pki(Arc<Inner>);
+pub struct Pki(Arc<Inner>);
 
 struct Inner {
     issuer: Arc<dyn Issuer>,
@@ -59,7 +59,7 @@ impl Pki {
     ///
     /// # Errors
     /// What can't be used, or had within seconds.
-    pub(crate) async fn prepare(
+    pub async fn prepare(
         config: &Config,
         registry: &Registry,
         clock: &Arc<dyn Clock>,
@@ -129,7 +129,7 @@ impl Pki {
     ///
     /// # Errors
     /// Why there is none.
-    pub(crate) async fn issue_for_runtime(
+    pub async fn issue_for_runtime(
         &self,
         request: aesp_pki::Request,
         identity: &str,
@@ -145,7 +145,7 @@ impl Pki {
     }
 
     /// Tells whether an identity is a node's: no Runtime may be given it.
-    pub(crate) fn is_of_a_node(&self, identity: &str) -> bool {
+    pub fn is_of_a_node(&self, identity: &str) -> bool {
         identity
             .strip_prefix("spiffe://")
             .and_then(|rest| rest.strip_prefix(self.0.trust_domain.as_str()))
@@ -153,7 +153,7 @@ impl Pki {
     }
 
     /// Returns what the listeners read.
-    pub(crate) fn tls(&self) -> &config::Tls {
+    pub fn tls(&self) -> &config::Tls {
         &self.0.tls
     }
 
@@ -162,13 +162,14 @@ impl Pki {
         self.0.issuer.name()
     }
 
-    pub(crate) fn metrics(&self) -> &Metrics {
+    /// Returns the metrics of certificates.
+    pub fn metrics(&self) -> &Metrics {
         &self.0.metrics
     }
 }
 
 /// Returns the issuer that `[pki]` names, which keeps what it must in `folder`; none where somebody brings files.
-pub(crate) fn configured_issuer(config: &Config, folder: &Path) -> anyhow::Result<Option<Arc<dyn Issuer>>> {
+pub fn configured_issuer(config: &Config, folder: &Path) -> anyhow::Result<Option<Arc<dyn Issuer>>> {
     let section = &config.pki;
     let issuer: Arc<dyn Issuer> = match section.issuer {
         IssuerKind::Files => return Ok(None),
@@ -186,7 +187,7 @@ pub(crate) fn configured_issuer(config: &Config, folder: &Path) -> anyhow::Resul
 }
 
 /// Tries again while somebody is away who may come back.
-pub(crate) async fn patiently<T>(mut what: impl AsyncFnMut() -> Result<T, Failure>) -> Result<T, Failure> {
+pub async fn patiently<T>(mut what: impl AsyncFnMut() -> Result<T, Failure>) -> Result<T, Failure> {
     let until = Instant::now() + PATIENCE;
     loop {
         match what().await {
@@ -200,6 +201,6 @@ pub(crate) async fn patiently<T>(mut what: impl AsyncFnMut() -> Result<T, Failur
 }
 
 /// Makes a folder that only its owner may enter, unless it is there.
-pub(crate) fn make_folder(path: &Path) -> std::io::Result<()> {
+pub fn make_folder(path: &Path) -> std::io::Result<()> {
     fs::DirBuilder::new().recursive(true).mode(0o700).create(path)
 }

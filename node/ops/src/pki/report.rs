@@ -1,13 +1,13 @@
 use std::path::Path;
 
-use aesp_pki::{Certificate, List, Lists, Name, Standing, chain};
+use aesp_node_config as config;
+use aesp_pki::{Certificate, List, Lists, Name, CertificateState, chain};
 use aesp_proto::{
     Timestamp,
     v1::{CertificateStatus, NodeCertificates, RevocationStatus},
 };
 
 use super::Pki;
-use crate::config;
 
 /// The purposes that a report tells apart.
 const NODE: &str = "node";
@@ -81,7 +81,7 @@ fn read(file: &Path, purpose: &str, now: Timestamp) -> Vec<CertificateStatus> {
         Some(one) => CertificateStatus {
             key_pin: one.key_pin(),
             names: one.names.iter().map(Name::to_string).collect(),
-            state: Standing::of(one.not_before, one.not_after, now).name().into(),
+            state: CertificateState::of(one.not_before, one.not_after, now).name().into(),
             subject: one.subject,
             issuer: one.issuer,
             serial: one.serial,

@@ -8,7 +8,7 @@ use aesp_proto::{Error, OverrideId, PrincipalId, TenantId, Timestamp, v1::EventT
 use tokio::time::{interval, timeout};
 
 use super::SOON;
-use crate::testing::World;
+use crate::world::World;
 
 fn emergency(number: u8) -> Emergency {
     Emergency {
@@ -24,9 +24,9 @@ fn emergency(number: u8) -> Emergency {
 #[tokio::test]
 async fn the_node_ends_an_override_in_time_and_tells_of_a_late_review() {
     let world = World::new().await;
-    let (context, tenant) = (&world.context, world.tenant().await.parse::<TenantId>().unwrap());
-    let now = context.clock.now();
-    let begun = context.store.run(move |tx| {
+    let (node, tenant) = (&world.node, world.tenant().await.parse::<TenantId>().unwrap());
+    let now = node.base.clock.now();
+    let begun = node.base.store.run(move |tx| {
         Box::pin(async move {
             begin_override(tx, tenant, &emergency(1), Timestamp(now.0 - 59_000)).await?;
             let days_ago = Timestamp(now.0 - 4 * 86_400_000);
@@ -36,8 +36,8 @@ async fn the_node_ends_an_override_in_time_and_tells_of_a_late_review() {
         })
     });
     begun.await.unwrap();
-    context.apply(tenant).await.unwrap();
-    context.views.get(tenant).await.unwrap();
+    node.base.propagation.apply(tenant).await.unwrap();
+    node.base.views.get(tenant).await.unwrap();
 
     for (number, action, kind) in
         [(1, "override.expire", EventType::SystemEvent), (2, "override.unreviewed", EventType::SecurityAlert)]
@@ -48,7 +48,7 @@ async fn the_node_ends_an_override_in_time_and_tells_of_a_late_review() {
             let mut looks = interval(Duration::from_millis(50));
             loop {
                 looks.tick().await;
-                if let Some(event) = context.index.search(&query).await.unwrap().page.events.pop() {
+                if let Some(event) = node.audit.index.search(&query).await.unwrap().page.events.pop() {
                     break event;
                 }
             }

@@ -1,7 +1,6 @@
 //! What must end does end, also when the rights can't be read after the change.
 
 mod damage;
-mod documented;
 mod lapses;
 mod unused;
 mod withheld;
@@ -18,8 +17,7 @@ use aesp_runtime::PeerIdentity;
 use futures::{StreamExt as _, stream};
 use tokio::time::timeout;
 
-use super::{identity::Identity, registry::Registry, tenant::Tenants};
-use crate::testing::World;
+use crate::world::World;
 
 const SOON: Duration = Duration::from_secs(20);
 const IDENTITY: &str = "spiffe://test/runtime/worker";
@@ -33,7 +31,7 @@ async fn a_revoked_account_loses_its_calls_though_the_rights_can_not_be_read() {
     let request = world.request("EnterpriseIdentityService/RevokeServiceAccount", request);
     world.trap.spring();
     // Refused, or answered because the node has dropped the rights it could not read: either way nothing runs on.
-    drop(Identity(world.context.clone()).revoke_service_account(request).await);
+    drop(world.node.identity_service().revoke_service_account(request).await);
     timeout(SOON, running.cancellation().cancelled()).await.expect("the call runs on");
 }
 
@@ -46,7 +44,7 @@ async fn a_suspended_tenant_loses_its_calls_though_the_rights_can_not_be_read() 
     let request = world.request("TenantService/SuspendTenant", request);
     world.trap.spring();
     // Refused, or answered because the node has dropped the rights it could not read: either way nothing runs on.
-    drop(Tenants(world.context.clone()).suspend_tenant(request).await);
+    drop(world.node.tenant_service().suspend_tenant(request).await);
     timeout(SOON, running.cancellation().cancelled()).await.expect("the call runs on");
 }
 
@@ -62,8 +60,8 @@ async fn a_revoked_runtime_is_cut_off_though_the_registrations_can_not_be_read()
         ..Default::default()
     };
     let request = world.request("RuntimeRegistryService/RegisterRuntime", request);
-    Registry(world.context.clone()).register_runtime(request).await.unwrap();
-    world.context.views.get(tenant.parse().unwrap()).await.unwrap();
+    world.node.registry_service().register_runtime(request).await.unwrap();
+    world.node.base.views.get(tenant.parse().unwrap()).await.unwrap();
 
     let announce = AnnounceRuntime {
         runtime_id: "worker".into(),
@@ -74,15 +72,15 @@ async fn a_revoked_runtime_is_cut_off_though_the_registrations_can_not_be_read()
     let announce = RuntimeFrame { frame: Some(runtime_frame::Frame::Announce(announce)) };
     let frames = stream::iter([Ok(announce)]).chain(stream::pending());
     let peer = PeerIdentity { identities: vec![IDENTITY.into()], key_pin: String::new(), address: None };
-    let mut heard = world.context.runtimes.connect(peer, frames).await.unwrap();
+    let mut heard = world.node.calls.runtimes.connect(peer, frames).await.unwrap();
     let first = timeout(SOON, heard.next()).await.unwrap().unwrap().unwrap();
     assert!(matches!(first.frame, Some(host_frame::Frame::Announced(_))), "{first:?}");
 
     let request = RevokeRuntimeRequest { runtime_id: "worker".into() };
     let request = world.request("RuntimeRegistryService/RevokeRuntime", request);
     world.trap.spring();
-    assert!(Registry(world.context.clone()).revoke_runtime(request).await.is_err());
+    assert!(world.node.registry_service().revoke_runtime(request).await.is_err());
     let cut_off = async { while let Some(Ok(_)) = heard.next().await {} };
     timeout(SOON, cut_off).await.expect("the connection is open still");
-    assert!(!world.context.views.registrations().knows_identity(IDENTITY), "it may connect again");
+    assert!(!world.node.base.views.registrations().knows_identity(IDENTITY), "it may connect again");
 }

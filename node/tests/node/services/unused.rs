@@ -1,5 +1,6 @@
 //! Accounts that nobody uses are disabled when their time is over.
 
+use aesp_accounts::DAY;
 use aesp_proto::{
     PrincipalId, TenantId,
     v1::{
@@ -9,11 +10,7 @@ use aesp_proto::{
     },
 };
 
-use crate::{
-    accounts::{DAY, disable_unused},
-    services::{configuration::Configuration, lifecycle::Lifecycle},
-    testing::{World, login},
-};
+use crate::world::{World, login};
 
 #[tokio::test]
 async fn an_account_that_nobody_uses_is_disabled_in_time_and_let_in_again() {
@@ -24,14 +21,18 @@ async fn an_account_that_nobody_uses_is_disabled_in_time_and_let_in_again() {
         (made.principal.unwrap().principal_id.parse().unwrap(), made.api_key)
     };
     let ((idle, api_key), (yearly, _)) = (account("idle").await, account("yearly").await);
-    let (context, tenant) = (&world.context, tenant_id.parse::<TenantId>().unwrap());
-    let lifecycle = Lifecycle(context.clone());
-    let fence = context.ownership.fence(tenant.as_bytes()).unwrap();
+    let (node, tenant) = (&world.node, tenant_id.parse::<TenantId>().unwrap());
+    let lifecycle = node.lifecycle_service();
+    let fence = node.node.cluster.ownership().fence(tenant.as_bytes()).unwrap();
     let after = async |days: u32| {
-        disable_unused(context, tenant, fence, context.clock.now().plus(DAY * days)).await.unwrap()
+        node.base
+            .accounts
+            .disable_unused(tenant, fence, node.base.clock.now().plus(DAY * days))
+            .await
+            .unwrap()
     };
     let is_active =
-        async |who: PrincipalId| context.views.get(tenant).await.unwrap().identity.active(who).is_some();
+        async |who: PrincipalId| node.base.views.get(tenant).await.unwrap().identity.active(who).is_some();
     assert_eq!(after(1_000).await, 0, "nobody has made a rule");
 
     let rule = SetConfigValueRequest {
@@ -41,7 +42,7 @@ async fn an_account_that_nobody_uses_is_disabled_in_time_and_let_in_again() {
         ..Default::default()
     };
     let rule = world.request("EnterpriseConfigurationService/SetConfigValue", rule);
-    Configuration(context.clone()).set_config_value(rule).await.unwrap();
+    node.configuration_service().set_config_value(rule).await.unwrap();
     let exempt = ExemptAccountRequest {
         tenant_id: tenant_id.clone(),
         principal_id: "yearly".into(),
@@ -58,7 +59,7 @@ async fn an_account_that_nobody_uses_is_disabled_in_time_and_let_in_again() {
     // Whoever lets it in again gives it as much time as if it had been used.
     let enable = EnableAccountRequest { tenant_id, principal_id: "idle".into() };
     lifecycle.enable_account(world.request("AccountLifecycleService/EnableAccount", enable)).await.unwrap();
-    login(context, api_key).await;
+    login(node, api_key).await;
     assert_eq!(after(29).await, 0);
     assert!(is_active(idle).await);
 }

@@ -22,13 +22,7 @@ use tokio::time::timeout;
 use tonic::Status;
 
 use super::SOON;
-use crate::{
-    services::{
-        agent::Agent, audit::Audit, authentication::Authentication, authorization::Authorization,
-        identity::Identity,
-    },
-    testing::{CALLER, Hold, World, login, request_by},
-};
+use crate::world::{CALLER, Hold, World, login, request_by};
 
 const ROLE: &str = "tenant-admin";
 
@@ -58,63 +52,63 @@ const READS: [(&str, Hold, Read); 11] = [
     ("GetSession", Hold::Commit, |world, reader| {
         let request = GetSessionRequest { session_id: reader.session.clone() };
         let request = request_by(&reader.caller, "AgentService/GetSession", request);
-        let agent = Agent(world.context.clone());
+        let agent = world.node.agent_service();
         async move { agent.get_session(request).await.map(drop) }.boxed()
     }),
     ("ValidateToken", Hold::Commit, |world, reader| {
         let request = ValidateTokenRequest { token: "no token".into() };
         let request = request_by(&reader.caller, "EnterpriseAuthenticationService/ValidateToken", request);
-        let authentication = Authentication(world.context.clone());
+        let authentication = world.node.authentication_service();
         async move { authentication.validate_token(request).await.map(drop) }.boxed()
     }),
     ("QueryEvents", Hold::Commit, |world, reader| {
         let request = QueryEventsRequest::default();
         let request = request_by(&reader.caller, "EnterpriseAuditService/QueryEvents", request);
-        let audit = Audit(world.context.clone());
+        let audit = world.node.audit_service();
         async move { audit.query_events(request).await.map(drop) }.boxed()
     }),
     ("GetAuditStatistics", Hold::Commit, |world, reader| {
         let request = GetAuditStatisticsRequest::default();
         let request = request_by(&reader.caller, "EnterpriseAuditService/GetAuditStatistics", request);
-        let audit = Audit(world.context.clone());
+        let audit = world.node.audit_service();
         async move { audit.get_audit_statistics(request).await.map(drop) }.boxed()
     }),
     ("GetAuditIndex", Hold::Commit, |world, reader| {
         let request = GetAuditIndexRequest::default();
         let request = request_by(&reader.caller, "EnterpriseAuditService/GetAuditIndex", request);
-        let audit = Audit(world.context.clone());
+        let audit = world.node.audit_service();
         async move { audit.get_audit_index(request).await.map(drop) }.boxed()
     }),
     ("GetLogKeys", Hold::Commit, |world, reader| {
         let request = GetLogKeysRequest::default();
         let request = request_by(&reader.caller, "EnterpriseAuditService/GetLogKeys", request);
-        let audit = Audit(world.context.clone());
+        let audit = world.node.audit_service();
         async move { audit.get_log_keys(request).await.map(drop) }.boxed()
     }),
     ("ListRoles", Hold::Commit, |world, reader| {
         let request = ListRolesRequest::default();
         let request = request_by(&reader.caller, "EnterpriseAuthorizationService/ListRoles", request);
-        let authorization = Authorization(world.context.clone());
+        let authorization = world.node.authorization_service();
         async move { authorization.list_roles(request).await.map(drop) }.boxed()
     }),
     ("GetUserPermissions", Hold::Commit, |world, reader| {
         let request = GetUserPermissionsRequest::default();
         let rpc = "EnterpriseAuthenticationService/GetUserPermissions";
         let request = request_by(&reader.caller, rpc, request);
-        let authentication = Authentication(world.context.clone());
+        let authentication = world.node.authentication_service();
         async move { authentication.get_user_permissions(request).await.map(drop) }.boxed()
     }),
     ("GetPrincipalAuditTrail", Hold::ReadAfterCommit, |world, reader| {
         let request = GetPrincipalAuditTrailRequest::default();
         let rpc = "EnterpriseIdentityService/GetPrincipalAuditTrail";
         let request = request_by(&reader.caller, rpc, request);
-        let identity = Identity(world.context.clone());
+        let identity = world.node.identity_service();
         async move { identity.get_principal_audit_trail(request).await.map(drop) }.boxed()
     }),
     ("AuthorizeAction", Hold::ReadAfterCommit, |world, reader| {
         let rpc = "EnterpriseAuthorizationService/AuthorizeAction";
         let request = request_by(&reader.caller, rpc, reader.question());
-        let authorization = Authorization(world.context.clone());
+        let authorization = world.node.authorization_service();
         async move { authorization.authorize_action(request).await.map(drop) }.boxed()
     }),
     ("EvaluatePolicy", Hold::ReadAfterCommit, |world, reader| {
@@ -124,7 +118,7 @@ const READS: [(&str, Hold, Read); 11] = [
             ..EvaluatePolicyRequest::default()
         };
         let request = request_by(&reader.caller, "EnterpriseAuthorizationService/EvaluatePolicy", request);
-        let authorization = Authorization(world.context.clone());
+        let authorization = world.node.authorization_service();
         async move { authorization.evaluate_policy(request).await.map(drop) }.boxed()
     }),
 ];
@@ -148,7 +142,7 @@ impl Library {
     async fn reader(&self, name: &str) -> Reader {
         let made = self.world.account(&self.tenant, name, ROLE).await;
         let principal = made.principal.unwrap_or_default().principal_id.parse().unwrap();
-        let caller = login(&self.world.context, made.api_key).await;
+        let caller = login(&self.world.node, made.api_key).await;
         let tenant = self.tenant.parse().unwrap();
         Reader { caller, principal, tenant, session: self.session.clone() }
     }
@@ -160,7 +154,7 @@ impl Library {
             Box::pin(async move { aesp_policy::revoke_role(tx, tenant, principal, ROLE).await })
         });
         assert!(revoked.await.unwrap(), "it was not there");
-        self.world.context.views.refresh(tenant).await.unwrap();
+        self.world.node.base.views.refresh(tenant).await.unwrap();
     }
 }
 
@@ -199,7 +193,7 @@ async fn an_export_ends_with_the_right_to_it() {
         let reader = library.reader(&format!("reader-{}", i32::from(format))).await;
         let request = ExportAuditLogsRequest { format: format.into(), ..ExportAuditLogsRequest::default() };
         let request = request_by(&reader.caller, "EnterpriseAuditService/ExportAuditLogs", request);
-        let export = Audit(library.world.context.clone()).export_audit_logs(request).await;
+        let export = library.world.node.audit_service().export_audit_logs(request).await;
         let mut parts = export.expect("is permitted").into_inner();
         library.revoke(&reader).await;
         let part = timeout(SOON, parts.next()).await.expect("the export ends").expect("it says why");
@@ -218,7 +212,7 @@ async fn following_ends_with_the_right_to_it_also_when_nothing_happens() {
         "EnterpriseAuditService/FollowEvents",
         FollowEventsRequest { start_ms: 1, ..FollowEventsRequest::default() },
     );
-    let followed = Audit(library.world.context.clone()).follow_events(request).await;
+    let followed = library.world.node.audit_service().follow_events(request).await;
     let mut parts = followed.expect("is permitted").into_inner();
     let first =
         timeout(SOON, parts.next()).await.expect("it begins").expect("with a part").expect("permitted");

@@ -19,13 +19,23 @@ const LIFE: Duration = Duration::from_secs(10 * 365 * 86_400);
 
 /// Why the development authority can't do something.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Error {
+pub enum Error {
     /// Its folder has no authority, or can't be read or written.
     #[error("the development authority in {} can't be used: {source}", folder.display())]
-    Files { folder: PathBuf, source: std::io::Error },
+    Files {
+        /// The authority's folder.
+        folder: PathBuf,
+        /// The cause.
+        source: std::io::Error,
+    },
     /// A file doesn't hold what it should.
     #[error("the development authority in {} is damaged: {what}", folder.display())]
-    Damaged { folder: PathBuf, what: String },
+    Damaged {
+        /// The authority's folder.
+        folder: PathBuf,
+        /// What is wrong.
+        what: String,
+    },
     /// A name can't stand in a certificate.
     #[error("no certificate can be made: {0}")]
     Certificate(#[from] rcgen::Error),
@@ -38,7 +48,7 @@ pub(crate) enum Error {
 }
 
 /// The development authority: a folder with `ca.pem`, `ca.key` and `ca.crl`.
-pub(crate) struct Authority {
+pub struct Authority {
     folder: PathBuf,
     issuer: Issuer<'static, KeyPair>,
     entropy: Entropy,
@@ -46,7 +56,7 @@ pub(crate) struct Authority {
 
 impl Authority {
     /// Makes one in an existing folder that has none.
-    pub(crate) fn create(folder: &Path, now: Timestamp, entropy: &Entropy) -> Result<Self, Error> {
+    pub fn create(folder: &Path, now: Timestamp, entropy: &Entropy) -> Result<Self, Error> {
         let key = KeyPair::generate()?;
         let mut params = CertificateParams::default();
         params.distinguished_name.push(DnType::CommonName, "AESP development authority");
@@ -65,7 +75,7 @@ impl Authority {
     }
 
     /// Opens the one in a folder.
-    pub(crate) fn open(folder: &Path, entropy: &Entropy) -> Result<Self, Error> {
+    pub fn open(folder: &Path, entropy: &Entropy) -> Result<Self, Error> {
         let read = |name: &str| {
             let wrong = |source| Error::Files { folder: folder.into(), source };
             fs::read_to_string(folder.join(name)).map_err(wrong)
@@ -78,7 +88,7 @@ impl Authority {
     }
 
     /// Adds a certificate to the revocation list; returns whether it was not on it yet.
-    pub(crate) fn revoke(&self, serial: &str, now: Timestamp) -> Result<bool, Error> {
+    pub fn revoke(&self, serial: &str, now: Timestamp) -> Result<bool, Error> {
         let mut revoked = self.revoked()?;
         let added = revoked.add(serial, moment(now)).ok_or_else(|| Error::Serial(serial.into()))?;
         self.publish(revoked, now)?;
@@ -109,7 +119,7 @@ impl Authority {
     }
 
     /// Returns its own certificate, DER.
-    pub(crate) fn certificate(&self) -> Result<CertificateDer<'static>, Error> {
+    pub fn certificate(&self) -> Result<CertificateDer<'static>, Error> {
         CertificateDer::from_pem_file(self.folder.join("ca.pem")).map_err(|_| Error::Damaged {
             folder: self.folder.clone(),
             what: "ca.pem holds no certificate".into(),

@@ -1,3 +1,5 @@
+//! Writes files with the right permissions.
+
 use std::{
     fs::{self, File, OpenOptions},
     io::{self, Write},
@@ -6,22 +8,22 @@ use std::{
 };
 
 /// Makes a folder that only its owner may enter; there must be none.
-pub(super) fn private_folder(path: &Path) -> io::Result<()> {
+pub fn private_folder(path: &Path) -> io::Result<()> {
     fs::DirBuilder::new().mode(0o700).create(path)
 }
 
 /// Writes a new file that everybody may read.
-pub(super) fn public(path: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
+pub fn public(path: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
     write(path, content.as_ref(), 0o644)
 }
 
 /// Writes a new file that only its owner may read.
-pub(super) fn private(path: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
+pub fn private(path: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
     write(path, content.as_ref(), 0o600)
 }
 
 /// Replaces a file in one step: a reader finds the old one or the new one.
-pub(super) fn replace(path: &Path, text: &str) -> io::Result<()> {
+pub fn replace(path: &Path, text: &str) -> io::Result<()> {
     let draft = path.with_extension("new");
     match fs::remove_file(&draft) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),

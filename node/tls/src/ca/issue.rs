@@ -18,7 +18,7 @@ use super::{
 };
 
 /// Of everybody whom the development authority names by itself.
-pub(crate) const TRUST_DOMAIN: &str = "aesp.local";
+pub const TRUST_DOMAIN: &str = "aesp.local";
 /// The longest request that is looked at.
 const LONGEST_REQUEST_BYTES: usize = 16 << 10;
 /// The names by which a client on the same machine reaches the node.
@@ -28,27 +28,42 @@ const CLOCK_SLACK_MS: i64 = 300_000;
 
 /// Whom a certificate is for.
 #[derive(Clone, Debug)]
-pub(crate) enum Subject {
+pub enum Subject {
     /// A listener, by the names and addresses that clients use. No client can be it.
     Server(Vec<String>),
     /// A node: `spiffe://aesp.local/node/<name>`, for servers and clients, with the names and addresses that clients use.
-    Node { name: String, names: Vec<String> },
+    Node {
+        /// The node's name.
+        name: String,
+        /// Host names and addresses.
+        names: Vec<String>,
+    },
     /// A Runtime: `spiffe://aesp.local/runtime/<id>`, in a zone.
-    Runtime { id: String, zone: Option<String> },
+    Runtime {
+        /// The Runtime's id.
+        id: String,
+        /// Its zone.
+        zone: Option<String>,
+    },
     /// A person or program that administers: `spiffe://aesp.local/admin/<name>`.
     Administrator(String),
     /// Whoever has these names, and whether it serves beside connecting.
-    Named { names: Vec<Name>, serves: bool },
+    Named {
+        /// The subject alternative names.
+        names: Vec<Name>,
+        /// Whether it is for a server, too.
+        serves: bool,
+    },
 }
 
 impl Subject {
     /// Describes a listener that is reached from its own machine and by these further names.
-    pub(crate) fn server(further: &[String]) -> Self {
+    pub fn server(further: &[String]) -> Self {
         Self::Server(with_local(further))
     }
 
     /// Describes a node that is reached from its own machine and by these further names.
-    pub(crate) fn node(name: &str, further: &[String]) -> Self {
+    pub fn node(name: &str, further: &[String]) -> Self {
         Self::Node { name: name.to_owned(), names: with_local(further) }
     }
 }
@@ -59,31 +74,37 @@ fn with_local(further: &[String]) -> Vec<String> {
 
 /// A certificate that was made.
 #[derive(Clone, Debug)]
-pub(crate) struct Issued {
-    pub(crate) certificate: PathBuf,
-    pub(crate) key: PathBuf,
-    pub(crate) serial: String,
+pub struct Issued {
+    /// The certificate's file.
+    pub certificate: PathBuf,
+    /// The private key's file.
+    pub key: PathBuf,
+    /// The serial number, in hexadecimal.
+    pub serial: String,
     /// What the Host calls its holder; empty for a listener's.
-    pub(crate) identity: String,
+    pub identity: String,
 }
 
 /// A certificate for a key that somebody else has.
 #[derive(Clone, Debug)]
-pub(crate) struct Signed {
-    pub(crate) pem: String,
-    pub(crate) serial: String,
-    pub(crate) identity: String,
+pub struct Signed {
+    /// The certificate.
+    pub pem: String,
+    /// The serial number, in hexadecimal.
+    pub serial: String,
+    /// The identity that it proves.
+    pub identity: String,
 }
 
 /// A certificate request whose signature shows that its sender has the key.
-pub(crate) struct SigningRequest(CertificateSigningRequestParams);
+pub struct SigningRequest(CertificateSigningRequestParams);
 
 impl SigningRequest {
     /// Reads PKCS#10 in DER.
     ///
     /// # Errors
     /// [`Error::Request`].
-    pub(crate) fn read(der: &[u8]) -> Result<Self, Error> {
+    pub fn read(der: &[u8]) -> Result<Self, Error> {
         let wrong = |what: &str| Error::Request(what.into());
         if der.is_empty() || der.len() > LONGEST_REQUEST_BYTES {
             return Err(wrong("it is empty, or longer than 16 kB"));
@@ -100,7 +121,7 @@ impl SigningRequest {
 
 impl Authority {
     /// Signs a certificate for the key of a request, of which nothing but the key is believed.
-    pub(crate) fn sign(
+    pub fn sign(
         &self,
         request: SigningRequest,
         subject: &Subject,
@@ -136,7 +157,7 @@ impl Authority {
     }
 
     /// Makes a key (mode 0600) and its certificate as `<folder>/<name>.key` and `.pem`, which must not exist.
-    pub(crate) fn issue(
+    pub fn issue(
         &self,
         subject: &Subject,
         name: &str,
@@ -220,7 +241,7 @@ mod tests {
     use rustls::pki_types::pem::PemObject;
 
     use super::*;
-    use crate::tls::PeerIdentity;
+    use crate::PeerIdentity;
 
     fn request(key: &KeyPair) -> Vec<u8> {
         let mut params = CertificateParams::default();

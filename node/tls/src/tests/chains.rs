@@ -1,12 +1,13 @@
 //! Certificates that come by way of an intermediate authority.
 
+use aesp_node_config as config;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, GeneralSubtree, IsCa, Issuer,
     KeyPair, KeyUsagePurpose, NameConstraints, date_time_ymd,
 };
 
 use super::fixture::START;
-use crate::{config, tls::refusal};
+use crate::refusal;
 
 fn authority(name: &str) -> CertificateParams {
     let mut params = CertificateParams::default();

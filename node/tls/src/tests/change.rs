@@ -1,5 +1,6 @@
 use std::{fs, time::Duration};
 
+use aesp_node_config as config;
 use aesp_pki::WhenUnknown;
 use aesp_proto::Timestamp;
 
@@ -9,7 +10,6 @@ use super::{
         Client, DAY, Fixture, START, assert_closed, authority, client, issue_server, swap, wait_until,
     },
 };
-use crate::config;
 
 #[tokio::test]
 async fn a_revoked_certificate_loses_its_open_connection_and_gets_no_new_one() {

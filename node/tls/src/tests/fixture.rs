@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use std::{
     fs,
     net::{IpAddr, SocketAddr},
@@ -6,7 +8,9 @@ use std::{
     time::Duration,
 };
 
+use aesp_node_config as config;
 use aesp_proto::{Clock, Entropy, ManualClock, Timestamp};
+use aesp_supervision::Jobs;
 use rustls::{ClientConfig, RootCertStore, crypto::aws_lc_rs, pki_types::ServerName, version::TLS13};
 use tempfile::TempDir;
 use tokio::{
@@ -17,12 +21,10 @@ use tokio::{
 };
 use tokio_rustls::{TlsConnector, client::TlsStream};
 use tokio_stream::StreamExt;
+use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::super::{Acceptor, Connections, Live, Material, Metrics, PeerInfo, Protocol, Watch, pem};
-use crate::{
-    config,
-    init::{Authority, Subject},
-};
+use crate::ca::{Authority, Subject};
 
 pub(super) const START: Timestamp = Timestamp(1_800_000_000_000);
 pub(super) const DAY: Duration = Duration::from_secs(86_400);
@@ -39,6 +41,7 @@ pub(super) struct Fixture {
     pub(super) connections: Connections,
     peers: mpsc::UnboundedReceiver<PeerInfo>,
     tasks: Vec<AbortHandle>,
+    _watching: DropGuard,
 }
 
 impl Drop for Fixture {
@@ -93,9 +96,21 @@ impl Fixture {
             }
         });
         let watch = Watch::new(files, time, live, connections.clone(), metrics.clone());
-        let watching = tokio::spawn(watch.run());
-        let tasks = vec![serving.abort_handle(), watching.abort_handle()];
-        Self { folder, authority, clock, address, refusals, metrics, connections, peers, tasks }
+        let stop = CancellationToken::new();
+        watch.start(&Jobs::standalone(stop.clone()).await.unwrap()).unwrap();
+        let tasks = vec![serving.abort_handle()];
+        Self {
+            folder,
+            authority,
+            clock,
+            address,
+            refusals,
+            metrics,
+            connections,
+            peers,
+            tasks,
+            _watching: stop.drop_guard(),
+        }
     }
 
     /// Makes a client certificate of this authority for a Runtime.

@@ -14,8 +14,7 @@ use futures::{Stream, StreamExt, stream};
 use prost::Message;
 use tonic::Status;
 
-use super::{Parts, filter};
-use crate::services::Context;
+use super::{Audit, Parts, filter};
 
 /// Events of a part.
 const PART_EVENTS: usize = 1_000;
@@ -51,7 +50,7 @@ pub(super) fn range(asked: &ExportAuditLogsRequest) -> Result<Option<TimeRange>,
 
 /// How far an export is.
 struct Exporting {
-    context: Context,
+    audit: Audit,
     granted: Granted,
     signer: Arc<ManifestSigner>,
     format: Format,
@@ -66,7 +65,7 @@ struct Exporting {
 
 /// Begins an export under a grant that is on record.
 pub(super) async fn export(
-    context: &Context,
+    audit: &Audit,
     granted: Granted,
     asked: &ExportAuditLogsRequest,
     format: Format,
@@ -81,8 +80,8 @@ pub(super) async fn export(
     let query = filter::in_time(query, asked.start_ms, asked.end_ms);
     query.after()?;
     let exporting = Exporting {
-        context: context.clone(),
-        signer: Arc::new(ManifestSigner::load(&context.store).await?),
+        audit: audit.clone(),
+        signer: Arc::new(ManifestSigner::load(&audit.base.store).await?),
         format,
         asked: Asked {
             tenant: granted.tenant(),
@@ -122,7 +121,7 @@ impl Exporting {
             self.unsent.reverse();
         }
         // INVARIANT R1: an export ends with the right to it.
-        self.context.access.still(&self.granted).await?;
+        self.audit.base.access.still(&self.granted).await?;
         self.unsent.pop().ok_or_else(|| Error::internal(std::io::Error::other("a part has no message")))
     }
 
@@ -130,7 +129,7 @@ impl Exporting {
     async fn read(&mut self) -> Result<(), Error> {
         let place = |query: &Query| Ok::<_, Error>(query.after()?.map(|place| HEXLOWER.encode(&place)));
         let after = place(&self.query)?;
-        let found = self.context.index.search(&self.query).await?;
+        let found = self.audit.index.search(&self.query).await?;
         self.query.cursor = found.page.next_cursor;
         let upto = place(&self.query)?;
         let mut bytes = Vec::new();
@@ -144,9 +143,9 @@ impl Exporting {
         part.offset = self.offset;
         part.events_before = self.events;
         part.events = found.page.events.len() as u64;
-        part.exported_at_ms = self.context.clock.now();
+        part.exported_at_ms = self.audit.base.clock.now();
         let tenant = self.query.tenant;
-        let head = self.context.store.run(move |tx| Box::pin(checkpoints::last(tx, tenant))).await?;
+        let head = self.audit.base.store.run(move |tx| Box::pin(checkpoints::last(tx, tenant))).await?;
         part.checkpoint = head.map(|kept| kept.note);
         let line = self.signer.line(&part)?;
         self.offset += part.bytes;

@@ -13,8 +13,8 @@ use futures::{Stream, StreamExt, stream};
 use tokio::time::{Instant, sleep};
 use tonic::Status;
 
-use super::filter;
-use crate::{places::Place, services::Context};
+use super::{Audit, filter};
+use crate::Slot;
 
 pub(super) type Parts = Pin<Box<dyn Stream<Item = Result<FollowEventsResponse, Status>> + Send>>;
 
@@ -25,18 +25,18 @@ const SAY: Duration = Duration::from_secs(10);
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 struct Following {
-    context: Context,
+    audit: Audit,
     granted: Granted,
     follow: Follow,
     /// When it was last said how far it is.
     said: Option<Instant>,
     ended: bool,
-    _place: Place,
+    _place: Slot,
 }
 
 /// Begins to follow under a grant. Nothing is read out before the first part is asked for.
 pub(super) async fn begin(
-    context: &Context,
+    audit: &Audit,
     granted: Granted,
     asked: &FollowEventsRequest,
 ) -> Result<Parts, Error> {
@@ -46,10 +46,10 @@ pub(super) async fn begin(
         ("", start) => Begin::At(Timestamp(start)),
         (cursor, _) => Begin::After(cursor.to_owned()),
     };
-    let place = context.followers.take(granted.tenant())?;
-    let follow = Follow::begin(&context.store, &query, begin).await?;
+    let place = audit.followers.take(granted.tenant())?;
+    let follow = Follow::begin(&audit.base.store, &query, begin).await?;
     let following =
-        Following { context: context.clone(), granted, follow, said: None, ended: false, _place: place };
+        Following { audit: audit.clone(), granted, follow, said: None, ended: false, _place: place };
     let parts = stream::unfold(following, |mut following| async move {
         if following.ended {
             return None;
@@ -68,12 +68,12 @@ impl Following {
             let News { events, cursor, at_end } = self.follow.next().await?;
             let say = self.said.is_none_or(|said| said.elapsed() >= SAY);
             // INVARIANT R1: nothing waits between this and the message, and a silent stream ends with its right, too.
-            self.context.access.still(&self.granted).await?;
+            self.audit.base.access.still(&self.granted).await?;
             if !events.is_empty() || say {
                 self.said = Some(Instant::now());
                 return Ok(FollowEventsResponse { events, cursor });
             }
-            if !self.context.ownership.holds_any() {
+            if !self.audit.ownership.holds_any() {
                 let text = "this node is leaving; go on at another from the last cursor";
                 return Err(Error::new(ErrorCode::ServiceUnavailable, text).retry_after(RETRY_AFTER));
             }

@@ -9,7 +9,7 @@ use aesp_policy::{
     Snapshot,
 };
 use aesp_proto::{
-    Error, ErrorCode, SessionId, TenantId, Timestamp,
+    Error, ErrorCode, SessionId, TenantId, Timestamp, actions,
     v1::{AuthorizeActionRequest, AuthorizeActionResponse},
 };
 
@@ -49,7 +49,7 @@ impl Authorization {
             (None, false) => return Err(Error::invalid("args_json goes with a tool or data only")),
         };
         let arguments = given.as_ref().map(|(compiled, json)| compiled.policy_arguments(json)).transpose()?;
-        let circumstances = circumstances(&asked.context, self.0.clock.now())?;
+        let circumstances = circumstances(&asked.context, self.base.clock.now())?;
         let resource = match (resource.split_once(':'), contract) {
             (Some(("tool", _)), Some(compiled)) => compiled.resource(tenant),
             (Some(("tool", _)), None) => {
@@ -57,7 +57,7 @@ impl Authorization {
             }
             (Some(("session", id)), _) => {
                 let id = aesp_call::session_id(id)?;
-                let info = self.0.sessions.find(tenant, id).await?.ok_or(aesp_session::Error::Invalid)?;
+                let info = self.sessions.find(tenant, id).await?.ok_or(aesp_session::Error::Invalid)?;
                 Resource::Session { id, owner: info.principal, tenant }
             }
             _ if let Some(data) = &data => Resource::Data { tenant, data },
@@ -89,8 +89,8 @@ impl Authorization {
                 ..circumstances
             },
         };
-        let decide = || aesp_policy::authorize(policy, &self.0.entropy, &question);
-        self.0.calls.consult(policy, &inquiries, || drop(decide())).await;
+        let decide = || aesp_policy::authorize(policy, &self.base.entropy, &question);
+        self.calls.consult(policy, &inquiries, || drop(decide())).await;
         let decision = decide();
         let rules = if quotes { aesp_policy::obstacles(policy, &question, &decision) } else { Vec::new() };
         Ok((decision, rules))
@@ -98,7 +98,7 @@ impl Authorization {
 
     /// Reads what a session did, as far as it is stored.
     async fn past(&self, tenant: TenantId, session: SessionId) -> Result<History, Error> {
-        let read = self.0.store.run(move |tx| {
+        let read = self.base.store.run(move |tx| {
             Box::pin(async move { Ok::<_, Error>(tx.get::<History>(tenant, &session).await?) })
         });
         Ok(read.await?.unwrap_or_default())
@@ -109,10 +109,14 @@ impl Authorization {
         granted: &Granted,
         asked: &AuthorizeActionRequest,
     ) -> Result<AuthorizeActionResponse, Error> {
-        let (principal, view) = self.0.principal(granted, &asked.principal_id).await?;
+        let (principal, view) = self.base.principal(granted, &asked.principal_id).await?;
         let (caller, tenant) = (granted.caller(), granted.tenant());
-        let quotes =
-            self.0.access.would_permit(caller, "policy.read", tenant, Resource::Tenant(tenant)).await.is_ok();
+        let quotes = self
+            .base
+            .access
+            .would_permit(caller, &actions::POLICY_READ, tenant, Resource::Tenant(tenant))
+            .await
+            .is_ok();
         let (decision, rules) = self.examine(&view.policy, &view, &principal, asked, quotes).await?;
         let mut changes = explanation::changes(&decision, asked);
         changes.extend(rules);
@@ -120,7 +124,7 @@ impl Authorization {
             let behind = explanation::changes(&self.decide(&then, &view, &principal, asked).await?, asked);
             changes.extend(behind.iter().map(|change| format!("without these policies, {change}")));
         }
-        self.0.access.still(granted).await?;
+        self.base.access.still(granted).await?;
         let mut answer = describe(decision);
         answer.conditions.extend(changes);
         Ok(answer)

@@ -12,7 +12,7 @@ use super::{
     Catalog,
     batch::{MAX_CHANGES, batches},
 };
-use crate::services::{governed, visibility};
+use crate::services::governed;
 
 /// The most versions in one request.
 const MAX_CONTRACTS: usize = 1_000;
@@ -30,13 +30,12 @@ impl Catalog {
         wanted: ContractToActivate,
         share_percent: u32,
     ) -> Result<StoredContract, Error> {
-        let (owner, by, now) = (granted.tenant(), granted.caller().principal_id(), self.0.clock.now());
+        let (owner, by, now) = (granted.tenant(), granted.caller().principal_id(), self.base.clock.now());
         let resource = format!("contract:{}@{}", wanted.name, wanted.version);
-        let visible =
-            visibility::check_activation(&self.0, owner, (&wanted.name, &wanted.version)).boxed().await;
-        self.0.checked(granted, &resource, visible).await?;
+        let visible = self.analyser.check_activation(owner, (&wanted.name, &wanted.version)).boxed().await;
+        self.base.checked(granted, &resource, visible).await?;
         let named = wanted.clone();
-        let stored = self.0.commit_governed(
+        let stored = self.base.commit_governed(
             granted,
             resource,
             move |tx| {
@@ -74,12 +73,12 @@ impl Catalog {
         granted: &Granted,
         wanted: Vec<ContractToActivate>,
     ) -> Result<ActivateContractsResponse, Error> {
-        self.0.checked(granted, "contracts", check(&wanted)).await?;
+        self.base.checked(granted, "contracts", check(&wanted)).await?;
         let mut results = Vec::with_capacity(wanted.len());
         let finished = self.activate_batches(granted, &wanted, &mut results).boxed().await;
         // Also when it was interrupted: what is activated must hold.
         if results.iter().any(|result| result.error.is_none()) {
-            self.0.apply(granted.tenant()).await?;
+            self.base.propagation.apply(granted.tenant()).await?;
         }
         finished.map(|()| ActivateContractsResponse { results })
     }
@@ -93,11 +92,11 @@ impl Catalog {
         let owner = granted.tenant();
         for some in wanted.chunks(MAX_CHANGES) {
             let sizes =
-                self.0.store.run_borrowing(|tx| Box::pin(aesp_catalog::activation_bytes(tx, owner, some)));
+                self.base.store.run_borrowing(|tx| Box::pin(aesp_catalog::activation_bytes(tx, owner, some)));
             let sizes = sizes.await?;
             let batches = batches(some.iter().zip(sizes).map(|(one, bytes)| (one.name.clone(), bytes, one)));
             for batch in batches {
-                self.0.access.still(granted).await?;
+                self.base.access.still(granted).await?;
                 let activations: Vec<_> =
                     batch.iter().map(|&one| self.activate(granted, one.clone(), 0)).collect();
                 let outcomes = join_all(activations).await;

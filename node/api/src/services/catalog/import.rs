@@ -34,7 +34,7 @@ impl Catalog {
         let how = (origin, imported.timeout_given);
         let sized = imported.drafts.into_iter().map(|draft| (draft.name.clone(), draft.encoded_len(), draft));
         for batch in batches(sized) {
-            self.0.access.still(&granted).await?;
+            self.base.access.still(&granted).await?;
             for (name, outcome) in self.store_batch(&granted, batch, offered.clone(), how).boxed().await? {
                 match outcome {
                     Ok(draft) => drafts.push(draft),
@@ -44,8 +44,8 @@ impl Catalog {
             }
         }
         if !drafts.is_empty() {
-            self.0.store.run(move |tx| Box::pin(aesp_catalog::note_import(tx, owner))).await?;
-            self.0.apply(owner).await?;
+            self.base.store.run(move |tx| Box::pin(aesp_catalog::note_import(tx, owner))).await?;
+            self.base.propagation.apply(owner).await?;
         }
         Ok(answer(drafts, refused))
     }
@@ -84,8 +84,8 @@ impl Catalog {
         (origin, timeout_given): (Origin, bool),
     ) -> Result<EnterpriseToolContract, Error> {
         let owner = granted.tenant();
-        let contract = Arc::new(self.0.checked(granted, &resource, contract).await?);
-        let stored = self.0.commit(granted, resource, move |tx| {
+        let contract = Arc::new(self.base.checked(granted, &resource, contract).await?);
+        let stored = self.base.commit(granted, resource, move |tx| {
             let contract = Arc::clone(&contract);
             Box::pin(async move {
                 Ok(aesp_catalog::import_draft(tx, owner, &contract, origin, timeout_given).await?)

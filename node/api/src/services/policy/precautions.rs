@@ -16,16 +16,13 @@ impl Policies {
         text: String,
     ) -> Result<(), Error> {
         if text.is_empty() {
-            return lock_out::check(
-                &self.0,
-                granted,
-                Change::PolicyRemoval,
-                |now| Ok(now.without_policy(id)),
-            )
+            return lock_out::check(&self.base, granted, Change::PolicyRemoval, |now| {
+                Ok(now.without_policy(id))
+            })
             .await;
         }
-        let (author, at) = (granted.caller().principal_id(), self.0.clock.now());
-        lock_out::check(&self.0, granted, Change::PolicyText, move |now| {
+        let (author, at) = (granted.caller().principal_id(), self.base.clock.now());
+        lock_out::check(&self.base, granted, Change::PolicyText, move |now| {
             Ok(now.with_policy(&StoredPolicy::new(id, "", text, author, at)?))
         })
         .await
@@ -47,7 +44,7 @@ impl Policies {
     /// Refuses to leave out a stage where the tenant requires them. `missing` is the command that leads to it.
     pub(super) async fn in_order(&self, granted: &Granted, missing: Option<&str>) -> Result<(), Error> {
         let Some(missing) = missing else { return Ok(()) };
-        if !self.0.views.get(granted.tenant()).await?.tenant.config().requires_policy_stages() {
+        if !self.base.views.get(granted.tenant()).await?.tenant.config().requires_policy_stages() {
             return Ok(());
         }
         let why = "in this tenant a version is simulated on at least one call, then runs in shadow, before it decides";

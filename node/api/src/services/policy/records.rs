@@ -4,7 +4,7 @@ use aesp_policy::{Canary, Version};
 use aesp_proto::TokenId;
 use serde_json::{Value, json};
 
-use crate::services::context::Fields;
+use crate::services::base::Fields;
 
 /// Names the policy as decisions do, the version concerned, and whom that is tried with.
 pub(super) fn fields(id: TokenId, version: Option<&Version>, canary: Option<&Canary>) -> Fields {

@@ -1,0 +1,13 @@
+//! Setting up and maintaining a node: its data directory, joining a cluster, the master key and certificates. The command line and the
+//! services share this code.
+
+pub mod cluster;
+pub mod init;
+pub mod joining;
+pub mod keys;
+pub mod logs;
+pub mod pki;
+mod store;
+pub mod witness_server;
+
+pub use store::open_store;

@@ -1,0 +1,53 @@
+//! The gRPC services behind their guard, and the HTTPS endpoints in front of them.
+
+use std::sync::Arc;
+
+use aesp_node_api::{
+    Possessions,
+    forward::{self, Forward, Owner},
+    guard::Guard,
+    services::{self, Components},
+};
+use aesp_node_config::Config;
+use aesp_node_http::{Front, Handles, Inside};
+
+use super::Foundation;
+
+pub(super) struct Endpoints {
+    pub(super) grpc: axum::Router,
+    pub(super) https: axum::Router,
+    /// Forwards requests to other nodes.
+    pub(super) forward: Forward,
+    /// Serves what other nodes forward.
+    pub(super) owner: Owner,
+}
+
+pub(super) fn build(
+    node: &Foundation,
+    config: &Config,
+    components: &Components,
+) -> anyhow::Result<Endpoints> {
+    let Components { base, calls, .. } = components;
+    let message_bytes = config.limits.message_bytes as usize;
+    let (handles, metrics) =
+        (forward::Handles::from(components), forward::Metrics::register(&node.registry)?);
+    let forward = Forward::new(handles.clone(), metrics.clone(), message_bytes);
+    let guard = Guard::new(&handles, forward.clone(), Possessions::new(config, Arc::clone(&node.clock)));
+    let grpc = services::routes(components, message_bytes).into_axum_router().layer(guard.clone());
+    let for_https = Handles {
+        store: node.store.clone(),
+        recorder: node.recorder.clone(),
+        tokens: Arc::clone(&calls.tokens),
+        views: base.views.clone(),
+        authenticator: base.authenticator.clone(),
+        calls: calls.calls.clone(),
+        ownership: node.cluster.ownership(),
+        others: node.others.clone(),
+        clock: Arc::clone(&node.clock),
+        entropy: node.entropy.clone(),
+    };
+    let front = Front::new(for_https, guard, Inside::new(grpc.clone()));
+    let owner =
+        Owner::new(handles, grpc.clone(), Arc::new(front.conversations.clone()), node.jobs.clone(), metrics);
+    Ok(Endpoints { grpc, https: aesp_node_http::router(front, config, &node.registry)?, forward, owner })
+}
