@@ -27,7 +27,7 @@ use crate::{
     effects::{self, Effect},
     history::{Call, CallKey, End, History},
     tools::Tool,
-    visits::{self, Visit},
+    endpoint_calls::{self, EndpointCall},
     workload::{Answer, Ground, LIMITS, Verdict, ask, verdict},
 };
 
@@ -120,7 +120,7 @@ pub(crate) struct Evidence {
     /// Of the tenant at its limits.
     pub(crate) limits: Limits,
     /// Of its calls at their tool.
-    pub(crate) visits: Vec<Visit>,
+    pub(crate) visits: Vec<EndpointCall>,
 }
 
 /// Gathers it. `folder` gets the export.
@@ -152,7 +152,7 @@ pub(crate) async fn gather(
         repeats,
         roles: Some(roles),
         limits: LIMITS,
-        visits: visits::read(visits)?,
+        visits: endpoint_calls::read(visits)?,
     })
 }
 

@@ -1,22 +1,29 @@
+//! The file that tells `aesp-faulty` which faults to inject.
+
 use std::{fs, io, path::Path};
 
 use serde::{Deserialize, Serialize};
 
+/// The variable that names the file of a node's orders. Without it nothing breaks.
+pub const ORDERS: &str = "AESP_FAULTS";
+
 /// What a node is told to do wrong. Everything else is in order; without a file, everything is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Orders {
+pub struct Orders {
     /// Tells these orders from the same ones given before, and decides what is random.
-    pub(crate) seed: u64,
-    pub(crate) store: StoreFault,
+    pub seed: u64,
+    /// What the store does.
+    pub store: StoreFault,
+    /// Which actors panic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) crash: Option<Crash>,
+    pub crash: Option<Crash>,
 }
 
 /// What the store does.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum StoreFault {
+pub enum StoreFault {
     /// What a store should.
     #[default]
     None,
@@ -25,21 +32,31 @@ pub(crate) enum StoreFault {
     /// Answers nothing until it is told otherwise; what waits goes on then.
     Stalled,
     /// Takes so long for each read and each commit.
-    Slow { read_ms: u64, commit_ms: u64 },
+    Slow {
+        /// For each read.
+        read_ms: u64,
+        /// For each commit.
+        commit_ms: u64,
+    },
     /// Can't say whether commits landed: one in so many. Half of them did; of those that did not, some arrive late.
-    Unknown { one_in: u64, late_percent: u64 },
+    Unknown {
+        /// One commit in this many has an unknown outcome.
+        one_in: u64,
+        /// The share of the missing ones that arrive late.
+        late_percent: u64,
+    },
 }
 
 /// Which actors panic.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Crash {
+pub struct Crash {
     /// Their kind, as supervision names it.
-    pub(crate) actor: String,
+    pub actor: String,
     /// One in so many messages makes its actor panic.
-    pub(crate) one_in: u64,
+    pub one_in: u64,
     /// How often, until there are other orders.
-    pub(crate) times: u64,
+    pub times: u64,
 }
 
 impl Orders {
@@ -47,7 +64,7 @@ impl Orders {
     ///
     /// # Errors
     /// When they can't be written.
-    pub(crate) fn write(&self, file: &Path) -> io::Result<()> {
+    pub fn write(&self, file: &Path) -> io::Result<()> {
         let draft = file.with_extension("draft");
         fs::write(&draft, serde_json::to_vec(self)?)?;
         fs::rename(draft, file)
@@ -57,7 +74,7 @@ impl Orders {
     ///
     /// # Errors
     /// When the file can't be read or says something else.
-    pub(crate) fn read(file: &Path) -> io::Result<Self> {
+    pub fn read(file: &Path) -> io::Result<Self> {
         match fs::read(file) {
             Ok(text) => Ok(serde_json::from_slice(&text)?),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self::default()),

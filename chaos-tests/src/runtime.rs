@@ -22,7 +22,7 @@ use crate::{
     effects::{Counter, Effect},
     history::CallKey,
     tools::Tool,
-    visits::{HOLD, Register},
+    endpoint_calls::{HOLD, Register},
 };
 
 const REPORT: Duration = Duration::from_millis(100);

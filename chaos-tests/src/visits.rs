@@ -25,7 +25,7 @@ pub(crate) fn contract() -> Contract {
 
 /// One dispatch of a call at the tool. Times are those of [`steady::now_us`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Visit {
+pub(crate) struct EndpointCall {
     pub(crate) key: CallKey,
     pub(crate) dispatch: String,
     pub(crate) came_us: u64,
@@ -71,8 +71,8 @@ const CONNECTED: &str = "connected";
 ///
 /// # Errors
 /// When a file can't be read.
-pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<Visit>> {
-    let mut visits: HashMap<String, Visit> = HashMap::new();
+pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<EndpointCall>> {
+    let mut visits: HashMap<String, EndpointCall> = HashMap::new();
     let mut left = Vec::new();
     for text in lines::read_all(folder)? {
         for line in text.lines() {
@@ -80,7 +80,7 @@ pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<Visit>> {
                 ["came", session, invocation, dispatch, at] => {
                     let Ok(came_us) = at.parse() else { continue };
                     let key = CallKey { session: session.into(), invocation: invocation.to_owned() };
-                    let visit = Visit { key, dispatch: dispatch.to_owned(), came_us, left: None };
+                    let visit = EndpointCall { key, dispatch: dispatch.to_owned(), came_us, left: None };
                     visits.insert(dispatch.to_owned(), visit);
                 }
                 ["left", dispatch, at, how] => {

@@ -13,7 +13,7 @@ const SESSIONS: &str = "/v1/sessions/";
 
 /// A way by which agents reach a Host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Door {
+pub enum HttpsClient {
     /// `AgentService`, through the SDK.
     Grpc,
     /// The Model Context Protocol.
@@ -45,7 +45,7 @@ pub struct Made {
     pub replayed: bool,
 }
 
-impl Door {
+impl HttpsClient {
     /// Every door.
     pub const ALL: [Self; 3] = [Self::Grpc, Self::Mcp, Self::Rest];
 

@@ -8,7 +8,7 @@ pub mod command;
 mod contracts;
 mod cryptography;
 pub mod descriptors;
-mod door;
+mod https;
 mod fdb;
 mod host;
 pub mod load;
@@ -36,7 +36,7 @@ pub use aesp_counterpart::{
 pub use balancer::Balancer;
 pub use binary::{aesp_binary, program_beside};
 pub use contracts::{Contract, echo, object};
-pub use door::{Door, Guest, Made};
+pub use https::{HttpsClient, Guest, Made};
 pub use fdb::{FdbCluster, FdbFiles, localities};
 pub use host::{Certificate, Host, HostOptions};
 pub use mcp::McpClient;

@@ -1,4 +1,5 @@
 //! A load of so many calls at once, and how long they take.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,5 +1,6 @@
 //! The bare relay that the governed call is compared with: the same hops, messages and TLS, and nothing in between. It
 //! authenticates nobody, checks nothing and records nothing; it exists for `make bench` alone.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     pin::Pin,

@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use aesp_sdk::{Error, Runtime, RuntimeBuilder, RuntimeHandle, RuntimeState, RuntimeStatus};
 use anyhow::Context;
 use tokio::task::JoinHandle;

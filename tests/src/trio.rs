@@ -3,6 +3,9 @@ use anyhow::Context;
 
 use crate::{Account, Contract, HOUR, Host, Site, Tenant, Worker, balanced, echo, platform, until};
 
+/// A stall of the machine for a few seconds costs no node its lease.
+const LONG_LEASE: &str = "cluster.lease_ms=6000";
+
 /// Three nodes in balance, with the tenant `acme`, its contract `echo`, a role `caller` for every tool and an agent that has it.
 pub struct Trio {
     /// Where they are.
@@ -31,6 +34,14 @@ impl Trio {
     /// # Errors
     /// When a step fails.
     pub async fn with(settings: Vec<String>) -> anyhow::Result<Self> {
+        Self::for_failover([LONG_LEASE.to_owned()].into_iter().chain(settings).collect()).await
+    }
+
+    /// As [`Trio::with`], under the default lease: for tests that kill or freeze a node, and wait for the others to take over.
+    ///
+    /// # Errors
+    /// When a step fails.
+    pub async fn for_failover(settings: Vec<String>) -> anyhow::Result<Self> {
         Self::on(Site::cluster(settings).await?).await
     }
 

@@ -1,16 +1,16 @@
 //! The program `aesp-faulty`: a node of the same code as `aesp`, whose store and actors break when a file says so. It is what the
 //! scenarios run that no signal, network or disk can play; the binary that is shipped has no such file and no such code.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 
 mod crash;
 mod follow;
-mod orders;
 
 use std::{env, path::PathBuf, process::ExitCode, sync::Arc};
 
+use aesp_chaos_tests::orders::{Crash, ORDERS, Orders, StoreFault};
 use aesp_node::{Build, TestBuild};
 use aesp_storage::Store;
 
-pub(crate) use self::orders::{Crash, Orders, StoreFault};
 use self::{crash::Crashing, follow::Follower};
 
 const VERSION: &str = concat!(
@@ -18,12 +18,11 @@ const VERSION: &str = concat!(
     " (TEST BUILD aesp-faulty: it breaks on purpose, never serve with it)"
 );
 
-/// The variable that names the file of a node's orders. Without it nothing breaks.
-pub(crate) const ORDERS: &str = "AESP_FAULTS";
+/// The allocator of the binary that is shipped.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Runs the command that the process was started with.
-#[must_use]
-pub fn main() -> ExitCode {
+fn main() -> ExitCode {
     let crashing = Arc::new(Crashing::default());
     let before = Arc::clone(&crashing);
     let file = env::var_os(ORDERS).map(PathBuf::from);
@@ -32,7 +31,7 @@ pub fn main() -> ExitCode {
         store: Arc::new(move |store| wrapped(&store, file.clone(), &crashing)),
         before_message: Arc::new(move |actor| before.before(actor)),
     };
-    aesp_node::cli::main(Build::test(test))
+    aesp_node::main(Build::test(test))
 }
 
 fn wrapped(store: &Store, file: Option<PathBuf>, crashing: &Arc<Crashing>) -> Store {

@@ -8,7 +8,7 @@ use crate::{
     crowding::Attempt,
     evidence::Evidence,
     history::CallKey,
-    visits::{Left, Visit},
+    endpoint_calls::{Left, EndpointCall},
 };
 
 /// How long a node may use a start of a call that it was given.
@@ -73,7 +73,7 @@ fn calls(evidence: &Evidence, attempts: &HashMap<&CallKey, &Attempt>) -> Option<
 
 /// Tells whether what runs at the tool was left behind by a node that was killed: not by that of its client nor that of its
 /// Runtime, so by its session's owner. Its place is kept for it. What living nodes give up they cancel.
-fn is_orphan(evidence: &Evidence, attempt: &Attempt, visit: &Visit, left: Left) -> bool {
+fn is_orphan(evidence: &Evidence, attempt: &Attempt, visit: &EndpointCall, left: Left) -> bool {
     let owner_died = evidence.history.crowding.killed.iter().any(|killed| {
         killed.node != attempt.node
             && (visit.came_us..left.at_us).contains(&killed.at_us)
@@ -152,7 +152,7 @@ mod tests {
         for (n, &(came_us, left_us)) in calls.iter().enumerate() {
             let (key, dispatch) = (key(&format!("h{n}")), format!("dsp_h{n}"));
             let left = Some(Left { at_us: left_us, connected: true });
-            evidence.visits.push(Visit { key: key.clone(), dispatch: dispatch.clone(), came_us, left });
+            evidence.visits.push(EndpointCall { key: key.clone(), dispatch: dispatch.clone(), came_us, left });
             evidence.history.crowding.attempts.push(Attempt {
                 key,
                 node: 0,

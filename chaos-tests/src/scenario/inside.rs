@@ -7,7 +7,7 @@ use tokio::{task::block_in_place, time::Instant};
 use super::Field;
 use crate::{
     check::{Invariant, Violation},
-    faulty::{Crash, Orders, StoreFault},
+    orders::{Crash, Orders, StoreFault},
 };
 
 /// How soon a node obeys: it looks for orders every 20 ms, on a busy machine now and then.

@@ -1,7 +1,7 @@
 use tokio::task::block_in_place;
 
 use super::{Field, Kind};
-use crate::faulty::{Orders, StoreFault};
+use crate::orders::{Orders, StoreFault};
 
 /// Slow enough to be felt, and fast enough for a node to start on.
 const SLOW: StoreFault = StoreFault::Slow { read_ms: 5, commit_ms: 40 };

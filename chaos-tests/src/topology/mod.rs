@@ -346,7 +346,7 @@ pub(crate) fn no_orders() -> Option<String> {
 
 /// The node that breaks when told.
 fn faulty_binary() -> anyhow::Result<PathBuf> {
-    program_beside("aesp-faulty", "cargo build -p aesp-chaos-tests --bins")
+    program_beside("aesp-faulty", "cargo build -p aesp-faulty")
 }
 
 /// Tells why clocks can't be set, if so.

@@ -16,7 +16,7 @@ use tokio::{
 };
 
 use super::preload::{Syncs, Variables};
-use crate::faulty::Orders;
+use crate::orders::Orders;
 
 /// How often a node that does not come up is started again, as its supervisor would.
 const STARTS: u32 = 5;

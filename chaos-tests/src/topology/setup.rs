@@ -22,7 +22,7 @@ use super::{
     node::Node,
     preload::{FakeClock, Syncs, joined},
 };
-use crate::faulty::ORDERS;
+use crate::orders::ORDERS;
 
 /// How long a node that ends in order waits for its calls, which take milliseconds.
 const DRAIN_SECONDS: i64 = 5;

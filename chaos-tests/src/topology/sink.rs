@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
+
 use std::{
     collections::HashSet,
     fs,

@@ -5,26 +5,15 @@ mod opener;
 use std::{sync::Arc, time::Duration};
 
 use aesp_proto::{Entropy, Error};
-use aesp_sdk::{
-    Client, Credentials, ErrorCode,
-    v1::{CreateSessionRequest, FunctionCall, InvokeRequest, Quotas, UpdateTenantQuotasRequest},
-};
+use aesp_sdk::{Client, Credentials, ErrorCode, v1::{CreateSessionRequest, FunctionCall, InvokeRequest, Quotas, UpdateTenantQuotasRequest}};
 use aesp_tests::{Account, Tenant, platform};
 use serde_json::{Value, json};
-use tokio::{
-    task::JoinSet,
-    time::{sleep, timeout},
-};
+use tokio::{task::JoinSet, time::{sleep, timeout}};
 use tokio_util::sync::CancellationToken;
 
-use self::opener::{Door, Opener};
+use crate::{access::Access, crowding::{Attempt, Limits, Stay}, history::{CallKey, Recorder}, steady, endpoint_calls};
+use self::opener::{Endpoint, Opener};
 use super::{CALLER, SESSION_SECONDS, persist::persist};
-use crate::{
-    access::Access,
-    crowding::{Attempt, Limits, Stay},
-    history::{CallKey, Recorder},
-    steady, visits,
-};
 
 /// What the tenant may have: less than its clients want.
 pub(crate) const LIMITS: Limits = Limits { sessions: 6, calls_in_flight: 4, calls_per_second: 12 };
@@ -61,7 +50,7 @@ impl Crowded {
         let request = UpdateTenantQuotasRequest { tenant_id: tenant.id().to_owned(), quotas: Some(quotas) };
         let updated = administrator.tenants().update_tenant_quotas(request).await;
         updated.map_err(|status| Error::from_status(&status))?;
-        tenant.offer(visits::contract()).await?;
+        tenant.offer(endpoint_calls::contract()).await?;
         tenant.role(CALLER, &["*"]).await?;
         let account = tenant.account("crowd", &[CALLER]).await?;
         Ok(Self { tenant, account })
@@ -87,7 +76,7 @@ impl Crowd {
         };
         let clients: anyhow::Result<Arc<[Client]>> = self.access.endpoints.iter().map(to).collect();
         let Ok(clients) = clients else { return };
-        let door = Arc::new(Door::default());
+        let door = Arc::new(Endpoint::default());
         let mut tasks = JoinSet::new();
         for n in 0..SESSIONS {
             let client = &clients[n % clients.len()];
@@ -161,7 +150,7 @@ impl Caller {
 /// Makes one attempt; returns the dispatch that answered.
 async fn call(client: &Client, key: &CallKey, hold_ms: u64) -> Result<String, Error> {
     let args = json!({ "hold_ms": hold_ms }).to_string();
-    let call = FunctionCall { name: visits::HOLD.into(), args_json: args.into(), ..Default::default() };
+    let call = FunctionCall { name: endpoint_calls::HOLD.into(), args_json: args.into(), ..Default::default() };
     let request = InvokeRequest {
         session_id: key.session.to_string(),
         invocation_id: key.invocation.clone(),

@@ -7,7 +7,7 @@ mod checkpoints;
 mod crowd;
 mod persist;
 mod status;
-mod visitors;
+mod endpoint_clients;
 
 use std::{
     collections::{HashMap, hash_map::Entry},
@@ -23,7 +23,7 @@ use futures::FutureExt;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use self::{agent::Agent, crowd::Crowd, persist::persist, status::Watcher, visitors::Visitors};
+use self::{agent::Agent, crowd::Crowd, persist::persist, status::Watcher, endpoint_clients::EndpointClients};
 pub(crate) use self::{
     ask::{Answer, Verdict, ask, verdict},
     crowd::{Crowded, LIMITS},
@@ -158,7 +158,7 @@ impl Workload {
                 checkpoints::collect(access.administrator_at(node)?, tenant_id.clone(), recorder.clone());
             tasks.spawn(stop.clone().run_until_cancelled_owned(collecting).map(drop));
         }
-        let visitors = Visitors {
+        let visitors = EndpointClients {
             access: access.clone(),
             administrator,
             tenant_id,

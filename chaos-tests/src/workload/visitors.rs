@@ -18,7 +18,7 @@ const AFTER: Duration = Duration::from_millis(700);
 const BETWEEN: Duration = Duration::from_millis(500);
 
 /// Accounts whose right is taken while they call, one after the other.
-pub(super) struct Visitors {
+pub(super) struct EndpointClients {
     pub(super) access: Access,
     pub(super) administrator: Client,
     pub(super) tenant_id: String,
@@ -27,7 +27,7 @@ pub(super) struct Visitors {
     pub(super) stop: CancellationToken,
 }
 
-impl Visitors {
+impl EndpointClients {
     pub(super) async fn run(self) {
         let mut number = 0_u64;
         while !self.stop.is_cancelled() {

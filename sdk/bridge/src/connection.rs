@@ -66,6 +66,7 @@ impl Connection {
         Ok(connection)
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the task ends with the connection")]
     async fn dial(endpoint: &McpEndpoint) -> Result<Self, Error> {
         let failed = |fault: Fault| Error::handshake(endpoint.url().to_owned(), fault.to_string());
         let http = Http::new(endpoint).await?;
@@ -95,6 +96,7 @@ impl Connection {
         Ok(connection)
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the task ends with the connection")]
     async fn streamable(http: &Http, may_ask: Abilities) -> Result<Self, Fault> {
         let (agree, agreed) = tokio::sync::oneshot::channel::<String>();
         let connection = Self::over(may_ask, async |inbox, stop| {
@@ -127,6 +129,7 @@ impl Connection {
     }
 
     /// Starts a client on the transport that `open` makes; there is no handshake yet.
+    #[expect(clippy::disallowed_methods, reason = "the task ends with the connection")]
     async fn over<E, F>(
         may_ask: Abilities,
         open: impl FnOnce(Arc<Inbox>, CancellationToken) -> F,

@@ -107,6 +107,7 @@ impl Personal {
         }
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the server owns its idle timer")]
     fn held(&self, key: Key) -> Result<Arc<OnceCell<Server>>, ToolFailure> {
         let mut servers = self.0.servers();
         let now = Instant::now();

@@ -1,5 +1,6 @@
 use std::{collections::BTreeMap, time::Duration};
 
+use aesp_proto::Backoff;
 use aesp_sdk::RuntimeHandle;
 use serde_json::Value;
 use tokio::{
@@ -159,11 +160,9 @@ impl Supervisor {
 
     /// Returns between half and all of the pause that is due, so that many bridges do not start at once.
     fn pause(&self, failures: u32) -> Duration {
-        let full =
-            self.options.restart_base.saturating_mul(1 << failures.min(20)).min(self.options.restart_longest);
-        let half = full / 2;
-        let spread = u64::try_from(half.as_micros()).unwrap_or(u64::MAX).max(1);
-        half + Duration::from_micros(self.options.entropy.below(spread))
+        Backoff::new(self.options.restart_base, self.options.restart_longest)
+            .after(failures)
+            .jittered(&self.options.entropy)
     }
 
     /// Offers what the server has now and withdraws what it has no longer. A tool that is another under its old name is offered as that: the

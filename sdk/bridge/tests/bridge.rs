@@ -1,4 +1,5 @@
 //! The bridge between a stub of the Host and real MCP servers.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 mod peers;
 #[path = "../../rust/tests/stub/mod.rs"]

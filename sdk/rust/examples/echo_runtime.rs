@@ -5,6 +5,7 @@
 //! AESP_ENDPOINT=https://localhost:9443 AESP_CA=ca.pem AESP_CERT=runtime.pem AESP_KEY=runtime.key \
 //!     cargo run --example echo_runtime -- echo-1
 //! ```
+#![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 
 use std::{env, path::PathBuf, time::Duration};
 

@@ -95,6 +95,7 @@ impl Pool {
 
     /// Has later requests take a new connection once the certificate is replaced: the Host ends connections whose certificate has
     /// ended. Requests under way go on.
+    #[expect(clippy::disallowed_methods, reason = "the pool owns the task")]
     fn follow(&self, shown: Stamp) {
         if shown.is_none() {
             return;

@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use aesp_proto::{Entropy, Error};
+use aesp_proto::{Backoff, Entropy, Error};
 use tonic::{Code, Status};
 
 /// How often, and how patiently, a request that may be repeated is repeated.
@@ -40,10 +40,7 @@ impl Retry {
 
 /// Returns between half and all of `base · 2^(attempt − 1)`, at most `longest`.
 pub(crate) fn backoff(base: Duration, longest: Duration, attempt: u32, entropy: &Entropy) -> Duration {
-    let full = base.saturating_mul(1 << attempt.saturating_sub(1).min(20)).min(longest);
-    let half = full / 2;
-    let spread = u64::try_from(half.as_micros()).unwrap_or(u64::MAX);
-    half + Duration::from_micros(entropy.below(spread.saturating_add(1).max(1)))
+    Backoff::new(base, longest).after(attempt.saturating_sub(1)).jittered(entropy)
 }
 
 /// Tells whether the request that was answered by `status` may succeed when it is sent again, unchanged.

@@ -1,4 +1,5 @@
 //! Performs the steps of the conformance scripts with the Rust SDK. `sdk/conformance/README.md` says how.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 
 use std::{
     collections::HashMap,

@@ -1,4 +1,5 @@
 //! Who gets access, who agrees to it, and how it is taken back.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 mod abuse;
 
@@ -54,7 +55,7 @@ async fn pay(session: &Session) -> Result<(), Error> {
 /// Asks for a tool, has its owner agree, and has a review take it back, whose tenant's home dies meanwhile.
 #[tokio::test]
 async fn what_nobody_confirmed_is_taken_back_once_though_the_home_dies() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     trio.offer(Contract::new("pay")).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("pay", async |_, args| Ok(args))).await.unwrap();
     let finance = trio.acme.account("finance", &["approver"]).await.unwrap();

@@ -1,4 +1,5 @@
 //! Alerts of three real nodes, told to Alertmanager itself and to webhooks, while homes are killed.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     collections::BTreeSet,
@@ -90,7 +91,7 @@ async fn receivers() -> anyhow::Result<Receivers> {
 }
 
 async fn trio(section: &str) -> Trio {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let mut config = fs::OpenOptions::new().append(true).open(trio.site.config()).unwrap();
     config.write_all(section.as_bytes()).unwrap();
     for node in &mut trio.nodes {

@@ -1,4 +1,5 @@
 //! Who must agree before something holds: contracts, roles and single calls.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     fs,
@@ -440,7 +441,7 @@ const PAYMENTS: &str = r#"@approval("payments") forbid(principal, action == AESP
 
 #[tokio::test]
 async fn an_approved_call_runs_once_though_its_node_dies_before() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     trio.offer(Contract::new("pay").effects(Effects::NonIdempotent)).await.unwrap();
     let runs = Arc::<AtomicUsize>::default();
     let counted = Arc::clone(&runs);

@@ -1,4 +1,5 @@
 //! Events are found, counted, followed and exported: at one node, and at any of three.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{collections::BTreeSet, fs, path::Path, time::Duration};
 
@@ -149,7 +150,7 @@ async fn take(
 
 #[tokio::test]
 async fn events_are_followed_and_found_at_any_node_also_when_their_home_was_killed() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let reporter: Account = trio.acme.account("reporter", &["tenant-admin"]).await.unwrap();
     let clients: Vec<Client> = trio.nodes.iter().map(|node| reporter.client(node).unwrap()).collect();
     let tenant_id = trio.acme.id().to_owned();

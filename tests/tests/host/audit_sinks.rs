@@ -1,4 +1,5 @@
 //! Audit events that three real nodes send to one sink, while nodes are killed and the sink fails.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     collections::BTreeSet,
@@ -66,7 +67,7 @@ async fn has_all(trio: &Trio, inside: &Inside) {
 #[tokio::test]
 async fn every_event_comes_though_nodes_die_and_the_sink_fails() {
     let (port, inside) = receiver().await;
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let secret = trio.site.folder().join("hook.secret");
     fs::write(&secret, "canary-of-the-hook").unwrap();
     let mut config = fs::OpenOptions::new().append(true).open(trio.site.config()).unwrap();

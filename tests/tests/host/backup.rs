@@ -94,7 +94,7 @@ struct Disaster {
 
 /// Three nodes that answer calls, a point, more calls; then all of them are killed.
 async fn disaster(target: String, settings: Vec<String>) -> Disaster {
-    let trio = Trio::with(settings).await.unwrap();
+    let trio = Trio::for_failover(settings).await.unwrap();
     let workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     let owner = trio.acme.account("owner", &["tenant-admin"]).await.unwrap().client(&trio.nodes[0]).unwrap();
     let session = trio.session(1).await.unwrap();
@@ -238,7 +238,7 @@ async fn fails(mut command: Command, into: &Path) -> Value {
 async fn the_node_that_takes_the_backups_is_killed_and_another_goes_on_without_a_gap() {
     let archive = tempfile::tempdir().unwrap();
     let target = format!("file://{}", archive.path().display());
-    let mut trio = Trio::with(settings(archive.path())).await.unwrap();
+    let mut trio = Trio::for_failover(settings(archive.path())).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     json_of(aesp(&trio.nodes[0], &target, &["backup", "now", "--wait", "25"])).await.unwrap();
     let before = status(&trio.nodes[0]).await.unwrap();

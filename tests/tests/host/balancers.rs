@@ -7,7 +7,7 @@ const RPCS: &str = "aesp_forwarded_requests_total{outcome=\"answered\"}";
 
 /// An agent that knows a load balancer alone, while one of the nodes behind it is killed.
 async fn survives_a_killed_node_behind(kind: &str) {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     let balancer = Balancer::of(kind, &trio).await.unwrap();
     let credentials = Credentials::ApiKey(trio.agent.api_key.as_str().into());

@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use std::{fs, time::Duration};
 
 use aesp_sdk::{Client, Credentials, ErrorCode, RuntimeStatus, Session, StreamPart, ToolFailure, v1};
@@ -129,7 +131,7 @@ async fn a_stream_comes_through_another_node_and_ends_with_its_reader() {
 
 #[tokio::test]
 async fn a_killed_owner_is_a_pause_and_nothing_that_was_answered_is_lost() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     let own = trio.session(0).await.unwrap();
     let kept = own.call("echo", json!({ "text": "kept" })).with_invocation_id("kept");
@@ -215,7 +217,7 @@ async fn a_right_taken_at_one_node_is_gone_at_every_node_when_the_call_returns()
 
 #[tokio::test]
 async fn a_planned_stop_fails_no_call() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     // Sessions of the node that stops, and of one that stays; through the others, and through whichever answers.
     let all: Vec<&Host> = trio.nodes.iter().collect();

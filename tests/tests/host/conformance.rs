@@ -156,7 +156,7 @@ async fn conforms(driver: impl Fn() -> Command) -> anyhow::Result<()> {
     play("calls.json", &mut calls, &mut [world.host]).await?;
     calls.end().await?;
 
-    let mut trio = Trio::new().await?;
+    let mut trio = Trio::for_failover(Vec::new()).await?;
     let certificate = platform::register(&trio.nodes[0], "worker", &[&trio.acme]).await?;
     prepare(&trio.acme, &trio.administrator, &certificate).await?;
     let nodes: Vec<_> = trio.nodes.iter().collect();

@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use std::{collections::BTreeMap, process::Stdio};
 
 use aesp_sdk::{Client, Credentials, Runtime, Tls, Tool, v1};

@@ -1,4 +1,5 @@
 //! People of an organisation's directory at three nodes: what it takes from them they lose everywhere, in running calls too.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{fs, time::Duration};
 
@@ -27,7 +28,7 @@ struct Site {
 
 impl Site {
     async fn new(ldap: &Ldap) -> Self {
-        let trio = Trio::new().await.unwrap();
+        let trio = Trio::for_failover(Vec::new()).await.unwrap();
         let gate = Gate::new();
         let workers = trio.workers(|runtime| gate.echo(runtime)).await.unwrap();
         let file = trio.site.folder().join("corp.toml");
@@ -210,7 +211,9 @@ async fn calls_go_on_beside_a_storm_of_logins_and_a_slow_directory() {
         return peers::skip(&error.to_string());
     }
     let out = tempfile::tempdir().unwrap();
-    let mut bench = tokio::process::Command::new(env!("CARGO_BIN_EXE_aesp-bench-directory"));
+    let mut bench = tokio::process::Command::new(
+        aesp_tests::program_beside("aesp-bench-directory", "cargo build -p aesp-bench").unwrap(),
+    );
     bench.args("--users 600 --groups 120 --members 2000 --people 100 --seconds 1 --out".split(' '));
     let ended = bench.arg(out.path()).output().await.unwrap();
     assert!(ended.status.success(), "{ended:?}");

@@ -1,10 +1,11 @@
 //! What holds of every call, at every door: rights as they are now, and the record.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use aesp_sdk::{
     Error, ErrorCode, ToolFailure,
     v1::{AuditEvent, CreatePolicyRequest, EventType, Outcome, QueryEventsRequest},
 };
-use aesp_tests::{Contract, Door, Made, Worker, World, soon};
+use aesp_tests::{Contract, HttpsClient, Made, Worker, World, soon};
 use serde_json::{Value, json};
 
 use crate::support::{DENIALS, Gate, refused};
@@ -17,7 +18,7 @@ async fn nobody_calls_more_than_what_roles_and_policies_allow_at_this_moment() {
     world.acme.offer(Contract::new("secret")).await.unwrap();
     world.acme.role("narrow", &["tool:echo"]).await.unwrap();
     let args = json!({ "text": "x" });
-    for door in Door::ALL {
+    for door in HttpsClient::ALL {
         let account = world.acme.account(&format!("{door:?}").to_lowercase(), &["narrow"]).await.unwrap();
         let guest = door.enter(&world.host, &account).await.unwrap();
         assert_eq!(guest.tools().await.unwrap(), ["echo"], "{door:?}");
@@ -39,7 +40,7 @@ async fn nobody_calls_more_than_what_roles_and_policies_allow_at_this_moment() {
         forbid (principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"echo");"#;
     let (tenant_id, name) = (world.acme.id().into(), "quiet".into());
     let mut guests = Vec::new();
-    for door in Door::ALL {
+    for door in HttpsClient::ALL {
         guests.push(door.enter(&world.host, &world.agent).await.unwrap());
     }
     let quiet = CreatePolicyRequest { tenant_id, name, text: text.into(), ..Default::default() };
@@ -54,7 +55,7 @@ async fn nobody_calls_more_than_what_roles_and_policies_allow_at_this_moment() {
 async fn what_is_answered_and_what_is_refused_is_on_record() {
     let world = World::new().await.unwrap();
     let _worker = world.echo().await.unwrap();
-    for door in Door::ALL {
+    for door in HttpsClient::ALL {
         let guest = door.enter(&world.host, &world.agent).await.unwrap();
         let answered = guest.call("echo", &json!({ "text": "x" }), "one").await.unwrap();
         refused(guest.call("echo", &json!({ "text": 1 }), "two").await, &[ErrorCode::SchemaViolation]);
@@ -121,7 +122,7 @@ async fn the_same_calls_get_the_same_answers_refusals_and_records_at_every_door(
     let _worker = Worker::start(runtime).await.unwrap();
 
     let mut all = Vec::new();
-    for door in Door::ALL {
+    for door in HttpsClient::ALL {
         let guest = door.enter(&world.host, &account).await.unwrap();
         let mut told = Vec::new();
         for (tool, args, key) in [

@@ -1,4 +1,5 @@
 //! CEL and remote decision points, through the front door of three nodes.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{fs, io::Write};
 
@@ -6,7 +7,7 @@ use aesp_sdk::{
     ErrorCode,
     v1::{PolicyVisible, QueryEventsRequest},
 };
-use aesp_tests::{Contract, Door, Rest, Site, Trio, Worker, World, command::json_of, object, until};
+use aesp_tests::{Contract, HttpsClient, Rest, Site, Trio, Worker, World, command::json_of, object, until};
 use axum::{Json, Router, routing::post};
 use serde_json::json;
 
@@ -76,7 +77,7 @@ async fn a_decision_point_has_the_last_word_and_one_that_is_away_denies() {
     trio.acme.policy("central", &ask("central", "*")).await.unwrap();
     trio.acme.policy("foreign", &ask("of-others", "tool:foreign")).await.unwrap();
 
-    let guest = Door::ALL[0].enter(&trio.nodes[0], &trio.agent).await.unwrap();
+    let guest = HttpsClient::ALL[0].enter(&trio.nodes[0], &trio.agent).await.unwrap();
     assert_eq!(guest.tools().await.unwrap(), ["echo"]);
     let session = trio.through(1, &trio.session(2).await.unwrap()).await.unwrap();
     let text = json!({ "text": "x" });

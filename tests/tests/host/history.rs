@@ -49,7 +49,7 @@ async fn calls(session: &Session, tool: &str) -> Result<Value, Error> {
 
 #[tokio::test]
 async fn what_was_read_keeps_mail_from_being_sent_also_when_its_node_has_died() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     for contract in [mail(), files(), Contract::new("once")] {
         trio.offer(contract).await.unwrap();
     }

@@ -1,7 +1,7 @@
 use aesp_proto::Access;
 use aesp_sdk::{ErrorCode, Session, v1};
 use aesp_tests::{
-    Certificate, Contract, Door, HOUR, Tenant, Worker, World, descriptors::every_rpc, platform,
+    Certificate, Contract, HttpsClient, HOUR, Tenant, Worker, World, descriptors::every_rpc, platform,
 };
 use prost::Message;
 use prost_reflect::ReflectMessage;
@@ -174,7 +174,7 @@ async fn two_tenants_share_a_runtime_and_an_invocation_id_and_never_meet() {
     let shared = Shared::new().await;
     let _worker = shared.runtime().await;
     let visitor = shared.globex.account("visitor", &["caller"]).await.unwrap();
-    for door in Door::ALL {
+    for door in HttpsClient::ALL {
         let ours = door.enter(&shared.world.host, &shared.world.agent).await.unwrap();
         let theirs = door.enter(&shared.world.host, &visitor).await.unwrap();
         for (guest, tenant) in [(&ours, &shared.world.acme), (&theirs, &shared.globex)] {

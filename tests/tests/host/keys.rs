@@ -1,4 +1,5 @@
 //! Keys in a key manager: what a node does while they are rotated, while the manager is away, and after a key is gone.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{fs, path::Path, time::Duration};
 
@@ -132,7 +133,7 @@ fn stands_in(folder: &Path, text: &str) -> bool {
 
 #[tokio::test]
 async fn a_rotation_goes_on_without_the_node_that_did_it() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     let session = trio.session(0).await.unwrap();
     for n in 0..50 {

@@ -70,7 +70,7 @@ async fn many_contracts_share_commits_and_each_has_its_own_event_and_outcome() {
 #[tokio::test]
 async fn every_node_follows_thousands_of_tools_and_loads_them_after_a_restart() {
     const TOOLS: usize = 2_100;
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let mut sessions = Vec::new();
     for node in 0..3 {
         sessions.push(trio.session(node).await.unwrap());

@@ -1,4 +1,5 @@
 //! A tenant's limits over three nodes: exact, from wherever they are used, and whoever dies.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 mod changed;
 
@@ -81,7 +82,7 @@ struct Limits {
 
 impl Limits {
     async fn new() -> Self {
-        let trio = Trio::new().await.unwrap();
+        let trio = Trio::for_failover(Vec::new()).await.unwrap();
         trio.offer(Contract::new("hold").timeout_ms(60_000)).await.unwrap();
         trio.offer(Contract::new("brief").timeout_ms(2_000)).await.unwrap();
         let room = Room::new();

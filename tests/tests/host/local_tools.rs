@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use aesp_sdk::{Client, Error, ErrorCode, v1};
 use aesp_tests::{Contract, HOUR, Worker, World, soon};
 use serde_json::json;

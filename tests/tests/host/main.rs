@@ -22,7 +22,7 @@ mod crash;
 mod credentials;
 mod dev;
 mod directory;
-mod doors;
+mod endpoints;
 mod drafts;
 mod engines;
 mod every_rpc;

@@ -1,4 +1,5 @@
 //! The MCP door, as clients with and without a session see it.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::collections::BTreeSet;
 
@@ -404,7 +405,7 @@ async fn clients_of_both_revisions_hear_that_their_tools_changed() {
 
 #[tokio::test]
 async fn any_node_serves_a_client_and_one_may_die() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     let clients: Vec<_> = trio
         .nodes

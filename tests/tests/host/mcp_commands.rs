@@ -59,7 +59,8 @@ async fn the_command_line_imports_confines_and_runs_a_server_with_its_callers_cr
     });
     aesp(administrator, &["tool", "create", "-f", &file("contract.json", &contract.to_string())]).await;
     aesp(administrator, &["tool", "activate", "my_read", "1.1.0"]).await;
-    let (_, documented) = include_str!("../../../docs/guides/mcp.md").split_once("```json\n{\n  \"name\"").unwrap();
+    let (_, documented) =
+        include_str!("../../../docs/guides/mcp.md").split_once("```json\n{\n  \"name\"").unwrap();
     let documented = format!("{{\"name\"{}", documented.split_once("```").unwrap().0);
     aesp(administrator, &["tool", "create", "-f", &file("handbook.json", &documented)]).await;
 

@@ -1,4 +1,5 @@
 //! Callers' own tokens for an MCP server, by token exchange.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     collections::BTreeMap,

@@ -1,4 +1,5 @@
 //! MCP clients that log in by themselves: where they are sent, native apps, and client ID metadata documents.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::sync::{Arc, Mutex};
 
@@ -139,7 +140,7 @@ async fn init_names_the_issuer_by_the_host_and_writes_it_down_for_a_cluster() {
         aesp_tests::command::json_of(init).await.unwrap();
         let file = Some(folder.path().join(name).join("aesp.toml"));
         let config =
-            aesp_node::config::load(&aesp_node::config::Sources { file, ..Default::default() }).unwrap();
+            aesp_node_config::load(&aesp_node_config::Sources { file, ..Default::default() }).unwrap();
         assert_eq!((&*config.issuer(), &*config.tokens.issuer), ("https://aesp.example:9000", written));
     }
 }

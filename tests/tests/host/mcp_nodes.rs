@@ -1,4 +1,5 @@
 //! A session of 2025-11-25 behind a load balancer that sends each message to another node.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use aesp_sdk::{Question, RuntimeBuilder};
 use aesp_tests::{Contract, Host, McpClient, Trio, mcp::Events, object, platform, soon, until};

@@ -1,4 +1,5 @@
 //! MCP servers as Runtimes of a real Host: over streamable HTTP, and changed behind its back.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::path::Path;
 

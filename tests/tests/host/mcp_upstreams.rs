@@ -1,4 +1,5 @@
 //! MCP servers as they come: imported from a client's file, over every transport, with answers of every kind.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{fs, path::Path};
 
@@ -40,7 +41,7 @@ pub(crate) async fn aesp(host: &Host, arguments: &[&str]) -> (Option<i32>, Value
 
 #[tokio::test]
 async fn a_clients_file_is_served_on_three_nodes_and_each_fault_in_it_loses_only_itself() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let folder = tempfile::tempdir().unwrap();
     let entry = |name: &str, spec: Value| {
         let [command, args @ ..] = stub(folder.path(), name, &spec);

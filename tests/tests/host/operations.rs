@@ -39,7 +39,7 @@ async fn recorded(host: &Host, action: &str, reason: &str) {
 
 #[tokio::test]
 async fn a_rebalance_after_a_node_has_joined_moves_its_share_and_fails_no_call() {
-    let trio = Trio::new().await.unwrap();
+    let trio = Trio::for_failover(Vec::new()).await.unwrap();
     let mut load = Load::start(&trio).await;
     load.goes_on().await;
     let handed_over = async || {
@@ -73,7 +73,7 @@ async fn a_rebalance_after_a_node_has_joined_moves_its_share_and_fails_no_call()
 
 #[tokio::test]
 async fn a_living_node_is_never_removed_and_a_silent_one_is() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let mut load = Load::start(&trio).await;
     // A living node is told to drain, and lives on with nothing of its own.
     let (code, _, said) = cluster(&trio.nodes[0], &["remove", "n2"]).await;
@@ -125,7 +125,7 @@ async fn removed(host: &Host, name: &str) -> bool {
 
 #[tokio::test]
 async fn a_stopped_node_is_removed_and_ends_when_it_goes_on() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let mut gone = false;
     // Stopped within a commit it keeps the embedded engine's lock, and the others wait: then it goes on, and is stopped again.
     for _ in 0..5 {

@@ -1,4 +1,5 @@
 //! How a node and the bridge reach outside services: proxies, the system's authorities, and TLS 1.2.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
     fs,

@@ -1,10 +1,11 @@
 //! Credentials of single callers at what is behind the tools.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use aesp_sdk::{
     Client, ErrorCode, RuntimeBuilder,
     v1::{DeleteCredentialRequest, ListCredentialsRequest, PutCredentialRequest},
 };
-use aesp_tests::{Contract, Door, Guest, HOUR, Made, Trio, Worker, World, soon};
+use aesp_tests::{Contract, HttpsClient, Guest, HOUR, Made, Trio, Worker, World, soon};
 use secrecy::ExposeSecret;
 use serde_json::json;
 
@@ -82,7 +83,7 @@ async fn a_credential_serves_at_every_node_until_it_is_taken_back_at_one() {
     give(&trio.agent.client(&trio.nodes[0]).unwrap(), "s3cr3t").await;
     let mut guests: Vec<Guest> = Vec::new();
     for node in &trio.nodes {
-        let guest = Door::Grpc.enter(node, &trio.agent).await.unwrap();
+        let guest = HttpsClient::Grpc.enter(node, &trio.agent).await.unwrap();
         let Made { content, .. } = guest.call("mail", &json!({}), "one").await.unwrap();
         assert_eq!(content, json!({ "shown": 6 }));
         guests.push(guest);

@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use aesp_sdk::{Client, Error, v1};
 use aesp_tests::{Account, Contract, HOUR, HostOptions, Tenant, Worker, World, platform, until};
 use anyhow::{Context, ensure};
@@ -454,6 +456,7 @@ impl Owned {
             "GetAuditIndex" => v1::GetAuditIndexRequest { tenant_id }.encode_to_vec(),
             "RebuildAuditIndex" => v1::RebuildAuditIndexRequest { tenant_id }.encode_to_vec(),
             "GetCheckpoint" => v1::GetCheckpointRequest { tenant_id }.encode_to_vec(),
+            "GetLogTile" => v1::GetLogTileRequest { tenant_id, path: "checkpoint".into() }.encode_to_vec(),
             "GetInclusionProof" => {
                 v1::GetInclusionProofRequest { tenant_id, ..Default::default() }.encode_to_vec()
             }

@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use aesp_sdk::{
     CallResult, Client, Error, Session,
     v1::{

@@ -30,7 +30,7 @@ fn keep(file: &Path, receipts: &[&Receipt]) {
 
 #[tokio::test]
 async fn what_a_killed_owner_answered_is_in_the_log_of_the_others() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     // Two agents: one at the owner, one whose calls another node forwards to it.
     let near = trio.session(0).await.unwrap();

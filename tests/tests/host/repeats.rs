@@ -1,4 +1,5 @@
 //! A call that is made again under the same invocation id.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::sync::{
     Arc,
@@ -9,7 +10,7 @@ use aesp_sdk::{
     ErrorCode,
     v1::{self, Effects, InvocationStatus},
 };
-use aesp_tests::{Contract, Door, Worker, World, object, soon};
+use aesp_tests::{Contract, HttpsClient, Worker, World, object, soon};
 use serde_json::json;
 
 use crate::support::{Gate, refused};
@@ -29,7 +30,7 @@ async fn a_repeat_of_a_running_call_joins_it_at_every_door() {
         }
     });
     let _worker = Worker::start(runtime).await.unwrap();
-    for (door, ran) in Door::ALL.into_iter().zip(1..) {
+    for (door, ran) in HttpsClient::ALL.into_iter().zip(1..) {
         let guest = door.enter(&world.host, &world.agent).await.unwrap();
         let call = || {
             let guest = guest.clone();
@@ -57,7 +58,7 @@ async fn a_call_with_effects_that_reached_nobody_may_be_made_again() {
     world.acme.offer(Contract::new("pay").effects(Effects::NonIdempotent)).await.unwrap();
     let nobody = [ErrorCode::ResourceUnavailable, ErrorCode::ServiceUnavailable, ErrorCode::ToolNotFound];
     let mut guests = Vec::new();
-    for door in Door::ALL {
+    for door in HttpsClient::ALL {
         let guest = door.enter(&world.host, &world.agent).await.unwrap();
         refused(guest.call("pay", &json!({}), "payment").await, &nobody);
         guests.push(guest);
@@ -86,7 +87,7 @@ async fn a_call_with_effects_that_answered_off_schema_failed_once_and_for_all() 
         }
     });
     let _worker = Worker::start(runtime).await.unwrap();
-    for (door, ran) in Door::ALL.into_iter().zip(1..) {
+    for (door, ran) in HttpsClient::ALL.into_iter().zip(1..) {
         let guest = door.enter(&world.host, &world.agent).await.unwrap();
         for _ in 0..2 {
             let outcome = guest.call("pay", &json!({}), "payment").await;

@@ -186,7 +186,7 @@ async fn streams_come_as_events_and_go_on_where_they_broke_off() {
 
 #[tokio::test]
 async fn a_session_made_at_one_node_is_used_at_another_and_outlives_its_owner() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     let first = Rest::login(&trio.nodes[0], &trio.agent).await.unwrap();
     let session = first.session().await.unwrap();

@@ -1,4 +1,5 @@
 //! Rules, holds and erasure over real nodes: what is erased is erased everywhere at once, what is held stays, and exports verify.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::path::Path;
 
@@ -169,7 +170,7 @@ async fn a_node_that_dies_while_it_moves_events_loses_none() {
     let shelf = folder.path().join("shelf");
     let settings =
         vec![format!("audit.archive.target=file://{}", shelf.display()), "audit.archive.after_days=0".into()];
-    let mut trio = Trio::with(settings).await.unwrap();
+    let mut trio = Trio::for_failover(settings).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     for _ in 0..2 {
         for node in 0..trio.nodes.len() {

@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use std::fmt::Debug;
 
 use aesp_sdk::{Client, Error, ErrorCode, v1};
@@ -89,7 +91,7 @@ async fn a_revoked_account_is_nobody() {
 /// Nobody can tell a killed node from one that is cut off and acts on, until its lease has ended.
 #[tokio::test]
 async fn no_kind_of_revocation_returns_before_a_silent_node_is_dead() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let administrator = trio.nodes[0].administrator().unwrap();
     let acme = trio.acme.through(administrator.clone());
     let globex = platform::create_tenant(&administrator, "globex").await.unwrap();

@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
+
 use aesp_sdk::{
     ErrorCode, Tool,
     v1::{self, Effects, InvocationStatus},

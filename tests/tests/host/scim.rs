@@ -58,13 +58,13 @@ async fn the_public_tester_finds_nothing_wrong() {
 }
 
 /// The door as one service account uses it.
-struct Door {
+struct HttpsClient {
     base: String,
     http: reqwest::Client,
     key: String,
 }
 
-impl Door {
+impl HttpsClient {
     fn new(world: &World, key: &str) -> Self {
         let ca = reqwest::Certificate::from_pem(&std::fs::read(world.host.ca()).unwrap()).unwrap();
         let http = reqwest::Client::builder().tls_certs_only([ca]).build().unwrap();
@@ -88,7 +88,7 @@ impl Door {
 async fn an_identity_provider_tells_who_is_there_and_who_may_not_any_more() {
     let world = World::new().await.unwrap();
     let account = world.acme.account("entra", &["provisioner"]).await.unwrap();
-    let door = Door::new(&world, &account.api_key);
+    let door = HttpsClient::new(&world, &account.api_key);
     let alice =
         json!({ "schemas": [], "userName": "alice@corp.example", "externalId": "o-1", "active": true });
     let (status, made) = door.ask("POST", "Users", &alice, "").await;
@@ -163,7 +163,7 @@ async fn an_identity_provider_tells_who_is_there_and_who_may_not_any_more() {
 async fn whoever_is_nobody_or_another_tells_the_host_nothing() {
     let world = World::new().await.unwrap();
     for (key, expected) in [("", 401), ("aesp_wrong", 401), (world.agent.api_key.as_str(), 403)] {
-        let door = Door::new(&world, key);
+        let door = HttpsClient::new(&world, key);
         let (status, body) = door.ask("GET", "Users", &Value::Null, "").await;
         assert_eq!((status, &body["status"]), (expected, &json!(expected.to_string())), "{body}");
     }
@@ -171,7 +171,7 @@ async fn whoever_is_nobody_or_another_tells_the_host_nothing() {
     let keys = [&world.acme, &other]
         .map(async |tenant| tenant.account("idp", &["provisioner"]).await.unwrap().api_key);
     let [ours, theirs] = keys;
-    let (ours, theirs) = (Door::new(&world, &ours.await), Door::new(&world, &theirs.await));
+    let (ours, theirs) = (HttpsClient::new(&world, &ours.await), HttpsClient::new(&world, &theirs.await));
     let made = ours.ask("POST", "Users", &json!({ "userName": "alice" }), "").await.1;
     let path = format!("Users/{}", made["id"].as_str().unwrap());
     assert_eq!(theirs.ask("GET", &path, &Value::Null, "").await.0, 404);

@@ -57,7 +57,7 @@ fn hashes(all: &[Vec<u8>]) -> Vec<Hash> {
 
 #[tokio::test]
 async fn a_killed_home_is_followed_by_one_that_seals_on() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let session = trio.session(0).await.unwrap();
     let mut seen: BTreeMap<u64, Hash> = BTreeMap::new();
     let mut origin = String::new();

@@ -23,7 +23,7 @@ async fn speak(trio: &Trio, node: usize, wanted: &[(&str, u32)]) {
 
 #[tokio::test]
 async fn a_cluster_is_rolled_to_the_next_protocol_and_back_and_no_call_fails() {
-    let mut trio = Trio::with(vec!["cluster.protocol_max=1".into()]).await.unwrap();
+    let mut trio = Trio::for_failover(vec!["cluster.protocol_max=1".into()]).await.unwrap();
     speak(&trio, 0, &[("n2", 1), ("n3", 1)]).await;
     let mut load = Load::start(&trio).await;
     load.goes_on().await;

@@ -147,7 +147,7 @@ async fn aesp(host: &Host, tenant: &str, arguments: &[&str]) -> (Option<Value>, 
 
 #[tokio::test]
 async fn two_witnesses_see_one_history_though_the_home_is_killed_and_one_of_them_is_away() {
-    let mut trio = Trio::new().await.unwrap();
+    let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let log =
         until("there is a platform log", async || platform_log(&trio.administrator).await).await.unwrap();
     let mut own = [Witness::new(&trio.site, "w1").await, Witness::new(&trio.site, "w2").await];

@@ -21,13 +21,13 @@ const CLOSES: usize = 3;
 
 /// The sessions that somebody has.
 #[derive(Default)]
-pub(super) struct Door {
+pub(super) struct Endpoint {
     known: Mutex<HashSet<String>>,
     /// Held by those who make a session, each for itself; by who ends what nobody has, alone.
     making: RwLock<()>,
 }
 
-impl Door {
+impl Endpoint {
     pub(super) fn knows(&self, session: &str) {
         self.edit(|known| known.insert(session.to_owned()));
     }
@@ -44,7 +44,7 @@ impl Door {
 /// A client that opens a session wherever it finds a place, and closes it soon.
 pub(super) struct Opener {
     pub(super) clients: Arc<[Client]>,
-    pub(super) door: Arc<Door>,
+    pub(super) door: Arc<Endpoint>,
     pub(super) random: Entropy,
     pub(super) recorder: Recorder,
     pub(super) stop: CancellationToken,

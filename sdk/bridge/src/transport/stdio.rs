@@ -27,6 +27,7 @@ const GRACE: Duration = Duration::from_secs(3);
 const LINES: usize = 64;
 
 /// Starts the child. The task ends when the child is gone, by itself or after `stop`, and returns how it ended and its last lines on standard error.
+#[expect(clippy::disallowed_methods, reason = "the tasks end with the process")]
 pub(crate) fn start(
     command: &McpCommand,
     mut group: CommandWrap,

@@ -2,6 +2,8 @@
 
 use std::{env, fs, path::PathBuf};
 
+use aesp_counterpart::skip;
+
 /// Returns a server of the usual collection.
 pub(crate) fn server(binary: &str) -> Option<PathBuf> {
     find("AESP_MCP_BIN", "mcp", binary)
@@ -24,12 +26,6 @@ fn find(variable: &str, folder: &str, binary: &str) -> Option<PathBuf> {
         return Some(path);
     }
     let reason = format!("{} is not there: run scripts/install-peers, or set {variable}", path.display());
-    assert!(env::var("CI").as_deref() != Ok("true"), "{reason}");
     skip(&reason);
     None
-}
-
-#[expect(clippy::print_stdout, reason = "a skipped test must be seen")]
-fn skip(reason: &str) {
-    println!("SKIPPED: {reason}");
 }

@@ -1,4 +1,5 @@
 //! What becomes of single calls.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use aesp_proto::v1::{CancelCall, host_frame, runtime_frame};
 use aesp_sdk::ToolFailure;

@@ -1,4 +1,5 @@
 //! The Runtime against a stub of the Host.
+#![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 mod calls;
 mod connections;

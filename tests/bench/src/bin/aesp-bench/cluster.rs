@@ -1,3 +1,5 @@
+#![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
+
 use std::time::Duration;
 
 use aesp_sdk::{
@@ -53,7 +55,7 @@ pub(crate) struct Drain {
 /// Measures three nodes, each part for about `length`; `revocations` are made one after the other.
 pub(crate) async fn measure(length: Duration, revocations: usize) -> anyhow::Result<Cluster> {
     let one_node_calls_per_second = one_node(length).await?;
-    let trio = Trio::new().await?;
+    let trio = Trio::for_failover(Vec::new()).await?;
     let workers = trio.workers(|runtime| runtime.concurrency(4_096).tool("echo", async |_, args| Ok(args)));
     let workers = workers.await?;
     let mut sessions = Vec::new();

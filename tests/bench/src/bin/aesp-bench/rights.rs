@@ -43,7 +43,7 @@ async fn each<F: Future<Output = anyhow::Result<()>>>(
 
 /// Fills a tenant through the front door, changes one policy again and again, and has each node load it all anew.
 pub(crate) async fn measure(size: usize) -> anyhow::Result<Rights> {
-    let mut trio = Trio::new().await?;
+    let mut trio = Trio::for_failover(Vec::new()).await?;
     // So each node has the tenant's rights, and must follow them.
     for node in 0..trio.nodes.len() {
         trio.session(node).await?;

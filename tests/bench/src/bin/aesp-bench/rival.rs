@@ -1,13 +1,12 @@
 use std::{env, io::Write, path::PathBuf, sync::Arc, time::Duration};
 
-use aesp_node::{
-    Drain, Node,
-    config::{Sources, load},
-};
+use aesp_node::{Drain, Node};
+use aesp_node_config::{Sources, load};
 use aesp_proto::v1::{
     agent_service_server::AgentServiceServer, runtime_service_server::RuntimeServiceServer,
 };
 use aesp_sdk::{Client, Credentials, Endpoint};
+use aesp_supervision::Jobs;
 use aesp_tests::{Certificate, Host, Process, Worker};
 use serde_json::{Value, json};
 use tokio::process::Command;
@@ -51,6 +50,7 @@ pub(crate) async fn serve(config: PathBuf) -> anyhow::Result<()> {
         jwks: Arc::new(String::new),
         ready: Arc::new(Vec::new),
         registry: prometheus::Registry::new(),
+        jobs: Jobs::standalone(CancellationToken::new()).await?,
         peers: None,
         lost: Box::pin(std::future::pending()),
         gave_up: Box::pin(std::future::pending()),
