@@ -25,10 +25,10 @@ NODES ?= 1,3
 # How many seeds `make simulate` runs.
 SEEDS ?= 300
 
-.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks compatible test-mcp-servers
+.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks compatible test-mcp-servers test-all test-rest rustdoc
 
 help: ## Lists the commands.
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
 
 setup:
 	@scripts/setup build
@@ -41,7 +41,7 @@ counterparts: peers
 
 # The one build of tests and chaos runs. All targets at once, so that every dependency is compiled for one set of features only.
 debug:
-	cargo build --workspace --bins --tests --locked
+	cargo build --workspace --bins --tests --examples --locked
 
 build: setup ## Builds the binary, and the program that reads SAML for it.
 	$(RELEASE_BUILD) -p aesp-node -p aesp-saml-worker
@@ -52,28 +52,38 @@ demo: setup ## Shows one governed tool call and its refusals on real tools. ONCE
 	@mkdir -p $(OUT)
 	$(CARGO_TARGET_DIR)/demo/aesp-demo $(if $(ONCE),--once) --out $(OUT)
 
-# Made for a cold start. Clippy is the compiler, so that the code is read once for lints and tests, and nothing is kept for
-# a later edit or a debugger: a panic names its line, a backtrace only functions. Between edits, `make check` is faster.
-test: export RUSTC_WORKSPACE_WRAPPER = clippy-driver
-test: export CLIPPY_ARGS = -Dwarnings
-test: export CARGO_INCREMENTAL = 0
-test: export CARGO_PROFILE_DEV_DEBUG = false
+# Clippy is the compiler, so the code is compiled once for lints and tests. All these goals share that one incremental build. It has
+# no debug information: a panic names its line, a backtrace only functions.
+CHECKED = test test-all check debug unit sdks compatible chaos chaos-short simulate test-rest test-mcp-servers
+$(CHECKED): export RUSTC_WORKSPACE_WRAPPER = clippy-driver
+$(CHECKED): export CLIPPY_ARGS = -Dwarnings
+$(CHECKED): export CARGO_INCREMENTAL = 1
+$(CHECKED): export CARGO_PROFILE_DEV_DEBUG = false
+
 test: ## Lint, unit, integration and real-counterpart tests and three minutes of chaos; installs what is missing.
 	@scripts/setup test
 	@scripts/beside debug counterparts style
 	$(MAKE) unit
 	@scripts/beside sdks compatible chaos-short
 
-check: lint unit sdks compatible chaos-short ## All that CI checks, without the installation and with an incremental build.
+test-all: test ## Also the slow suites: rustdoc, REST fuzzing, popular MCP servers, long chaos and simulation.
+	$(MAKE) rustdoc test-rest test-mcp-servers chaos simulate
+
+test-rest: debug counterparts ## Lints the OpenAPI document and fuzzes the REST interface against it.
+	cargo nextest run --workspace --tests --locked --run-ignored only rest_conformance::
+
+check: style unit sdks compatible chaos-short ## The same as `make test`, without the installation.
 
 style:
 	cargo fmt --all --check
+	scripts/check-layout
 	cargo deny --log-level error check bans licenses sources
 	@# `make coverage` runs seldom, and would find a stale list only at its end.
 	/usr/bin/python3 scripts/coverage-report sources >/dev/null
 
-lint: style ## Format, licences, clippy on every target (the examples too), and rustdoc.
-	cargo clippy --workspace --all-targets --locked -- -D warnings
+lint: style debug rustdoc ## Format, licences, layout, clippy and rustdoc.
+
+rustdoc:
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked --quiet
 
 unit: debug
@@ -85,8 +95,9 @@ unit: debug
 sdks: debug ## Lints and tests the SDKs of Python and TypeScript; the conformance of all is part of `unit`.
 	AESP_BINARY=$(CARGO_TARGET_DIR)/debug/aesp scripts/check-sdks
 
-compatible: debug ## Checks that no released RPC, field, route, command, flag, configuration key or metric is gone.
+compatible: debug ## Checks that no released RPC, field, route, command, flag, configuration key or metric is gone, or undocumented.
 	scripts/check-compatible $(CARGO_TARGET_DIR)/debug/aesp
+	scripts/check-reference $(CARGO_TARGET_DIR)/debug/aesp
 
 test-mcp-servers: ## Imports a dozen popular MCP servers, and compares their tools with what the Host lists. They get no network.
 	@scripts/setup test
@@ -146,9 +157,9 @@ else ifneq ($(AESP_TEST_STORE),fdb:$(AESP_TEST_FDB_CLUSTER))
 endif
 
 simulate: setup ## Shakes clusters on a simulated network and checks the invariants. SEEDS=300; AESP_SEED=17 runs one.
-	AESP_SEEDS=$(SEEDS) cargo test --workspace --locked --test simulation invariants_hold
+	AESP_SEEDS=$(SEEDS) cargo test --workspace --locked --test simulation invariants_hold -- --nocapture
 
-fuzz: ## Fuzzes everything that parses strangers' bytes. SECONDS=60 each, TARGETS="row_key schema" chooses.
+fuzz: ## Fuzzes everything that parses untrusted input. SECONDS=60 each, TARGETS="row_key schema" chooses.
 	@scripts/setup fuzz
 	scripts/fuzz $(SECONDS) $(TARGETS)
 
