@@ -25,9 +25,9 @@ use crate::{
     audit_log::{self, Record},
     crowding::Limits,
     effects::{self, Effect},
+    endpoint_calls::{self, EndpointCall},
     history::{Call, CallKey, End, History},
     tools::Tool,
-    endpoint_calls::{self, EndpointCall},
     workload::{Answer, Ground, LIMITS, Verdict, ask, verdict},
 };
 

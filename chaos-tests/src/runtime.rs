@@ -20,9 +20,9 @@ use tokio::{
 
 use crate::{
     effects::{Counter, Effect},
+    endpoint_calls::{HOLD, Register},
     history::CallKey,
     tools::Tool,
-    endpoint_calls::{HOLD, Register},
 };
 
 const REPORT: Duration = Duration::from_millis(100);

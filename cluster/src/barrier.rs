@@ -8,9 +8,9 @@ use tokio::{sync::watch, time::Instant};
 use crate::{
     BarrierError, Cluster, MemberState,
     cluster::Inner,
-    poll::{Census, Node, View},
     peer::Topic,
     permissions::{decode, encode, reached},
+    poll::{Census, Node, View},
 };
 
 impl Cluster {

@@ -16,11 +16,11 @@ use tokio::sync::{Notify, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    Context, Distance, NodeHooks, JoinError, Lease, Links, MemberState, Notice, Options, Ownership,
-    observations::Observations,
+    Context, Distance, JoinError, Lease, Links, MemberState, NodeHooks, Notice, Options, Ownership,
     holdings::{Change, Holdings},
-    poll::View,
+    observations::Observations,
     peer::Peer,
+    poll::View,
     skew::Skew,
     steady::{BootTime, Steady},
     wire::Wire,

@@ -15,11 +15,11 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     Cluster, Context, JoinError, Lease, Load, MemberState, Notice, Options, Ownership,
     cluster::{Inner, Intent, Seams, Wakes},
-    observations::Observations,
     holdings::Holdings,
-    poll::View,
     moves::declare_dead,
+    observations::Observations,
     observer::LONGEST_LEASE,
+    poll::View,
     refused_joins::RefusedJoins,
     rows::{ID, NodeRow, Setting},
     skew::Skew,

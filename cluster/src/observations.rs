@@ -2,7 +2,7 @@ use std::time::Duration;
 
 use aesp_proto::{Incarnation, Timestamp};
 
-use crate::{MemberState, clocks::Clocks, poll::View, observer::Observer, rows::NodeRow};
+use crate::{MemberState, clocks::Clocks, observer::Observer, poll::View, rows::NodeRow};
 
 /// What this node has seen of the others over time: whether they renew their leases, and what their clocks show.
 #[derive(Debug, Default)]

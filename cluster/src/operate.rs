@@ -9,9 +9,9 @@ use tokio::time::{Instant, sleep, timeout_at};
 use crate::{
     Cluster, MemberState, NodeStatus, Notice, RemoveError,
     cluster::{Inner, Intent, Service},
-    poll::View,
     moves::{declare_dead, leave},
     placement::misplaced,
+    poll::View,
     rows::{NodeRow, Setting, drain_order},
 };
 

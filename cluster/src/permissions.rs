@@ -27,7 +27,10 @@ pub(crate) fn decode(payload: &[u8]) -> Option<PermissionsPosition> {
 }
 
 /// Returns when the applied place has come to `position`.
-pub(crate) async fn reached(applied: &mut watch::Receiver<PermissionsPosition>, position: PermissionsPosition) {
+pub(crate) async fn reached(
+    applied: &mut watch::Receiver<PermissionsPosition>,
+    position: PermissionsPosition,
+) {
     if applied.wait_for(|applied| *applied >= position).await.is_err() {
         // Nobody applies any more; whoever waits hears of the end otherwise.
         std::future::pending().await

@@ -15,10 +15,10 @@ use tokio::{
 use crate::{
     MemberState, Notice,
     cluster::{Inner, Intent},
-    poll::View,
     moves::{self, Ended, HandedOver},
     peer::Topic,
     placement::{Part, plan},
+    poll::View,
     rows::DeadRow,
 };
 

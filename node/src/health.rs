@@ -7,8 +7,7 @@ use aesp_node_ops::keys::Watch;
 use aesp_storage::Store;
 use aesp_supervision::{Jobs, Schedule, Supervisor};
 use arc_swap::ArcSwapOption;
-use tokio::time::{MissedTickBehavior, interval, timeout};
-use tokio_util::sync::CancellationToken;
+use tokio::time::timeout;
 
 use crate::{Component, ReadinessProbe};
 

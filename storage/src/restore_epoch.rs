@@ -5,8 +5,8 @@ use aesp_proto::{Epoch, Revision, ShardId, TenantId};
 use crate::{
     Error, Kind, Range, SHARDS, ShardRow, Transaction, encode,
     key::{PREFIX_BYTES, after_prefix, row_key},
-    position::revision_key,
     permissions::rights_key,
+    position::revision_key,
 };
 
 /// The log epoch of a store that was never restored.

@@ -5,7 +5,10 @@ use ahash::{HashMap, HashSet};
 use bytes::Bytes;
 use tokio::{sync::OnceCell, time::Instant};
 
-use crate::{Commit, Error, Observed, Snapshot, TenantKeys, audit_keys::Made, limits, overlay::Overlay, request::Request, permissions, store::Shared};
+use crate::{
+    Commit, Error, Observed, Snapshot, TenantKeys, audit_keys::Made, limits, overlay::Overlay, permissions,
+    request::Request, store::Shared,
+};
 
 /// One attempt to read and write the store as if nobody else did. Made by [`Store::run`](crate::Store::run) only.
 ///

@@ -135,10 +135,6 @@ impl Error {
         Self::Damaged { object: object.into(), what: what.into() }
     }
 
-    pub(crate) fn unavailable(reason: impl AsRef<str>) -> Self {
-        Self::Unavailable(reason.as_ref().into())
-    }
-
     /// Returns the code that a client hears.
     #[must_use]
     pub fn code(&self) -> ErrorCode {

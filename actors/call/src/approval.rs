@@ -3,7 +3,6 @@
 use aesp_policy::Demand;
 use aesp_proto::{ApprovalId, Error, ErrorCode, TenantId, Timestamp};
 use aesp_storage::Transaction;
-use sha2::Digest;
 
 /// The approval of one call, for the policies that want it.
 #[derive(Clone, Debug)]

@@ -17,8 +17,8 @@ use crate::{
     Caller, Calls,
     admitted::{Admitted, Refusal},
     approval::Approved,
-    permitted::Permitted,
     authorization::Refused,
+    permitted::Permitted,
     validated::Validated,
 };
 

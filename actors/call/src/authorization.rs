@@ -9,7 +9,6 @@ use aesp_policy::{
 };
 use aesp_proto::{Error, ErrorCode, SessionId, actions, v1::InvokeRequest};
 use serde_json::Value;
-use sha2::Digest;
 
 use crate::{
     Caller, Calls, View,

@@ -11,7 +11,7 @@ use dashmap::DashMap;
 use serde::{Deserialize, Serialize};
 use tokio_util::task::TaskTracker;
 
-use crate::{Access, Ask, Caller, Views, drift::Drift, capacity::Capacity, authorization::Authorization};
+use crate::{Access, Ask, Caller, Views, authorization::Authorization, capacity::Capacity, drift::Drift};
 
 /// When a request may succeed that a node refused because it lost its lease.
 const LEASE_LOST: Duration = Duration::from_millis(200);
@@ -177,7 +177,11 @@ impl Calls {
     }
 
     /// Returns what the Runtime with the caller's certificate works on under this dispatch id.
-    pub(crate) async fn working_on(&self, dispatch: DispatchId, caller: &Caller) -> Option<Arc<Authorization>> {
+    pub(crate) async fn working_on(
+        &self,
+        dispatch: DispatchId,
+        caller: &Caller,
+    ) -> Option<Arc<Authorization>> {
         let crate::Means::Certificate(identity) = caller.means() else { return None };
         let running = self.runtimes().find(dispatch).await?;
         // INVARIANT T1: a Runtime calls on behalf of nobody but those whose call it works on, in their own tenant.

@@ -4,11 +4,10 @@ use std::sync::Arc;
 
 use aesp_policy::{Inquiries, Permit};
 use aesp_proto::Error;
-use sha2::Digest;
 
 use crate::{
     Calls,
-    authorization::{Refused, Authorization},
+    authorization::{Authorization, Refused},
     validated::Validated,
 };
 

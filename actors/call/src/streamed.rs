@@ -5,7 +5,7 @@ use bytes::Bytes;
 use sha2::{Digest, Sha256};
 use tokio::sync::mpsc;
 
-use crate::{View, captured::CONTENT_BYTES, authorization::Authorization};
+use crate::{View, authorization::Authorization, captured::CONTENT_BYTES};
 
 /// A checked part of a stream on its way to the reader, with the rights that it was permitted by.
 #[derive(Debug)]

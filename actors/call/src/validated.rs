@@ -5,7 +5,6 @@ use aesp_policy::{Act, CallName};
 use aesp_proto::{Error, ErrorCode};
 use aesp_session::{Past, Recalled};
 use serde_json::Value;
-use sha2::Digest;
 use tokio::time::Instant;
 
 use crate::{

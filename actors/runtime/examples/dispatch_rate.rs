@@ -3,7 +3,8 @@
 #![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 #![expect(clippy::unwrap_used, clippy::print_stdout, reason = "an example")]
 
-#[path = "../tests/harness/mod.rs"]
+#[expect(clippy::unwrap_used, dead_code, reason = "the harness of the tests")]
+#[path = "../tests/runtime/harness/mod.rs"]
 mod harness;
 
 use std::time::Duration;

@@ -1,4 +1,8 @@
-use std::{fmt, sync::{Arc, atomic::AtomicBool}, time::Duration};
+use std::{
+    fmt,
+    sync::{Arc, atomic::AtomicBool},
+    time::Duration,
+};
 
 use aesp_audit::Recorder;
 use aesp_cluster::Ownership;
@@ -8,7 +12,15 @@ use aesp_supervision::{Mailbox, Supervisor};
 use aesp_tenant::Tenants;
 use dashmap::DashMap;
 
-use crate::{Begin, Depth, Error, Joined, Memory, Metrics, NewCall, Running, SessionInfo, actor::{Begun, Message}, sweeper, info::SessionInfo as Info, live::{Live, LiveSessions, forget}, rows::{SessionKey, SessionRow}, tenancy::{Stored, Tenancy}};
+use crate::{
+    Begin, Depth, Error, Joined, Memory, Metrics, NewCall, Running, SessionInfo,
+    actor::{Begun, Message},
+    info::SessionInfo as Info,
+    live::{Live, LiveSessions, forget},
+    rows::{SessionKey, SessionRow},
+    sweeper,
+    tenancy::{Stored, Tenancy},
+};
 
 /// Everything that sessions need of the node.
 #[derive(Clone)]

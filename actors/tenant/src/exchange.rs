@@ -15,8 +15,8 @@ use tracing::{debug, warn};
 
 use crate::{
     Error, Tenants,
+    allocator::{Allocator, Effect},
     ceilings::{Ceilings, CreditsRow},
-    allocator::{Effect, Allocator},
     message::{Message, Report, Term},
     tenant::{Seat, Tenant},
     wire,
@@ -73,8 +73,11 @@ impl Tenants {
                 }
                 Message::Collect(collect) => {
                     let report = tenant.holder().collect(collect, &tenant.gate, Instant::now());
-                    let answer =
-                        report.map(|report| QuotaMessage { from: own, to: from, message: Message::Report(report) });
+                    let answer = report.map(|report| QuotaMessage {
+                        from: own,
+                        to: from,
+                        message: Message::Report(report),
+                    });
                     letters.extend(answer);
                 }
                 Message::Grant(grant) => {

@@ -35,6 +35,7 @@
 //!
 //! A node that is alone runs the same protocol with itself, without a message.
 
+mod allocator;
 mod book;
 mod bucket;
 mod capture;
@@ -45,12 +46,10 @@ mod config_row;
 mod config_store;
 mod config_watch;
 mod counts;
-mod ticker;
 mod error;
 mod exchange;
 mod gate;
 mod holder;
-mod allocator;
 mod key;
 mod message;
 mod meter;
@@ -69,6 +68,7 @@ mod tenant;
 mod tenants;
 #[cfg(test)]
 mod tests;
+mod ticker;
 mod token_claims;
 mod usage;
 mod wire;
@@ -93,6 +93,6 @@ pub use rows::{Status, TenantRow};
 pub use slot::{CallSlot, RuntimeSlot, SessionSlot};
 pub use snapshot::Snapshot;
 pub use tenants::Tenants;
-pub use token_claims::{Place, TokenClaims};
+pub use token_claims::{ClaimSource, TokenClaims};
 pub use usage::{NodeUsage, Usage};
 pub use wiring::{CountSessions, Living, Peers, Wiring};

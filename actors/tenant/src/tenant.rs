@@ -10,10 +10,10 @@ use aesp_proto::{Incarnation, TenantId};
 use tokio::{sync::Notify, time::Instant};
 
 use crate::{
+    allocator::Allocator,
     counts::Limit,
     gate::Gate,
     holder::Holder,
-    allocator::Allocator,
     message::{Newest, Report},
 };
 

@@ -1,10 +1,25 @@
-use std::{fmt, sync::{Arc, OnceLock, atomic::AtomicU64}, time::Duration};
+use std::{
+    fmt,
+    sync::{Arc, OnceLock, atomic::AtomicU64},
+    time::Duration,
+};
 
 use aesp_proto::TenantId;
 use dashmap::DashMap;
-use tokio::{task::yield_now, time::{Instant, timeout_at}};
+use tokio::{
+    task::yield_now,
+    time::{Instant, timeout_at},
+};
 
-use crate::{CallSlot, CountSessions, Error, Peers, RuntimeSlot, SessionSlot, Snapshot, Wiring, counts::Limit, ticker, gate::Gate, holder::{RESEND, Refused}, message::Newest, tenant::{Tenant, Waiting}};
+use crate::{
+    CallSlot, CountSessions, Error, Peers, RuntimeSlot, SessionSlot, Snapshot, Wiring,
+    counts::Limit,
+    gate::Gate,
+    holder::{RESEND, Refused},
+    message::Newest,
+    tenant::{Tenant, Waiting},
+    ticker,
+};
 
 /// How long an admission waits for the tenant's home.
 const PATIENCE: Duration = Duration::from_secs(2);

@@ -36,12 +36,12 @@ pub struct TokenClaims(BTreeMap<String, Vec<Part>>);
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {
     Text(String),
-    Place(Place),
+    ClaimSource(ClaimSource),
 }
 
 /// What of a principal a claim can say.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum ClaimSource {
     /// `{name}`: what it is called here.
     Name,
     /// `{display_name}`
@@ -56,7 +56,7 @@ pub enum Place {
     Attribute(String),
 }
 
-impl Place {
+impl ClaimSource {
     fn named(name: &str) -> Option<Self> {
         Some(match name {
             "name" => Self::Name,
@@ -103,16 +103,16 @@ impl TokenClaims {
     ///
     /// A place for many, alone, makes a list; within a text they stand side by side.
     #[must_use]
-    pub fn fill(&self, known: impl Fn(&Place) -> Vec<String>) -> Map<String, Value> {
+    pub fn fill(&self, known: impl Fn(&ClaimSource) -> Vec<String>) -> Map<String, Value> {
         let filled = self.0.iter().filter_map(|(name, parts)| {
-            if let [Part::Place(place)] = parts.as_slice()
+            if let [Part::ClaimSource(place)] = parts.as_slice()
                 && place.is_list()
             {
                 return Some((name.clone(), known(place).into()));
             }
             let texts = parts.iter().map(|part| match part {
                 Part::Text(text) => Some(text.clone()),
-                Part::Place(place) => Some(known(place).join(" ")).filter(|text| !text.is_empty()),
+                Part::ClaimSource(place) => Some(known(place).join(" ")).filter(|text| !text.is_empty()),
             });
             Some((name.clone(), texts.collect::<Option<String>>()?.into()))
         });
@@ -130,7 +130,7 @@ fn parts(template: &str) -> Result<Vec<Part>, &'static str> {
         if !before.is_empty() {
             parts.push(Part::Text(before.to_owned()));
         }
-        parts.push(Part::Place(Place::named(name).ok_or(PLACES)?));
+        parts.push(Part::ClaimSource(ClaimSource::named(name).ok_or(PLACES)?));
         rest = after;
     }
     if !rest.is_empty() {
@@ -151,8 +151,8 @@ mod tests {
             r#"{"groups":"{groups}","upn":"{name}@acme","unit":"{attribute:unit}","scope":"use {roles}","tier":"gold"}"#,
         );
         let filled = claims.unwrap().fill(|place| match place {
-            Place::Name => vec!["ann".into()],
-            Place::Roles => vec!["reader".into(), "caller".into()],
+            ClaimSource::Name => vec!["ann".into()],
+            ClaimSource::Roles => vec!["reader".into(), "caller".into()],
             _ => vec![],
         });
         let expected =

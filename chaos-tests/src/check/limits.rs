@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, HashMap};
 use super::{Index, Invariant, Violation};
 use crate::{
     crowding::Attempt,
+    endpoint_calls::{EndpointCall, Left},
     evidence::Evidence,
     history::CallKey,
-    endpoint_calls::{Left, EndpointCall},
 };
 
 /// How long a node may use a start of a call that it was given.
@@ -152,7 +152,12 @@ mod tests {
         for (n, &(came_us, left_us)) in calls.iter().enumerate() {
             let (key, dispatch) = (key(&format!("h{n}")), format!("dsp_h{n}"));
             let left = Some(Left { at_us: left_us, connected: true });
-            evidence.visits.push(EndpointCall { key: key.clone(), dispatch: dispatch.clone(), came_us, left });
+            evidence.visits.push(EndpointCall {
+                key: key.clone(),
+                dispatch: dispatch.clone(),
+                came_us,
+                left,
+            });
             evidence.history.crowding.attempts.push(Attempt {
                 key,
                 node: 0,

@@ -5,15 +5,27 @@ mod opener;
 use std::{sync::Arc, time::Duration};
 
 use aesp_proto::{Entropy, Error};
-use aesp_sdk::{Client, Credentials, ErrorCode, v1::{CreateSessionRequest, FunctionCall, InvokeRequest, Quotas, UpdateTenantQuotasRequest}};
+use aesp_sdk::{
+    Client, Credentials, ErrorCode,
+    v1::{CreateSessionRequest, FunctionCall, InvokeRequest, Quotas, UpdateTenantQuotasRequest},
+};
 use aesp_tests::{Account, Tenant, platform};
 use serde_json::{Value, json};
-use tokio::{task::JoinSet, time::{sleep, timeout}};
+use tokio::{
+    task::JoinSet,
+    time::{sleep, timeout},
+};
 use tokio_util::sync::CancellationToken;
 
-use crate::{access::Access, crowding::{Attempt, Limits, Stay}, history::{CallKey, Recorder}, steady, endpoint_calls};
 use self::opener::{Endpoint, Opener};
 use super::{CALLER, SESSION_SECONDS, persist::persist};
+use crate::{
+    access::Access,
+    crowding::{Attempt, Limits, Stay},
+    endpoint_calls,
+    history::{CallKey, Recorder},
+    steady,
+};
 
 /// What the tenant may have: less than its clients want.
 pub(crate) const LIMITS: Limits = Limits { sessions: 6, calls_in_flight: 4, calls_per_second: 12 };
@@ -150,7 +162,8 @@ impl Caller {
 /// Makes one attempt; returns the dispatch that answered.
 async fn call(client: &Client, key: &CallKey, hold_ms: u64) -> Result<String, Error> {
     let args = json!({ "hold_ms": hold_ms }).to_string();
-    let call = FunctionCall { name: endpoint_calls::HOLD.into(), args_json: args.into(), ..Default::default() };
+    let call =
+        FunctionCall { name: endpoint_calls::HOLD.into(), args_json: args.into(), ..Default::default() };
     let request = InvokeRequest {
         session_id: key.session.to_string(),
         invocation_id: key.invocation.clone(),

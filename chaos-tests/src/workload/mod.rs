@@ -5,9 +5,9 @@ mod agent;
 mod ask;
 mod checkpoints;
 mod crowd;
+mod endpoint_clients;
 mod persist;
 mod status;
-mod endpoint_clients;
 
 use std::{
     collections::{HashMap, hash_map::Entry},
@@ -23,7 +23,9 @@ use futures::FutureExt;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use self::{agent::Agent, crowd::Crowd, persist::persist, status::Watcher, endpoint_clients::EndpointClients};
+use self::{
+    agent::Agent, crowd::Crowd, endpoint_clients::EndpointClients, persist::persist, status::Watcher,
+};
 pub(crate) use self::{
     ask::{Answer, Verdict, ask, verdict},
     crowd::{Crowded, LIMITS},

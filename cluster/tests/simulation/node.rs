@@ -8,7 +8,7 @@ use std::{
 };
 
 use aesp_cluster::{
-    Changed, Cluster, Context, NodeHooks, Fence, Held, Load, Metrics, Notice, ObserveNotices, Options,
+    Changed, Cluster, Context, Fence, Held, Load, Metrics, NodeHooks, Notice, ObserveNotices, Options,
     Ownership, Seams, Steady, Wire,
 };
 use aesp_proto::{Clock, Entropy, Error, ShardId, Timestamp};

@@ -5,7 +5,7 @@ use std::{
 };
 
 use aesp_cluster::{
-    Changed, Cluster, Context, NodeHooks, Held, Load, MemberState, Metrics, Notice, ObserveNotices, Options,
+    Changed, Cluster, Context, Held, Load, MemberState, Metrics, NodeHooks, Notice, ObserveNotices, Options,
     RemoveError,
 };
 use aesp_proto::{Entropy, Incarnation, ShardId, SystemClock, TenantId};

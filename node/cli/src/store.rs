@@ -9,7 +9,7 @@ use std::{
 use aesp_backup::{
     ArchiveKey, ClusterId,
     logical::{self, Wrapping},
-    ops::{attach_shelf, audit_archive},
+    ops::{attach_cold_archive, audit_archive},
 };
 use aesp_node_config::Config;
 use aesp_proto::{
@@ -209,7 +209,10 @@ async fn import(ctx: &Context, config: &Config, file: &Path) -> Result<(), Failu
     let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
     let (engine, _) = engine(config).await?;
     let store = store_on(&engine, &key);
-    attach_shelf(&store, audit_archive(&config.backup_settings().map_err(anyhow::Error::from)?)?.as_ref());
+    attach_cold_archive(
+        &store,
+        audit_archive(&config.backup_settings().map_err(anyhow::Error::from)?)?.as_ref(),
+    );
     let bar = progress::bytes("imported", None);
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     let told = &mut |rows| bar.set_position(rows);
@@ -237,7 +240,10 @@ async fn import_tenant(
     }
     let (engine, _) = engine(config).await?;
     let store = store_on(&engine, &key);
-    attach_shelf(&store, audit_archive(&config.backup_settings().map_err(anyhow::Error::from)?)?.as_ref());
+    attach_cold_archive(
+        &store,
+        audit_archive(&config.backup_settings().map_err(anyhow::Error::from)?)?.as_ref(),
+    );
     store.initialise().await.map_err(anyhow::Error::from)?;
     let bar = progress::bytes("imported", None);
     let told = &mut |rows| bar.set_position(rows);

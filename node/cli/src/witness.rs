@@ -107,9 +107,10 @@ impl Witness {
                 logs::start(&config::Log::default());
                 let (cosigner, pair) = open(&dir)?;
                 let name = cosigner.name().to_owned();
-                let notary = WitnessServer::open(cosigner, pair, looked_at, &memory(&dir)).map_err(|error| {
-                    Failure::local(error.to_string(), "one process has one memory, and only its own")
-                })?;
+                let notary =
+                    WitnessServer::open(cosigner, pair, looked_at, &memory(&dir)).map_err(|error| {
+                        Failure::local(error.to_string(), "one process has one memory, and only its own")
+                    })?;
                 let bound = Bound::bind(notary, listen, &certificate, &certificate_key).await?;
                 let https = bound.address()?;
                 tracing::info!(witness = name, %https, "listening");

@@ -1,7 +1,7 @@
 use std::{io, path::PathBuf, sync::Arc, time::Duration};
 
 use aesp_keys::{
-    AzureConfig, AzureSecrets, Login, Pkcs11Config, SecretSource, SecretRef, Secrets, VaultConfig,
+    AzureConfig, AzureSecrets, Login, Pkcs11Config, SecretRef, SecretSource, Secrets, VaultConfig,
     VaultSecrets,
 };
 use serde::{Deserialize, Serialize};

@@ -87,7 +87,7 @@ impl Front {
             guard,
             logins: Arc::new(Logins::new(inside.clone())),
             inside,
-            conversations: Conversations::new(),
+            conversations: Conversations::default(),
         }
     }
 }

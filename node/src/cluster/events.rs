@@ -1,13 +1,10 @@
-use std::time::Duration;
-
-use aesp_audit::{Event, Outbox, Recorder};
+use aesp_audit::{Event, Outbox};
 use aesp_cluster::{Notice, ObserveNotices, ObserveRefusals, Refusal};
 use aesp_proto::{
     Entropy, Incarnation, TenantId,
     v1::{EventType, Outcome},
 };
-use tokio::sync::{mpsc, oneshot};
-use tracing::{error, warn};
+use tracing::warn;
 
 /// Logs what happens to the cluster, and records it in the platform's audit log.
 pub(crate) struct ClusterEvents {

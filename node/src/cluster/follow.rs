@@ -7,8 +7,6 @@ use aesp_node_tls as tls;
 use aesp_proto::Clock;
 use aesp_supervision::{Job, JobError, Jobs, Schedule};
 use async_trait::async_trait;
-use tokio::time::{MissedTickBehavior, interval};
-use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
 const INTERVAL: Duration = Duration::from_secs(1);

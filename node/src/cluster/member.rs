@@ -7,12 +7,10 @@ use aesp_cluster::{
 };
 use aesp_node_config::{self as config, Config};
 use aesp_node_ops::cluster::{Error, peer_tls, read_secrets};
-use aesp_node_tls as tls;
 use aesp_proto::{Clock, Entropy};
 use aesp_supervision::Jobs;
 use prometheus::Registry;
 use tokio::net::{TcpListener, lookup_host};
-use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
 use super::{ClusterEvents, Others, follow::Follow, listen};

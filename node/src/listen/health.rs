@@ -2,7 +2,6 @@ use std::{convert::Infallible, time::Duration};
 
 use aesp_supervision::{Jobs, Schedule};
 use prometheus::{IntGaugeVec, Opts, Registry};
-use tokio::time::interval;
 use tonic_health::{ServingStatus, server::HealthReporter};
 
 use super::Readiness;

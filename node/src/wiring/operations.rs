@@ -24,8 +24,10 @@ pub(super) async fn prepare_store(
     let settings = config.backup_settings()?;
     let archive = backup::audit_archive(&settings).map_err(Error::from);
     let archive = archive.context("the archive of audit events can't be used")?;
-    backup::attach_shelf(store, archive.as_ref());
-    aesp_backup::restore_epoch::check(store).await.map_err(|error| Error::from(backup::Error::from(error)))?;
+    backup::attach_cold_archive(store, archive.as_ref());
+    aesp_backup::restore_epoch::check(store)
+        .await
+        .map_err(|error| Error::from(backup::Error::from(error)))?;
     let Some(key) = prepared.master_key.clone() else { return Ok((archive, Backups::Unconfigured)) };
     Ok((archive, Backups::prepare(&settings, key, &prepared.registry).await.context("backups can't begin")?))
 }

@@ -3,9 +3,9 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_identity::{TokenOptions, Tokens};
-use aesp_node_config::{Config, Engine};
+use aesp_node_config::Config;
 use aesp_proto::{Clock, Entropy};
-use aesp_storage::{KeyProvider, LmdbOptions, MemoryOptions, Store};
+use aesp_storage::Store;
 
 pub(super) async fn load_tokens(
     store: &Store,

@@ -1,8 +1,14 @@
-use std::{sync::{Arc, Mutex}, time::Duration};
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 use aesp_node_api::forward::{Metrics, Owner};
 use aesp_node_http::Conversations;
-use aesp_proto::{Incarnation, Revision, TenantId, v1::{ForwardedPart, ForwardedRequest, PeerAsk, forwarded_part::Part, peer_ask::Ask, forwarded_request::Credentials}, Error};
+use aesp_proto::{
+    Error, Incarnation, Revision, TenantId,
+    v1::{ForwardedRequest, PeerAsk, forwarded_part::Part, forwarded_request::Credentials, peer_ask::Ask},
+};
 use aesp_storage::Error as StoreError;
 use axum::Router;
 use bytes::Bytes;
@@ -36,7 +42,7 @@ impl Deciding {
         let owner = Owner::new(
             (&world.node).into(),
             services,
-            Arc::new(Conversations::new()),
+            Arc::new(Conversations::default()),
             world.host.jobs.clone(),
             metrics,
         );

@@ -11,7 +11,7 @@ use aesp_node_api::services::Components;
 use aesp_node_config::Config;
 use aesp_node_ops::init;
 use aesp_proto::{
-    Clock, Entropy, Operations, SystemClock, TenantId,
+    Entropy, Operations, SystemClock, TenantId,
     v1::{
         AuthenticateServiceAccountRequest, CreateServiceAccountRequest, CreateServiceAccountResponse,
         CreateTenantRequest, Quotas,

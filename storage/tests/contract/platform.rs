@@ -2,8 +2,8 @@ use std::collections::BTreeSet;
 
 use aesp_proto::{Epoch, Incarnation, Revision, ShardId, TenantId};
 use aesp_storage::{
-    Error, Kind, PermissionsPosition, PermissionsSince, Row, SHARDS, ShardRow, cluster_changes_key, revision_key,
-    rights_key, row_key,
+    Error, Kind, PermissionsPosition, PermissionsSince, Row, SHARDS, ShardRow, cluster_changes_key,
+    revision_key, rights_key, row_key,
 };
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
@@ -69,7 +69,10 @@ async fn since(store: &Fixture, position: u64) -> PermissionsSince {
 }
 
 fn changed(position: u64, tenants: &[TenantId]) -> PermissionsSince {
-    PermissionsSince { position: PermissionsPosition(position), tenants: Some(tenants.iter().copied().collect()) }
+    PermissionsSince {
+        position: PermissionsPosition(position),
+        tenants: Some(tenants.iter().copied().collect()),
+    }
 }
 
 pub(crate) async fn rights_are_logged_once_a_transaction(store: Fixture) {

@@ -112,7 +112,10 @@ async fn bad_input_is_refused_and_leaves_no_cluster_locked() {
     let forged = FdbOptions { prefix: "forged".into(), ..options(&scratch.file(), None) };
     let forged = Store::fdb(forged, std::sync::Arc::new(key)).await.unwrap();
     let start = aesp_backup::restore_epoch::check(&forged).await;
-    assert!(matches!(start, Err(aesp_backup::restore_epoch::Error::Unfinished)), "nodes are kept away: {start:?}");
+    assert!(
+        matches!(start, Err(aesp_backup::restore_epoch::Error::Unfinished)),
+        "nodes are kept away: {start:?}"
+    );
 
     let there = rows(&scratch, "forged", &[]).await;
     let said = outcome(latest("forged")).await.unwrap_err();

@@ -1,7 +1,7 @@
 use aesp_proto::Access;
 use aesp_sdk::{ErrorCode, Session, v1};
 use aesp_tests::{
-    Certificate, Contract, HttpsClient, HOUR, Tenant, Worker, World, descriptors::every_rpc, platform,
+    Certificate, Contract, HOUR, HttpsClient, Tenant, Worker, World, descriptors::every_rpc, platform,
 };
 use prost::Message;
 use prost_reflect::ReflectMessage;

@@ -39,8 +39,10 @@ async fn what_is_listed_can_be_called_and_what_can_be_called_is_listed() {
 
     let mut seen = [0; 2];
     // Every policy alone at every door, whatever is drawn.
-    let alone = POLICIES.into_iter().flat_map(|text| HttpsClient::ALL.map(|door| (door, vec!["*"], vec![text])));
-    let drawn = HttpsClient::ALL.into_iter().cycle().take(24).map(|door| (door, some(GRANTS), some(POLICIES)));
+    let alone =
+        POLICIES.into_iter().flat_map(|text| HttpsClient::ALL.map(|door| (door, vec!["*"], vec![text])));
+    let drawn =
+        HttpsClient::ALL.into_iter().cycle().take(24).map(|door| (door, some(GRANTS), some(POLICIES)));
     for (round, (door, grants, policies)) in alone.chain(drawn).enumerate() {
         let name = format!("r{round}");
         world.acme.role(&name, &grants).await.unwrap();

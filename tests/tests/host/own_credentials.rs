@@ -5,7 +5,7 @@ use aesp_sdk::{
     Client, ErrorCode, RuntimeBuilder,
     v1::{DeleteCredentialRequest, ListCredentialsRequest, PutCredentialRequest},
 };
-use aesp_tests::{Contract, HttpsClient, Guest, HOUR, Made, Trio, Worker, World, soon};
+use aesp_tests::{Contract, Guest, HOUR, HttpsClient, Made, Trio, Worker, World, soon};
 use secrecy::ExposeSecret;
 use serde_json::json;
 

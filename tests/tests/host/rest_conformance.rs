@@ -26,6 +26,7 @@ async fn document(rest: &Rest, folder: &Path) -> std::path::PathBuf {
 }
 
 #[tokio::test]
+#[ignore = "takes over a minute: make test-rest"]
 async fn a_linter_finds_nothing_in_the_document_and_a_fuzzer_nothing_that_contradicts_it() {
     let world = World::new().await.unwrap();
     let _worker = world.echo().await.unwrap();

@@ -8,9 +8,9 @@ use lettre::message::Mailbox;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    tenant_alerts::{Book, Open},
     note::{GroupBy, Manner},
     rule::is_name,
+    tenant_alerts::{Book, Open},
 };
 
 /// Who is told of alerts. The same at every node.

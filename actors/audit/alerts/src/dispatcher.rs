@@ -14,11 +14,11 @@ use tokio::time::{Instant, sleep};
 use crate::{
     Alert,
     config::Receiver,
-    tenant_alerts::Changes,
-    owned::{Held, OwnedTenants},
     note::{NoteKey, Tell},
+    owned::{Held, OwnedTenants},
     rows::{Delivery, Outcome},
     store::{NotWritten, Writing},
+    tenant_alerts::Changes,
     transport::{Message, Transport},
 };
 

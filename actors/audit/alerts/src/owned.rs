@@ -21,10 +21,10 @@ use tokio::{
 
 use crate::{
     Metrics,
-    tenant_alerts::{Book, Changes, TenantAlerts, News},
     note::NoteKey,
     rows::{Cursor, Head},
     store::{Loaded, NotWritten, Writing, load},
+    tenant_alerts::{Book, Changes, News, TenantAlerts},
 };
 
 /// Bounds of the duty. The default is right but for tests.

@@ -10,11 +10,11 @@ use futures::future::try_join_all;
 
 use crate::{
     Alert, Document, Error, Silence,
-    tenant_alerts::{Book, Changes, TenantAlerts},
     group::{Group, Phase},
     note::{Note, NoteKey},
     rows::{self, Cursor, Delivery, GroupRow, Head, RulesRow, SinceRow},
     rules::Rules,
+    tenant_alerts::{Book, Changes, TenantAlerts},
     tracker::Key,
 };
 
@@ -118,7 +118,11 @@ pub(crate) async fn load(
 }
 
 /// Gives rules for which it matters the time since when they are there; returns those that are new.
-async fn ages(tx: &Transaction, desk: &mut TenantAlerts, now: Timestamp) -> Result<Vec<SinceRow>, StoreError> {
+async fn ages(
+    tx: &Transaction,
+    desk: &mut TenantAlerts,
+    now: Timestamp,
+) -> Result<Vec<SinceRow>, StoreError> {
     let mut new = Vec::new();
     let mut known: BTreeMap<(String, String), Timestamp> = BTreeMap::new();
     if desk.trackers.iter().any(|tracker| tracker.rule.condition.needs_since()) {

@@ -6,11 +6,11 @@ use aesp_proto::{AlertId, EventId, TenantId, Timestamp, v1::AuditEvent};
 
 use crate::{
     Wait,
-    tenant_alerts::{Book, Changes, TenantAlerts, News},
     document::{Became, EventForm, Expected, TestForm},
     matching::{event_type, outcome},
     rule::BASE_LABELS,
     rules::Rules,
+    tenant_alerts::{Book, Changes, News, TenantAlerts},
 };
 
 /// Where the time of tests begins: a whole day, so that slots of windows begin with it.

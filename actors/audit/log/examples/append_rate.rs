@@ -90,7 +90,7 @@ async fn measure(engine: &str, store: &Store) -> Result<()> {
         );
     }
     duty.stop().await;
-Ok(())
+    Ok(())
 }
 
 struct Measured {

@@ -190,7 +190,8 @@ impl<'a> Growth<'a> {
             let index =
                 u16::try_from(grown.leaves.len()).ok().filter(|index| usize::from(*index) < MAX_EVENTS);
             let index = index.ok_or(Refusal::Event(Error::TooManyEvents(grown.leaves.len())))?;
-            let place = LeafContext { writer, sequence: grown.link.next_sequence + u64::from(index), timestamp };
+            let place =
+                LeafContext { writer, sequence: grown.link.next_sequence + u64::from(index), timestamp };
             let keys = grown.key(tx, draft, timestamp).await?;
             let leaf = draft
                 .leaf(place, keys.as_ref().map(|(keys, key)| (*keys, &**key)))

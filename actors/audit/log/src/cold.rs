@@ -73,7 +73,7 @@ impl Row for Bundle {
 }
 
 /// The bundles on an object store. Attached to a [`Store`](aesp_storage::Store), through which the log is read.
-pub struct Shelf {
+pub struct ColdArchive {
     objects: Arc<dyn Objects>,
     opened: Cache<String, Arc<Opened>, Weight>,
 }
@@ -87,7 +87,7 @@ impl Weighter<String, Arc<Opened>> for Weight {
     }
 }
 
-impl Shelf {
+impl ColdArchive {
     /// Opens the shelf.
     #[must_use]
     pub fn new(objects: Arc<dyn Objects>) -> Self {
@@ -97,10 +97,10 @@ impl Shelf {
     /// Returns what is packed in a bundle, from memory or from its object.
     ///
     /// # Errors
-    /// [`Error::Shelf`] if the object can't be read, [`Error::ShelfDamaged`] if it is not the one that was moved.
+    /// [`Error::ColdArchive`] if the object can't be read, [`Error::ColdArchiveDamaged`] if it is not the one that was moved.
     async fn open(&self, bundle: &Bundle) -> Result<Arc<Opened>, Error> {
         let read = async {
-            let failed = |what: String| Error::Shelf { object: bundle.object.clone(), what };
+            let failed = |what: String| Error::ColdArchive { object: bundle.object.clone(), what };
             let object = self.objects.read(&bundle.object).await.map_err(failed)?;
             Opened::read(bundle, &object).map(Arc::new)
         };
@@ -108,8 +108,8 @@ impl Shelf {
     }
 }
 
-impl std::fmt::Debug for Shelf {
+impl std::fmt::Debug for ColdArchive {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Shelf")
+        f.write_str("ColdArchive")
     }
 }

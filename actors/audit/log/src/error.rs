@@ -58,7 +58,7 @@ pub enum Error {
     Damaged(&'static str),
     /// A part of the log lies on an object store and can't be had from there now.
     #[error("object {object} of the audit archive {what}")]
-    Shelf {
+    ColdArchive {
         /// The object's name.
         object: String,
         /// What is in the way.
@@ -66,7 +66,7 @@ pub enum Error {
     },
     /// What lies on the object store is not the part of the log that was moved there. It is not believed.
     #[error("object {object} of the audit archive {what}")]
-    ShelfDamaged {
+    ColdArchiveDamaged {
         /// The object's name.
         object: String,
         /// What is wrong with it.
@@ -98,8 +98,8 @@ impl Error {
             Self::Panicked(_) | Self::Damaged(_) | Self::Key(_) | Self::Metrics(_) => {
                 ErrorCode::InternalError
             }
-            Self::ShelfDamaged { .. } => ErrorCode::InternalError,
-            Self::Shelf { .. } | Self::Store(_) => ErrorCode::ServiceUnavailable,
+            Self::ColdArchiveDamaged { .. } => ErrorCode::InternalError,
+            Self::ColdArchive { .. } | Self::Store(_) => ErrorCode::ServiceUnavailable,
         }
     }
 
@@ -119,7 +119,7 @@ impl From<Error> for aesp_proto::Error {
                 let Error::Store(cause) = error else { unreachable!("matched above") };
                 return cause.into();
             }
-            Error::Shelf { .. } | Error::ShelfDamaged { .. } => {
+            Error::ColdArchive { .. } | Error::ColdArchiveDamaged { .. } => {
                 let answer = Self::new(code, error.to_string())
                     .remedy("docs/operations/audit-retention.md says what to do about the archive");
                 let retryable = error.is_retryable();

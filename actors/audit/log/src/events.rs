@@ -4,7 +4,10 @@ use aesp_proto::TenantId;
 use aesp_storage::{Range, Transaction};
 use bytes::Bytes;
 
-use crate::{Error, rows::{self, Position}, cold};
+use crate::{
+    Error, cold,
+    rows::{self, Position},
+};
 
 /// Events that are read at once.
 const READ: usize = 512;

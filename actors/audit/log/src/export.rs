@@ -2,14 +2,30 @@ use std::collections::{BTreeMap, VecDeque};
 
 use aesp_audit_receipt::head;
 use aesp_merkle::{Hash, leaf_hash};
-use aesp_proto::{Clock, TenantId, Timestamp, WriterId, v1::{AuditBatch, AuditBatchProof, AuditLeaf}};
+use aesp_proto::{
+    Clock, TenantId, Timestamp, WriterId,
+    v1::{AuditBatch, AuditBatchProof, AuditLeaf},
+};
 use aesp_storage::{Range, Store, Transaction};
 use bytes::Bytes;
 use futures::{Stream, stream};
 use prost::Message;
 use serde::Serialize;
 
-use crate::{Error, LogKey, PublicKey, checkpoints::{self, Head, Kept}, key::{self, NodeKey}, line::{self, Base64, BatchLine, ChainEnd, CheckpointLine, Digest, EventLine, Header, Line, RangeLine, Trailer, View}, range_check::TimeRange, resume::Resume, rows::{self, Commit, Position, past_commit as past}, cold, view::{self, Keys}};
+use crate::{
+    Error, LogKey, PublicKey,
+    checkpoints::{self, Head, Kept},
+    cold,
+    key::{self, NodeKey},
+    line::{
+        self, Base64, BatchLine, ChainEnd, CheckpointLine, Digest, EventLine, Header, Line, RangeLine,
+        Trailer, View,
+    },
+    range_check::TimeRange,
+    resume::Resume,
+    rows::{self, Commit, Position, past_commit as past},
+    view::{self, Keys},
+};
 
 /// Bytes of leaves read in one transaction before the next begins; a commit is read whole.
 const PART_BYTES: usize = 1_000_000;

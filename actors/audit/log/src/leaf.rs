@@ -51,7 +51,12 @@ pub(crate) fn seal(event: &Event, keys: &TenantKeys, key: &AuditKey) -> Result<V
 ///
 /// # Errors
 /// [`Error::EventTooLarge`] above the size of a leaf.
-pub(crate) fn encode(event: &Event, place: LeafContext, sealed: &[u8], key_id: &[u8]) -> Result<Vec<u8>, Error> {
+pub(crate) fn encode(
+    event: &Event,
+    place: LeafContext,
+    sealed: &[u8],
+    key_id: &[u8],
+) -> Result<Vec<u8>, Error> {
     let mut leaf = Message(Vec::with_capacity(sealed.len() + 256));
     leaf.number(1, FORMAT.into());
     leaf.id(2, Some(event.id));

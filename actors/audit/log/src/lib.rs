@@ -23,6 +23,7 @@ pub mod fuzzing;
 #[cfg(test)]
 mod golden;
 
+pub mod cold;
 mod key;
 mod leaf;
 mod line;
@@ -46,7 +47,6 @@ mod retention;
 mod rows;
 mod sealed_check;
 mod seek;
-pub mod cold;
 pub mod signed;
 mod tail;
 mod tiles;

@@ -2,13 +2,19 @@ use std::sync::Arc;
 
 use aesp_audit_receipt::head;
 use aesp_merkle::Checkpoint;
-use aesp_proto::{Action, Clock, Entropy, TenantId, actions, v1::{AuditBatchProof, EventType, Outcome}};
+use aesp_proto::{
+    Action, Clock, Entropy, TenantId, actions,
+    v1::{AuditBatchProof, EventType, Outcome},
+};
 use aesp_storage::{Error as StoreError, Range, Store, Transaction};
 use data_encoding::HEXLOWER;
 use futures::{StreamExt, TryStreamExt, stream};
 use prost::Message;
 
-use crate::{Error, Event, Options, Recorder, Writers, checkpoints, rows::{self, Commit}, cold};
+use crate::{
+    Error, Event, Options, Recorder, Writers, checkpoints, cold,
+    rows::{self, Commit},
+};
 
 /// What the first event of a log says that goes on in a restored store.
 const ACTION: Action = actions::STORE_RESTORED;

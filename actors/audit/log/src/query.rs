@@ -1,10 +1,18 @@
 use std::time::Duration;
 
-use aesp_proto::{TenantId, Timestamp, v1::{AuditEvent, AuditLeaf}};
+use aesp_proto::{
+    TenantId, Timestamp,
+    v1::{AuditEvent, AuditLeaf},
+};
 use aesp_storage::{Range, Store, Transaction};
 use prost::Message;
 
-use crate::{Error, Filter, cursor, rows::{self, Position}, cold, timeline, view::{self, Keys}};
+use crate::{
+    Error, Filter, cold, cursor,
+    rows::{self, Position},
+    timeline,
+    view::{self, Keys},
+};
 
 /// The most events on a page.
 const PAGE_EVENTS: usize = 1_000;

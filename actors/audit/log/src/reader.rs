@@ -1,12 +1,21 @@
 //! The log for those who build something behind it: events in their order, with their places.
 
-use aesp_proto::{TenantId, Timestamp, v1::{AuditEvent, AuditLeaf}};
+use aesp_proto::{
+    TenantId, Timestamp,
+    v1::{AuditEvent, AuditLeaf},
+};
 use aesp_storage::{Range, Transaction};
 use bytes::Bytes;
 use futures::future::try_join_all;
 use prost::Message;
 
-use crate::{Error, Query, Span, query::DISORDER, rows::{self, Position}, cold, timeline, view::{self, Keys}};
+use crate::{
+    Error, Query, Span, cold,
+    query::DISORDER,
+    rows::{self, Position},
+    timeline,
+    view::{self, Keys},
+};
 
 /// An event as it lies in its tenant's log.
 #[derive(Clone, Debug, PartialEq)]

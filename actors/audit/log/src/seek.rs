@@ -3,7 +3,10 @@ use aesp_storage::{Range, Transaction};
 use bytes::Bytes;
 use prost::Message;
 
-use crate::{Error, rows::{self, Position}, cold};
+use crate::{
+    Error, cold,
+    rows::{self, Position},
+};
 
 /// Returns the key in `range` of about the first event at or after `at`, or the range's end: by halving, for times grow
 /// along the log but for the little that several writers put them out of order. Looks at the shelf of `shelved`, too.

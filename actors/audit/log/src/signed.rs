@@ -4,13 +4,21 @@ use std::collections::BTreeMap;
 
 use aesp_audit_receipt::head;
 use aesp_merkle::{Hash, Tree, leaf_hash};
-use aesp_proto::{TenantId, WriterId, v1::{AuditBatch, AuditBatchProof}};
+use aesp_proto::{
+    TenantId, WriterId,
+    v1::{AuditBatch, AuditBatchProof},
+};
 use aesp_storage::{Range, Transaction};
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
 use prost::Message;
 
-use crate::{Error, PublicKey, batch_keys, chain_check::check_signature, events, rows::{self, Commit, Position}, cold};
+use crate::{
+    Error, PublicKey, batch_keys,
+    chain_check::check_signature,
+    cold, events,
+    rows::{self, Commit, Position},
+};
 
 /// What the batches add to the chain of one writer.
 #[derive(Clone, Debug)]

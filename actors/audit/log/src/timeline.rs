@@ -7,7 +7,11 @@ use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Kind, Range, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
-use crate::{DISORDER, Error, Span, rows::{self, Position}, seek::seek, cold};
+use crate::{
+    DISORDER, Error, Span, cold,
+    rows::{self, Position},
+    seek::seek,
+};
 
 /// Runs that are told apart: two nodes that disagree about the time begin one with every other commit.
 const RUNS: usize = 32;

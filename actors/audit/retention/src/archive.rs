@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use aesp_audit::shelf::{self, Objects, Packed, Shelf};
+use aesp_audit::cold::{self, ColdArchive, Objects, Packed};
 use aesp_cluster::Fence;
 use aesp_objects::Files;
 use aesp_proto::{Clock, TenantId, Timestamp};
@@ -47,8 +47,8 @@ impl Objects for Read {
 
 /// Returns what a store reads bundles with; to be attached to it before anybody reads.
 #[must_use]
-pub fn shelf(archive: &Archive) -> Shelf {
-    Shelf::new(Arc::new(Read(Arc::clone(&archive.files))))
+pub fn cold_archive(archive: &Archive) -> ColdArchive {
+    ColdArchive::new(Arc::new(Read(Arc::clone(&archive.files))))
 }
 
 impl Archive {
@@ -73,7 +73,7 @@ impl Archive {
         let now = clock.now();
         let before =
             Timestamp(now.0.saturating_sub(i64::try_from(self.after.as_millis()).unwrap_or(i64::MAX)));
-        let packed = store.run(move |tx| Box::pin(shelf::pack(tx, tenant, before, now))).await?;
+        let packed = store.run(move |tx| Box::pin(cold::pack(tx, tenant, before, now))).await?;
         let Some(packed) = packed.map(Arc::new) else { return Ok(None) };
         let name = &packed.bundle.object;
         let written = self.files.create(name, packed.object.clone()).await;
@@ -119,5 +119,5 @@ async fn settle(
     if let Some(fence) = fence {
         fence.check(tx).await?;
     }
-    Ok(shelf::settle(tx, tenant, &packed).await?)
+    Ok(cold::settle(tx, tenant, &packed).await?)
 }

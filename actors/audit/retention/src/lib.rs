@@ -16,7 +16,7 @@ mod policy;
 mod report;
 mod sweep;
 
-pub use archive::{Archive, Moved, shelf};
+pub use archive::{Archive, Moved, cold_archive};
 pub use decision::{Limits, Verdict, hold_on_all, hold_on_subject, verdict};
 pub use destroy::{Due, Erased, destroy_due, due, erase};
 pub use enforcer::{Enforcer, Wiring};

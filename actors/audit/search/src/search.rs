@@ -2,7 +2,13 @@ use aesp_audit::{Opener, Page, Position, Query, Span, query_in, read_at};
 use aesp_proto::TenantId;
 use aesp_storage::Transaction;
 
-use crate::{Error, Index, Status, locate, locations, postings::candidates, rows, segment::{header, positions}, terms};
+use crate::{
+    Error, Index, Status, locate, locations,
+    postings::candidates,
+    rows,
+    segment::{header, positions},
+    terms,
+};
 
 /// Segments that are looked at first; the next times twice as many, so that a page of what is frequent reads little.
 const FIRST_SEGMENTS: u64 = 8;

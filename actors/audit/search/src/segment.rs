@@ -4,7 +4,13 @@ use aesp_audit::{Opener, Position, Stored};
 use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Error as StoreError, Row, Transaction};
 
-use crate::{Error, block, bucket, cells::{Cells, Counter}, locations, rows::{CountsRow, Packed, Location, LocationsRow, SegmentRow, TermsKey, TermsRow}, terms::Terms};
+use crate::{
+    Error, block, bucket,
+    cells::{Cells, Counter},
+    locations,
+    rows::{CountsRow, Location, LocationsRow, Packed, SegmentRow, TermsKey, TermsRow},
+    terms::Terms,
+};
 
 /// Events that are worked off before others get their turn on the thread.
 const TURN_EVENTS: usize = 256;

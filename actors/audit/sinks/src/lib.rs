@@ -11,7 +11,6 @@ mod delivery;
 mod error;
 mod filter;
 mod format;
-mod worker;
 mod metrics;
 mod operate;
 mod parcel;
@@ -21,6 +20,7 @@ mod settle;
 mod sinks;
 mod state;
 mod transport;
+mod worker;
 
 pub use aesp_audit_formats::Severity;
 pub use aesp_outbound::Cause;

@@ -20,10 +20,10 @@ use tokio::{sync::watch, time::Instant};
 
 use crate::{
     Config, Error, Metrics, Report, SinkRow, Start,
-    worker::{Inbox, Worker, Progress, Totals},
     read::Reader,
     rows,
     transport::{self, Means, Transport},
+    worker::{Inbox, Progress, Totals, Worker},
 };
 
 /// What sinks need from their neighbours.

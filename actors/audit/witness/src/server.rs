@@ -186,7 +186,8 @@ impl WitnessServer {
             let folder = self.path.parent().filter(|folder| !folder.as_os_str().is_empty());
             fs::File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
         };
-        write().map_err(|error| WitnessServerError::Memory { path: self.path.clone(), why: error.to_string() })
+        write()
+            .map_err(|error| WitnessServerError::Memory { path: self.path.clone(), why: error.to_string() })
     }
 }
 
@@ -279,7 +280,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let cosigner = Cosigner::new("witness", public(1)).unwrap();
         let keys = [2, 3].map(|seed| Verifier::new(ORIGIN, public(seed)).unwrap()).to_vec();
-        let witness = WitnessServer::open(cosigner, pair(1), keys, &folder.path().join("memory.json")).unwrap();
+        let witness =
+            WitnessServer::open(cosigner, pair(1), keys, &folder.path().join("memory.json")).unwrap();
         let good = String::from_utf8(ask(0, 7, 7, 2, ORIGIN)).unwrap();
         let below = |other: Vec<u8>| {
             let other = String::from_utf8(other).unwrap();

@@ -19,8 +19,8 @@ use tracing::{error, warn};
 use crate::{
     Anchor, AnchorRow, Anchors, Config, Error, Metrics, WitnessRow,
     client::Client,
-    worker::{Worker, Shared, WitnessStatus, Statuses},
     reporter::Reporter,
+    worker::{Shared, Statuses, WitnessStatus, Worker},
 };
 
 const PLATFORM: TenantId = TenantId::PLATFORM;

@@ -20,7 +20,7 @@ use aesp_proto::{
 use aesp_storage::Store;
 use aesp_supervision::Jobs;
 use aesp_transparency::{LogKeys, Sealer};
-use aesp_witness::{Anchor, Config, Metrics, WitnessServer, Wiring, WitnessRow, Witnessing};
+use aesp_witness::{Anchor, Config, Metrics, Wiring, WitnessRow, WitnessServer, Witnessing};
 use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
 use axum::{Router, body::Bytes, extract::State, http::StatusCode, response::IntoResponse, routing::post};
 use tokio::time::{Instant, sleep};

@@ -1,4 +1,8 @@
-use std::{io::{Read, Seek, SeekFrom}, sync::Arc, time::Duration};
+use std::{
+    io::{Read, Seek, SeekFrom},
+    sync::Arc,
+    time::Duration,
+};
 
 use aesp_proto::{Clock, Entropy};
 use aesp_storage::{KeyProvider, Range, Store, Transaction};
@@ -6,8 +10,13 @@ use aws_lc_rs::hmac;
 use data_encoding::HEXLOWER;
 use zeroize::Zeroizing;
 
-use crate::restore_epoch::{self, Descent, Reborn, restore_epoch};
-use super::{Error, Exported, export::MAC_AAD, frame::{HEADER, MANIFEST, ROWS, Reader, take_row}, manifest::{Count, Header, Manifest}};
+use super::{
+    Error, Exported,
+    export::MAC_AAD,
+    frame::{HEADER, MANIFEST, ROWS, Reader, take_row},
+    manifest::{Count, Header, Manifest},
+};
+use crate::restore_epoch::{self, Descent, NewEpoch, begin_epoch};
 
 /// What one transaction writes, about: a good deal below its limit.
 const COMMIT_BYTES: usize = 2 << 20;
@@ -68,7 +77,7 @@ pub async fn import(
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
     told: &mut (dyn FnMut(u64) + Send),
-) -> Result<(Exported, Reborn), Error> {
+) -> Result<(Exported, NewEpoch), Error> {
     let exported = check(file, provider).await?;
     if let Some(tenant) = &exported.header.tenant {
         return Err(Error::OneTenant(tenant.id));
@@ -84,7 +93,7 @@ pub async fn import(
         version: exported.header.version,
         time: exported.header.exported_at,
     };
-    let reborn = rebirth(store, clock, entropy, &descent, Duration::ZERO).await?;
+    let reborn = begin_epoch(store, clock, entropy, &descent, Duration::ZERO).await?;
     Ok((exported, reborn))
 }
 

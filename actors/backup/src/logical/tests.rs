@@ -1,12 +1,22 @@
-use std::{io::Cursor, sync::{Arc, atomic::{AtomicU64, Ordering}}, time::Duration};
+use std::{
+    io::Cursor,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
 
 use aesp_proto::{Clock, Entropy, ManualClock, SystemClock, TenantId, Timestamp};
-use aesp_storage::{Commit, Engine, FileKeyProvider, KeyProvider, Kind, LmdbEngine, LmdbOptions, MemoryEngine, MemoryOptions, Mutation, Snapshot, Store, Versionstamp, Watch, row_key};
+use aesp_storage::{
+    Commit, Engine, FileKeyProvider, KeyProvider, Kind, LmdbEngine, LmdbOptions, MemoryEngine, MemoryOptions,
+    Mutation, Snapshot, Store, Versionstamp, Watch, row_key,
+};
 use async_trait::async_trait;
 use tempfile::TempDir;
 
-use crate::{ArchiveKey, ClusterId, restore_epoch};
 use super::*;
+use crate::{ArchiveKey, ClusterId, restore_epoch};
 
 const TENANT: TenantId = TenantId::from_bytes([7; 16]);
 const CHANGED: [u8; 18] = [9; 18];
@@ -81,7 +91,7 @@ async fn import_into(
     file: &[u8],
     engine: &Arc<dyn Engine>,
     key: &Arc<FileKeyProvider>,
-) -> Result<restore_epoch::Reborn, Error> {
+) -> Result<restore_epoch::NewEpoch, Error> {
     let clock = Arc::new(ManualClock::new(Timestamp(1_800_000_100_000))) as Arc<dyn Clock>;
     let (store, entropy) = (on(engine, key), Entropy::from_seed(4));
     let mut file = Cursor::new(file);

@@ -23,9 +23,9 @@ pub struct Logs {
 }
 
 /// Lets a store read the events that were moved to the audit archive: no log goes on or verifies without them.
-pub fn attach_shelf(store: &Store, archive: Option<&aesp_retention::Archive>) {
+pub fn attach_cold_archive(store: &Store, archive: Option<&aesp_retention::Archive>) {
     if let Some(archive) = archive {
-        store.attach(Arc::new(aesp_retention::shelf(archive)));
+        store.attach(Arc::new(aesp_retention::cold_archive(archive)));
     }
 }
 

@@ -23,7 +23,7 @@ pub use self::{
     fdb::{Destination, FdbLive, drill as drill_fdb, restore as restore_fdb},
     leader::Wiring,
     live::Backups,
-    logs::attach_shelf,
+    logs::attach_cold_archive,
     restore::{Step, Wanted, restore},
     rows::{DrillRow, last_drill, order_snapshot},
     settings::{AuditArchive, Backup, BackupFdb, Settings},

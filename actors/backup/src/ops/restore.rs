@@ -1,10 +1,22 @@
-use std::{fs::{self, File}, io, path::{Path, PathBuf}, sync::Arc, time::Duration};
+use std::{
+    fs::{self, File},
+    io,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
 
 use aesp_proto::{Clock, Entropy};
 use aesp_storage::{LmdbEngine, LmdbOptions, Store};
 
-use crate::{Archive, Point, Progress, Restored, Scope, restore_epoch::{Descent, Reborn, restore_epoch}};
-use super::{Error, Location, logs::{self, Logs}};
+use super::{
+    Error, Location,
+    logs::{self, Logs},
+};
+use crate::{
+    Archive, Point, Progress, Restored, Scope,
+    restore_epoch::{Descent, NewEpoch, begin_epoch},
+};
 
 /// What to restore, and where to.
 pub struct Wanted<'a> {
@@ -31,7 +43,7 @@ pub enum Step {
 pub struct Outcome {
     pub cluster: String,
     pub restored: Restored,
-    pub reborn: Reborn,
+    pub reborn: NewEpoch,
     pub logs: Logs,
 }
 
@@ -73,7 +85,7 @@ async fn make(
     let restored = archive.restore(wanted.at, wanted.scope, &engine, reading).await?;
     let provider = Arc::clone(&place.key.provider);
     let store = Store::new(Arc::new(engine), provider, Arc::clone(&clock), entropy.clone());
-    logs::attach_shelf(&store, place.audit.as_ref());
+    logs::attach_cold_archive(&store, place.audit.as_ref());
     store.initialise().await?;
     let cluster = archive.cluster().to_string();
     let descent = Descent {
@@ -84,7 +96,7 @@ async fn make(
         time: restored.time,
     };
     // The folder has a name that no node knows yet.
-    let reborn = rebirth(&store, Arc::clone(&clock), entropy, &descent, Duration::ZERO).await?;
+    let reborn = begin_epoch(&store, Arc::clone(&clock), entropy, &descent, Duration::ZERO).await?;
     let logs = logs::check(&store, &*clock, &mut |logs| told(Step::Verifying(logs))).await?;
     // The environment closes with the store, before its folder gets another name.
     Ok(Outcome { cluster, restored, reborn, logs })

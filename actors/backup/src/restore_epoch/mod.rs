@@ -1,8 +1,8 @@
 //! What a restored or imported store changes before a node may start on it: nothing that its former life gave out may hold in
 //! the new one, nor be given out again, also not what came after the restored point.
 
-mod error;
 mod epoch;
+mod error;
 #[cfg(test)]
 mod tests;
 
@@ -15,7 +15,7 @@ use tokio::time::sleep;
 
 use self::epoch::RestoreEpoch;
 pub(crate) use self::epoch::{Arrival, Stage};
-pub use self::{error::Error, epoch::key as life_key};
+pub use self::{epoch::key as life_key, error::Error};
 
 /// More than anybody can have counted in what is lost after the restored point: revisions, changes of rights, epochs of shards,
 /// nodes. So nobody has to know what was.
@@ -40,7 +40,7 @@ pub struct Descent {
 
 /// What was changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Reborn {
+pub struct NewEpoch {
     /// What the keys of the audit log begin with from now on.
     pub log_epoch: u32,
     /// Tenants, the platform among them.
@@ -62,18 +62,18 @@ pub struct Reborn {
 ///
 /// # Errors
 /// [`Error::Serving`] if a node lives on the store; the store's and the audit log's.
-pub async fn rebirth(
+pub async fn begin_epoch(
     store: &Store,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
     descent: &Descent,
     patience: Duration,
-) -> Result<Reborn, Error> {
+) -> Result<NewEpoch, Error> {
     let nodes = watch(store, patience).await?;
     let now = clock.now();
     let begun = store.run_borrowing(|tx| Box::pin(begin(tx, descent, nodes.clone(), now)));
     let life = begun.await?;
-    let mut reborn = Reborn { log_epoch: life.log_epoch, tenants: 0, origins: 0, nodes: life.nodes };
+    let mut reborn = NewEpoch { log_epoch: life.log_epoch, tenants: 0, origins: 0, nodes: life.nodes };
     if life.stage == Stage::Done {
         return Ok(reborn);
     }
@@ -125,7 +125,8 @@ pub(crate) async fn quiet(store: &Store, patience: Duration) -> Result<(), Error
 /// # Errors
 /// The store's.
 pub async fn keep_away(tx: &Transaction, why: &str) -> Result<(), aesp_storage::Error> {
-    let filling = RestoreEpoch { descent: format!("{why}, unfinished"), stage: Stage::Begun, log_epoch: 0, nodes: 0 };
+    let filling =
+        RestoreEpoch { descent: format!("{why}, unfinished"), stage: Stage::Begun, log_epoch: 0, nodes: 0 };
     filling.keep(tx).await
 }
 
@@ -148,7 +149,12 @@ async fn watch(store: &Store, patience: Duration) -> Result<Rows, Error> {
 }
 
 /// Changes what is the platform's.
-async fn begin(tx: &Transaction, descent: &Descent, seen: Rows, now: Timestamp) -> Result<RestoreEpoch, Error> {
+async fn begin(
+    tx: &Transaction,
+    descent: &Descent,
+    seen: Rows,
+    now: Timestamp,
+) -> Result<RestoreEpoch, Error> {
     let known = RestoreEpoch::load(tx).await?.filter(|life| life.descent == descent.life);
     if let Some(life) = known {
         return Ok(life);
@@ -165,8 +171,12 @@ async fn begin(tx: &Transaction, descent: &Descent, seen: Rows, now: Timestamp) 
     for kind in [Kind::NODE, Kind::JOIN_TOKEN, Kind::SIGNING_KEY] {
         clear(tx, TenantId::PLATFORM, kind)?;
     }
-    let life =
-        RestoreEpoch { descent: descent.life.clone(), stage: Stage::Begun, log_epoch, nodes: seen.len() as u64 };
+    let life = RestoreEpoch {
+        descent: descent.life.clone(),
+        stage: Stage::Begun,
+        log_epoch,
+        nodes: seen.len() as u64,
+    };
     life.keep(tx).await?;
     Ok(life)
 }

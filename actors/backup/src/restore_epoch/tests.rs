@@ -50,7 +50,7 @@ impl World {
         world
     }
 
-    async fn rebirth(&self, life: &str, patience: Duration) -> Result<Reborn, Error> {
+    async fn begin_epoch(&self, life: &str, patience: Duration) -> Result<NewEpoch, Error> {
         let descent = Descent {
             cause: "restore",
             life: life.into(),
@@ -58,7 +58,7 @@ impl World {
             version: 41,
             time: Timestamp(NOW.0 - 5_000),
         };
-        rebirth(&self.store, Arc::clone(&self.clock) as Arc<dyn Clock>, &self.entropy, &descent, patience)
+        begin_epoch(&self.store, Arc::clone(&self.clock) as Arc<dyn Clock>, &self.entropy, &descent, patience)
             .await
     }
 
@@ -71,8 +71,8 @@ impl World {
 #[tokio::test]
 async fn nothing_of_the_former_life_holds() {
     let world = World::new().await;
-    let reborn = world.rebirth("a", Duration::ZERO).await.unwrap();
-    assert_eq!(reborn, Reborn { log_epoch: 1_800_000_000, tenants: 2, origins: 2, nodes: 1 });
+    let reborn = world.begin_epoch("a", Duration::ZERO).await.unwrap();
+    assert_eq!(reborn, NewEpoch { log_epoch: 1_800_000_000, tenants: 2, origins: 2, nodes: 1 });
     check(&world.store).await.unwrap();
     let tenant = world.tenant;
     world
@@ -103,11 +103,11 @@ async fn nothing_of_the_former_life_holds() {
 #[tokio::test]
 async fn the_same_life_again_changes_nothing_and_another_one_does() {
     let world = World::new().await;
-    let first = world.rebirth("a", Duration::ZERO).await.unwrap();
-    let again = world.rebirth("a", Duration::ZERO).await.unwrap();
+    let first = world.begin_epoch("a", Duration::ZERO).await.unwrap();
+    let again = world.begin_epoch("a", Duration::ZERO).await.unwrap();
     assert_eq!((again.log_epoch, again.origins), (first.log_epoch, 0));
     assert_eq!(world.actions().await.len(), 2);
-    let other = world.rebirth("b", Duration::ZERO).await.unwrap();
+    let other = world.begin_epoch("b", Duration::ZERO).await.unwrap();
     assert_eq!(other.log_epoch, first.log_epoch + 1, "also within the same second");
     assert_eq!(world.actions().await, ["tool.invoke", "store.restored", "store.restored"]);
 }
@@ -126,7 +126,7 @@ async fn one_that_was_cut_off_keeps_nodes_away_and_is_completed() {
     let begun =
         world.store.run_borrowing(|tx| Box::pin(begin(tx, &descent, seen.clone(), NOW))).await.unwrap();
     assert!(matches!(check(&world.store).await, Err(Error::Unfinished)));
-    let reborn = world.rebirth("a", Duration::ZERO).await.unwrap();
+    let reborn = world.begin_epoch("a", Duration::ZERO).await.unwrap();
     assert_eq!((reborn.log_epoch, reborn.origins), (begun.log_epoch, 2));
     check(&world.store).await.unwrap();
 }
@@ -141,7 +141,7 @@ async fn a_store_that_serves_is_left_alone() {
         });
         beat.await.unwrap();
     };
-    let (refused, ()) = tokio::join!(world.rebirth("a", Duration::from_secs(3)), beating);
+    let (refused, ()) = tokio::join!(world.begin_epoch("a", Duration::from_secs(3)), beating);
     assert!(matches!(refused, Err(Error::Serving)));
     assert_eq!(world.actions().await, ["tool.invoke"]);
 }

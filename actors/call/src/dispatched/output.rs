@@ -4,7 +4,6 @@ use aesp_proto::{
     Error, actions,
     v1::{EventType, Outcome},
 };
-use sha2::Digest;
 use tracing::warn;
 
 use super::Running;

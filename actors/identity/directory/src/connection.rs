@@ -10,10 +10,10 @@ use tokio::time::{Instant, timeout};
 
 use crate::{
     Refusal, Server, Settings, ber,
+    budget::Budget,
     dialogue::Dialogue,
     entry::Entry,
     message::Request,
-    budget::Budget,
     verdict::{Verdict, verdict},
     wire,
 };

@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::warn;
 
-use crate::{Directories, Directory, Error, Settle, worker::Worker, operate, rows::TenantRow};
+use crate::{Directories, Directory, Error, Settle, operate, rows::TenantRow, worker::Worker};
 
 /// How often it is looked whose home this node is, and what was said of directories.
 const LOOK: Duration = Duration::from_millis(500);
@@ -54,7 +54,11 @@ impl Directories {
         clippy::disallowed_methods,
         reason = "the job owns the task, and starts it again when it has ended"
     )]
-    async fn look(&self, settle: &Arc<dyn Settle>, homes: &mut HashMap<TenantId, OwnedTenant>) -> Result<(), Error> {
+    async fn look(
+        &self,
+        settle: &Arc<dyn Settle>,
+        homes: &mut HashMap<TenantId, OwnedTenant>,
+    ) -> Result<(), Error> {
         let wiring = &self.0.wiring;
         let found = wiring.store.run(|tx| Box::pin(tx.glance_all::<TenantRow>(TenantId::PLATFORM))).await?;
         let own = found.into_iter().filter_map(|(tenant, found)| {
@@ -63,8 +67,11 @@ impl Directories {
         let own: HashMap<TenantId, (Fence, u64)> = own.collect();
         homes.retain(|tenant, home| own.get(tenant).is_some_and(|(fence, _)| *fence == home.fence));
         for (tenant, (fence, changes)) in own {
-            let home =
-                homes.entry(tenant).or_insert_with(|| OwnedTenant { fence, known: None, lanes: HashMap::new() });
+            let home = homes.entry(tenant).or_insert_with(|| OwnedTenant {
+                fence,
+                known: None,
+                lanes: HashMap::new(),
+            });
             home.lanes.retain(|_, (_, lane)| !lane.is_finished());
             if home.known == Some((changes, home.lanes.len())) {
                 continue;

@@ -12,11 +12,11 @@
 
 mod ber;
 mod brake;
+mod budget;
 mod connection;
 mod dialogue;
 mod directories;
 mod dn;
-mod job;
 mod encoder;
 mod entry;
 mod error;
@@ -25,24 +25,24 @@ mod feed;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod guesses;
+mod job;
 mod key;
-mod worker;
+mod known_users;
 mod login;
 mod membership;
 mod message;
 mod metrics;
 mod mirror;
 mod operate;
-mod known_users;
 mod pool;
 mod record;
-mod budget;
 mod rows;
 pub mod scim;
 mod settings;
 mod username;
 mod verdict;
 mod wire;
+mod worker;
 
 pub use directories::{Directories, Report, Settle, Vouched, Wiring};
 pub use error::{Error, Refusal};

@@ -162,7 +162,9 @@ pub async fn read(tx: &Transaction, tenant: TenantId, request: &Request) -> Resu
             Ok(Answer { status: 200, body: Some(described), ..Answer::default() })
         }
         ("GET", Collection::All(schema)) => listing::find(tx, tenant, &schema, request).await,
-        ("POST", Collection::Search(schema)) => listing::find(tx, tenant, &schema, &request.searching()?).await,
+        ("POST", Collection::Search(schema)) => {
+            listing::find(tx, tenant, &schema, &request.searching()?).await
+        }
         ("GET", Collection::One(schema, id)) => {
             let projection = request.projection(&schema)?;
             let resource = listing::one(tx, tenant, &schema, id, &request.base).await?;

@@ -34,7 +34,7 @@ pub use lists::{Lists, Source};
 pub use metrics::Metrics;
 pub use name::Name;
 pub use own::{Happening, OwnCertificate, Wanted};
-pub use renewal::{Renewal, CertificateState, Trouble, jitter};
+pub use renewal::{CertificateState, Renewal, Trouble, jitter};
 pub use request::{BadRequest, Request};
 pub use responders::Responders;
 pub use rows::{ask_for_renewal, asked_for_renewal, note_runtime, reports, runtime_certificates, tell};

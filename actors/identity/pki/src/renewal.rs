@@ -152,8 +152,9 @@ mod tests {
 
     #[test]
     fn a_certificate_is_near_its_end_when_a_sixth_of_its_life_is_left() {
-        let stands =
-            |life: u32, after: u32| CertificateState::of(START, START.plus(DAY * life), START.plus(DAY * after));
+        let stands = |life: u32, after: u32| {
+            CertificateState::of(START, START.plus(DAY * life), START.plus(DAY * after))
+        };
         assert_eq!(
             [25, 26, 30].map(|day| stands(30, day)),
             [CertificateState::Good, CertificateState::Ending, CertificateState::Ended]

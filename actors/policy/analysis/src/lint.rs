@@ -13,7 +13,7 @@ use aesp_proto::{
 use aesp_search::{GroupBy, Question};
 
 use super::{
-    simulation::{ACTION, Scanned, Range, moment, recorded},
+    simulation::{ACTION, Range, Scanned, moment, recorded},
     visibility,
 };
 use crate::Analyser;

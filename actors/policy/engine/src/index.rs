@@ -237,7 +237,8 @@ impl Index {
     pub(crate) fn begin_trial(&mut self, policy: TokenId, canary: Canary, usual: &Entries, tried: &Entries) {
         let entries = [&**usual, &**tried].concat();
         entries.iter().for_each(|entry| self.counts.count(entry, 1));
-        let mut trial = Trial { policy, canary, usual: Buckets::default(), tried: Buckets::default(), entries };
+        let mut trial =
+            Trial { policy, canary, usual: Buckets::default(), tried: Buckets::default(), entries };
         usual.iter().for_each(|entry| trial.usual.add(entry));
         tried.iter().for_each(|entry| trial.tried.add(entry));
         self.trials.push(Arc::new(trial));

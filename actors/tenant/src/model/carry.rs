@@ -4,7 +4,7 @@ use aesp_proto::Incarnation;
 
 use super::{QuotaMessage, World};
 use crate::{
-    allocator::{Effect, Allocator},
+    allocator::{Allocator, Effect},
     message::{Message, Term},
 };
 

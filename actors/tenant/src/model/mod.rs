@@ -16,11 +16,11 @@ use tokio::time::Instant;
 
 use crate::{
     Quotas,
+    allocator::Allocator,
     ceilings::Ceilings,
     counts::Limit,
     gate::Gate,
     holder::Holder,
-    allocator::Allocator,
     message::{Message, Newest, Term},
 };
 

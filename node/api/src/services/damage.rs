@@ -62,6 +62,6 @@ fn damage(failure: &Error) -> Option<String> {
         return Some(what.clone());
     }
     let error: &aesp_audit::Error = source.downcast_ref()?;
-    matches!(error, aesp_audit::Error::Damaged(_) | aesp_audit::Error::ShelfDamaged { .. })
+    matches!(error, aesp_audit::Error::Damaged(_) | aesp_audit::Error::ColdArchiveDamaged { .. })
         .then(|| error.to_string())
 }

@@ -19,7 +19,7 @@ use aesp_proto::{
     },
 };
 use aesp_session::{Origin, Scope};
-use aesp_tenant::Place;
+use aesp_tenant::ClaimSource;
 use tonic::Request;
 
 use super::{Base, Entry, authentication::Authentication, base::source, login_causes::for_federated_user};
@@ -88,13 +88,13 @@ impl Base {
         let config = view.tenant.config();
         let persons = &principal.persons;
         let first = |text: fn(&Person) -> Option<String>| persons.iter().find_map(text).into_iter().collect();
-        let known = |place: &Place| match place {
-            Place::Name => vec![principal.name.to_string()],
-            Place::DisplayName => first(|person| person.display_name.clone()),
-            Place::Email => first(|person| person.email.clone()),
-            Place::Groups => principal.groups().collect(),
-            Place::Roles => view.policy.roles_of(principal.id, self.clock.now()),
-            Place::Attribute(name) => {
+        let known = |place: &ClaimSource| match place {
+            ClaimSource::Name => vec![principal.name.to_string()],
+            ClaimSource::DisplayName => first(|person| person.display_name.clone()),
+            ClaimSource::Email => first(|person| person.email.clone()),
+            ClaimSource::Groups => principal.groups().collect(),
+            ClaimSource::Roles => view.policy.roles_of(principal.id, self.clock.now()),
+            ClaimSource::Attribute(name) => {
                 persons.iter().find_map(|person| person.attributes.get(name).cloned()).into_iter().collect()
             }
         };

@@ -3,7 +3,7 @@ use std::sync::Arc;
 use aesp_cluster::Cluster;
 use aesp_node_ops::{joining::JoinGate, pki::Pki};
 use aesp_node_tls::PeerInfo;
-use aesp_pki::Standing;
+use aesp_pki::CertificateState;
 use aesp_proto::{
     Error, ErrorCode, TenantId, Timestamp,
     v1::{
@@ -29,7 +29,7 @@ pub struct Certificates {
 }
 
 fn standing(from: i64, until: i64, now: Timestamp) -> String {
-    Standing::of(Timestamp(from), Timestamp(until), now).name().to_owned()
+    CertificateState::of(Timestamp(from), Timestamp(until), now).name().to_owned()
 }
 
 /// Says how everything stands now: it was told some time ago.

@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use aesp_audit::{RetentionPolicy as Rules, RetentionRule as StoredRule, STANDARD_CLASS, shelf::bundles};
+use aesp_audit::{RetentionPolicy as Rules, RetentionRule as StoredRule, STANDARD_CLASS, cold::bundles};
 use aesp_proto::{
     Error, HoldId, PrincipalId, TenantId, Timestamp,
     v1::{

@@ -24,7 +24,12 @@ use crate::login::HttpCaller;
 
 impl Endpoint {
     /// Serves the messages concurrently, each as if it had come alone. The answers are one array, unless one of them streams: then all are events.
-    pub(super) async fn batch(self: &Arc<Self>, post: Post, visitor: HttpCaller, all: Vec<Bytes>) -> Response {
+    pub(super) async fn batch(
+        self: &Arc<Self>,
+        post: Post,
+        visitor: HttpCaller,
+        all: Vec<Bytes>,
+    ) -> Response {
         let headers = post.headers();
         let mut revision = match headers.revision() {
             Ok(revision) => revision,

@@ -15,7 +15,11 @@ use super::{
 impl Endpoint {
     /// Proposes how an argument may go on: the contract that is there for it is called as any other, and without one the values that the
     /// schema lists are proposed.
-    pub(super) async fn complete(&self, visit: &McpRequest, asked: &Completing) -> Result<Response, Response> {
+    pub(super) async fn complete(
+        &self,
+        visit: &McpRequest,
+        asked: &Completing,
+    ) -> Result<Response, Response> {
         let (kind, sought, name) = match &asked.of {
             Reference::Prompt { name } => (ContractKind::Prompt, Sought::Prompt, name),
             Reference::Resource { uri } => (ContractKind::Resource, Sought::Resource, uri),

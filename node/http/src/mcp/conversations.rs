@@ -20,8 +20,8 @@ pub struct Conversations {
     pub(super) followed: Arc<Cache<String, ()>>,
 }
 
-impl Conversations {
-    pub fn new() -> Self {
+impl Default for Conversations {
+    fn default() -> Self {
         Self {
             running: Running::new(),
             answers: Answers::default(),
@@ -29,7 +29,9 @@ impl Conversations {
             followed: Arc::new(Cache::new(FOLLOWED)),
         }
     }
+}
 
+impl Conversations {
     /// Takes over what another node knows of a session.
     pub(super) fn adopt(&self, session: &str, known: &McpSessionFound) {
         // What was heard meanwhile is newer.

@@ -138,7 +138,11 @@ impl Endpoint {
         })
     }
 
-    pub(super) async fn serve(self: &Arc<Self>, visit: McpRequest, asked: Asked) -> Result<Response, Response> {
+    pub(super) async fn serve(
+        self: &Arc<Self>,
+        visit: McpRequest,
+        asked: Asked,
+    ) -> Result<Response, Response> {
         // What is seldom is boxed, or each call would carry and move the room that it takes.
         Ok(match asked.method {
             Method::Initialize { abilities } => {

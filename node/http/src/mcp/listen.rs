@@ -22,7 +22,7 @@ use tokio::{
 };
 
 use super::{
-    endpoint::{Endpoint, SESSION_HEADER, McpRequest, accept, kind, text},
+    endpoint::{Endpoint, McpRequest, SESSION_HEADER, accept, kind, text},
     events::{event, events_response},
     metadata,
     subscribed::Updates,

@@ -12,7 +12,7 @@ use axum::{
 };
 
 use super::{
-    endpoint::{Endpoint, SESSION_HEADER, McpRequest, accept, json, refused, text},
+    endpoint::{Endpoint, McpRequest, SESSION_HEADER, accept, json, refused, text},
     events::as_events,
     metadata::{self, challenge},
     sessions::Terms,

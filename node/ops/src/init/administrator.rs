@@ -17,6 +17,7 @@ pub(crate) async fn first_administrator(config: &Config) -> anyhow::Result<Strin
     make_administrator(&store).await
 }
 
+/// Creates the platform's first administrator in an open store, and returns its API key.
 pub async fn make_administrator(store: &Store) -> anyhow::Result<String> {
     let (clock, entropy) = (SystemClock, Entropy::from_system());
     let key = store

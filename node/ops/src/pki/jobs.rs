@@ -6,7 +6,7 @@ use std::{
 };
 
 use aesp_audit::{Event, Outbox};
-use aesp_pki::{Happening, CertificateState};
+use aesp_pki::{CertificateState, Happening};
 use aesp_proto::{
     Action, Clock, Entropy, Error, Incarnation, TenantId, Timestamp, actions,
     v1::{EventType, NodeCertificates, Outcome},

@@ -1,7 +1,7 @@
 use std::path::Path;
 
 use aesp_node_config as config;
-use aesp_pki::{Certificate, List, Lists, Name, CertificateState, chain};
+use aesp_pki::{Certificate, CertificateState, List, Lists, Name, chain};
 use aesp_proto::{
     Timestamp,
     v1::{CertificateStatus, NodeCertificates, RevocationStatus},

@@ -3,7 +3,7 @@ use async_trait::async_trait;
 use reqwest::Method;
 
 use super::{AzureConfig, client::Client, failure::Failure};
-use crate::{SecretSource, SecretRef, SecretText, Unresolved};
+use crate::{SecretRef, SecretSource, SecretText, Unresolved};
 
 /// The secrets of an Azure Key Vault: `azkv:NAME` or `azkv:NAME/VERSION`.
 pub struct AzureSecrets {

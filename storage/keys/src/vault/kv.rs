@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use reqwest::Method;
 
 use super::{VaultConfig, client::Client, failure::Failure};
-use crate::{SecretSource, SecretRef, SecretText, Unresolved};
+use crate::{SecretRef, SecretSource, SecretText, Unresolved};
 
 /// The key-value store (version 2) of Vault or OpenBao as a place of secrets: `vault:MOUNT/PATH#FIELD`.
 pub struct VaultSecrets {

@@ -1,6 +1,6 @@
 use std::{fs, path::PathBuf, sync::Arc, time::Duration};
 
-use aesp_keys::{Login, SecretSource, SecretRef, Secrets, Vault, VaultConfig, VaultSecrets};
+use aesp_keys::{Login, SecretRef, SecretSource, Secrets, Vault, VaultConfig, VaultSecrets};
 use aesp_storage::{Error, KeyProvider};
 use tokio::time::{Instant, sleep};
 

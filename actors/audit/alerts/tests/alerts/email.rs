@@ -139,8 +139,10 @@ async fn mailed(scheme: &str) {
     let texts: Vec<_> = mails.map(|path| fs::read_to_string(path).unwrap()).collect();
     let own = texts.iter().find(|text| text.contains("only you")).expect("it was sent");
     assert!(own.contains("x-to: ada@example.com\r\n") && !own.contains("\nBcc:"), "{own}");
-    let gone =
-        running.alerts.write("mail", &DirectMessage { to: "gone@example.com".into(), ..letter.clone() }).await;
+    let gone = running
+        .alerts
+        .write("mail", &DirectMessage { to: "gone@example.com".into(), ..letter.clone() })
+        .await;
     assert_eq!(gone.unwrap_err().cause, aesp_outbound::Cause::Refused);
     let astray = running.alerts.write("mail", &DirectMessage { to: "nobody".into(), ..letter }).await;
     assert_eq!(astray.unwrap_err().cause, aesp_outbound::Cause::Content);

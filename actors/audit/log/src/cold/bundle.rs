@@ -42,7 +42,7 @@ impl Opened {
     /// Opens an object that must be the bundle's.
     pub(super) fn read(bundle: &Bundle, object: &Bytes) -> Result<Self, Error> {
         let damaged =
-            |what: &str| Error::ShelfDamaged { object: bundle.object.clone(), what: what.to_owned() };
+            |what: &str| Error::ColdArchiveDamaged { object: bundle.object.clone(), what: what.to_owned() };
         if HEXLOWER.encode(&sha256(&[object])) != bundle.digest {
             return Err(damaged("is not the one that was moved there: its digest is another"));
         }
@@ -130,7 +130,7 @@ mod tests {
             // A tampered object is named and never believed; so is one whose digest was changed with it, unless it is a bundle.
             let mut changed = object.to_vec();
             changed[place.index(object.len())] ^= flip;
-            let refused = matches!(Opened::read(&row, &changed.clone().into()), Err(Error::ShelfDamaged { .. }));
+            let refused = matches!(Opened::read(&row, &changed.clone().into()), Err(Error::ColdArchiveDamaged { .. }));
             prop_assert!(refused);
             let changed = Bytes::from(changed);
             drop(Opened::read(&bundle(&changed, bytes), &changed));

@@ -3,7 +3,7 @@ use aesp_storage::{Error as StoreError, Range, Scan, Transaction};
 use bytes::Bytes;
 use futures::future::join;
 
-use super::{Bundle, Shelf, bundle::Opened};
+use super::{Bundle, ColdArchive, bundle::Opened};
 use crate::{
     Error,
     rows::{COMMIT_BYTES, Commit, past_commit},
@@ -46,7 +46,7 @@ pub(super) async fn end(tx: &Transaction, tenant: TenantId) -> Result<Option<Com
 /// Reads rows of the tenant's events, or of its batches, wherever they lie.
 ///
 /// # Errors
-/// The store's; [`Error::Shelf`] or [`Error::ShelfDamaged`] if what is on the shelf can't be had.
+/// The store's; [`Error::ColdArchive`] or [`Error::ColdArchiveDamaged`] if what is on the shelf can't be had.
 pub(crate) async fn range(tx: &Transaction, tenant: TenantId, range: Range) -> Result<Vec<Row>, Error> {
     let (live, end) = join(tx.range_raw(range.clone()), end(tx, tenant)).await;
     let (live, end) = (live?, end?);
@@ -151,9 +151,9 @@ async fn from(tx: &Transaction, tenant: TenantId, at: &Commit, limit: usize) -> 
 }
 
 pub(super) async fn open(tx: &Transaction, bundle: &Bundle) -> Result<std::sync::Arc<Opened>, Error> {
-    match tx.attached::<Shelf>() {
+    match tx.attached::<ColdArchive>() {
         Some(shelf) => shelf.open(bundle).await,
-        None => Err(Error::Shelf {
+        None => Err(Error::ColdArchive {
             object: bundle.object.clone(),
             what: "can't be read: this node's configuration has no [audit.archive]".into(),
         }),

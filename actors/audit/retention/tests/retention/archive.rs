@@ -1,9 +1,9 @@
 use std::{path::Path, sync::Arc, time::Duration};
 
-use aesp_audit::{Filter, Query, shelf::bundles};
+use aesp_audit::{Filter, Query, cold::bundles};
 use aesp_objects::{Credentials, Files, Target};
 use aesp_proto::{Clock, Timestamp};
-use aesp_retention::{Archive, Error, Metrics, Moved, erase, shelf};
+use aesp_retention::{Archive, Error, Metrics, Moved, cold_archive, erase};
 use aesp_storage::{Kind, Range, row_key};
 
 use crate::world::{BOSS, DAY, World, is_erased};
@@ -63,7 +63,7 @@ async fn what_was_moved_is_read_proven_searched_and_erased_as_before() {
     let world = World::new().await;
     let folder = tempfile::tempdir().unwrap();
     let archive = archive(folder.path());
-    world.store.attach(Arc::new(shelf(&archive)));
+    world.store.attach(Arc::new(cold_archive(&archive)));
     for _ in 0..6 {
         world.record(4).await;
         world.clock.advance(DAY * 2);
@@ -124,7 +124,7 @@ async fn an_object_that_is_gone_or_changed_is_named_and_never_believed() {
     let read = async || aesp_audit::query(&world.store, &Query::new(tenant)).await;
     let refused = read().await.unwrap_err().to_string();
     assert!(refused.contains(&object) && refused.contains("[audit.archive]"), "{refused}");
-    world.store.attach(Arc::new(shelf(&archive)));
+    world.store.attach(Arc::new(cold_archive(&archive)));
 
     let whole = std::fs::read(&path).unwrap();
     let mut changed = whole.clone();
@@ -133,13 +133,13 @@ async fn an_object_that_is_gone_or_changed_is_named_and_never_believed() {
     std::fs::write(&path, &changed).unwrap();
     let refused = read().await.unwrap_err();
     assert!(
-        matches!(&refused, aesp_audit::Error::ShelfDamaged { object: named, .. } if *named == object),
+        matches!(&refused, aesp_audit::Error::ColdArchiveDamaged { object: named, .. } if *named == object),
         "{refused:?}"
     );
     std::fs::remove_file(&path).unwrap();
     let refused = read().await.unwrap_err();
     assert!(
-        matches!(&refused, aesp_audit::Error::Shelf { object: named, .. } if *named == object),
+        matches!(&refused, aesp_audit::Error::ColdArchive { object: named, .. } if *named == object),
         "{refused:?}"
     );
     std::fs::write(&path, &whole).unwrap();
@@ -151,14 +151,14 @@ async fn who_dies_between_the_object_and_the_rows_loses_nothing_and_two_do_not_m
     let world = World::new().await;
     let folder = tempfile::tempdir().unwrap();
     let archive = archive(folder.path());
-    world.store.attach(Arc::new(shelf(&archive)));
+    world.store.attach(Arc::new(cold_archive(&archive)));
     world.record(4).await;
     world.clock.advance(DAY * 60);
     // One packs and writes its object, and is gone before the rows are taken out.
     let (tenant, now) = (world.tenant, world.clock.now());
     let packed = world
         .run(move |tx| {
-            Box::pin(async move { Ok(aesp_audit::shelf::pack(tx, tenant, now, now).await?.unwrap()) })
+            Box::pin(async move { Ok(aesp_audit::cold::pack(tx, tenant, now, now).await?.unwrap()) })
         })
         .await
         .unwrap();
@@ -171,7 +171,7 @@ async fn who_dies_between_the_object_and_the_rows_loses_nothing_and_two_do_not_m
     let packed = Arc::new(packed);
     let late = world.run(move |tx| {
         let packed = Arc::clone(&packed);
-        Box::pin(async move { Ok(aesp_audit::shelf::settle(tx, tenant, &packed).await?) })
+        Box::pin(async move { Ok(aesp_audit::cold::settle(tx, tenant, &packed).await?) })
     });
     assert!(!late.await.unwrap());
     assert_eq!(world.events(Filter::default()).await.len(), 12);

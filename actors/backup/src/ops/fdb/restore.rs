@@ -1,11 +1,31 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use aesp_proto::{Clock, Entropy, TenantId, Timestamp, chain};
-use aesp_storage::{Commit, Engine, FdbEngine, FdbOptions, KeyProvider, Kind, MAX_KEY_BYTES, Mutation, Range, Store, Transaction, row_key};
+use aesp_storage::{
+    Commit, Engine, FdbEngine, FdbOptions, KeyProvider, Kind, MAX_KEY_BYTES, Mutation, Range, Store,
+    Transaction, row_key,
+};
 use tokio::time::Instant;
 
-use crate::{Point, Scope, ops::Settings, restore_epoch::{self, Descent, Reborn, restore_epoch}};
-use super::{super::{Drilled, Error, drill::{Found, Reached}, logs::{self, Logs}, restore::Step}, agents::Agents, census::Census, location::{Container, FdbLocation}, pour::{abort, pour}, shredded::Shredded, times::{self, Times}};
+use super::{
+    super::{
+        Drilled, Error,
+        drill::{Found, Reached},
+        logs::{self, Logs},
+        restore::Step,
+    },
+    agents::Agents,
+    census::Census,
+    location::{Container, FdbLocation},
+    pour::{abort, pour},
+    shredded::Shredded,
+    times::{self, Times},
+};
+use crate::{
+    Point, Scope,
+    ops::Settings,
+    restore_epoch::{self, Descent, NewEpoch, begin_epoch},
+};
 
 /// Agents that restore, where the section has none run.
 const LEAST_AGENTS: u32 = 1;
@@ -32,7 +52,7 @@ pub struct FdbOutcome {
     pub destroyed: Vec<TenantId>,
     /// What after the point could not be read, so that keys destroyed there could not be found.
     pub unread_after: Option<String>,
-    pub reborn: Reborn,
+    pub reborn: NewEpoch,
     pub logs: Logs,
 }
 
@@ -64,7 +84,7 @@ pub async fn restore(
     let opened =
         open(settings.fdb.as_ref().ok_or(Error::Unconfigured)?, to, Arc::clone(&provider), &clock, entropy)
             .await?;
-    logs::attach_shelf(&opened.store, super::super::audit_archive(settings)?.as_ref());
+    logs::attach_cold_archive(&opened.store, super::super::audit_archive(settings)?.as_ref());
     if !opened.store.run(|tx| Box::pin(claim(tx))).await? {
         return Err(in_use(to));
     }
@@ -124,7 +144,7 @@ async fn make(
     let logs = logs::check(store, &**clock, &mut |logs| told(Step::Verifying(logs))).await?;
     let Census { rows, bytes, altered } = Census::of(store).await?;
     // Last: it lets nodes start, and a failure after it would remove a store that serves.
-    let reborn = rebirth(store, Arc::clone(clock), entropy, &descent, Duration::ZERO).await?;
+    let reborn = begin_epoch(store, Arc::clone(clock), entropy, &descent, Duration::ZERO).await?;
     if altered > 0 {
         return Err(Error::Altered { backup: container.name, rows: altered });
     }

@@ -28,7 +28,9 @@ use aesp_proto::{
         host_frame::Frame as Host, runtime_frame::Frame,
     },
 };
-use aesp_runtime::{Admission, Directory, PeerIdentity, Registration, Revisions, RuntimeSlot, Runtimes, Wiring};
+use aesp_runtime::{
+    Admission, Directory, PeerIdentity, Registration, Revisions, RuntimeSlot, Runtimes, Wiring,
+};
 use aesp_session::{NewSession, Origin, Sessions};
 use aesp_storage::{Kind, Range, Store, Transaction, row_key};
 use aesp_supervision::Supervisor;

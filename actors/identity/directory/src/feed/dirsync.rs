@@ -18,11 +18,11 @@ use tokio::{
 use super::{ALIVE, News, listing, reconcile::Schedule, tell};
 use crate::{
     Settings, ber,
+    budget::Reading,
     connection::{ANYTHING, Connection, Filter, Search, failure, garbled},
     entry::Entry,
     mirror::Sort,
     record::guid,
-    budget::Reading,
 };
 
 /// How many changed entries one search reads.

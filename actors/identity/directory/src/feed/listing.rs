@@ -7,9 +7,9 @@ use tokio::sync::mpsc;
 use super::{News, tell};
 use crate::{
     Settings, ber,
+    budget::Reading,
     connection::{Connection, Filter, Search},
     mirror::Sort,
-    budget::Reading,
 };
 
 /// Entries a page.

@@ -18,11 +18,11 @@ use super::{ALIVE, Cookies, News, tell};
 use crate::{
     Settings,
     ber::{self, EntryState, SyncInfo},
+    budget::Reading,
     connection::{Connection, failure, garbled},
     entry::Entry,
     mirror::Sort,
     record::uuid,
-    budget::Reading,
 };
 
 /// The cookie is too old, or of another server: everything must be told anew.

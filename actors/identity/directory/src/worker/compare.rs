@@ -16,7 +16,7 @@ use aesp_storage::Transaction;
 use tokio::task::yield_now;
 use tracing::{info, warn};
 
-use super::{Worker, Rows};
+use super::{Rows, Worker};
 use crate::{Error, Nested};
 
 /// People whom one transaction changes, and who are compared before others get their turn on the thread.

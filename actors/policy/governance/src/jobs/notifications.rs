@@ -164,7 +164,12 @@ pub(crate) fn is_away(failure: &Failure) -> bool {
     matches!(failure.cause, Cause::Unreachable | Cause::Slow)
 }
 
-fn letter(view: &TenantView, approval: &Approval, to: String, [approve, reject]: &[String; 2]) -> DirectMessage {
+fn letter(
+    view: &TenantView,
+    approval: &Approval,
+    to: String,
+    [approve, reject]: &[String; 2],
+) -> DirectMessage {
     let tenant = &view.name;
     let (sort, thing) = (approval.artifact.sort, &approval.artifact.id);
     let requester =

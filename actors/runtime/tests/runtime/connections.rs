@@ -1,8 +1,6 @@
 //! Connections as Runtimes and callers see them.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
-mod harness;
-
 use std::{sync::atomic::Ordering, time::Duration};
 
 use aesp_proto::{
@@ -16,7 +14,7 @@ use aesp_runtime::{Dispatch, Error, Failure, Lost, LostReason, Options, Update};
 use tokio::{sync::watch, task::JoinSet};
 use tonic::Status;
 
-use self::harness::{Node, Runtime, answer, tenant};
+use crate::harness::{Node, Runtime, answer, tenant};
 
 fn lost(sent: bool, reason: LostReason) -> Option<Update> {
     Some(Update::Lost(Lost { sent, reason, retry_after: None }))
@@ -288,7 +286,7 @@ async fn garbage_gets_a_clear_error() {
             }
         }
     };
-    tokio::time::timeout(harness::PATIENCE, flood).await.expect("the connection ends");
+    tokio::time::timeout(crate::harness::PATIENCE, flood).await.expect("the connection ends");
     assert_eq!(flooding.refused().await.code(), ErrorCode::SuspiciousActivity);
 
     let mut nameless = node.announce("git", 2).await;
@@ -325,7 +323,7 @@ async fn the_audit_log_of_the_tenants_tells_of_connections() {
                     tokio::time::sleep(Duration::from_millis(5)).await;
                 }
             };
-            tokio::time::timeout(harness::PATIENCE, wait).await.expect("an event in time");
+            tokio::time::timeout(crate::harness::PATIENCE, wait).await.expect("an event in time");
         }
     }
     assert!(!node.logged(tenant(3), "runtime").await, "a tenant that it does not serve hears nothing");

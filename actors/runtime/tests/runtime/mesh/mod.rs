@@ -1,6 +1,5 @@
 //! Links between nodes in memory: in order, at most once, and cut when the test says so.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
-#![expect(clippy::unwrap_used, reason = "a test")]
 
 use std::{
     collections::BTreeMap,

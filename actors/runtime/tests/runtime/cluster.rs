@@ -1,9 +1,6 @@
 //! Runtimes used from any node: real components, joined back to back.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
-mod harness;
-mod mesh;
-
 use std::{sync::atomic::Ordering, time::Duration};
 
 use aesp_proto::{
@@ -17,7 +14,7 @@ use aesp_runtime::{Attempt, Dispatch, Error, Lost, LostReason, Options, Update};
 use futures::{StreamExt as _, future::join_all};
 use tokio::time::timeout;
 
-use self::{
+use crate::{
     harness::{Node, PATIENCE, Runtime, answer, tenant},
     mesh::{Mesh, Weather},
 };

@@ -1,0 +1,7 @@
+//! Runtime connections on one node and across a cluster.
+#![cfg(test)]
+
+mod cluster;
+mod connections;
+mod harness;
+mod mesh;
