@@ -32,6 +32,7 @@ mod gateways;
 mod history;
 mod intruders;
 mod isolation;
+mod jobs;
 mod joining;
 mod keys;
 mod large_catalog;
