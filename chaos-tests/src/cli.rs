@@ -34,7 +34,7 @@ const OVERHEAD: Duration = Duration::from_secs(10);
 const INTERRUPTED: u8 = 130;
 const SHORTEST: Duration = Duration::from_secs(4);
 
-/// Breaks real nodes and Runtimes on purpose, and checks from the outside what must hold all the same.
+/// Injects faults into real nodes and Runtimes, and checks invariants from the outside.
 #[derive(Parser, Debug)]
 #[command(name = "aesp-chaos")]
 pub struct Arguments {
@@ -44,17 +44,17 @@ pub struct Arguments {
 
 #[derive(Subcommand, Debug)]
 enum Command {
-    /// List the scenarios, and what keeps one from being played here.
+    /// List the scenarios, with the reason for any that can't run on this machine.
     List {
-        /// On so many nodes.
+        /// Number of nodes: 1 or 3.
         #[arg(long, default_value_t = 1, value_parser = nodes)]
         nodes: usize,
     },
-    /// Play scenarios and check the invariants. Exits with 1 when one is violated, with 2 when something could not be played.
+    /// Run scenarios and check the invariants. Exits with 1 if an invariant is violated, or 2 if a scenario could not finish.
     Run(Box<Run>),
-    /// Render a chaos.json.
+    /// Render a chaos.json report as Markdown.
     Report {
-        /// The file.
+        /// Path of the chaos.json file.
         file: PathBuf,
     },
     #[command(hide = true)]
@@ -63,21 +63,21 @@ enum Command {
 
 #[derive(Args, Debug)]
 struct Run {
-    /// Which; all that can be played on so many nodes when none is named.
+    /// Scenarios to run. Defaults to all that support the number of nodes.
     scenarios: Vec<String>,
-    /// Only the few that every change must pass.
+    /// Run only the short set that every change must pass.
     #[arg(long, conflicts_with = "scenarios")]
     short: bool,
-    /// On one node, or on three that share a store; `1,3` for both.
+    /// Number of nodes: 1, 3 (sharing a store), or `1,3` for both.
     #[arg(long, value_parser = nodes, value_delimiter = ',', default_value = "1")]
     nodes: Vec<usize>,
-    /// What decides all that is random; one that the system draws when it is not given. The report names it.
+    /// Seed for all random choices. Defaults to a random seed, which the report shows.
     #[arg(long, env = "AESP_SEED")]
     seed: Option<u64>,
-    /// How long each scenario breaks things, in seconds.
+    /// Duration of each scenario's fault injection, in seconds.
     #[arg(long, conflicts_with = "within")]
     seconds: Option<u64>,
-    /// How long everything may take together, in seconds, about.
+    /// Approximate time limit for the whole run, in seconds.
     #[arg(long)]
     within: Option<u64>,
     /// How many Runtimes reconnect at once in runtime-storm.
@@ -86,32 +86,32 @@ struct Run {
     /// The folder for chaos.json and chaos.md.
     #[arg(long, default_value = "target/out")]
     out: PathBuf,
-    /// Keep data and logs although nothing was violated.
+    /// Keep data and logs even if no invariant was violated.
     #[arg(long)]
     keep: bool,
     #[command(flatten)]
     attached: Attached,
 }
 
-/// A cluster that runs elsewhere and that others break.
+/// Options for an existing cluster whose faults are injected externally.
 #[derive(Args, Debug)]
 struct Attached {
-    /// Only run the workload and the checks, against this cluster; may be repeated, for each node once.
+    /// Run only the workload and the checks, against an existing cluster. Repeat for each node.
     #[arg(long, value_name = "ENDPOINT", conflicts_with_all = ["scenarios", "short", "nodes", "within"])]
     attach: Vec<Endpoint>,
-    /// The authority of its nodes' certificates.
+    /// The CA certificate that issued the nodes' certificates.
     #[arg(long, value_name = "FILE", requires = "attach")]
     ca: Option<PathBuf>,
-    /// The API key of a platform administrator; the run makes a tenant of its own.
+    /// The API key of a platform administrator. The run creates its own tenant.
     #[arg(long, env = "AESP_API_KEY", hide_env_values = true)]
     api_key: Option<String>,
     /// A client certificate for the Runtime that the run starts; the run registers its identity.
     #[arg(long, value_name = "FILE", requires = "attach")]
     runtime_certificate: Option<PathBuf>,
-    /// Its key.
+    /// The private key of the Runtime certificate.
     #[arg(long, value_name = "FILE", requires = "attach")]
     runtime_key: Option<PathBuf>,
-    /// Its identity, as aesp pki issue shows it.
+    /// The identity of the Runtime certificate, as shown by aesp pki issue.
     #[arg(long, value_name = "IDENTITY", requires = "attach")]
     runtime_identity: Option<String>,
 }
@@ -188,7 +188,7 @@ fn chosen(run: &Run) -> anyhow::Result<Vec<(&'static Scenario, usize)>> {
             chosen.push((scenario, nodes));
         }
     }
-    ensure!(!chosen.is_empty(), "nothing is to be played");
+    ensure!(!chosen.is_empty(), "no scenario is selected");
     Ok(chosen)
 }
 

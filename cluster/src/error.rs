@@ -17,7 +17,9 @@ pub enum Error {
 #[derive(Debug, thiserror::Error)]
 pub enum JoinError {
     /// Stop the other node, or give this one another name and certificate.
-    #[error("a node named {name} lives already, as incarnation {node}; give this node a name of its own")]
+    #[error(
+        "a node named {name} is already running, as incarnation {node}; give this node a name of its own"
+    )]
     NameTaken {
         /// The name.
         name: String,
@@ -84,7 +86,7 @@ impl JoinError {
 #[derive(Debug, thiserror::Error)]
 pub enum BarrierError {
     /// Call the barrier again when the store is back.
-    #[error("the store can't say which nodes live")]
+    #[error("failed to read the live nodes")]
     Store(#[from] aesp_storage::Error),
     /// Ask another node: this one is ending.
     #[error("this node has left its cluster")]
@@ -107,7 +109,7 @@ impl BarrierError {
 
 impl From<BarrierError> for aesp_proto::Error {
     fn from(error: BarrierError) -> Self {
-        Self::new(error.code(), "the change is made, but it can't be said yet that it holds on every node")
+        Self::new(error.code(), "the change is committed, but not yet confirmed on every node")
             .remedy("repeat the request")
             .because(error)
     }

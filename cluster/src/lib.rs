@@ -1,16 +1,22 @@
-//! The cluster: which node owns which shard, proven by the store. Gossip is a hint, the store is the truth.
+//! Cluster membership and shard ownership. The store is authoritative; gossip only makes nodes check it sooner.
 //!
-//! A node writes a row when it joins and renews it as long as it lives; that is its lease, which it counts from before each
-//! renewal and by a clock that runs on while it is stopped. Others who see the row unchanged for a lease and a quarter remove it,
-//! and only then take the node's shards: whoever has no row is dead, for ever. Every owner of a shard has an epoch of its own,
-//! which each write under it checks in the same transaction.
+//! A node writes a row when it joins and renews it while it runs. That row is its lease, measured from before each renewal on a clock that
+//! keeps running while the process is stopped. A node that sees a row unchanged for 1.25 leases removes it, and only then are that node's
+//! shards taken. A node without a row is permanently dead.
 //!
-//! Changed rights are a log in the store. Each node applies what is in it and says in its row how far it has come; a
-//! [`barrier`](Cluster::barrier) returns when everybody who has a row has come past the end that it saw. A node that can't apply
-//! a change does not renew its lease, and ends.
+//! Rendezvous hashing assigns shards to nodes. Each owner of a shard has its own epoch, which every fenced write checks in the same
+//! transaction. A shard that is being handed over starts only calls nested in running ones, and cancels the calls that remain after a grace
+//! period. Losing a shard cancels its calls immediately.
 //!
-//! Decisions are pure (`placement`, `observer`, `clocks`, `holdings`), commits are in `moves` and `renew`, and `tests/simulation` runs
-//! whole clusters against all of it.
+//! Permission changes are appended to a log in the store. Each node applies the log and records its position in its row. A
+//! [`barrier`](Cluster::barrier) returns when every node with a row has passed the end of the log as the barrier read it. A node that can't
+//! apply a change stops renewing its lease and exits.
+//!
+//! Node rows carry fingerprints of the cluster secrets; a joining node that shares none with the live nodes is refused. From peer protocol
+//! 2 on, both ends of a link use what they wrote to their rows to prove that they share a store.
+//!
+//! Decisions are pure (`placement`, `observer`, `clocks`, `holdings`), and commits are in `moves` and `renew`. `tests/simulation` runs
+//! whole clusters on turmoil, through `Seams` and `Wire`. It includes tenant limits, the only reason why the tests depend on `aesp-tenant`.
 
 mod barrier;
 mod clocks;

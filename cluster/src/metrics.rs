@@ -73,7 +73,7 @@ impl Metrics {
         };
         Ok(Self {
             nodes: IntGaugeVec::new(
-                Opts::new("aesp_cluster_nodes", "Living nodes as the store knows them."),
+                Opts::new("aesp_cluster_nodes", "Live nodes according to the store."),
                 &["state"],
             )?,
             shards: IntGauge::new("aesp_cluster_held_shards", "Shards that this node may act for.")?,
@@ -86,23 +86,23 @@ impl Metrics {
             deaths: IntCounter::new("aesp_cluster_deaths_total", "Nodes that this one declared dead.")?,
             taken: IntCounter::new(
                 "aesp_cluster_shards_taken_total",
-                "Shards taken from the dead, or from nobody.",
+                "Unowned or dead nodes' shards taken over.",
             )?,
             handed_over: IntCounter::new("aesp_cluster_shards_handed_over_total", "Shards handed over.")?,
             arrived: IntCounter::new("aesp_cluster_shards_arrived_total", "Shards taken up.")?,
-            handover_seconds: seconds("aesp_cluster_handover_seconds", "How long shards were leaving.")?,
-            barriers: by("aesp_cluster_barriers_total", "Waits for changed rights to hold.", "outcome")?,
+            handover_seconds: seconds("aesp_cluster_handover_seconds", "Duration of shard hand-overs.")?,
+            barriers: by("aesp_cluster_barriers_total", "Waits on the permission barrier.", "outcome")?,
             barrier_seconds: seconds(
                 "aesp_cluster_barrier_seconds",
-                "How long it took until changed rights held everywhere.",
+                "Time until all nodes applied a permission change.",
             )?,
             rights_behind: IntGauge::new(
                 "aesp_cluster_rights_behind",
-                "Changes of rights not applied here yet.",
+                "Permission changes not yet applied here.",
             )?,
             apply_failures: IntCounter::new(
                 "aesp_cluster_apply_failures_total",
-                "Changes of rights that could not be applied at once.",
+                "Permission changes that could not be applied at once.",
             )?,
             skew_ms: IntGauge::new(
                 "aesp_cluster_clock_skew_ms",
@@ -119,7 +119,7 @@ impl Metrics {
                 ),
                 &["reason"],
             )?,
-            notices: by("aesp_cluster_notices_total", "What an operator should know of.", "notice")?,
+            notices: by("aesp_cluster_notices_total", "Conditions that need attention.", "notice")?,
         })
     }
 }

@@ -1,4 +1,4 @@
-//! The commits that decide: who is dead, and who owns a shard.
+//! Transactions that declare nodes dead and change shard ownership.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! What operators ask of the cluster.
+//! Operator commands on the cluster.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -59,14 +59,14 @@ impl Cluster {
         let deadline = Instant::now() + FAREWELL;
         let left = timeout_at(deadline, async {
             while let Err(error) = leave(store, inner.own, name, inner.wall()).await {
-                tracing::warn!(%error, "can't say that this node leaves");
+                tracing::warn!(%error, "failed to mark node as leaving");
                 sleep(RETRY).await;
             }
         });
         if left.await.is_ok() {
             inner.notice(Notice::NodeLeft { node: inner.own, name: name.to_owned() });
         } else {
-            tracing::warn!("left without saying so; the others will find out by the silence of the lease");
+            tracing::warn!("failed to record this node's departure; peers will see its lease expire");
         }
     }
 

@@ -1,4 +1,4 @@
-//! Changed rights: this node applies what the log in the store says, and the others wait for it.
+//! Applies the store's log of permission changes on this node, for which other nodes' barriers wait.
 
 use std::{sync::Arc, time::Duration};
 
@@ -50,7 +50,7 @@ impl Cluster {
         let position = match (topic, decode(&payload)) {
             (Topic::Changes, Some(position)) => position,
             _ => {
-                tracing::warn!(%from, topic = topic.name(), "a peer asked the cluster something that makes no sense");
+                tracing::warn!(%from, topic = topic.name(), "received a malformed cluster request from a peer");
                 let error = aesp_proto::Error::invalid("the cluster does not know this request");
                 return stream::iter([Err(error)]).boxed();
             }
@@ -109,7 +109,7 @@ impl Inner {
         let PermissionsSince { position, tenants } = match since.await {
             Ok(since) => since,
             Err(error) => {
-                tracing::warn!(%error, "changes of rights can't be read");
+                tracing::warn!(%error, "failed to read permission changes");
                 return false;
             }
         };
@@ -122,7 +122,7 @@ impl Inner {
         let Some(service) = self.service.get() else { return true };
         let changed = tenants.map_or(Changed::Everything, Changed::Tenants);
         if let Err(error) = service.duties.apply(&changed).await {
-            tracing::warn!(%error, "changed rights can't be applied; the lease is not extended");
+            tracing::warn!(%error, "failed to apply permission changes; lease not extended");
             self.context.metrics.apply_failures.inc();
             return false;
         }

@@ -1,4 +1,4 @@
-//! Who should own which shard. Every node computes the same from the same rows; the store decides who does.
+//! Computes each shard's preferred owner. All nodes get the same result from the same rows; the store records the actual owner.
 
 use aesp_proto::{Incarnation, ShardId};
 use aesp_storage::ShardRow;

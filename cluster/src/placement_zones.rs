@@ -1,4 +1,4 @@
-//! What is lost together moves together, and nothing else does.
+//! Tests that losing a zone moves the shards of its nodes and no others.
 
 use std::collections::{BTreeMap, BTreeSet};
 

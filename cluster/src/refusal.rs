@@ -85,7 +85,7 @@ impl Refusals {
                 reason,
                 ?from,
                 count,
-                "refused what a stranger sent"
+                "refused unauthenticated input"
             );
             self.observer.refused(Refusal { surface: self.surface, reason, from, count });
         }

@@ -48,7 +48,7 @@ impl RefusedJoins {
             })
         });
         if let Err(error) = counted.await {
-            tracing::warn!(%error, "the refusal of this node is not counted");
+            tracing::warn!(%error, "failed to count this node's refused join");
         }
     }
 

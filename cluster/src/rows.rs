@@ -1,4 +1,4 @@
-//! What the cluster stores: plain rows of the platform, so that a node can read them before it has any keys.
+//! The cluster's rows. They are unencrypted platform rows, so that a node can read them before it has any keys.
 
 use std::time::Duration;
 

@@ -228,7 +228,7 @@ impl Inner {
                 }
                 // It has renewed its lease after all, or another node was faster.
                 Ok(false) => self.wakes.look.notify_one(),
-                Err(error) => tracing::warn!(%node, %error, "a silent node can't be declared dead"),
+                Err(error) => tracing::warn!(%node, %error, "failed to declare a silent node dead"),
             }
         }
     }
@@ -362,7 +362,7 @@ impl Inner {
         // Of a row that can't be read nobody knows where it is.
         let slowest: Option<PermissionsPosition> = applied.min().flatten();
         if let Err(error) = self.forget(slowest).await {
-            tracing::warn!(%error, "what everybody has seen can't be forgotten yet");
+            tracing::warn!(%error, "failed to prune applied permission changes and dead nodes");
         }
     }
 

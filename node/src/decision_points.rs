@@ -1,4 +1,4 @@
-//! Asks the remote policy decision points that the operator has configured. Tenants name them, and never an address.
+//! Queries the remote policy decision points that the operator has configured. Tenants refer to them by name, never by address.
 //!
 //! Source: OpenID AuthZEN Authorization API 1.0, HTTPS binding.
 
@@ -37,7 +37,7 @@ pub(crate) fn prepare(
     registry: &Registry,
 ) -> anyhow::Result<aesp_call::Ask> {
     let about =
-        HistogramOpts::new("aesp_decision_point_seconds", "Questions to remote policy decision points.");
+        HistogramOpts::new("aesp_decision_point_seconds", "Requests to remote policy decision points.");
     let seconds = HistogramVec::new(about, &["point", "answer"])?;
     registry.register(Box::new(seconds.clone()))?;
     let mut points = HashMap::new();

@@ -41,7 +41,7 @@ impl Drain for NodeDrain {
         }
         let left = self.cluster.drain().await;
         if left > 0 {
-            warn!(left, "shards were not handed over; the others take them");
+            warn!(left, "shards were not handed over; other nodes will take them");
         }
     }
 

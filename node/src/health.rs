@@ -1,4 +1,4 @@
-//! How the components of the node are, for health checks.
+//! Reports the health of the node's components.
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
@@ -50,7 +50,7 @@ pub(crate) fn probe(components: &Components, keys: Watch, root: Supervisor) -> R
 }
 
 fn audit(parked: bool) -> Result<(), String> {
-    if parked { Err("the store did not take the last records".into()) } else { Ok(()) }
+    if parked { Err("the last audit write to the store failed".into()) } else { Ok(()) }
 }
 
 fn links(others: usize, linked: usize) -> Result<(), String> {

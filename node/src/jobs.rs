@@ -1,4 +1,4 @@
-//! The jobs that span components.
+//! Background jobs that span components.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
-//! The binary `aesp`: starts the components, connects them, and runs the listeners. The services, endpoints, configuration and command
-//! line are the crates beside this one.
+//! The `aesp` binary: starts the components, connects them, and runs the listeners. The services, endpoints, configuration and command line
+//! are separate crates under `node/`.
 
 mod build;
 mod cluster;

@@ -150,12 +150,12 @@ impl Node {
         let ended = tokio::select! {
             () = stop.cancelled() => Ok(()),
             () = host.lost => {
-                tracing::error!("another node declared this one dead; it ends, and starts again under a new number");
+                tracing::error!("another node declared this one dead; exiting, to restart as a new incarnation");
                 shutdown.abandon().await;
                 anyhow::bail!("the node was declared dead because it did not renew its lease in time; start it again");
             }
             reason = host.gave_up => {
-                tracing::error!(reason, "the node can't go on; it ends, and its supervisor starts it again");
+                tracing::error!(reason, "the node can't continue; exiting for its supervisor to restart it");
                 Err(anyhow::anyhow!("the node can't go on: {reason}; start it again"))
             }
             Some(ended) = servers.join_next() => {

@@ -85,6 +85,6 @@ async fn step(name: &'static str, bound: Duration, work: impl Future<Output = ()
     if finished {
         tracing::info!(step = name, elapsed_ms, "shutdown step done");
     } else {
-        tracing::warn!(step = name, elapsed_ms, "shutdown step took too long and was left behind");
+        tracing::warn!(step = name, elapsed_ms, "shutdown step took too long and was abandoned");
     }
 }

@@ -1,4 +1,4 @@
-//! The actions that code names in audit events and permission checks. An RPC declares its own in its `.proto` file.
+//! Action names that code uses in audit events and permission checks. An RPC declares its action in its `.proto` file.
 //! `docs/reference/audit-events.md` describes each.
 
 use std::{borrow::Cow, fmt, ops::Deref};

@@ -1,5 +1,5 @@
-//! The wire contract of the AESP Host: messages and services of `aesp.v1`, typed ids, and the error codes with their one
-//! mapping to gRPC status. Everything else depends on this crate; it depends on nothing of ours.
+//! The wire contract of the AESP Host: the messages and services of `aesp.v1`, typed ids, and error codes with their mapping to gRPC
+//! status. It also has `Clock` and `Entropy`, because every crate creates ids and timestamps. It depends on no other workspace crate.
 
 pub mod actions;
 mod backoff;

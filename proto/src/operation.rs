@@ -121,6 +121,7 @@ mod tests {
                 "EnrolRuntime",
                 "FinishLogin",
                 "GetClusterAuthorities",
+                "GetPlatformLogTile",
                 "GetSamlForm",
                 "GetSamlMetadata",
                 "GetSigningKeys",
@@ -132,7 +133,7 @@ mod tests {
                 "TakeSamlLogout",
                 "WhoAmI",
             ],
-            "only these look themselves at who asks"
+            "only these check the caller themselves"
         );
         let peers: Vec<_> =
             operations.iter().filter(|(_, o)| o.access == Access::Peer).map(|(p, _)| p).collect();

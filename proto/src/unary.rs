@@ -1,8 +1,8 @@
-//! One transport for all unary methods.
+//! A shared transport for all unary methods.
 //!
-//! tonic's framing, compression and bodies are generic over the messages, so the compiler would make them anew for each of some two
-//! hundred methods, as server and as client: a third of the node's code. Here only encoding and decoding are a method's own. What
-//! travels is the same.
+//! tonic's framing, compression and bodies are generic over the message types. The compiler would instantiate them for about two hundred
+//! methods, as server and as client: a third of the node's code. Here only encoding and decoding are per method. The wire format is
+//! unchanged.
 
 use prost::{
     Message,

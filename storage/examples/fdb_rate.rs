@@ -1,6 +1,6 @@
-//! Measures commits on FoundationDB through the store, and the same through the client crate alone, turn by turn:
-//! `cargo run --release -p aesp-storage --example fdb_rate -- [cluster file] [library] [file for the figures, JSON]`. An empty
-//! argument is one that is not there.
+//! Measures commits on FoundationDB, alternating between the store and the bare client crate:
+//! `cargo run --release -p aesp-storage --example fdb_rate -- [cluster file] [library] [JSON output file]`.
+//! An empty argument counts as omitted.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 #![expect(clippy::print_stdout, reason = "prints what it measures")]
 

@@ -1,4 +1,4 @@
-//! Measures what the journal costs: durable commits on LMDB with and without it, taking turns, so that both meet the same disk:
+//! Measures the journal's cost: durable commits on LMDB with and without it, alternating so that both see the same disk conditions:
 //! `cargo run --release -p aesp-storage --example journal_rate -- [folder]`.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 #![expect(clippy::print_stdout, reason = "prints what it measures")]

@@ -1,10 +1,10 @@
-//! The keys that seal the sensitive part of audit events, so that it can be erased by destroying them: one for each *partition* of a
-//! tenant's log (a class of retention and a stretch of time), and one for each *subject* (a person or account). What concerns a
-//! subject is sealed under a key derived from both, so that destroying either makes it unreadable.
+//! Keys that seal the sensitive fields of audit events, so that destroying a key erases them. There is one key for each *partition* of a
+//! tenant's log (a retention class and a period), and one for each *subject* (a person or account). Data about a subject is sealed under a
+//! key derived from both, so destroying either makes it unreadable.
 //!
-//! The keys are rows like others, sealed under the tenant's data key. What was loaded of them is remembered beside the tenant's keys,
-//! which every transaction checks against its own snapshot: whoever destroys one of these keys renames the tenant's keys in the same
-//! commit, so that from then on nobody uses what was remembered, in any process.
+//! The keys are ordinary rows, sealed under the tenant's data key. Loaded keys are cached with the tenant's keys, which every transaction
+//! checks against its own snapshot. Destroying an audit key renames the tenant's keys in the same commit, which invalidates the cache in
+//! every process without an extra read.
 
 mod derive;
 mod destroy;

@@ -70,7 +70,7 @@ pub enum Error {
     },
     /// Back off and try again: the key provider can't be reached. Keys in memory hold for their life; nothing else is opened
     /// or written until it is back.
-    #[error("key provider away: {0}")]
+    #[error("key provider unavailable: {0}")]
     KeyProviderAway(Arc<str>),
     /// Give the node its right back, or the provider its login: it refused what was asked of it.
     #[error("key provider refused: {0}")]
@@ -153,12 +153,12 @@ impl From<Error> for aesp_proto::Error {
             }
             ErrorCode::InternalError => return Self::internal(error),
             _ if matches!(error, Error::KeyProviderAway(_)) => {
-                Self::new(code, "the key provider is away: what is sealed can't be read or written now")
+                Self::new(code, "the key provider is unavailable: sealed data can't be read or written")
                     .retry_after(RETRY_AFTER)
             }
             _ if error.is_of_keys() => Self::new(
                 code,
-                "the key provider does not give the keys: what is sealed can't be read or written",
+                "the key provider does not return the keys: sealed data can't be read or written",
             )
             .remedy("an operator finds the reason with aesp key status")
             .retry_after(RETRY_OF_OPERATOR),
@@ -186,7 +186,7 @@ mod tests {
         assert_eq!((large.code(), large.is_retryable()), (ErrorCode::InvalidRequest, false));
         assert!(!Error::CommitUnknown.is_retryable(), "it may have landed");
         let away = aesp_proto::Error::from(Error::KeyProviderAway("https://vault.corp refused".into()));
-        assert!(away.message().contains("key provider is away") && !away.message().contains("corp"));
+        assert!(away.message().contains("provider is unavailable") && !away.message().contains("corp"));
         assert!(away.retry_delay() < aesp_proto::Error::from(Error::WrongMasterKey).retry_delay());
     }
 }

@@ -1,4 +1,4 @@
-//! What `make fuzz` feeds with bytes that nobody chose.
+//! Fuzz targets for the store's decoders (`make fuzz`).
 
 use aesp_proto::{TenantId, Timestamp};
 

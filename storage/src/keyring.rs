@@ -165,7 +165,7 @@ impl Keyring {
         tokio::spawn(async move {
             let _asking = question;
             if let Err(error) = keyring.open(tenant, &row).await {
-                tracing::warn!(%tenant, %error, "a tenant's keys live on without their provider's word");
+                tracing::warn!(%tenant, %error, "using cached tenant keys without provider confirmation");
             }
         });
     }
@@ -209,7 +209,7 @@ impl Keyring {
                 error @ (Error::KeyProviderAway(_) | Error::KeyProviderDenied(_) | Error::KeyProvider(_)),
             ) => {
                 if trouble.is_none() {
-                    tracing::error!(%error, "the key provider does not give keys");
+                    tracing::error!(%error, "the key provider does not return keys");
                 }
                 let since = trouble.as_ref().map_or(now, |trouble| trouble.since);
                 *trouble = Some(Trouble { error: error.clone(), since, last: now, pause });

@@ -1,4 +1,4 @@
-//! What transactions do with tenants' keys.
+//! Transaction methods for tenant keys.
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,5 +1,21 @@
-//! The store of the AESP Host: strictly serializable transactions over ordered byte keys, on an embedded engine (LMDB), on
-//! FoundationDB or in memory; typed rows sealed under their tenant's data key; tenant keys wrapped by a master key.
+//! The store of the AESP Host: strictly serializable transactions over ordered byte keys, with typed, encrypted rows.
+//!
+//! # Engines
+//!
+//! `Store::run` reruns a transaction after a conflict, and resolves a commit of unknown outcome by its request id.
+//!
+//! * **LMDB** is embedded. One writer validates read sets inside its group commit. A version is LMDB's transaction number plus a base that
+//!   a restore raises. An eighth of the map, and up to 16 MiB of disk, is reserved so that deletions and revocations work on a full disk.
+//! * **FoundationDB**'s client library is loaded only for an `fdb:` store, so one binary supports both engines.
+//! * The **memory** engine behaves like FoundationDB.
+//!
+//! # Encryption
+//!
+//! Rows are JSON behind a version byte, sealed with XAES-256-GCM under the tenant's data key, with the tenant, kind and key as associated
+//! data. A sealed row's header names its data key, so data keys can rotate while the store serves.
+//!
+//! A master key wraps each tenant's keys; unwrapped keys are cached for a bounded time. Every transaction reads the tenant's keys in its
+//! own snapshot, so destroying them takes effect in every process at commit.
 
 mod audit_keys;
 mod backup_key;

@@ -92,7 +92,7 @@ impl Transaction {
         let number = row.as_ref().try_into().map(u64::from_be_bytes);
         number
             .map(PermissionsPosition)
-            .map_err(|_| Error::damaged_row("the end of the log of rights has the wrong length"))
+            .map_err(|_| Error::damaged_row("the permission log's end has the wrong length"))
     }
 
     /// Returns whose rights changed after `position`.

@@ -90,7 +90,7 @@ impl KeyProvider for ThrowAwayKeyProvider {
     }
 
     async fn rotate(&self) -> Result<KeyVersion, Error> {
-        Err(Error::KeyProvider("a key that nobody keeps is not rotated".into()))
+        Err(Error::KeyProvider("an ephemeral key can't be rotated".into()))
     }
 
     fn describe(&self) -> String {

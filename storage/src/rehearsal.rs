@@ -1,7 +1,7 @@
-//! Reading ahead for changes that must run one after the other.
+//! Prefetches the reads of changes that must run sequentially.
 //!
-//! On a remote engine each of a batch's changes would wait for its own round trips in turn. Rehearsed side by side first, each in a
-//! transaction that is thrown away, they wait together, and then find in memory what they read.
+//! On a remote engine, each change in a batch would wait for its own round trips in turn. A rehearsal first runs the changes concurrently,
+//! each in a discarded transaction, so that the real run finds their reads in memory.
 
 use std::{
     collections::HashMap,

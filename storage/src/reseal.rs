@@ -1,4 +1,4 @@
-//! Rotation of a tenant's data key: new writes use the new one at once, old rows are sealed anew in bounded steps.
+//! Rotates a tenant's data key: new writes use the new key immediately, and existing rows are re-encrypted in bounded steps.
 
 use aesp_proto::{TenantId, Timestamp};
 use serde::{Deserialize, Serialize};

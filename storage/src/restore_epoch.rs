@@ -1,4 +1,4 @@
-//! What a store raises when it begins another life, after a restore: nothing that an older life gave out is given out again.
+//! Raises the store's epochs and counters after a restore, so that no value issued before the restore is issued again.
 
 use aesp_proto::{Epoch, Revision, ShardId, TenantId};
 

@@ -1,4 +1,4 @@
-//! Finds altered rows without knowing their types: a seal covers a row's value and its place.
+//! Detects altered rows without knowing their types: a seal authenticates both a row's value and its key.
 
 use aesp_proto::TenantId;
 use bytes::Bytes;

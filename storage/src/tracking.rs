@@ -1,8 +1,8 @@
-//! Change tracking: which of a tenant's rows were written since somebody read them, so that a copy in memory follows at the cost of
-//! the change and not of the tenant.
+//! Change tracking: reports which of a tenant's rows were written since a reader last read them. Updating an in-memory copy then costs time
+//! proportional to the change, not to the tenant's size.
 //!
-//! Each write of a [tracked](Row::TRACKED) row, and each new revision, takes the next place in a ring of keys, in the same
-//! transaction. Who is further behind than the ring is long, or finds it not as it must be, reads everything.
+//! Each write of a [tracked](Row::TRACKED) row, and each new revision, takes the next slot in a ring of keys, in the same transaction. A
+//! reader that is more than one ring behind, or finds the ring inconsistent, reloads everything.
 
 use std::collections::BTreeSet;
 
@@ -60,7 +60,7 @@ impl Changes {
     /// # Errors
     /// [`Error::Damaged`] if one is no key of the type.
     pub fn keys<R: Row>(&self) -> Result<Option<Vec<R::Key>>, Error> {
-        const { assert!(R::TRACKED, "nothing is noted of this type's writes") };
+        const { assert!(R::TRACKED, "this type's writes are not tracked") };
         let Some(keys) = &self.keys else { return Ok(None) };
         let mut own = Vec::new();
         for key in keys {

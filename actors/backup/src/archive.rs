@@ -100,7 +100,7 @@ impl Archive {
             return Err(Error::NoArchive(shown));
         };
         let object: ArchiveObject = serde_json::from_slice(&object)
-            .map_err(|error| Error::damaged(name::ARCHIVE, format!("it makes no sense: {error}")))?;
+            .map_err(|error| Error::damaged(name::ARCHIVE, format!("it is malformed: {error}")))?;
         if object.format > FORMAT {
             let object_name = name::ARCHIVE.to_owned();
             return Err(Error::NewerFormat { object: object_name, found: object.format, known: FORMAT });

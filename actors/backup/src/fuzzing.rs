@@ -1,4 +1,4 @@
-//! What `make fuzz` feeds with bytes that nobody chose: files that somebody says are exports, objects that lie in an archive.
+//! Entry points for `make fuzz`, which feeds them arbitrary bytes as export files and archive objects.
 
 use crate::{ClusterId, Line, archive, logical};
 

@@ -1,6 +1,8 @@
-//! Backups of an LMDB store: its journal shipped to an archive on an object store, fuzzy snapshots of its rows beside it, and
-//! the restore of every version between. Everything in the archive is compressed and sealed under a backup key, which the
-//! key provider wraps; each object is bound to its cluster, its line and its name.
+//! Backups of an LMDB store: ships its journal to an archive in an object store, adds fuzzy snapshots of its rows, and restores any
+//! version that they cover. See docs/operations/backup.md.
+//!
+//! Everything in the archive is compressed and sealed under a backup key, which the key provider wraps. Each object is bound to its
+//! cluster, its name and its line (a gapless journal of one store). The archive fences its writers by itself.
 
 mod archive;
 mod error;

@@ -81,7 +81,7 @@ impl Snapshotter {
                 Ok(begun) => out.begun = begun,
                 // Begun anew: what can't be read is of no use.
                 Err(error @ (Error::Damaged { .. } | Error::Missing { .. })) => {
-                    tracing::warn!(%id, error = %error, "a snapshot that was cut off can't be continued");
+                    tracing::warn!(%id, error = %error, "failed to resume an interrupted snapshot");
                 }
                 Err(error) => return Err(error),
             }

@@ -1,5 +1,5 @@
-//! Measures what the pipeline costs a call, from the caller's token to the durable record on LMDB, with the Runtime in memory
-//! and no network: `cargo run --release -p aesp-call --example call_cost [in flight] [seconds]`.
+//! Measures the pipeline's cost per call, from the caller's token to the durable record on LMDB, with an in-memory Runtime and no network:
+//! `cargo run --release -p aesp-call --example call_cost [in flight] [seconds]`.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the run")]
 #![expect(
     clippy::print_stdout,

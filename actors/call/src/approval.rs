@@ -1,4 +1,4 @@
-//! The approval that a call takes with its intent.
+//! Consumes a call's approval in the transaction that records its intent.
 
 use aesp_policy::Demand;
 use aesp_proto::{ApprovalId, Error, ErrorCode, TenantId, Timestamp};
@@ -26,7 +26,7 @@ impl Approved {
         taken.map_err(|error| match error {
             aesp_governance::Error::NotApproved => {
                 Error::new(ErrorCode::StateConflict, "the approval of this call was used, or is too old")
-                    .remedy("choose a new invocation_id: then it is asked for anew")
+                    .remedy("choose a new invocation_id to request approval again")
             }
             error => error.into(),
         })

@@ -1,4 +1,4 @@
-//! Calls that somebody must approve first, because a policy says so.
+//! Handles calls for which a policy requires approval.
 
 use std::time::Duration;
 
@@ -174,7 +174,7 @@ impl Calls {
 }
 
 fn required(id: ApprovalId) -> Error {
-    Error::new(ErrorCode::ApprovalRequired, format!("somebody must approve the call first: {id}"))
+    Error::new(ErrorCode::ApprovalRequired, format!("the call must be approved first: {id}"))
         .detail(APPROVAL_ID, id)
         .remedy("make the same call again once it is approved, with the same invocation_id if you chose one")
 }

@@ -157,7 +157,7 @@ impl Authenticator {
             Means::Certificate(identity) => {
                 let still = self.check_certificate(identity).await?;
                 if still.id != caller.principal.id {
-                    return Err(Error::new(ErrorCode::CertificateInvalid, "the certificate was bound anew"));
+                    return Err(Error::new(ErrorCode::CertificateInvalid, "the certificate was rebound"));
                 }
             }
         }

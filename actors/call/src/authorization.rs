@@ -1,4 +1,4 @@
-//! The permission of a running call, which is decided again whenever permissions change.
+//! Authorises a running call again whenever permissions change.
 
 use std::sync::Arc;
 
@@ -73,7 +73,7 @@ impl Calls {
         let view = self.views().get(caller.tenant()).await?;
         let found = view.catalog.find_for(request.session, &request.tool, request.version.as_deref());
         let unknown = || {
-            Error::new(ErrorCode::ServiceUnavailable, "rights changed while the call ran")
+            Error::new(ErrorCode::ServiceUnavailable, "permissions changed while the call ran")
                 .remedy("call again with the same invocation_id")
         };
         let contract = found.filter(|_| request.on_behalf_of.is_none()).ok_or_else(unknown)?;

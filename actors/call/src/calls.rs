@@ -150,9 +150,9 @@ impl Calls {
         if (self.0.parts.may_act)() {
             return Ok(());
         }
-        Err(Error::new(ErrorCode::ServiceUnavailable, "this node has lost its place in the cluster")
+        Err(Error::new(ErrorCode::ServiceUnavailable, "this node has lost its cluster lease")
             .retry_after(LEASE_LOST)
-            .remedy("ask again, at another node"))
+            .remedy("retry at another node"))
     }
 
     /// Returns when no call runs any more. New ones must have been stopped from coming.

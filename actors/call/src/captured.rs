@@ -1,4 +1,4 @@
-//! What a record keeps of a call's payloads beside their digests. It is sealed with the rest of its details, and erased with them.
+//! Captures a call's payloads for its audit event, beyond their digests. Captures are sealed and erased with the event's other details.
 
 use aesp_audit::{
     Event,

@@ -1,4 +1,4 @@
-//! Asks remote decision points what a decision needs to know of them.
+//! Queries remote decision points for the answers that an authorisation decision needs.
 
 use std::sync::Arc;
 

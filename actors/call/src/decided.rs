@@ -1,4 +1,4 @@
-//! What a record says of the decision behind it.
+//! Describes an authorisation decision in its audit event.
 
 use std::error::Error as _;
 

@@ -214,11 +214,11 @@ impl Running<'_> {
                     // INVARIANT R1: what runs on a lost right is cancelled, and its result withheld.
                     let rechecked = match changed {
                         Ok(()) => self.permitted.recheck(self.calls).await.map(|_| ()),
-                        Err(_) => Err(Error::new(ErrorCode::ServiceUnavailable, "the tenant's rights can't be read")),
+                        Err(_) => Err(Error::new(ErrorCode::ServiceUnavailable, "permissions can't be read")),
                     };
                     if let Err(error) = rechecked {
                         self.sent = true;
-                        attempt.cancel("the right to call was revoked");
+                        attempt.cancel("the call's permission was revoked");
                         return (Attended::Ended(self.ended(error)), None);
                     }
                     continue;
@@ -366,7 +366,7 @@ impl Running<'_> {
         let mut error = match lost.reason {
             LostReason::DeadlineExceeded => deadline_exceeded(),
             LostReason::Revoked if !harmless => {
-                Error::new(ErrorCode::AuthorizationDenied, "the right to call was revoked")
+                Error::new(ErrorCode::AuthorizationDenied, "the call's permission was revoked")
             }
             LostReason::Overloaded => {
                 Error::new(ErrorCode::ResourceUnavailable, "the tool's Runtimes are at their limit")
@@ -379,13 +379,12 @@ impl Running<'_> {
                 "no Runtime that fulfils the tool could be reached",
             )
             .retry_after(RETRY),
-            LostReason::Stale => Error::new(
-                ErrorCode::ServiceUnavailable,
-                "rights change faster than the call can be permitted",
-            )
-            .retry_after(RETRY),
+            LostReason::Stale => {
+                Error::new(ErrorCode::ServiceUnavailable, "permissions change too fast to authorise the call")
+                    .retry_after(RETRY)
+            }
             LostReason::NoLease => {
-                Error::new(ErrorCode::ServiceUnavailable, "the node may not act at the moment")
+                Error::new(ErrorCode::ServiceUnavailable, "the node holds no cluster lease")
                     .retry_after(RETRY)
             }
         };

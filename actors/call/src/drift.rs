@@ -1,6 +1,7 @@
-//! Runtimes whose results leave the contract. One that does so again and again is given no more calls of the tool.
+//! Quarantines a Runtime whose results repeatedly violate a contract: it gets no more calls of that tool.
 //!
-//! Results that are withheld for their words, or are too large, don't count: a tool that repeats its arguments says what its caller likes.
+//! Results that are too large or withheld by screening don't count, because a caller controls the output of a tool that echoes its
+//! arguments.
 
 use std::sync::Arc;
 

@@ -39,7 +39,7 @@ impl From<Error> for aesp_proto::Error {
         match error {
             Error::UnknownTenant => tenant_access_denied(),
             other => {
-                Self::new(ErrorCode::ServiceUnavailable, "the tenant's rights can't be read at the moment")
+                Self::new(ErrorCode::ServiceUnavailable, "the tenant's permissions can't be read right now")
                     .retry_after(Duration::from_millis(500))
                     .because(other)
             }

@@ -1,4 +1,4 @@
-//! What `make fuzz` feeds with requests that no client would send.
+//! Fuzz targets for malformed requests (`make fuzz`).
 
 use std::{collections::BTreeSet, sync::OnceLock};
 

@@ -43,7 +43,7 @@ impl LateResults for Late {
 
 fn settled(dispatch: DispatchId, settled: Result<LateSettled, Error>) -> LateSettled {
     settled.unwrap_or_else(|error| {
-        warn!(%dispatch, %error, "what a runtime told after the fact is not settled");
+        warn!(%dispatch, %error, "failed to settle a runtime's late outcome");
         LateSettled::Later
     })
 }

@@ -1,6 +1,34 @@
-//! One call, end to end: who asks ([`Authenticator`]), whether it may ([`Access`]), and the stages of a tool call as types that
-//! only the stage before can make ([`Calls`]). Decisions are made against [`View`]s, immutable and replaced whole when a right
-//! changes.
+//! The call pipeline: authentication ([`Authenticator`]), authorisation ([`Access`]) and the stages of a tool call ([`Calls`]). Each stage
+//! is a type that only the previous stage can construct. The pipeline is a separate crate because it needs every component, and every
+//! endpoint needs it.
+//!
+//! # Views
+//!
+//! Decisions read a [`View`]: an immutable snapshot of a tenant, loaded at one read version and replaced when the tenant's revision
+//! changes. A node refreshes the view, the limits and the Runtime connections before it acknowledges a change. A store watch reports
+//! changes made by other processes.
+//!
+//! A refresh reads only the changed principals, roles, assignments, policies and contracts, into persistent maps that share the rest with
+//! the previous view. A node that is too far behind reloads everything. A large catalogue is updated first, in short transactions. A view
+//! that fails to load is dropped, so that a stale one is never used.
+//!
+//! # Rechecks
+//!
+//! A permit is compared with the current view before dispatch, before each stream part and before the answer. A waiting call is notified of
+//! a new view immediately, and ends if its permission is gone. A read is answered only if its grant still holds once its audit event is
+//! durable. No data of a session is returned after the request that ended the session has returned.
+//!
+//! The authoriser does no I/O. If it lacks a remote decision point's answer, it denies and returns the query. The pipeline sends the query
+//! and authorises again; the recheck before dispatch catches any change in between.
+//!
+//! # Idempotency and store cost
+//!
+//! A call is identified by `(session, invocation_id)` and the SHA-256 of its tool, version and canonical arguments. A repeat gets the
+//! recorded outcome.
+//!
+//! A call costs one commit and two rounds of reads: the outcome row with the tenant's keys, then the shard row with the keys in the commit.
+//! With an intent it costs two commits and still two rounds, because the intent's transaction reads the outcome. Authentication by
+//! certificate adds one read. `tests/pipeline/store_budget.rs` counts these at the engine.
 
 mod access;
 mod admitted;

@@ -117,7 +117,7 @@ impl Calls {
                 }
             }
             // The id was drawn a moment ago.
-            Ok(Reserved::Replay(..)) => Err(Error::internal("a drawn invocation id was in use")),
+            Ok(Reserved::Replay(..)) => Err(Error::internal("a generated invocation id was in use")),
             Err(refused) => {
                 let (admitted, error) = *refused;
                 Err(self.refuse(&admitted, error).await)

@@ -1,4 +1,4 @@
-//! What a session did before a call, where a policy in force looks at that. Otherwise nothing of this is asked or kept.
+//! Provides a session's call history to policies. It is read and kept only while an active policy uses it.
 
 use std::sync::Arc;
 

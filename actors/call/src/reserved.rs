@@ -167,7 +167,7 @@ impl Permitted {
             // Only what may not be repeated stands in the way of an intent.
             Some(row) => match self.settle(&row, self.validated.digest)? {
                 Some(reply) => Ok(Some(reply)),
-                None => Err(Error::internal("an open outcome stood in the way of an intent")),
+                None => Err(Error::internal("an unresolved outcome blocked the intent")),
             },
         }
     }

@@ -1,4 +1,4 @@
-//! Instructions and secrets in what tools say. Only contracts that ask for it by a tag are looked at.
+//! Screens tool results for prompt injection and secrets. Applies only to contracts that opt in with a tag.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 

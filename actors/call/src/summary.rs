@@ -1,4 +1,4 @@
-//! The masked summary of a payload: its outermost shape and its size, and no value.
+//! Builds the masked summary of a payload: its top-level shape and size, without values.
 
 use std::fmt::Write as _;
 

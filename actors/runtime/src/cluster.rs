@@ -1,4 +1,4 @@
-//! The other nodes of the cluster: what their Runtimes fulfil, and calls that go there or come from there.
+//! Tracks what the Runtimes of other nodes fulfil, and forwards calls to and from those nodes.
 
 mod announce;
 mod elsewhere;

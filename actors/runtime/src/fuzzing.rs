@@ -1,4 +1,4 @@
-//! What `make fuzz` feeds with frames that no Runtime would send.
+//! Fuzz targets for malformed Runtime frames (`make fuzz`).
 
 use std::{collections::HashSet, sync::Arc, time::Duration};
 

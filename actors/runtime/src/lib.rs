@@ -1,17 +1,23 @@
-//! Runtime connections: who may connect and fulfil which contract, what is outstanding at whom, and the one way to have a
-//! Runtime run a call. Decisions are pure (`state`); an actor for each connection performs them; [`Runtimes`] is what
-//! others hold.
+//! Runtime connections: admits Runtimes, decides which contracts they may fulfil, tracks outstanding calls, and dispatches every call.
+//! Decisions are a pure state machine (`state`), driven by one actor per connection. Other crates use the [`Runtimes`] handle.
 //!
-//! A Runtime is where its connection is, and a call's session may be another node's. Each node tells its peers what its
-//! Runtimes fulfil (`cluster::announce`), in versions, so that whoever misses one asks for the whole; nothing of it is stored.
-//! [`Runtimes::dispatch`] prefers a Runtime here and otherwise sends the whole dispatch to a peer (`cluster::remote`), with the
-//! revisions that it was permitted at. That peer is the last hop (`cluster::serve`): its connection sends the call only while
-//! the node holds its lease and has applied no newer rights; otherwise the owner hears that the Runtime never got it, decides
-//! anew and tries again. What the Runtime answers comes back on the same request, and dropping the [`Attempt`] drops the
-//! request, which cancels at the Runtime. When the link breaks the Runtime may have run the call: the contract's effects say
-//! whether it is tried elsewhere or its outcome is unknown. A result that comes later, at whichever node, is passed once to the
-//! owner of the session's shard (`late`), and the acknowledgement goes the other way. So is one that the last hop passed on and
-//! that was never acknowledged (`cluster::passed`).
+//! # Dispatch across nodes
+//!
+//! A Runtime is connected to one node, and a call's session may belong to another. Each node announces to its peers what its Runtimes
+//! fulfil (`cluster::announce`). Announcements are versioned and never stored; a peer that misses one requests the full table.
+//!
+//! [`Runtimes::dispatch`] prefers a local Runtime. Otherwise it sends the whole dispatch to a peer (`cluster::remote`), with the revisions
+//! at which it was permitted. That peer is the last hop (`cluster::serve`). It sends the call only while it holds its lease and has applied
+//! no newer permissions. Otherwise it reports that the Runtime never received the call, and the owner node authorises it again and retries.
+//!
+//! The Runtime's answer returns on the same peer request. Dropping the [`Attempt`] drops that request, which cancels the call at the
+//! Runtime. If the link breaks, the Runtime may have run the call; the contract's effects determine whether it is retried elsewhere or its
+//! outcome is unknown.
+//!
+//! A late result, at any node, is forwarded once to the owner of the session's shard (`late`), and the acknowledgement is relayed back. The
+//! same applies to a result that the last hop forwarded and that was never acknowledged (`cluster::passed`).
+//!
+//! Frames to a Runtime carry the node's remaining lease time, so that the Runtime holds back calls from a node that was silent for a lease.
 
 mod actor;
 mod attempt;

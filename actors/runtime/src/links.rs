@@ -1,4 +1,4 @@
-//! What is done with several connections at once.
+//! Operations on several Runtime connections at once.
 
 use std::{
     sync::{Arc, atomic::Ordering},

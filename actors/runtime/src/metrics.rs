@@ -37,8 +37,8 @@ impl Metrics {
             Ok::<_, prometheus::Error>(counter)
         };
         Ok(Self {
-            connections: gauge("aesp_runtime_connections", "Runtime connections that serve.")?,
-            outstanding: gauge("aesp_runtime_outstanding_calls", "Calls that Runtimes work on.")?,
+            connections: gauge("aesp_runtime_connections", "Active Runtime connections.")?,
+            outstanding: gauge("aesp_runtime_outstanding_calls", "Calls running on Runtimes.")?,
             queued: gauge("aesp_runtime_queued_calls", "Calls that wait for a Runtime's credits.")?,
             dispatches: counter("aesp_runtime_dispatches_total", "Calls sent to Runtimes.")?,
             refused: labelled(
@@ -48,7 +48,7 @@ impl Metrics {
             )?,
             results: labelled(
                 "aesp_runtime_unexpected_results_total",
-                "Results that nobody waited for, came twice, or could not be used.",
+                "Results that were unexpected, duplicated or unusable.",
                 "kind",
             )?,
             violations: counter("aesp_runtime_violations_total", "Frames that violate the protocol.")?,
@@ -59,7 +59,7 @@ impl Metrics {
             )?,
             resyncs: counter(
                 "aesp_runtime_resyncs_total",
-                "How often something that a peer told of its Runtimes was missed, and all of it asked for.",
+                "Full fulfilment tables requested from peers after a missed announcement.",
             )?,
             peer_contracts: gauge(
                 "aesp_runtime_peer_contracts",

@@ -166,7 +166,7 @@ impl Offers {
         for &tenant in &terms.tenants {
             match wish.contract(tenant, directory) {
                 Ok(_) if terms.registration.is_quarantined(tenant, &wish.name) => {
-                    refused = "its results left this contract: have the Runtime registered again".into();
+                    refused = "its results violated this contract: register the Runtime again".into();
                 }
                 Ok(_) => fulfilled = true,
                 Err(reason) => refused = reason,

@@ -142,7 +142,7 @@ pub async fn list(
     limit: usize,
 ) -> Result<(Vec<Registration>, String), Error> {
     let after =
-        HEXLOWER.decode(cursor.as_bytes()).map_err(|_| Error::Invalid("the cursor is not one".to_owned()))?;
+        HEXLOWER.decode(cursor.as_bytes()).map_err(|_| Error::Invalid("the cursor is invalid".to_owned()))?;
     let after = (!after.is_empty()).then_some(after);
     let limit = limit.clamp(1, MAX_LIST);
     let scan = Scan { after, limit: limit + 1, ..Scan::default() };

@@ -1,4 +1,4 @@
-//! What one connection does about whatever happens to it. No I/O, clock or randomness.
+//! The state machine of one Runtime connection. No I/O, clock or randomness.
 
 mod calls;
 mod effect;

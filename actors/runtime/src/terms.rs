@@ -120,7 +120,7 @@ fn pinned(registration: &Registration, key_pin: &str) -> Result<(), Error> {
     }
     let text = "the certificate's key is not one of those that the Runtime is pinned to";
     Err(Error::new(ErrorCode::CertificateInvalid, text)
-        .remedy("register the Runtime with the pins of its keys of now: aesp runtime register --key-pin")
+        .remedy("register the Runtime with the pins of its current keys: aesp runtime register --key-pin")
         .detail("key_pin", key_pin))
 }
 

@@ -1,4 +1,4 @@
-//! A directory that tests change, and the frames and calls they use.
+//! Test fixtures: a mutable directory, frames and calls.
 
 use std::{
     collections::HashSet,

@@ -36,7 +36,7 @@ impl Sessions {
                 }
             };
             if timeout_at(until, idle).await.is_err() {
-                tracing::warn!(%shard, "calls did not end within the grace of a hand-over and are cancelled");
+                tracing::warn!(%shard, "cancelling calls that outlasted the hand-over grace period");
             }
         }
         self.lose(&[shard]);

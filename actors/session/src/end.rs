@@ -222,7 +222,7 @@ impl Sessions {
         if let Some(live) = cell.as_ref().and_then(|cell| cell.get())
             && let Err(error) = live.handle.tell(message)
         {
-            warn!(%tenant, %error, "session's actor not told of its end; it is gone");
+            warn!(%tenant, %error, "failed to notify session actor of its end; actor is gone");
         }
     }
 

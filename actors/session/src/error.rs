@@ -21,7 +21,7 @@ pub enum Error {
         running: usize,
     },
     /// The tenant's rights changed while this was decided; decide anew.
-    #[error("the tenant's rights changed meanwhile")]
+    #[error("the tenant's permissions have changed")]
     RightsChanged,
     /// Another call began in the session after its past was looked at; decide anew.
     #[error("another call began in the session meanwhile")]
@@ -102,7 +102,7 @@ impl Error {
                 "wait for them, or destroy the session with force, which cancels them"
             }
             Self::PastFull(_) => "go on in a new session: AgentService.CreateSession",
-            Self::NotOpen => "look at the outcome first: AgentService.GetInvocation",
+            Self::NotOpen => "check the outcome first: AgentService.GetInvocation",
             _ => return None,
         })
     }

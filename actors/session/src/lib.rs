@@ -1,8 +1,14 @@
-//! Sessions: bound to one tenant and principal for life, and the invocation ids that run within them.
+//! Sessions and the calls that run in them. A session is bound to one tenant and principal for its lifetime.
 //!
-//! An active session is an actor around a pure state; it admits one running call per invocation id. An idle one is a row in the
-//! store and nothing else. Every protected write is fenced by the epoch of the session's shard. What calls came to is in
-//! [`OutcomeRow`]s beside the session, until 24 hours after its end.
+//! An active session is an actor around a pure state machine; it admits one running call per invocation id. An idle session is only a row
+//! in the store. Every protected write is fenced by the epoch of the session's shard. This crate depends on `aesp-tenant` because creating
+//! a session takes a quota slot in the same step.
+//!
+//! Call outcomes are stored in [`OutcomeRow`]s until 24 hours after the session ends. An outcome's key is the session and the HMAC of the
+//! invocation id. An id in the SDKs' format keeps its timestamp as a prefix, so that a commit of many outcomes writes neighbouring pages.
+//!
+//! Clients that keep no session share their account's default session. An account has one at a time across all nodes, so a retried call
+//! finds its first attempt through any node.
 
 mod activate;
 mod actor;

@@ -1,4 +1,9 @@
-//! What policies know of a session's past. It is kept only while one in force looks at it, and is durable with what calls write anyway.
+//! A session's call history, for policies. It is bounded, and kept only while an active policy uses it.
+//!
+//! A call is permitted against one version of the history. The actor starts the call and adds it only if that version is still current;
+//! otherwise the call is authorised again. A repeated call is authorised against the history without itself, and a call that never reached
+//! a Runtime is removed. The row is written with the call's intent or outcome, under the shard's fence, so it needs no extra commit. An
+//! earlier version never replaces a later one.
 
 use std::{fmt, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! The decisions of one session, without store, clock or chance.
+//! The state machine of one session. No I/O, clock or randomness.
 
 use std::{collections::HashMap, sync::Arc};
 

@@ -133,10 +133,10 @@ impl Error {
                 "wait, or ask the platform's operators for more: aesp tenant quota"
             }
             Self::LimitUnknown { .. } => {
-                "ask again, at any node; if it lasts, an operator looks at the nodes: aesp cluster status"
+                "retry at any node; if it persists, have an operator check the nodes: aesp cluster status"
             }
             Self::UnknownKey(_) => "list the keys: aesp config list",
-            Self::VersionConflict { .. } => "read the value again and decide anew",
+            Self::VersionConflict { .. } => "read the current value, then retry",
             _ => return None,
         })
     }

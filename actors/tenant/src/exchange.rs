@@ -1,4 +1,4 @@
-//! What homes and holders tell each other, here and over links, and what homes want of the store.
+//! Carries messages between allocators and holders, locally and over peer links, and runs the allocators' store operations.
 
 use std::{
     collections::VecDeque,
@@ -35,7 +35,7 @@ impl Tenants {
             Some((tenant, message)) => {
                 self.deliver(&self.known(tenant), QuotaMessage { from, to: self.own(), message });
             }
-            None => warn!(%from, "a peer told something of a tenant's limits that makes no sense"),
+            None => warn!(%from, "received a malformed tenant limits message from a peer"),
         }
     }
 
@@ -121,7 +121,7 @@ impl Tenants {
         // INVARIANT S1: only the owner of the shard grants. Should it lose the shard from here on, then the next home counts with
         // what the store says that this one could grant.
         let Some(fence) = self.standing(tenant.id) else {
-            debug!(%from, tenant = %tenant.id, "a report for a home that is elsewhere");
+            debug!(%from, tenant = %tenant.id, "report for a tenant owned elsewhere");
             return Vec::new();
         };
         let mut seat = tenant.seat();
@@ -179,7 +179,7 @@ impl Tenants {
                     of(term, effects)
                 }
                 Err(error) => {
-                    warn!(tenant = %id, %error, "a tenant's home can't begin; whoever waits asks again");
+                    warn!(tenant = %id, %error, "failed to start a tenant's allocator; holders will retry");
                     *seat = Seat::Empty;
                     return;
                 }
@@ -218,7 +218,7 @@ impl Tenants {
         drop(turn);
         self.0.wiring.metrics.written.inc();
         if let Err(error) = &stored {
-            debug!(tenant = %id, %error, "the ceilings of a tenant's credits were not stored");
+            debug!(tenant = %id, %error, "failed to store a tenant's credit ceilings");
         }
         let now = self.time();
         self.with_home(id, term, |home| home.written(stored.is_ok(), now));

@@ -120,7 +120,7 @@ pub const KEYS: &[Key] = &[
     },
     Key {
         name: TOKEN_CLAIMS,
-        description: "What access tokens say beside what all of them do: a JSON object of claims, such as {\"groups\": \"{groups}\"}.",
+        description: "Custom claims added to access tokens: a JSON object of claims, such as {\"groups\": \"{groups}\"}.",
         default: "{}",
         form: Form::Claims,
     },

@@ -1,39 +1,38 @@
-//! Tenants: their life cycle, quotas and configuration, and the limits that every call, session and Runtime of a tenant passes.
+//! Tenants: life cycle, quotas and configuration, and the limits enforced on each of a tenant's calls, sessions and Runtimes.
 //!
 //! Durable changes are functions over a transaction, so that the caller commits them together with their audit events.
 //!
-//! # Limits, over the whole cluster
+//! # Cluster-wide limits
 //!
-//! A tenant's **home** is on the node that owns the tenant's shard. It hands out credits: for sessions, calls in flight and
-//! Runtimes (levels), and for calls that start (the rate). Each node is a **holder**: its `gate` uses what it holds with
-//! atomics, and asks when it has nothing left. `home`, `holder` and what they are made of do no I/O; `exchange` carries their
-//! messages, `model` runs them against a network that loses, doubles and reorders.
+//! A tenant's **allocator** runs on its owner node. It leases credits for *levels* (sessions, calls in flight and Runtimes) and for the
+//! *rate* of call starts. Each node is a **holder**: its `gate` spends credits with atomics, and requests more when it runs out.
+//! `allocator`, `holder` and their parts do no I/O. `exchange` carries their messages, and `model` tests them on a network that drops,
+//! duplicates and reorders.
 //!
-//! **Invariant Q1**: what all nodes hold is never more than the quota, whatever is lost or late and whoever dies.
+//! **Invariant Q1**: the credits held by all nodes never exceed the quota, despite lost or late messages and node failures.
 //!
-//! * A holder *reports*: its levels, and who waits for what. Reports are numbered. A *grant* answers one report and says by how
-//!   much the limits grow; the holder takes it only if the number is that of its last report, and then once. So a home that has
-//!   read a report knows the most that its node holds: what the report says, and what it was answered with. Messages may be
-//!   lost, doubled or late; whoever waits reports again.
-//! * Limits grow by grants only. Their lowering needs no agreement: a holder lowers first and reports then.
-//! * Before a home refuses, it *recalls* what the others hold and do not use. It says "at the limit" when all have answered, and
-//!   "not known" when somebody did not: that is a retryable refusal which does not speak of the quota.
-//! * A home lives under a *term*: the shard's epoch, and a number for each home that the owner begins. A new one asks with its
-//!   term for reports; from then on the holder takes nothing from older ones.
-//! * The most that each node may hold is durable before the node hears of it (`ceilings`, one row a tenant, written under the
-//!   shard's fence). So a new home knows what a node may hold that it can't ask: one that lives counts with its ceiling until it
-//!   reports; what the calls of a dead one hold stays reserved for as long as the longest of them may take (also part of the
-//!   ceiling: a call that may take longer has to ask first); its Runtimes are gone with it.
-//! * **Sessions** are durable, so credits are only for new ones: the home counts those in the store, adds what nodes say they have
-//!   stored since, and counts anew before it refuses. Shards may move without a credit following them. What a dead node may have
-//!   stored is in the first count that begins after others own its shards.
-//! * **Starts** are tokens of one bucket at the home (the rate, with a burst of a second's worth), used within 256 ms or not at
-//!   all. In any window no more calls start than rate × (window + 256 ms) + burst; a home that begins while others may hold
-//!   something begins with an empty bucket.
-//! * **Lowered quotas**: the change returns when every node has applied it, and applying drops all idle credits and every grant
-//!   on its way. What runs beyond the new quota ends by itself; until it has, nothing begins.
+//! * A holder sends numbered *reports* of its levels and waiting requests. A *grant* answers one report and says by how much the limits
+//!   grow. The holder applies it once, and only if it answers the latest report. So a report and its grant give the allocator an upper
+//!   bound on what the node holds. Messages may be lost, duplicated or late; a holder with waiting requests reports again.
+//! * Only grants raise limits. Lowering needs no agreement: a holder lowers its limits, then reports.
+//! * Before it refuses, the allocator *recalls* unused credits from the other nodes. It answers "at the limit" if all of them replied.
+//!   Otherwise it answers "not known", a retryable refusal that does not claim the quota is reached.
+//! * An allocator has a *term*: the shard's epoch and a counter of the allocators that the owner node has started. A new allocator requests
+//!   reports with its term; from then on the holder ignores older terms.
+//! * Each node's *ceiling*, the most it may hold, is durable before the node learns of it (`ceilings`, one row per tenant, written under
+//!   the shard's fence). So a new allocator can account for a node that it can't reach. A live node counts at its ceiling until it reports.
+//!   A dead node's Runtimes are released, and its call credits stay reserved for as long as its longest call may take. That duration is
+//!   part of the ceiling: a call that may take longer has to ask first.
+//! * **Sessions** are durable, so credits cover only new ones. The allocator counts the sessions in the store, adds those that nodes report
+//!   having stored since, and recounts before it refuses. Shards can therefore move without their credits. Sessions that a dead node stored
+//!   appear in the first count that begins after its shards have new owners.
+//! * **Starts** are tokens from the allocator's token bucket (the rate, with a burst of one second's worth), and expire after 256 ms. In
+//!   any window, at most rate × (window + 256 ms) + burst calls start. An allocator that starts while other nodes may hold tokens starts
+//!   with an empty bucket.
+//! * **Lowering a quota** returns when every node has applied the change, which drops all idle credits and all grants in flight. Work above
+//!   the new quota runs to completion; until then, nothing new starts.
 //!
-//! A node that is alone runs the same protocol with itself, without a message.
+//! A single node runs the same protocol with itself, without messages.
 
 mod allocator;
 mod book;

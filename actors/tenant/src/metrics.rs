@@ -32,12 +32,12 @@ impl Metrics {
                 &["outcome"],
             )?,
             wait_seconds: Histogram::with_opts(
-                HistogramOpts::new("aesp_tenant_credit_wait_seconds", "How long they waited.")
+                HistogramOpts::new("aesp_tenant_credit_wait_seconds", "Time waited for credits.")
                     .buckets(vec![0.0002, 0.001, 0.005, 0.02, 0.1, 0.5, 1.0, 2.0]),
             )?,
             written: IntCounter::new(
                 "aesp_tenant_credit_writes_total",
-                "Commits of the most that nodes may hold of a tenant's limits.",
+                "Commits of the per-node ceilings on a tenant's credits.",
             )?,
             counted: IntCounter::new("aesp_tenant_session_counts_total", "Counts of a tenant's sessions.")?,
         };

@@ -4,7 +4,7 @@ use crate::gate::Gate;
 
 /// A call's place within the tenant's limits; free again when it is dropped.
 #[derive(Debug)]
-#[must_use = "the place is free again when this is dropped"]
+#[must_use = "the slot is released when this is dropped"]
 pub struct CallSlot(pub(crate) Arc<Gate>);
 
 impl Drop for CallSlot {
@@ -15,7 +15,7 @@ impl Drop for CallSlot {
 
 /// A connected Runtime's place within the tenant's limits; free again when it is dropped.
 #[derive(Debug)]
-#[must_use = "the place is free again when this is dropped"]
+#[must_use = "the slot is released when this is dropped"]
 pub struct RuntimeSlot(pub(crate) Arc<Gate>);
 
 impl Drop for RuntimeSlot {
@@ -26,7 +26,7 @@ impl Drop for RuntimeSlot {
 
 /// A new session's place within the tenant's limits. Dropped, it counts as stored: who knows better says so.
 #[derive(Debug)]
-#[must_use = "the place is counted as a stored session when this is dropped"]
+#[must_use = "the slot is counted as a stored session when this is dropped"]
 pub struct SessionSlot(pub(crate) Option<Arc<Gate>>);
 
 impl SessionSlot {

@@ -1,4 +1,4 @@
-//! The decisions about a tenant's life, without store, clock or chance.
+//! The state machine of a tenant's life cycle. No I/O, clock or randomness.
 
 use crate::{Error, Status};
 

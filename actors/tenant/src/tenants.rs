@@ -205,8 +205,7 @@ impl Tenants {
         match refused {
             Refused::Unknown => {
                 self.waited("unknown", began);
-                let why =
-                    "the node that hands the tenant's credits out, or one that holds some, does not answer";
+                let why = "the tenant's owner node, or a node that holds its credits, does not answer";
                 Err(Error::LimitUnknown { what, why, retry_after: UNKNOWN_RETRY })
             }
             Refused::AtLimit { quota, retry_after } => {

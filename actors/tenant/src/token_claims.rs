@@ -1,4 +1,4 @@
-//! What a tenant has its access tokens say beside what all of them do.
+//! Custom claims that a tenant adds to its access tokens.
 
 use std::collections::BTreeMap;
 
@@ -86,7 +86,9 @@ impl TokenClaims {
         }
         let read = claims.into_iter().map(|(name, template)| {
             if name.is_empty() || name.len() > MAX_NAME_BYTES || RESERVED.contains(&name.as_str()) {
-                return Err("claims of 1 to 64 bytes that the Host does not make itself, as it does sub, aud and the like");
+                return Err(
+                    "claims of 1 to 64 bytes, other than those that the Host sets, such as sub and aud",
+                );
             }
             Ok((name, parts(&template)?))
         });
@@ -122,7 +124,7 @@ impl TokenClaims {
 
 fn parts(template: &str) -> Result<Vec<Part>, &'static str> {
     const PLACES: &str =
-        "texts with the places {name}, {display_name}, {email}, {groups}, {roles} and {attribute:NAME}";
+        "texts with the placeholders {name}, {display_name}, {email}, {groups}, {roles} and {attribute:NAME}";
     let mut parts = Vec::new();
     let mut rest = template;
     while let Some((before, after)) = rest.split_once('{') {

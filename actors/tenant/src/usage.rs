@@ -81,7 +81,7 @@ impl Tenants {
     pub fn asked(&self, payload: &[u8]) -> Result<Bytes, Refusal> {
         let ask = v1::CreditUsageAsk::decode(payload).ok();
         let tenant = ask.and_then(|ask| Some(TenantId::from_bytes(ask.tenant_id.try_into().ok()?)));
-        let tenant = tenant.ok_or_else(|| Refusal::invalid("the question names no tenant"))?;
+        let tenant = tenant.ok_or_else(|| Refusal::invalid("the request names no tenant"))?;
         Ok(self.own_usage(tenant).encode_to_vec().into())
     }
 

@@ -1,4 +1,4 @@
-//! The messages as they travel between nodes.
+//! Encodes credit messages for peer links.
 
 use std::time::Duration;
 

@@ -52,7 +52,7 @@ pub enum StartError {
         source: std::io::Error,
     },
     /// The incarnation is beyond what a generation holds, which a counter never reaches.
-    #[error("incarnation {0} is not one that a store counted")]
+    #[error("incarnation {0} was not issued by a store")]
     Incarnation(Incarnation),
 }
 
@@ -184,12 +184,12 @@ impl Driver {
                         }
                         return;
                     };
-                    tracing::warn!(%error, life, "gossip loop ended; it begins again");
+                    tracing::warn!(%error, life, "gossip loop ended; restarting it");
                     if began.elapsed() > LONGEST_PAUSE {
                         pause = FIRST_PAUSE;
                     }
                 }
-                Err(error) => tracing::warn!(%error, at = %self.at, "gossip loop can't begin"),
+                Err(error) => tracing::warn!(%error, at = %self.at, "failed to start gossip"),
             }
             self.seal.metrics.respawns.inc();
             // Peers would take a loop that counts its heartbeats from 1 again for dead, so it comes under a new generation.

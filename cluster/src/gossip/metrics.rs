@@ -50,7 +50,7 @@ impl Metrics {
             rejected: by_reason("aesp_gossip_rejected_datagrams_total", "Datagrams that were not used.")?,
             respawns: IntCounter::new(
                 "aesp_gossip_respawns_total",
-                "Gossip loops that ended and began again.",
+                "Restarts of the gossip loop after it ended.",
             )?,
         })
     }

@@ -1,4 +1,4 @@
-//! Who is probably alive: chitchat over datagrams that are sealed under the cluster's secret.
+//! Failure detection by gossip: chitchat over datagrams sealed with the cluster secret.
 
 mod announcement;
 mod driver;

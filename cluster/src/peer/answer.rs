@@ -47,7 +47,7 @@ impl Answer {
         match self.next().await {
             None => Ok(part),
             Some(Err(error)) => Err(error),
-            Some(Ok(_)) => Err(PeerError::Refused(aesp_proto::Error::internal("the peer's answer goes on"))),
+            Some(Ok(_)) => Err(PeerError::Refused(aesp_proto::Error::internal("the peer sent extra parts"))),
         }
     }
 

@@ -231,7 +231,7 @@ impl Link {
         while let Some(part) = parts.next().await {
             let payload = match part {
                 Ok(payload) if payload.len() <= self.options.limits.message_bytes => payload,
-                Ok(_) => return Some(Error::internal("a part of an answer is above the limit of a message")),
+                Ok(_) => return Some(Error::internal("response part exceeds the message size limit")),
                 Err(error) => return Some(error),
             };
             let size = u32::try_from(payload.len()).unwrap_or(u32::MAX);

@@ -1,5 +1,5 @@
-//! Links between the nodes of a cluster: one long-lived stream a pair over mutually authenticated TLS, on which requests with
-//! streamed answers and one-way messages travel in batches.
+//! Peer links: one long-lived stream over mutual TLS for each pair of nodes. It carries one-way messages and requests with streamed
+//! responses, in batches.
 
 mod answer;
 mod dialler;

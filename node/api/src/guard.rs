@@ -1,4 +1,7 @@
-//! The layer in front of every service: it checks the lease, authenticates the request, and forwards it if need be.
+//! The layer in front of every service: checks the node's lease, authenticates the request, and forwards it if another node owns its
+//! session.
+//!
+//! Each RPC declares its operation in its descriptor (`options.proto`). An RPC that declares none is not served, and fails the tests.
 
 use std::{
     convert::Infallible,
@@ -68,9 +71,9 @@ impl Guard {
         if self.lease.is_held() {
             return Ok(());
         }
-        Err(Error::new(ErrorCode::ServiceUnavailable, "this node has no place in its cluster at the moment")
+        Err(Error::new(ErrorCode::ServiceUnavailable, "this node does not hold a cluster lease")
             .retry_after(NO_PLACE)
-            .remedy("ask again, at another node"))
+            .remedy("retry at another node"))
     }
 
     async fn admit(&self, request: &mut Request<Body>) -> Result<(), Error> {
@@ -119,7 +122,7 @@ impl Guard {
         Ok(())
     }
 
-    /// Notes which key a request shows, see [`Possessions::take`].
+    /// Notes which key a request shows, see `Possessions::take`.
     pub fn take_possession<B>(&self, request: &mut Request<B>) -> Result<(), Error> {
         let Err(error) = self.possessions.take(request) else { return Ok(()) };
         let peer = request.extensions().get::<PeerInfo>().cloned().unwrap_or_default();

@@ -1,5 +1,5 @@
-//! Where clients prove that they have a key (DPoP): what a request shows is checked here, once, where it comes in. Behind that only
-//! [`Shown`] tells of it, and a token is one like all others.
+//! Verifies DPoP proofs of key possession, once, at the node that receives the request. Later stages see only [`Shown`], which identifies
+//! the proven key; authentication compares it with the key that the token is bound to.
 //!
 //! Source: RFC 9449.
 
@@ -86,12 +86,12 @@ impl Possessions {
 fn refused(refusal: Refusal) -> Error {
     let why = match refusal {
         Refusal::Reused => "it was used before",
-        Refusal::Expired | Refusal::NotYetValid => "it is of another time",
+        Refusal::Expired | Refusal::NotYetValid => "its timestamp is out of range",
         Refusal::Audience => "it is for another request",
         Refusal::Bound => "it is for another token",
         Refusal::Signature => "its signature is wrong",
         _ => "it is malformed",
     };
-    Error::new(ErrorCode::InvalidCredentials, format!("the proof of the client's key is not good: {why}"))
+    Error::new(ErrorCode::InvalidCredentials, format!("the client's DPoP proof is not valid: {why}"))
         .remedy("make a new proof for each request, with the clock set right (RFC 9449 §4)")
 }

@@ -1,5 +1,5 @@
-//! Calls come before people's logins. Both need the same processors and the same commits, and what has begun can't be put aside: so while
-//! calls are made, logins begin one by one, at a pace that takes a few percent of the machine.
+//! Gives tool calls priority over user logins. Both compete for CPU and store commits, and work can't be preempted once started. While the
+//! node dispatches calls, logins therefore start one at a time, at a rate that uses a few percent of the machine.
 
 use std::{
     convert::Infallible,
@@ -85,7 +85,7 @@ impl Precedence {
             }
         };
         timeout(PATIENCE, turn).await.map_err(|_| {
-            Error::new(ErrorCode::ResourceUnavailable, "too many logins wait at this node")
+            Error::new(ErrorCode::ResourceUnavailable, "too many logins are queued at this node")
                 .retry_after(PATIENCE)
                 .remedy("try again soon, or at another node")
         })

@@ -168,7 +168,7 @@ impl Propagation {
                     warn!(%node, %error, "a node did not end the sessions that it was asked to end")
                 }
                 Err(_) => {
-                    warn!(%node, "a node did not say that it ended the sessions that it was asked to end")
+                    warn!(%node, "a node did not confirm that it ended the requested sessions")
                 }
             }
         }

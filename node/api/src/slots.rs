@@ -40,7 +40,7 @@ impl Slots {
         let mut all = self.0.by_tenant.lock().unwrap_or_else(PoisonError::into_inner);
         let own = all.get(&tenant).copied().unwrap_or_default();
         if own >= self.0.most_a_tenant || all.values().sum::<usize>() >= self.0.most {
-            let text = "too many listen at this node";
+            let text = "too many open streams here";
             return Err(Error::new(ErrorCode::ResourceUnavailable, text).retry_after(RETRY_AFTER));
         }
         all.insert(tenant, own + 1);

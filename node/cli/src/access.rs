@@ -23,52 +23,52 @@ const HOLDERS: &[&str] =
 /// Who has a tool or role, who answers for it, and how to get it.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Access {
-    /// Ask for a tool or role.
+    /// Request access to a tool or role.
     Request {
         #[command(flatten)]
         what: What,
-        /// Why it is needed, for those who decide.
+        /// Why the access is needed; shown to approvers.
         #[arg(long)]
         justification: String,
-        /// For how long, such as 8h or 90d [default: without end].
+        /// How long the access lasts, such as 8h or 90d [default: no expiry].
         #[arg(long = "for")]
         time: Option<Wait>,
-        /// A service account of one's own that is to get it, by name or id [default: oneself].
+        /// Request it for a service account that you own, by name or id [default: yourself].
         #[arg(long = "to", default_value = "", value_name = "ACCOUNT")]
         account: String,
-        /// Something else to know, as NAME=TEXT, for example ticket=OPS-7; may be repeated.
+        /// Extra information as NAME=TEXT, for example ticket=OPS-7; may be repeated.
         #[arg(long, value_parser = pair)]
         metadata: Vec<(String, String)>,
     },
-    /// List what one has asked for, the newest first.
+    /// List your access requests, newest first.
     List {
-        /// Only what waits for a decision.
+        /// Only pending requests.
         #[arg(long)]
         pending: bool,
-        /// What everybody has asked for.
+        /// Include the requests of all accounts.
         #[arg(long)]
         all: bool,
         #[command(flatten)]
         page: Page,
     },
-    /// Show a request, with who must decide.
+    /// Show a request and its approvers.
     Show {
-        /// As aesp access list shows it.
+        /// The request id, from aesp access list.
         request: String,
     },
-    /// List who has a tool or role, since when, and where it comes from.
+    /// List who has a tool or role, since when, and how it was granted.
     Holders {
         #[command(flatten)]
         what: What,
         #[command(flatten)]
         page: Page,
     },
-    /// List who answers for tools and roles.
+    /// List the owners of tools and roles.
     Owners {
-        /// Only what this one answers for: an account, role:NAME or group:SOURCE:GROUP.
+        /// Only tools and roles with this owner: an account, role:NAME or group:SOURCE:GROUP.
         #[arg(long, default_value = "")]
         owner: String,
-        /// Only what nobody answers for.
+        /// Only tools and roles without an owner.
         #[arg(long)]
         orphaned: bool,
         /// tool or role [default: both].
@@ -77,15 +77,15 @@ pub(crate) enum Access {
         #[command(flatten)]
         page: Page,
     },
-    /// Say who answers for a tool or role, instead of those who did.
+    /// Replace the owners of a tool or role.
     SetOwners {
         #[command(flatten)]
         what: What,
-        /// principal:NAME, role:NAME or group:SOURCE:GROUP; may be repeated. None: nobody in particular.
+        /// principal:NAME, role:NAME or group:SOURCE:GROUP; may be repeated. Omit it to remove all owners.
         #[arg(long = "owner")]
         owners: Vec<String>,
     },
-    /// Reviews of who has access.
+    /// Manage access reviews.
     #[command(subcommand)]
     Review(review::Review),
 }

@@ -21,16 +21,16 @@ const PERMISSIONS: &[&str] = &["action", "resource", "role", "group", "condition
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Account {
-    /// Make a service account. Its API key is shown once.
+    /// Create a service account. Its API key is shown once.
     Create {
         name: String,
-        /// May be repeated.
+        /// A role to assign; may be repeated.
         #[arg(long = "role")]
         roles: Vec<String>,
-        /// Who answers for it, by name or id [default: who makes it].
+        /// The account's owner, by name or id [default: you].
         #[arg(long, default_value = "")]
         owner: String,
-        /// When it ends by itself, in milliseconds since 1970; 0 for never.
+        /// When the account expires, in milliseconds since 1970; 0 for never.
         #[arg(long, default_value_t = 0)]
         expires_at_ms: i64,
     },
@@ -42,90 +42,90 @@ pub(crate) enum Account {
         #[command(flatten)]
         page: Page,
     },
-    /// Show one, by name or id.
+    /// Show an account, by name or id.
     Show { account: String },
-    /// List what roles let an account do, with where each comes from. Policies may forbid some of it, and permit more.
+    /// List the permissions that an account has through roles, and the source of each. Policies may forbid some and permit others.
     Permissions { account: String },
-    /// End it: its keys, tokens and sessions stop working.
+    /// Revoke an account: its keys, tokens and sessions stop working.
     Revoke { account: String },
-    /// Give it a new API key, shown once; the old one stops working, now or after a while.
+    /// Issue a new API key, shown once. The old key stops working immediately, or after --overlap.
     RotateKey {
         account: String,
-        /// For how long both hold, in seconds: programs are given the new one meanwhile.
+        /// How long the old key stays valid, in seconds, so that clients can switch to the new one.
         #[arg(long, default_value_t = 0, value_name = "SECONDS")]
         overlap: u32,
     },
-    /// Hand it to another owner, and say when it ends.
+    /// Change an account's owner or expiry.
     Update {
         account: String,
-        /// Who answers for it from now on [default: who did].
+        /// The new owner [default: unchanged].
         #[arg(long, default_value = "")]
         owner: String,
-        /// When it ends by itself, in milliseconds since 1970; 0 for never [default: as before].
+        /// When the account expires, in milliseconds since 1970; 0 for never [default: unchanged].
         #[arg(long)]
         expires_at_ms: Option<i64>,
     },
-    /// List service accounts that nobody has used for some time.
+    /// List service accounts that have not been used recently.
     Unused {
-        /// For so many days at least [default: what the tenant's settings say].
+        /// The minimum number of days without use [default: the tenant's setting].
         #[arg(long, default_value_t = 0)]
         days: u32,
         #[command(flatten)]
         page: Page,
     },
-    /// Keep an account from being disabled because nobody uses it.
+    /// Exempt an account from being disabled for inactivity.
     Exempt {
         account: String,
-        /// Why.
+        /// The reason for the exemption.
         #[arg(long, required_unless_present = "end", default_value = "", hide_default_value = true)]
         reason: String,
-        /// For how long, such as 180d [default: without end].
+        /// How long the exemption lasts, such as 180d [default: no expiry].
         #[arg(long = "for")]
         time: Option<Wait>,
-        /// No longer.
+        /// End the exemption.
         #[arg(long, conflicts_with_all = ["reason", "time"])]
         end: bool,
     },
-    /// Let an account in again that was disabled because nobody used it.
+    /// Re-enable an account that was disabled for inactivity.
     Enable { account: String },
-    /// Say who gets the accounts that somebody answers for, when that one leaves.
+    /// Set who takes over an owner's accounts when that owner leaves.
     Successor {
-        /// Who answers for them now.
+        /// The current owner.
         account: String,
-        /// Who then will [default: the tenant's administrators].
+        /// The successor [default: the tenant's administrators].
         #[arg(long = "to", default_value = "", value_name = "ACCOUNT")]
         successor: String,
     },
-    /// Hand all accounts that somebody answers for to another one now.
+    /// Transfer all of an owner's accounts to another owner now.
     HandOver {
-        /// Who answers for them now.
+        /// The current owner.
         account: String,
-        /// Who then will [default: its successor, or an administrator].
+        /// The new owner [default: the current owner's successor, or an administrator].
         #[arg(long, default_value = "", value_name = "ACCOUNT")]
         to: String,
     },
-    /// Show where an account is told of approvals that wait for it, or say where.
+    /// Show or set the address at which an account is notified of pending approvals.
     Contact {
         account: String,
-        /// An address for e-mail; empty for none.
+        /// The email address; empty for none.
         #[arg(long)]
         email: Option<String>,
     },
-    /// Ask for a one-time code at every login of one's own account with its API key.
+    /// Require a one-time code whenever you log in to your account with its API key.
     EnrollCodes {
-        /// A code of the app that has the secret; without it, the secret is shown.
+        /// A code from the authenticator app. Omit it to show the secret for the app.
         code: Option<String>,
     },
-    /// Let an account in without codes, whose device was lost. Its tokens end.
+    /// Turn off one-time codes for an account whose device was lost. Its tokens are revoked.
     ResetCodes { account: String },
-    /// Let a certificate of the client authority act as the account.
+    /// Let a certificate from the client CA authenticate as the account.
     BindCertificate {
         account: String,
         /// The SPIFFE id or DNS name in the certificate.
         #[arg(long)]
         identity: String,
     },
-    /// Let a certificate act as the account no longer, on any node. The account's tokens end, too.
+    /// Remove a certificate's binding to the account, on all nodes. The account's tokens are revoked too.
     UnbindCertificate {
         account: String,
         /// The SPIFFE id or DNS name in the certificate.
@@ -214,7 +214,7 @@ impl Account {
                 let answer = ctx.client()?.authentication().enroll_one_time_codes(request).await?;
                 let enrolled = answer.get_ref().enrolled;
                 ctx.show("EnrollOneTimeCodesResponse", answer)?;
-                let next = "Give the secret to an app, then a code of it: aesp account enroll-codes 123456";
+                let next = "Add the secret to an authenticator app, then enter a code: aesp account enroll-codes 123456";
                 if enrolled { Ok(()) } else { ctx.console.note(next) }
             }
             Self::ResetCodes { account: principal_id } => {

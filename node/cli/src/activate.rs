@@ -1,4 +1,4 @@
-//! `aesp tool activate`: puts one draft into service, or many.
+//! `aesp tool activate`: activates one or more drafts.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -27,16 +27,16 @@ pub(crate) struct Activate {
     /// Every draft that is the highest version of its name.
     #[arg(long, conflicts_with_all = ["tag", "prefix"])]
     all: bool,
-    /// As --all, but only the drafts that have this tag.
+    /// Like --all, but only drafts with this tag.
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     tag: Option<String>,
-    /// As --all, but only the drafts whose name starts with this.
+    /// Like --all, but only drafts whose name has this prefix.
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     prefix: Option<String>,
-    /// For one version: only if the stored contract has this digest, so that what was reviewed is what is activated.
+    /// Activate only if the stored contract has this digest, which ensures that it is what was reviewed. Single version only.
     #[arg(long)]
     digest: Option<String>,
-    /// For one version: only for this part of the sessions, in percent; the others keep the version that they have.
+    /// Activate for this percentage of sessions; the others keep their current version. Single version only.
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..=99))]
     share: u32,
 }

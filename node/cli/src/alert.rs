@@ -16,10 +16,10 @@ const RECEIVERS: &[&str] = &["name", "kind", "target", "by_default"];
 /// Rules over the audit log, and the alerts that they give.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Alert {
-    /// The rules.
+    /// Manage alert rules.
     #[command(subcommand)]
     Rules(Rules),
-    /// List alerts, the newest first.
+    /// List alerts, newest first.
     List {
         /// firing, pending, resolved or all.
         #[arg(long, default_value = "firing")]
@@ -27,22 +27,22 @@ pub(crate) enum Alert {
         #[command(flatten)]
         page: Page,
     },
-    /// Say that you take care of an alert: escalations and repetitions end.
+    /// Acknowledge an alert. This stops escalations and repeated notifications.
     Ack {
-        /// As aesp alert list shows it.
+        /// The alert id, from aesp alert list.
         alert: String,
         #[arg(long, default_value = "")]
         note: String,
-        /// It is over, too.
+        /// Also resolve the alert.
         #[arg(long)]
         resolve: bool,
     },
-    /// Have nobody told of some alerts for some time. They are found and recorded all the same.
+    /// Suppress notifications for matching alerts for a time. The alerts are still detected and recorded.
     Silence {
-        /// All must fit: alertname=NAME, severity!=low, source_ip=192.0.2.0/24.
+        /// Matchers, all of which must match: alertname=NAME, severity!=low, source_ip=192.0.2.0/24.
         #[arg(required = true)]
         matchers: Vec<String>,
-        /// For how long, such as 30m, 2h or 7d.
+        /// How long the silence lasts, such as 30m, 2h or 7d.
         #[arg(long = "for", default_value = "2h")]
         time: Wait,
         #[arg(long)]
@@ -50,21 +50,21 @@ pub(crate) enum Alert {
     },
     /// List silences.
     Silences {
-        /// Those that are over, too.
+        /// Include silences that have ended.
         #[arg(long)]
         all: bool,
     },
     /// End a silence.
     Unsilence {
-        /// As aesp alert silences shows it.
+        /// The silence id, from aesp alert silences.
         silence: String,
     },
-    /// Show who was told of what, and what came of it, the newest first.
+    /// List alert deliveries and their outcomes, newest first.
     Deliveries {
-        /// Only to this receiver.
+        /// Only deliveries to this receiver.
         #[arg(long, default_value = "")]
         receiver: String,
-        /// Only about this alert.
+        /// Only deliveries of this alert.
         #[arg(long, default_value = "")]
         alert: String,
         /// delivered, failed or dead.
@@ -73,56 +73,56 @@ pub(crate) enum Alert {
         #[command(flatten)]
         page: Page,
     },
-    /// Who can be told.
+    /// List and test alert receivers.
     #[command(subcommand)]
     Receivers(Receivers),
 }
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Rules {
-    /// Make a file the tenant's rules, as a new version; its tests must hold.
+    /// Apply a file as a new version of the tenant's rules. Its tests must pass.
     Apply {
         /// TOML or JSON; `-` for standard input.
         #[arg(long, short)]
         file: PathBuf,
         #[arg(long, default_value = "")]
         comment: String,
-        /// Only if this version holds; 0 for none.
+        /// Apply only if this is the current version; 0 for none.
         #[arg(long)]
         expected_version: Option<u32>,
-        /// Check it, and change nothing.
+        /// Validate the file without applying it.
         #[arg(long)]
         check: bool,
     },
-    /// List the rules that hold, the built-in ones among them.
+    /// List the active rules, including the built-in ones.
     List,
-    /// Show one rule; without a name, the tenant's file as it was applied.
+    /// Show one rule or, without a name, the tenant's rule file as it was applied.
     Show {
         name: Option<String>,
-        /// Of the file: this version.
+        /// The version of the rule file to show.
         #[arg(long, default_value_t = 0)]
         version: u32,
     },
-    /// List the versions of the tenant's file, the newest first.
+    /// List the versions of the tenant's rule file, newest first.
     History(Page),
-    /// Make what an earlier version said hold again, as a new version.
+    /// Restore an earlier version of the rules as a new version.
     Rollback {
         version: u32,
         #[arg(long, default_value = "")]
         comment: String,
-        /// Only if this version holds.
+        /// Roll back only if this is the current version.
         #[arg(long)]
         expected_version: Option<u32>,
     },
-    /// Run a file's tests, and say what its rules would have said of a part of the log.
+    /// Run a rule file's tests, and show which alerts its rules would have raised for a range of the audit log.
     Test {
-        /// TOML or JSON; `-` for standard input; without it, the rules that hold.
+        /// TOML or JSON; `-` for standard input [default: the active rules].
         #[arg(long, short)]
         file: Option<PathBuf>,
-        /// Look through the log from here: RFC 3339, or milliseconds since 1970.
+        /// The start of the range: RFC 3339, or milliseconds since 1970.
         #[arg(long, value_parser = moment)]
         since: Option<i64>,
-        /// Up to here; now, if nothing is said.
+        /// The end of the range [default: now].
         #[arg(long, value_parser = moment, requires = "since")]
         until: Option<i64>,
     },
@@ -130,11 +130,11 @@ pub(crate) enum Rules {
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Receivers {
-    /// List those that the tenant's rules may name.
+    /// List the receivers that the tenant's rules can use.
     List,
-    /// Tell one of a made-up alert, and that it is over, and show what it says.
+    /// Send a test alert and its resolution to a receiver, and show the response.
     Test {
-        /// As aesp alert receivers list shows it.
+        /// The receiver's name, from aesp alert receivers list.
         name: String,
     },
 }
@@ -245,7 +245,7 @@ impl Receivers {
                 if told.taken {
                     return Ok(());
                 }
-                let message = format!("{name} did not take the alert: {}: {}", told.cause, told.trouble);
+                let message = format!("{name} did not accept the alert: {}: {}", told.cause, told.trouble);
                 Err(Failure::local(message, "docs/guides/alerts.md says what to do for each cause"))
             }
         }

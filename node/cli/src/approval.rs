@@ -14,74 +14,74 @@ const WORKFLOWS: &[&str] = &["name", "version", "everywhere", "artifact_types", 
 /// Requests that somebody must agree to, and who must.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Approval {
-    /// List requests that wait for a decision, or to be used.
+    /// List requests that are pending, or approved but not yet used.
     List(Page),
-    /// Show one, with what is to be approved.
+    /// Show a request and what it asks to approve.
     Show {
-        /// As aesp approval list shows it.
+        /// The request id, from aesp approval list.
         approval: String,
     },
-    /// Agree to a request.
+    /// Approve a request.
     Approve {
         approval: String,
         #[arg(long, default_value = "")]
         comment: String,
-        /// What the approval is tied to, for people; may be repeated.
+        /// A condition of the approval, as free text for human readers; may be repeated.
         #[arg(long)]
         condition: Vec<String>,
     },
-    /// Refuse a request; or withdraw one of your own.
+    /// Reject a request, or withdraw your own.
     Reject {
         approval: String,
         #[arg(long, default_value = "")]
         comment: String,
     },
-    /// Ask for the approval of a draft of a contract.
+    /// Request approval of a draft contract.
     Request {
         name: String,
         version: String,
-        /// Why it is needed.
+        /// Why the contract is needed.
         #[arg(long)]
         justification: String,
-        /// Something else to know, as NAME=TEXT, for example ticket=OPS-7; may be repeated.
+        /// Extra information as NAME=TEXT, for example ticket=OPS-7; may be repeated.
         #[arg(long, value_parser = pair)]
         metadata: Vec<(String, String)>,
     },
-    /// List all requests, the newest first.
+    /// List all requests, newest first.
     History {
         /// contract, role, policy, configuration, budget, workflow, call, override or access.
         #[arg(long = "type", default_value = "")]
         artifact_type: String,
-        /// Only of this thing, as the list shows it.
+        /// Only requests for this artifact, as shown in the list.
         #[arg(long, default_value = "")]
         artifact: String,
         #[command(flatten)]
         page: Page,
     },
-    /// Have another account decide in your place.
+    /// Delegate your approval decisions to another account.
     Delegate {
         /// Name or id of the account.
         #[arg(long = "to", value_name = "ACCOUNT", required_unless_present = "end")]
         delegate: Option<String>,
-        /// For how long, such as 8h or 14d.
+        /// How long the delegation lasts, such as 8h or 14d.
         #[arg(long = "for", default_value = "7d")]
         time: Wait,
-        /// Nobody any more.
+        /// End the delegation.
         #[arg(long, conflicts_with = "delegate")]
         end: bool,
     },
-    /// Who must agree, and to what.
+    /// Manage approval workflows, which define what needs approval and from whom.
     #[command(subcommand)]
     Workflow(Workflow),
 }
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Workflow {
-    /// List the workflows that hold.
+    /// List the active workflows.
     List,
-    /// Make what a file says hold: a new workflow, or another version of one.
+    /// Create or update a workflow from a file.
     Apply {
-        /// TOML or JSON; `-` for standard input. docs/guides/governance.md shows one.
+        /// TOML or JSON; `-` for standard input. See docs/guides/governance.md for an example.
         #[arg(long, short)]
         file: PathBuf,
     },

@@ -25,69 +25,69 @@ use super::{
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Audit {
-    /// Find events, or follow them as they happen.
+    /// Search events, or follow them as they happen.
     #[command(visible_alias = "query")]
     Search(Box<search::Search>),
     /// Count events.
     Stats(Box<stats::Stats>),
-    /// Write the log of a tenant: as JSON Lines whole and with its proofs, or in a form that other programs read.
+    /// Export a tenant's log: as JSON Lines, complete and with proofs, or in a format for other programs.
     Export(Box<export::Export>),
-    /// Write the sealed log into a folder as C2SP tlog-tiles lays it out.
+    /// Write the sealed log to a directory in the C2SP tlog-tiles layout.
     Tiles(tiles::Tiles),
-    /// Check an export offline: name the first event that was changed, removed, inserted or moved.
+    /// Verify an export offline, and report the first event that was changed, removed, inserted or moved.
     Verify(Verify),
-    /// Check receipts: that the Host acknowledged their events, and that the log still has them.
+    /// Verify receipts: that the Host acknowledged their events, and that the log still contains them.
     VerifyReceipt(VerifyReceipt),
-    /// The index by which events are found.
+    /// Manage the search index.
     #[command(subcommand)]
     Index(index::Index),
-    /// Show the newest signed checkpoint of the log.
+    /// Show the latest signed checkpoint of the log.
     Checkpoint {
         #[command(flatten)]
         trusted: Trusted,
     },
     /// Prove that an event is in the log.
     Prove(Prove),
-    /// Prove that the log only grew.
+    /// Prove that the log was only appended to between two sizes.
     Consistency(Consistency),
-    /// The keys that sign checkpoints.
+    /// Manage the log keys, which sign checkpoints.
     Key {
         #[command(subcommand)]
         key: LogKey,
     },
-    /// Show the checkpoint of the platform log, whose leaves are the heads of all logs.
+    /// Show the checkpoint of the platform log, whose leaves are the heads of all audit logs.
     PlatformLog {
         #[command(flatten)]
         trusted: platform_log::Trusted,
     },
     /// Prove that a checkpoint of the log is in the platform log.
     HeadProof(HeadProof),
-    /// List the witnesses of the platform log, and what each cosigned last.
+    /// List the witnesses of the platform log, and the last checkpoint that each cosigned.
     Witnesses,
-    /// Forget what a witness cosigned and what is held against it: it is asked anew.
+    /// Clear a witness's recorded cosignature and faults, so that the Host starts over with it.
     ResetWitness {
-        /// As aesp audit witnesses shows it.
+        /// The witness's name, from aesp audit witnesses.
         name: String,
     },
-    /// Check the anchored checkpoints of the platform log: name the first that does not fit.
+    /// Verify the anchored checkpoints of the platform log, and report the first inconsistent one.
     VerifyAnchors(Box<VerifyAnchors>),
-    /// Where events are sent as they happen.
+    /// Manage sinks, the external systems to which events are streamed.
     #[command(subcommand)]
     Sink(AuditSink),
-    /// How long events are kept.
+    /// Manage how long events are kept.
     #[command(subcommand)]
     Retention(retention::Retention),
-    /// What keeps events beyond that.
+    /// Manage legal holds, which keep events beyond their retention period.
     #[command(subcommand)]
     Hold(retention::Hold),
-    /// Erase what is recorded of a person or account, for good: destroy its key.
+    /// Permanently erase the recorded data of a user or account by destroying its key.
     Erase(retention::Erase),
-    /// List what was erased: when, by which rule or whom, how many events.
+    /// List erasures: when, by which rule or principal, and how many events.
     Destructions(retention::Destructions),
-    /// Where the oldest events lie.
+    /// Manage the cold archive, which holds the oldest events.
     #[command(subcommand)]
     Archive(retention::Archive),
-    /// Tell who could use which tool, and who did.
+    /// Report who could use each tool, and who did.
     AccessReport(retention::AccessReport),
 }
 

@@ -9,28 +9,28 @@ const DEAD_COLUMNS: &[&str] = &["event_id", "at_ms", "reason"];
 /// Where audit events are sent as they happen.
 #[derive(Subcommand, Debug)]
 pub(crate) enum AuditSink {
-    /// List the sinks, how far they lag, and what is wrong.
+    /// List sinks with their lag and errors.
     List,
-    /// Show one sink, and how it fares at each node.
+    /// Show a sink and its status on each node.
     Status {
-        /// As aesp audit sink list shows it.
+        /// The sink's name, from aesp audit sink list.
         name: String,
     },
-    /// Send one event, and show what the sink says.
+    /// Send a test event, and show the sink's response.
     Test {
-        /// As aesp audit sink list shows it.
+        /// The sink's name, from aesp audit sink list.
         name: String,
     },
-    /// List the events that the sink refused for good.
+    /// List the events that the sink rejected permanently.
     DeadLetters {
-        /// As aesp audit sink list shows it.
+        /// The sink's name, from aesp audit sink list.
         name: String,
         #[command(flatten)]
         page: Page,
     },
-    /// Send them again; what the sink takes now is no dead letter any more.
+    /// Resend dead letters. Those that the sink accepts are removed from the list.
     Retry {
-        /// As aesp audit sink list shows it.
+        /// The sink's name, from aesp audit sink list.
         name: String,
     },
 }
@@ -53,7 +53,7 @@ impl AuditSink {
                 if told.taken {
                     return Ok(());
                 }
-                let message = format!("{name} did not take the event: {}: {}", told.cause, told.trouble);
+                let message = format!("{name} did not accept the event: {}: {}", told.cause, told.trouble);
                 Err(Failure::local(message, "docs/operations/audit-sinks.md says what to do for each cause"))
             }
             Self::DeadLetters { name, page } => {

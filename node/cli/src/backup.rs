@@ -14,19 +14,19 @@ const LOOK: Duration = Duration::from_millis(500);
 /// Backups of the store.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Backup {
-    /// Have a snapshot taken now; the journal is shipped all the time.
+    /// Take a snapshot now. The journal is shipped continuously.
     Now {
-        /// Wait until it can be restored, for so many seconds at most.
+        /// Wait up to this many seconds for the snapshot to become restorable.
         #[arg(long, value_name = "SECONDS")]
         wait: Option<u64>,
     },
-    /// Show until when the store can be restored, and what is wrong.
+    /// Show the latest time to which the store can be restored, and any errors.
     Status,
-    /// List the snapshots that can be restored; every moment after the first can be, until now.
+    /// List restorable snapshots. The store can be restored to any time from the first snapshot until now.
     List,
-    /// Read a snapshot and the journal after it back, and check every object.
+    /// Read back a snapshot and the journal after it, and verify every object.
     Verify {
-        /// As aesp backup list shows it [default: the last one].
+        /// The backup id, from aesp backup list [default: the latest].
         #[arg(default_value = "", hide_default_value = true)]
         backup_id: String,
     },

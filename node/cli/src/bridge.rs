@@ -55,11 +55,11 @@ struct Server {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Asking {
-    /// Something that a person fills in.
+    /// Input from the user.
     Elicitation,
-    /// What the caller's model says to something.
+    /// A completion from the caller's model.
     Sampling,
-    /// In which folders the caller works.
+    /// The directories in which the caller works.
     Roots,
 }
 
@@ -115,7 +115,7 @@ impl BridgeFile {
         let parsed: Self = toml::from_str(text).map_err(|error| {
             Failure::usage(
                 error.to_string().trim().to_owned(),
-                "see docs/guides/bridge.md for what a server may say",
+                "see docs/guides/bridge.md for the settings of a server",
             )
         })?;
         if parsed.servers.is_empty() {
@@ -175,7 +175,10 @@ impl Server {
         let mut options = BridgeOptions::new(upstream);
         options.selection = Selection { prefix: self.prefix, include: self.include };
         if self.exchange.is_some() && self.credential_in.is_none() {
-            return Err(Failure::usage("the exchanged token would be shown nowhere", "add credential_in"));
+            return Err(Failure::usage(
+                "the exchanged token would not be sent anywhere",
+                "add credential_in",
+            ));
         }
         options.exchange = self.exchange.map(TokenEndpoint::into_exchange).transpose()?;
         options.shown_in = self.credential_in;

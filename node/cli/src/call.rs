@@ -32,24 +32,24 @@ struct Make {
     /// The session to call it in.
     #[arg(long, short)]
     session: String,
-    /// Its arguments, a JSON object.
+    /// The arguments, as a JSON object.
     #[arg(long, default_value = "{}")]
     args: String,
-    /// The contract's version; the active one unless given.
+    /// The contract version [default: the active version].
     #[arg(long)]
     contract: Option<String>,
-    /// Under this id the call runs once, however often it is sent.
+    /// The idempotency key: the call runs once, however often it is sent with this id.
     #[arg(long)]
     invocation_id: Option<String>,
     #[arg(long)]
     timeout_ms: Option<u64>,
-    /// How long to wait if somebody must approve the call first, such as 5m.
+    /// How long to wait if the call needs approval, such as 5m.
     #[arg(long, value_name = "TIME")]
     wait_for_approval: Option<Wait>,
-    /// Show the parts as they come.
+    /// Print result chunks as they arrive.
     #[arg(long)]
     stream: bool,
-    /// Add the signed receipt of the answer to this file, for: aesp audit verify-receipt.
+    /// Append the result's signed receipt to this file, for aesp audit verify-receipt.
     #[arg(long, value_name = "FILE")]
     receipt: Option<PathBuf>,
 }
@@ -68,15 +68,15 @@ enum After {
         session: String,
         invocation_id: String,
     },
-    /// Settle a call whose outcome is unknown.
+    /// Resolve a call whose outcome is unknown.
     Resolve {
         #[arg(long, short)]
         session: String,
         invocation_id: String,
-        /// What became of it: `cancelled` means that it never ran.
+        /// The actual outcome; `cancelled` means that the call never ran.
         #[arg(long = "as", value_enum)]
         status: Settled,
-        /// How it was found out, for the record.
+        /// How you determined the outcome; this is recorded.
         #[arg(long)]
         justification: String,
     },

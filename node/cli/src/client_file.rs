@@ -1,4 +1,5 @@
-//! The JSON file in which a desktop client names its MCP servers: `mcpServers` of Claude, Cursor, Windsurf and Gemini CLI, `servers` of VS Code.
+//! Parses the JSON file in which a desktop client lists its MCP servers: `mcpServers` for Claude, Cursor, Windsurf and Gemini CLI, and
+//! `servers` for VS Code.
 
 use std::{collections::BTreeMap, path::Path};
 

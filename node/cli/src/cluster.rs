@@ -37,41 +37,41 @@ pub(super) fn seconds(text: &str) -> Result<u32, String> {
 /// The nodes of the cluster.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Cluster {
-    /// Show the nodes: what each owns, how old its lease is, how busy it is, and which background jobs fail.
+    /// Show each node's shards, lease age, load and failing background jobs.
     Status {
         /// List every background job of every node, not only the failing ones.
         #[arg(long)]
         jobs: bool,
     },
-    /// Have a node hand over all that it owns; it goes on as a gateway until it is stopped.
+    /// Make a node hand over all its shards. It keeps serving as a gateway until it is stopped.
     Drain {
-        /// Its name or incarnation.
+        /// The node's name or incarnation.
         node: String,
     },
-    /// Move shards to the nodes that should have them, now.
+    /// Rebalance shards across the nodes now.
     Rebalance,
-    /// Make a token with which one new node may join: aesp node join. It is shown once.
+    /// Create a token that lets one new node join with aesp node join. The token is shown once.
     JoinToken {
-        /// The only name that may join with it [default: any that no living node has].
+        /// The only node name that can join with the token [default: any name that no live node has].
         #[arg(long)]
         node: Option<String>,
-        /// A name or address by which clients will reach the node, for its certificate; may be repeated.
+        /// A host name or address at which clients will reach the node, for its certificate; may be repeated.
         #[arg(long = "host", value_name = "NAME")]
         hosts: Vec<String>,
-        /// For how long it may be used: 90s, 15m, 2h; a day at most.
+        /// How long the token is valid, such as 90s, 15m or 2h; at most 24h.
         #[arg(long, default_value = "15m", value_parser = seconds)]
         ttl: u32,
     },
-    /// List join tokens: those that are open, and what became of the others within a day.
+    /// List open join tokens, and the outcome of the others from the last day.
     JoinTokens,
-    /// Take a join token back.
+    /// Revoke a join token.
     RevokeJoinToken {
-        /// As aesp cluster join-tokens shows it.
+        /// The token id, from aesp cluster join-tokens.
         token_id: String,
     },
-    /// Declare a node dead whose lease is silent; one that lives is told to drain instead.
+    /// Declare a node dead if it has stopped renewing its lease. A live node is drained instead.
     Remove {
-        /// Its name or incarnation.
+        /// The node's name or incarnation.
         node: String,
     },
 }
@@ -99,7 +99,7 @@ impl Cluster {
                 ctx.show("CreateJoinTokenResponse", answer)?;
                 let name = if node.is_empty() { "NAME" } else { &node };
                 ctx.console.note(&format!(
-                    "\nThe token is not shown again, and good for one node.\n\
+                    "\nThe token is not shown again, and is valid for one node.\n\
                      Next, on the new machine:  aesp node join --name {name} --endpoint {endpoint} \\\n  \
                      --ca-fingerprint {fingerprint} --token-file FILE",
                     endpoint = ctx.profile.endpoint.as_deref().unwrap_or("https://HOST:9443"),

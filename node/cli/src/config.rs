@@ -14,9 +14,9 @@ const USUAL_FILES: [&str; 2] = ["aesp.toml", "aesp-data/aesp.toml"];
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Config {
-    /// Check the configuration and the files that it names.
+    /// Validate the configuration and the files that it refers to.
     Check,
-    /// Show what a node would use, from file and variables.
+    /// Show the effective configuration, from the file and environment variables.
     Show,
     /// Print a configuration file with every default.
     Default,

@@ -20,31 +20,31 @@ pub(super) const USUAL_CA: &str = "aesp-data/pki/ca.pem";
 /// What every command takes.
 #[derive(Args, Debug, Clone)]
 pub(crate) struct Global {
-    /// The form of the answer.
+    /// The output format.
     #[arg(long, short, global = true, value_enum, default_value_t, env = "AESP_OUTPUT")]
     pub(crate) output: Format,
-    /// The configuration file of the node [default: aesp.toml or aesp-data/aesp.toml, where one exists].
+    /// The node's configuration file [default: aesp.toml or aesp-data/aesp.toml, if one exists].
     #[arg(long, global = true, env = "AESP_CONFIG", value_name = "FILE")]
     pub(crate) config: Option<PathBuf>,
-    /// The nodes to speak to, separated by commas [default: https://localhost:9443].
+    /// The nodes to connect to, separated by commas [default: https://localhost:9443].
     #[arg(long, global = true, env = "AESP_ENDPOINT", value_name = "URL", help_heading = "Connection")]
     endpoint: Option<String>,
-    /// The authority of the nodes' certificates, PEM [default: aesp-data/pki/ca.pem].
+    /// The CA certificate for verifying the nodes, PEM [default: aesp-data/pki/ca.pem].
     #[arg(long, global = true, env = "AESP_CA", value_name = "FILE", help_heading = "Connection")]
     ca: Option<PathBuf>,
-    /// An API key or access token. Prefer the variable or aesp login: other users may see the command line.
+    /// An API key or access token. Prefer the environment variable or aesp login: other users may see the command line.
     #[arg(long, global = true, env = "AESP_API_KEY", hide_env_values = true, help_heading = "Connection")]
     token: Option<String>,
-    /// A client certificate instead, PEM.
+    /// A client certificate to authenticate with instead of a token, PEM.
     #[arg(long, global = true, env = "AESP_CLIENT_CERT", value_name = "FILE", help_heading = "Connection")]
     client_cert: Option<PathBuf>,
-    /// Its key, PEM.
+    /// The client certificate's private key, PEM.
     #[arg(long, global = true, env = "AESP_CLIENT_KEY", value_name = "FILE", help_heading = "Connection")]
     client_key: Option<PathBuf>,
-    /// The tenant that the command is about, by name or id [default: the caller's own].
+    /// The tenant to act on, by name or id [default: your own].
     #[arg(long, short = 't', global = true, env = "AESP_TENANT", help_heading = "Connection")]
     tenant: Option<String>,
-    /// Where aesp login remembers these [default: ~/.config/aesp/profile.toml].
+    /// The file in which aesp login saves these settings [default: ~/.config/aesp/profile.toml].
     #[arg(long, global = true, env = "AESP_PROFILE", value_name = "FILE", help_heading = "Connection")]
     profile: Option<PathBuf>,
 }

@@ -10,20 +10,20 @@ const COLUMNS: &[&str] = &["name", "stored_at_ms", "expires_at_ms"];
 /// One's own credentials at what is behind the tools.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Credential {
-    /// Keep one, in place of the one under the name. Nobody can read it any more.
+    /// Store a credential, replacing any with the same name. It can't be read back.
     Set {
-        /// As the contracts of the tools call it.
+        /// The credential's name, as used in tool contracts.
         name: String,
-        /// Where the secret is; `-` for standard input. Space around it is left out.
+        /// The file that contains the secret; `-` for standard input. Surrounding whitespace is trimmed.
         #[arg(long, short, default_value = "-")]
         file: PathBuf,
-        /// When it stops being of use, in milliseconds since 1970; 0 if that is not known.
+        /// When the credential expires, in milliseconds since 1970; 0 if unknown.
         #[arg(long, default_value_t = 0)]
         expires_at_ms: i64,
     },
-    /// List them.
+    /// List your credentials.
     List,
-    /// Forget one.
+    /// Remove a credential.
     Remove { name: String },
 }
 

@@ -44,13 +44,13 @@ const BRIDGE_TIMEOUT: Duration = Duration::from_secs(20);
 pub(crate) struct Dev {
     #[command(flatten)]
     listen: Listeners,
-    /// A client's mcpServers file: its servers are imported, activated and run, and the configuration for the client is printed.
+    /// A client's mcpServers file. Imports, activates and runs its servers, and prints the configuration for the client.
     #[arg(long, value_name = "FILE")]
     servers: Option<PathBuf>,
-    /// Write the environment into this file too, when all is ready: `source FILE`. It goes with the Host.
+    /// Also write the environment variables to this file when the Host is ready, for `source FILE`. The file is removed on exit.
     #[arg(long, value_name = "FILE")]
     env: Option<PathBuf>,
-    /// What the node tells of itself, on standard error: warn, info, or info,aesp_runtime=debug.
+    /// The filter for the node's log on standard error, such as warn, info or info,aesp_runtime=debug.
     #[arg(long, default_value = "warn", value_name = "FILTER")]
     log: String,
 }

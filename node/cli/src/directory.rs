@@ -13,32 +13,32 @@ const COLUMNS: &[&str] =
 pub(crate) enum Directory {
     /// Add a directory, or replace its settings.
     Add {
-        /// Groups are called NAME:GROUP in roles and policies.
+        /// The directory's name. Roles and policies refer to its groups as NAME:GROUP.
         name: String,
-        /// Its settings, TOML; `-` for standard input.
+        /// The settings file, TOML; `-` for standard input.
         #[arg(long, short)]
         file: PathBuf,
-        /// The authorities of its servers' certificates, PEM.
+        /// The CA certificates for verifying the directory's servers, PEM.
         #[arg(long = "trust", value_name = "FILE")]
         trusted: Option<PathBuf>,
     },
-    /// List them, and how each is followed.
+    /// List directories and their sync status.
     List,
-    /// Try its servers, and look somebody up as a login would.
+    /// Test a directory's servers, and look up a user as a login would.
     Test {
         name: String,
         /// name, name@domain or DOMAIN\name.
         #[arg(default_value = "")]
         username: String,
     },
-    /// Have it read whole again.
+    /// Run a full sync of a directory.
     Sync {
         name: String,
-        /// Let its people lose at once what it has taken from many of them.
+        /// Apply held-back changes that remove access from many users at once.
         #[arg(long)]
         accept: bool,
     },
-    /// Remove it; its people are let in no more.
+    /// Remove a directory. Its users lose access.
     Remove { name: String },
 }
 
@@ -71,7 +71,10 @@ impl Directory {
                 }
                 if !username.is_empty() && told.person.is_none() {
                     let next = "check its user_base, user_filter and name_attribute";
-                    return Err(Failure::local(format!("{username} is nobody there, or several"), next));
+                    return Err(Failure::local(
+                        format!("{username} matches no user, or more than one"),
+                        next,
+                    ));
                 }
                 Ok(())
             }

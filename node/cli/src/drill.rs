@@ -14,11 +14,11 @@ use super::{config, context::Context, failure::Failure, progress};
 /// lost.
 #[derive(Args, Debug)]
 pub(crate) struct Drill {
-    /// Where to restore to, instead of backup.scratch_dir or, for FoundationDB, backup.fdb.drill_cluster; what is restored is
-    /// removed afterwards.
+    /// Where to restore to [default: backup.scratch_dir, or backup.fdb.drill_cluster for FoundationDB]. The restored data is removed
+    /// afterwards.
     #[arg(long, value_name = "PATH")]
     scratch: Option<PathBuf>,
-    /// Don't record it: for a machine that has the archive and the keys, but not the store.
+    /// Don't record the drill. Use this on a machine that has the archive and the keys, but not the store.
     #[arg(long)]
     no_record: bool,
 }

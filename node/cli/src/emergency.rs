@@ -9,37 +9,37 @@ const COLUMNS: &[&str] =
 /// Exceptions for emergencies: one person, a few actions, minutes, all on record.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Override {
-    /// Begin one. Unless the tenant says otherwise a second person approves it first; then repeat the command.
+    /// Start an emergency override. By default a second person must approve it first; then repeat the command.
     Begin {
-        /// What you must do, for example tool.invoke or policy.delete; may be repeated.
+        /// An action that you need, for example tool.invoke or policy.delete; may be repeated.
         #[arg(long = "action", required = true)]
         actions: Vec<String>,
-        /// A tool that tool.invoke is for; may be repeated.
+        /// A tool to allow with tool.invoke; may be repeated.
         #[arg(long = "tool")]
         tools: Vec<String>,
         #[arg(long)]
         reason: String,
-        /// Where the emergency is dealt with.
+        /// The ticket that tracks the emergency.
         #[arg(long)]
         ticket: String,
-        /// For how long, up to 60.
+        /// The duration in minutes, up to 60.
         #[arg(long, default_value_t = 15)]
         minutes: u32,
     },
-    /// End one now; calls that only it permitted are cancelled.
+    /// End an override now. Calls that only the override permitted are cancelled.
     End {
         #[arg(value_name = "OVERRIDE")]
         id: String,
     },
-    /// Close the review of one that has ended: not by who had it.
+    /// Complete the review of an override that has ended. Its holder can't review it.
     Review {
         #[arg(value_name = "OVERRIDE")]
         id: String,
-        /// What was found.
+        /// The findings of the review.
         #[arg(long)]
         findings: String,
     },
-    /// List them, the newest first.
+    /// List overrides, newest first.
     List(Page),
 }
 

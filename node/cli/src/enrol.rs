@@ -9,13 +9,13 @@ use super::{context::Context, failure::Failure, file, pinned};
 /// Get the certificate of a Runtime: --endpoint names a node, --token the join token.
 #[derive(Args, Debug)]
 pub(crate) struct Enrol {
-    /// Where its certificate and key go, a folder of its own.
+    /// A dedicated directory for the Runtime's certificate and key.
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
-    /// A file with the join token, `-` for standard input: other users may see the command line.
+    /// A file with the join token; `-` for standard input. Safer than --token: other users may see the command line.
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
-    /// The SHA-256 of the authority's certificate, as `aesp runtime join-token` shows it, instead of --ca.
+    /// The SHA-256 fingerprint of the CA certificate, from `aesp runtime join-token`. Use it instead of --ca.
     #[arg(long, value_name = "HEX", value_parser = pinned::fingerprint_text)]
     ca_fingerprint: Option<String>,
 }
@@ -29,7 +29,7 @@ impl Enrol {
         let join_token = given.filter(|token| token.starts_with("aespe_")).ok_or_else(|| {
             Failure::usage(
                 "there is no join token of a Runtime (aespe_…)",
-                "have one made: aesp runtime join-token; then give --token-file, or --token",
+                "create one: aesp runtime join-token; then give --token-file, or --token",
             )
         })?;
         let endpoints = ctx.endpoints()?;

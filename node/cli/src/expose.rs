@@ -1,4 +1,4 @@
-//! `aesp tool expose`: activates a version of a contract that shows its arguments to policies.
+//! `aesp tool expose`: activates a contract version that exposes its arguments to policies.
 
 use aesp_catalog::{Contract, default_visible};
 use aesp_proto::{Error, ErrorCode, v1};
@@ -12,10 +12,10 @@ const MAX_TAKEN: u64 = 100;
 #[derive(Args, Debug)]
 pub(crate) struct Expose {
     name: String,
-    /// The version to start from; the active one unless given.
+    /// The version to start from [default: the active version].
     #[arg(long = "contract", default_value = "")]
     version: String,
-    /// Also show this argument, as String, Long, Boolean, Decimal or `Set<String>`; may be repeated.
+    /// Also expose this argument, as String, Long, Boolean, Decimal or `Set<String>`; may be repeated.
     #[arg(long, value_name = "POINTER=TYPE", value_parser = argument)]
     argument: Vec<v1::PolicyVisible>,
 }

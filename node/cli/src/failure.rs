@@ -132,11 +132,11 @@ impl From<aesp_backup::logical::Error> for Failure {
             Export::OtherKey { .. } => {
                 "configure that key, or export again with --for-key of this store's".into()
             }
-            Export::NotEmpty => "name another store in store.path; a half import is removed first".into(),
+            Export::NotEmpty => "name another store in store.path; remove a partial import first".into(),
             Export::OneTenant(tenant) => format!("stop the nodes, and name it: --tenant {tenant}"),
             Export::WholeStore => "leave --tenant out, and name an empty store in store.path".into(),
             Export::TenantExists(_) => {
-                "a tenant's id stays given, also of one that was deleted: import into another cluster".into()
+                "a tenant id can't be reused, even after deletion: import into another cluster".into()
             }
             Export::Adopt(error) if error.code() == aesp_proto::ErrorCode::StateConflict => {
                 "give it another name: --rename".into()
@@ -169,17 +169,17 @@ fn store_remedy(error: &aesp_storage::Error) -> String {
     match error {
         Store::Damaged { remedy, .. } => remedy.clone(),
         Store::WrongMasterKey => {
-            "name in [keys] the master key that the store was created with: its provider, place and name".into()
+            "name in [keys] the master key that the store was created with: its provider, location and name".into()
         }
         Store::KeyProvider(text) if text.starts_with("master key file") => {
             "name in keys.master_key_file the file that aesp init made, mode 0600".into()
         }
         Store::KeyProvider(_) => "correct the [keys] section or what the message names; docs/operations/keys.md explains both".into(),
         Store::KeyProviderAway(_) => {
-            "see that the key manager runs, is unsealed and can be reached from here, then start the node again".into()
+            "check that the key manager runs, is unsealed and can be reached from here, then start the node again".into()
         }
         Store::KeyProviderDenied(_) => {
-            "give the node a login that is valid and may use the key; docs/operations/keys.md has the rights it needs".into()
+            "give the node a login that is valid and may use the key; docs/operations/keys.md lists the permissions it needs".into()
         }
         Store::MasterKeyGone(_) => {
             "bring that version of the master key back in the key manager (in transit: lower min_decryption_version); \

@@ -23,122 +23,122 @@ const COLUMNS: &[&str] = &["name", "issuer", "client_id", "audiences", "on_taken
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Identity {
-    /// OpenID providers, OAuth authorisation servers and SAML identity providers.
+    /// Manage OpenID providers, OAuth authorisation servers and SAML identity providers.
     #[command(subcommand)]
     Provider(Provider),
 }
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Provider {
-    /// Let the people and programs of a provider into the tenant, or change how. What is not given stays as usual.
+    /// Add a provider whose users and programs can log in to the tenant, or replace its settings. Omitted options take their defaults.
     Add(Box<Add>),
     /// List the tenant's providers.
     List,
-    /// Check a provider's metadata and whether it knows this Host, or explain one of its tokens.
+    /// Check a provider's metadata and whether it recognises this Host, or explain one of its tokens.
     ///
-    /// With --token TOKEN|FILE|- it explains a token of the provider step by step, and logs nobody in. An API key or token of this Host
-    /// is still taken as your own credential.
+    /// With --token TOKEN|FILE|-, explains step by step how a provider's token is validated, without logging in. An API key or token of
+    /// this Host is still used as your own credential.
     Test {
         name: String,
         /// Taken from the global `--token`.
         #[arg(skip)]
         token: Option<String>,
     },
-    /// Print what this Host tells a SAML provider of itself (XML): give it to the provider's administrators.
+    /// Print this Host's SAML metadata (XML) for the provider's administrators.
     Metadata { name: String },
-    /// Let nobody in by a provider any more, and log out whoever did.
+    /// Remove a provider, and log out everyone who logged in through it.
     Remove { name: String },
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Add {
-    /// Names it, in groups too: 1 to 32 characters from a-z, 0-9 and '-'.
+    /// The provider's name, also used in group names: 1 to 32 characters from a-z, 0-9 and '-'.
     name: String,
-    /// Set what this product needs; other options take precedence. docs/guides/identity.md has a recipe for each.
+    /// Use the settings for a well-known provider; other options take precedence. docs/guides/identity.md has a recipe for each.
     #[arg(long, value_enum, conflicts_with = "saml_metadata")]
     preset: Option<Preset>,
-    /// As the provider's tokens write it; of a SAML provider, its entity id.
+    /// The issuer, exactly as in the provider's tokens. For SAML, the provider's entity id.
     #[arg(long, value_name = "URL|ID", required_unless_present = "preset")]
     issuer: Option<String>,
-    /// What the provider calls this Host; to a SAML provider, an entity id of your choice.
+    /// This Host's client id at the provider. For SAML, an entity id of your choice.
     #[arg(long, value_name = "ID", required_unless_present = "preset")]
     client_id: Option<String>,
-    /// Where the client's secret lies: file:PATH, env:NAME, vault:MOUNT/PATH#FIELD or azkv:NAME.
+    /// A reference to the client secret: file:PATH, env:NAME, vault:MOUNT/PATH#FIELD or azkv:NAME.
     #[arg(long, default_value = "", value_name = "REFERENCE")]
     client_secret: String,
-    /// Whom access tokens may be for to be taken here; may be repeated.
+    /// An accepted audience of access tokens; may be repeated.
     #[arg(long = "audience")]
     audiences: Vec<String>,
-    /// How its tokens may be signed, such as ES256; may be repeated.
+    /// An accepted token signature algorithm, such as ES256; may be repeated.
     #[arg(long = "algorithm")]
     algorithms: Vec<String>,
-    /// What is asked for at a login beside openid; may be repeated.
+    /// A scope to request at login in addition to openid; may be repeated.
     #[arg(long = "scope")]
     scopes: Vec<String>,
-    /// Ask its userinfo endpoint as well.
+    /// Also query the provider's userinfo endpoint.
     #[arg(long)]
     userinfo: bool,
-    /// Take opaque tokens to its introspection endpoint.
+    /// Validate opaque tokens at the provider's introspection endpoint.
     #[arg(long)]
     introspect: bool,
-    /// How far its clock may be off, in seconds.
+    /// The allowed clock skew, in seconds.
     #[arg(long, value_name = "SECONDS")]
     leeway: Option<u32>,
-    /// How long a login lasts at most, in seconds.
+    /// The maximum duration of a login, in seconds.
     #[arg(long, default_value_t = 0, value_name = "SECONDS")]
     session: u32,
-    /// What becomes of a person whose name another has.
+    /// What to do if a new user's name is already taken.
     #[arg(long, value_enum, default_value_t)]
     on_taken_name: Taken,
-    /// A claim that identifies the person for ever, if not sub; may be repeated, the first that is there counts.
+    /// A claim that permanently identifies the user, instead of sub; may be repeated. The first claim present is used.
     #[arg(long = "subject-claim", value_name = "CLAIM")]
     subject_claims: Vec<String>,
-    /// A claim that may name the person; may be repeated, the first that is there counts.
+    /// A claim with the user's name; may be repeated. The first claim present is used.
     #[arg(long = "name-claim", value_name = "CLAIM")]
     name_claims: Vec<String>,
     /// The claim with the groups: a name, or a path such as realm_access.roles or /realm_access/roles.
     #[arg(long, default_value = "", value_name = "CLAIM")]
     groups_claim: String,
-    /// What policies may ask for, and the claim that says it; may be repeated.
+    /// An attribute for policies, and the claim that it comes from; may be repeated.
     #[arg(long = "attribute", value_name = "NAME=CLAIM", value_parser = pair)]
     attributes: Vec<(String, String)>,
-    /// Let in only whose claim has one of the values; may be repeated.
+    /// Admit only users whose claim has one of these values; may be repeated.
     #[arg(long = "require", value_name = "CLAIM[=VALUE,…]", value_parser = condition)]
     required: Vec<ClaimCondition>,
-    /// A group for everybody whose claims are so; may be repeated.
+    /// Add users whose claims match to this group; may be repeated.
     #[arg(long = "group-if", value_name = "GROUP:CLAIM[=VALUE,…][;…]", value_parser = claim_group)]
     claim_groups: Vec<ClaimGroup>,
-    /// The authorities of its certificate, a PEM file at every node.
+    /// The CA certificates for verifying the provider: a PEM file that exists on every node.
     #[arg(long, value_name = "FILE")]
     provider_ca: Option<PathBuf>,
-    /// Let it speak TLS 1.2 as well as 1.3.
+    /// Allow TLS 1.2 as well as 1.3.
     #[arg(long)]
     tls12: bool,
-    /// It speaks SAML 2.0, and this is its metadata: an address, which is followed, or a file.
+    /// Use SAML 2.0 with this provider metadata: a URL, from which it is kept up to date, or a file.
     #[arg(long, value_name = "URL|FILE", value_parser = saml_metadata)]
     saml_metadata: Option<String>,
-    /// A key of this Host for it, with its certificate (PEM): file:PATH, vault:… The first signs; may be repeated.
+    /// This Host's SAML key and certificate (PEM), as file:PATH or vault:…; may be repeated. The first key signs.
     #[arg(long = "saml-key", value_name = "REFERENCE", requires = "saml_metadata")]
     saml_keys: Vec<String>,
-    /// Let people come from the provider's own page as well.
+    /// Also allow logins that start at the provider (IdP-initiated).
     #[arg(long, requires = "saml_metadata")]
     saml_idp_initiated: bool,
-    /// Refuse assertions that are not encrypted.
+    /// Reject unencrypted assertions.
     #[arg(long, requires = "saml_keys")]
     saml_encrypted: bool,
-    /// The attribute that identifies a person for ever, where the name id does not.
+    /// The attribute that permanently identifies a user, if the name id does not.
     #[arg(long, default_value = "", value_name = "ATTRIBUTE", requires = "saml_metadata")]
     saml_id_attribute: String,
 }
 
 #[derive(Clone, Copy, Debug, Default, ValueEnum)]
 pub(crate) enum Taken {
-    /// It stays out.
+    /// Refuse the login.
     #[default]
     Refuse,
-    /// It is called NAME.PROVIDER.
+    /// Name the user NAME.PROVIDER.
     Qualify,
-    /// Both are one, where both come from providers or directories.
+    /// Treat both as one principal, if both come from providers or directories.
     Join,
 }
 
@@ -152,8 +152,7 @@ fn saml_metadata(text: &str) -> Result<String, String> {
     if text.starts_with("http://") || text.starts_with("https://") {
         return Ok(text.to_owned());
     }
-    std::fs::read_to_string(text)
-        .map_err(|error| format!("it is no address, and no file that can be read: {error}"))
+    std::fs::read_to_string(text).map_err(|error| format!("it is neither a URL nor a readable file: {error}"))
 }
 
 /// Takes a token as people have it: by itself, in a file or from a pipe, also with the scheme of its header.
@@ -277,7 +276,7 @@ impl Identity {
                 }
                 Err(Failure::local(
                     problem,
-                    "mend it there, or correct the settings: aesp identity provider add",
+                    "fix it at the provider, or correct the settings: aesp identity provider add",
                 ))
             }
             Provider::Metadata { name } => {

@@ -1,4 +1,4 @@
-//! `aesp import`: makes drafts of contracts from what others declare.
+//! `aesp import`: creates draft contracts from ADM manifests and MCP servers.
 
 use std::{collections::HashSet, path::PathBuf};
 
@@ -29,26 +29,27 @@ const STARTING: usize = 4;
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Import {
-    /// From an ADM tool manifest.
+    /// Import an ADM tool manifest.
     Adm {
-        /// `-` for standard input.
+        /// The manifest; `-` for standard input.
         #[arg(long, short)]
         file: PathBuf,
         #[command(flatten)]
         drafts: Drafts,
     },
-    /// From the tools, prompts and resources of MCP servers. Exits with 1 if anything was refused.
+    /// Import the tools, prompts and resources of MCP servers. Exits with 1 if anything was refused.
     Mcp {
-        /// A client's mcpServers file or the bridge's TOML file, whose servers are started and asked; or a saved tools/list result. `-` for standard input.
+        /// A client's mcpServers file or the bridge's TOML file, whose servers are started and queried; or a saved tools/list result. `-`
+        /// for standard input.
         #[arg(long, short, conflicts_with = "from_server", required_unless_present_any = ["from_server", "url", "command"])]
         file: Option<PathBuf>,
-        /// Start the server after `--` and ask it.
+        /// Start and query the server whose command line follows `--`.
         #[arg(long, requires = "command")]
         from_server: bool,
-        /// How long a call may take, up to 10m [default: 5m].
+        /// The call timeout, up to 10m [default: 5m].
         #[arg(long, value_parser = timeout_ms)]
         timeout: Option<u32>,
-        /// A tag for every draft, by which roles can grant them; may be repeated.
+        /// A tag to add to every draft, for use in role grants; may be repeated.
         #[arg(long = "tag", value_name = "TAG")]
         tags: Vec<String>,
         #[command(flatten)]
@@ -60,10 +61,10 @@ pub(crate) enum Import {
 
 #[derive(Args, Debug)]
 pub(crate) struct Drafts {
-    /// The version that the drafts get.
+    /// The version to give the drafts.
     #[arg(long = "contract", default_value = "1.0.0")]
     version: String,
-    /// A tenant that they are offered to; may be repeated.
+    /// A tenant to offer the contracts to; may be repeated.
     #[arg(long = "offer-to", value_name = "TENANT")]
     offered_to: Vec<String>,
     /// Activate the drafts without a review. Approval workflows still apply.
@@ -273,6 +274,6 @@ pub(super) fn report(ctx: &Context, imported: &v1::ImportResponse) -> Result<(),
     }
     Err(Failure::local(
         format!("{} imported, {} refused", imported.drafts.len(), imported.refused.len()),
-        "mend what each refusal names and repeat the command; `aesp import mcp --contract 1.1.0` makes a new version",
+        "fix what each refusal names and repeat the command; `aesp import mcp --contract 1.1.0` makes a new version",
     ))
 }

@@ -10,21 +10,21 @@ use super::{context::Context, failure::Failure, listeners::Listeners};
 /// Make a data directory: store, keys, development certificates, first administrator, configuration.
 #[derive(Args, Debug)]
 pub(crate) struct Init {
-    /// Where; nothing may be there.
+    /// The data directory to create. Existing data is never overwritten.
     #[arg(long, default_value = "aesp-data", value_name = "DIR")]
     data_dir: PathBuf,
     /// The node's name.
     #[arg(long)]
     name: Option<String>,
-    /// A further name or address of the node, for its certificate and for MCP clients; may be repeated.
+    /// An additional host name or address of the node, for its certificate and for MCP clients; may be repeated.
     #[arg(long = "host", value_name = "NAME")]
     hosts: Vec<String>,
     #[command(flatten)]
     listen: Listeners,
-    /// Where the store is: `lmdb:PATH` or `fdb:CLUSTER_FILE`; without it, in the data directory.
+    /// The store: `lmdb:PATH` or `fdb:CLUSTER_FILE` [default: LMDB in the data directory].
     #[arg(long)]
     store: Option<String>,
-    /// Any other key of the configuration, as SECTION.KEY=VALUE; may be repeated. Paths are seen from the data directory.
+    /// Set any other configuration key, as SECTION.KEY=VALUE; may be repeated. Paths are relative to the data directory.
     #[arg(long = "set", value_name = "SECTION.KEY=VALUE", value_parser = super::node::assignment)]
     set: Vec<(String, String)>,
 }
@@ -32,7 +32,7 @@ pub(crate) struct Init {
 impl Init {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         if let Err(error) = init::ensure_free(&self.data_dir) {
-            let next = "use it with aesp node, or name another place with --data-dir";
+            let next = "use it with aesp node, or choose another directory with --data-dir";
             return Err(Failure::local(error.to_string(), next));
         }
         let wanted = init::Wanted {

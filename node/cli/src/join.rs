@@ -11,21 +11,21 @@ use super::{context::Context, failure::Failure, file, listeners::Listeners, pinn
 /// Join a cluster: --endpoint names a node that has the authority's key, --token the join token.
 #[derive(Args, Debug)]
 pub(crate) struct Join {
-    /// The node's name, as its join token may demand it.
+    /// The node's name. The join token may require a specific one.
     #[arg(long)]
     name: String,
-    /// A file with the join token, `-` for standard input: other users may see the command line.
+    /// A file with the join token; `-` for standard input. Safer than --token: other users may see the command line.
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
-    /// The SHA-256 of the authority's certificate, as `aesp cluster join-token` shows it, instead of --ca.
+    /// The SHA-256 fingerprint of the CA certificate, from `aesp cluster join-token`. Use it instead of --ca.
     #[arg(long, value_name = "HEX", value_parser = pinned::fingerprint_text)]
     ca_fingerprint: Option<String>,
-    /// Where the node's files go; nothing may be there.
+    /// The data directory to create. Existing data is never overwritten.
     #[arg(long, default_value = "aesp-data", value_name = "DIR")]
     data_dir: PathBuf,
     #[command(flatten)]
     listen: Listeners,
-    /// The host and port where other nodes reach it, when that is not --listen-peers.
+    /// The host and port at which other nodes reach this one, if different from --listen-peers.
     #[arg(long, value_name = "HOST:PORT")]
     advertise: Option<String>,
 }
@@ -48,8 +48,9 @@ impl Join {
         let nobody = Credentials::Token(String::new().into());
         let client = Client::builder(tls).endpoints(ctx.endpoints()?).credentials(nobody).build()?;
 
-        let draft = Draft::begin(&self.data_dir, &Entropy::from_system())
-            .map_err(|error| Failure::local(format!("{error:#}"), "name another place with --data-dir"))?;
+        let draft = Draft::begin(&self.data_dir, &Entropy::from_system()).map_err(|error| {
+            Failure::local(format!("{error:#}"), "choose another directory with --data-dir")
+        })?;
         let unusable = |error: rcgen::Error| Failure::local(error.to_string(), "check --name");
         let key = NodeKey::generate().map_err(unusable)?;
         let certificate_request = key.request(&self.name).map_err(unusable)?;
@@ -65,7 +66,7 @@ impl Join {
             advertise: self.advertise,
         };
         let joined = draft.finish(&wanted, &key, answer, &clock).map_err(|error| {
-            let next = "the token is used: correct this, and have another one made: aesp cluster join-token";
+            let next = "the token is spent: fix this, then create another: aesp cluster join-token";
             Failure::local(format!("{error:#}"), next)
         })?;
         ctx.console.value(&json!({
@@ -88,7 +89,7 @@ impl Join {
         given.filter(|token| token.starts_with("aespj_")).ok_or_else(|| {
             Failure::usage(
                 "there is no join token (aespj_…)",
-                "have one made: aesp cluster join-token; then give --token-file, or --token",
+                "create one: aesp cluster join-token; then give --token-file, or --token",
             )
         })
     }

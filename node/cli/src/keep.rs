@@ -17,16 +17,16 @@ const CERTIFICATE: &str = "client.pem";
 /// How often the clock is read: one long timer would stand still while the machine sleeps.
 const LOOK: Duration = Duration::from_millis(500);
 
-/// Get the certificate of a client or Runtime from the issuer that --config names, and renew it until told to stop.
+/// Get the certificate of a client or Runtime from the issuer that --config names, and renew it until the process is stopped.
 #[derive(Args, Debug)]
 pub(crate) struct Keep {
-    /// Whom it names: a SPIFFE id or a DNS name; with ACME a DNS name of this machine.
+    /// The certificate's identity: a SPIFFE id or DNS name. With ACME, a DNS name of this machine.
     #[arg(long)]
     identity: String,
-    /// Where certificate and key go, as client.pem; a folder of its own.
+    /// A dedicated directory for the certificate and key, which are written to client.pem.
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
-    /// How long each certificate from Vault is to hold [default: what the issuer gives].
+    /// The lifetime of each certificate from Vault [default: the issuer's].
     #[arg(long, value_parser = clap::value_parser!(u64).range(10..))]
     life_seconds: Option<u64>,
 }

@@ -6,26 +6,26 @@ use super::{context::Context, failure::Failure};
 /// The keys that protect the data.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Key {
-    /// Show the key provider, what is still wrapped under older versions of the master key, and rotations that are not over.
+    /// Show the key provider, the keys still wrapped under older master key versions, and unfinished rotations.
     Status {
-        /// Show this tenant's keys as well.
+        /// Also show this tenant's keys.
         #[arg(long)]
         tenant: Option<String>,
     },
-    /// Rotate the master key; with --tenant, the data key of a tenant. What is old is made new in the background.
+    /// Rotate the master key or, with --tenant, a tenant's data key. Existing keys or data are re-encrypted in the background.
     Rotate {
-        /// Whose data key.
+        /// The tenant whose data key to rotate.
         #[arg(long)]
         tenant: Option<String>,
     },
-    /// Have every tenant's keys wrapped under the newest version of the master key.
+    /// Rewrap every tenant's keys under the latest version of the master key.
     Rewrap,
-    /// Destroy a tenant's keys, and so delete it: nothing that was sealed under them can be read by anyone any more, here or in any backup.
+    /// Destroy a tenant's keys, which deletes the tenant. Data encrypted with them becomes unreadable, here and in every backup.
     Destroy {
-        /// Whose.
+        /// The tenant whose keys to destroy.
         #[arg(long)]
         tenant: String,
-        /// The tenant's name once more.
+        /// The tenant's name again, as confirmation.
         #[arg(long, value_name = "NAME")]
         confirm: String,
     },
@@ -43,7 +43,7 @@ impl Key {
             Self::Rotate { tenant: None } => {
                 let answer = keys.rotate_master_key(v1::RotateMasterKeyRequest {}).await?;
                 ctx.show("RotateMasterKeyResponse", answer)?;
-                ctx.console.note("Next, until nothing is under older versions:  aesp key status")
+                ctx.console.note("Next, until no key uses an older version:  aesp key status")
             }
             Self::Rotate { tenant: Some(tenant_id) } => {
                 let answer = keys.rotate_data_key(v1::RotateDataKeyRequest { tenant_id }).await?;

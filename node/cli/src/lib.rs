@@ -1,4 +1,4 @@
-//! The command line: one small file a verb.
+//! The `aesp` command line, with one module per command.
 
 mod access;
 mod account;
@@ -76,7 +76,7 @@ use self::{
 
 const USAGE: u8 = 64;
 
-/// The AESP Host: agents call tools, every call is checked and recorded.
+/// The AESP Host: a control plane that authorises and records the tool calls of AI agents.
 #[derive(Parser, Debug)]
 #[command(name = "aesp", version, disable_help_subcommand = true, arg_required_else_help = true)]
 struct Cli {
@@ -88,99 +88,99 @@ struct Cli {
 
 #[derive(Subcommand, Debug)]
 enum Command {
-    /// Serve until told to stop; or join a cluster first.
+    /// Run a node until it is stopped, or join a cluster.
     Node(node::Node),
-    /// Make a data directory: store, keys, development certificates, first administrator, configuration.
+    /// Create a data directory with a store, keys, development certificates, the first administrator and a configuration.
     Init(init::Init),
-    /// Serve a Host for development until Ctrl-C: everything is temporary, a tenant in DEVELOPMENT mode is ready.
+    /// Run a temporary Host for development until Ctrl-C, with a tenant in DEVELOPMENT mode.
     Dev(dev::Dev),
-    /// Put the MCP servers of a file behind the Host, and print the configuration for an MCP client.
+    /// Put the MCP servers listed in a file behind the Host, and print the configuration for an MCP client.
     Setup(setup::Setup),
-    /// Customers or units that share the Host and never meet.
+    /// Manage tenants: isolated customers or teams that share the Host.
     #[command(subcommand)]
     Tenant(tenant::Tenant),
-    /// Contracts of tools.
+    /// Manage tool contracts.
     #[command(subcommand)]
     Tool(tool::Tool),
-    /// Make drafts of contracts from what others declare; the same as `tool import`.
+    /// Create draft contracts from ADM manifests or MCP servers; the same as `tool import`.
     #[command(subcommand)]
     Import(import::Import),
-    /// What accounts may do.
+    /// Manage roles, which grant permissions to accounts.
     #[command(subcommand)]
     Role(role::Role),
-    /// Who has a tool or role, who answers for it, and how to get it.
+    /// Request and review access to tools and roles, and manage their owners.
     #[command(subcommand)]
     Access(access::Access),
-    /// Requests that somebody must agree to, and who must.
+    /// Manage approval requests and workflows.
     #[command(subcommand)]
     Approval(approval::Approval),
-    /// Exceptions for emergencies.
+    /// Manage emergency overrides (break-glass access).
     #[command(subcommand)]
     Override(emergency::Override),
-    /// Cedar policies beside the roles.
+    /// Manage Cedar policies, which apply in addition to roles.
     #[command(subcommand)]
     Policy(policy::Policy),
-    /// Service accounts.
+    /// Manage service accounts.
     #[command(subcommand)]
     Account(account::Account),
-    /// Identity providers, whose people and programs a tenant lets in.
+    /// Manage the identity providers through which users and programs log in to a tenant.
     #[command(subcommand)]
     Identity(identity::Identity),
-    /// One's own credentials at what is behind the tools.
+    /// Manage your credentials for the services behind tools.
     #[command(subcommand)]
     Credential(credential::Credential),
-    /// LDAP and Active Directory, which decide who exists and who belongs to what.
+    /// Manage LDAP and Active Directory connections, which supply users and groups.
     #[command(subcommand)]
     Directory(directory::Directory),
-    /// Sessions of agents.
+    /// Manage agent sessions.
     #[command(subcommand)]
     Session(session::Session),
-    /// Call a tool, or look after a call.
+    /// Call a tool, or inspect, cancel or resolve a call.
     Call(call::Call),
-    /// The record of everything.
+    /// Search, export, verify and manage the audit log.
     #[command(subcommand)]
     Audit(audit::Audit),
-    /// Rules over the audit log, and the alerts that they give.
+    /// Manage alerts and the audit-log rules that raise them.
     #[command(subcommand)]
     Alert(alert::Alert),
-    /// Processes that run tools.
+    /// Manage Runtimes, the processes that run tools.
     #[command(subcommand)]
     Runtime(runtime::Runtime),
-    /// For MCP clients.
+    /// Connect an MCP client to the Host.
     #[command(subcommand)]
     Mcp(mcp::Mcp),
-    /// The nodes of the cluster.
+    /// Manage the nodes of the cluster.
     #[command(subcommand)]
     Cluster(cluster::Cluster),
-    /// Backups of the store.
+    /// Manage backups of the store.
     #[command(subcommand)]
     Backup(backup::Backup),
-    /// Restore a backup into an empty folder, offline.
+    /// Restore a backup into an empty directory, offline.
     Restore(restore::Restore),
-    /// Restore the latest backup into a scratch folder and check it.
+    /// Restore the latest backup into a scratch directory and verify it.
     Drill(drill::Drill),
-    /// The store as a whole, offline.
+    /// Export or import the store, offline.
     #[command(subcommand)]
     Store(store::Store),
-    /// The keys that protect the data.
+    /// Manage encryption keys.
     #[command(subcommand)]
     Key(key::Key),
-    /// The configuration of a node.
+    /// Check or print a node's configuration.
     #[command(subcommand)]
     Config(config::Config),
-    /// Certificates: from the organisation's PKI, or the development authority.
+    /// Manage certificates from your organisation's PKI or the development CA.
     #[command(subcommand)]
     Pki(pki::Pki),
-    /// An independent witness of others' logs.
+    /// Run an independent witness for other parties' logs.
     #[command(subcommand)]
     Witness(witness::Witness),
-    /// Log in at the organisation's identity provider, or remember an API key; and how to reach the Host.
+    /// Log in through an identity provider or save an API key, and save the connection settings.
     Login(login::Login),
-    /// End the login, and forget what it gave.
+    /// Log out and delete the saved credentials.
     Logout,
-    /// Tell who one is at the Host, and why one may what one may.
+    /// Show your identity at the Host, and where your permissions come from.
     Whoami,
-    /// Tell which build this is.
+    /// Print the version of this build.
     Version,
 }
 

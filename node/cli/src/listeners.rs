@@ -5,16 +5,16 @@ use clap::Args;
 /// Where a node that is made will listen.
 #[derive(Args, Debug)]
 pub(super) struct Listeners {
-    /// Where the node will take gRPC.
+    /// The address on which the node listens for gRPC.
     #[arg(long = "listen-grpc", value_name = "ADDRESS")]
     pub(super) grpc: Option<SocketAddr>,
-    /// Where it will take HTTPS.
+    /// The address on which the node listens for HTTPS.
     #[arg(long = "listen-https", value_name = "ADDRESS")]
     pub(super) https: Option<SocketAddr>,
-    /// Where it will show metrics and probes.
+    /// The address on which the node serves metrics and health probes.
     #[arg(long = "listen-metrics", value_name = "ADDRESS")]
     pub(super) metrics: Option<SocketAddr>,
-    /// Where other nodes will reach it. A first node becomes one of a cluster by it.
+    /// The address on which the node listens for other nodes. Setting it on a first node enables clustering.
     #[arg(long = "listen-peers", value_name = "ADDRESS")]
     pub(super) peers: Option<SocketAddr>,
 }

@@ -34,22 +34,22 @@ const ARRIVED: &str =
 /// AESP_API_KEY, --client-cert), tries that. Remembers the login, and --endpoint, --ca and --tenant with it.
 #[derive(Args, Debug)]
 pub(crate) struct Login {
-    /// The tenant's identity provider; needed only where it has several.
+    /// The identity provider; required only if the tenant has several.
     #[arg(long, value_name = "NAME")]
     provider: Option<String>,
-    /// Show a code to be typed on another device, where there is no browser here.
+    /// Show a code to enter on another device. Use this on a machine without a browser.
     #[arg(long)]
     device: bool,
-    /// The port that the browser comes back to, where the provider must know it beforehand.
+    /// The local port for the browser redirect, if the provider requires a fixed one.
     #[arg(long, default_value_t = 0, value_name = "PORT")]
     port: u16,
-    /// The code that the Host showed to somebody who has come from the provider's own page.
+    /// The code that the Host showed after a login that started at the provider (IdP-initiated).
     #[arg(long, value_name = "CODE", requires = "provider", conflicts_with = "device")]
     arrived: Option<String>,
-    /// A one-time code, for an account that has them.
+    /// A one-time code, if the account requires one.
     #[arg(long, value_name = "DIGITS", conflicts_with_all = ["provider", "device"])]
     code: Option<String>,
-    /// Forget everything instead.
+    /// Delete the saved profile instead of logging in.
     #[arg(long, conflicts_with_all = ["provider", "device"])]
     forget: bool,
 }
@@ -68,7 +68,7 @@ struct Answer {
 impl Login {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let path = ctx.profile_path.as_deref().ok_or_else(|| {
-            Failure::usage("there is no home directory to remember it in", "give --profile FILE")
+            Failure::usage("there is no home directory to save the profile in", "give --profile FILE")
         })?;
         if self.forget {
             return match std::fs::remove_file(path) {
@@ -135,7 +135,7 @@ impl Login {
                 ..FinishLoginRequest::default()
             };
             return self.finish(ctx, request).await?.ok_or_else(|| {
-                Failure::local("the login has no end", "begin it again at the identity provider")
+                Failure::local("the login did not complete", "begin it again at the identity provider")
             });
         }
         if self.device { self.on_another_device(ctx).await } else { self.in_a_browser(ctx).await }
@@ -183,7 +183,7 @@ impl Login {
             None
         });
         let answer = answered.await.ok().flatten();
-        let answer = answer.ok_or_else(|| Failure::local("nobody has logged in", "try again: aesp login"))?;
+        let answer = answer.ok_or_else(|| Failure::local("the login timed out", "try again: aesp login"))?;
         if !answer.error.is_empty() {
             let said = format!("the identity provider says {}: {}", answer.error, answer.error_description);
             server.abort();
@@ -204,7 +204,7 @@ impl Login {
         };
         let finished = self.finish(ctx, request).await;
         server.abort();
-        finished?.ok_or_else(|| Failure::local("the login has no end", "try again: aesp login"))
+        finished?.ok_or_else(|| Failure::local("the login did not complete", "try again: aesp login"))
     }
 
     async fn on_another_device(&self, ctx: &Context) -> Result<TokenResponse, Failure> {
@@ -229,7 +229,7 @@ impl Login {
         });
         polled
             .await
-            .unwrap_or_else(|_| Err(Failure::local("nobody has logged in", "try again: aesp login --device")))
+            .unwrap_or_else(|_| Err(Failure::local("the login timed out", "try again: aesp login --device")))
     }
 
     async fn finish(

@@ -1,4 +1,4 @@
-//! `aesp mcp`: for MCP clients.
+//! `aesp mcp`: connects stdio MCP clients to the Host.
 
 mod endpoint;
 mod relay;
@@ -30,7 +30,7 @@ const FLUSH: Duration = Duration::from_secs(2);
 /// For MCP clients.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Mcp {
-    /// Relay MCP between standard input and output and the Host: for clients that speak only stdio, or can't be given a certificate authority.
+    /// Relay MCP between standard input/output and the Host, for clients that only support stdio or can't be given a CA certificate.
     Stdio(Stdio),
 }
 

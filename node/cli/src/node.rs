@@ -3,7 +3,7 @@ use clap::{Args, Subcommand};
 
 use super::{config, context::Context, failure::Failure, join::Join};
 
-/// Serve until told to stop; or join a cluster first.
+/// Run a node, or join a cluster first.
 #[derive(Args, Debug)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct Node {
@@ -15,7 +15,7 @@ pub(crate) struct Node {
 
 #[derive(Subcommand, Debug)]
 enum First {
-    /// Make this machine a node of a cluster: a key, a certificate and a configuration, in exchange for a join token.
+    /// Join this machine to a cluster: exchange a join token for a certificate, and write the node's key and configuration.
     Join(Join),
 }
 
@@ -30,22 +30,22 @@ impl Node {
 
 #[derive(Args, Debug)]
 struct Serve {
-    /// Where to take gRPC, for example 0.0.0.0:9443.
+    /// The address to listen on for gRPC, for example 0.0.0.0:9443.
     #[arg(long, value_name = "ADDRESS")]
     listen_grpc: Option<String>,
-    /// Where to take HTTPS.
+    /// The address to listen on for HTTPS.
     #[arg(long, value_name = "ADDRESS")]
     listen_https: Option<String>,
-    /// Where to show metrics and probes.
+    /// The address on which to serve metrics and health probes.
     #[arg(long, value_name = "ADDRESS")]
     listen_metrics: Option<String>,
-    /// Where other nodes of the cluster reach this one.
+    /// The address to listen on for other nodes of the cluster.
     #[arg(long, value_name = "ADDRESS")]
     listen_peers: Option<String>,
-    /// Where the store is: `lmdb:PATH`, `fdb:CLUSTER_FILE` or `memory`.
+    /// The store: `lmdb:PATH`, `fdb:CLUSTER_FILE` or `memory`.
     #[arg(long)]
     store: Option<String>,
-    /// Any other key of the configuration, as SECTION.KEY=VALUE; may be repeated.
+    /// Set any other configuration key, as SECTION.KEY=VALUE; may be repeated.
     #[arg(long = "set", value_name = "SECTION.KEY=VALUE", value_parser = assignment)]
     set: Vec<(String, String)>,
 }

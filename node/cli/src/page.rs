@@ -6,10 +6,10 @@ use super::failure::Failure;
 /// Which part of a listing is wanted.
 #[derive(Args, Debug)]
 pub(crate) struct Page {
-    /// At most so many, up to 1000.
+    /// The maximum number of results, up to 1000.
     #[arg(long, default_value_t = 100)]
     limit: u32,
-    /// Where the previous part ended.
+    /// The cursor from the previous page.
     #[arg(long, default_value = "", hide_default_value = true)]
     cursor: String,
 }

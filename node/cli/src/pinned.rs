@@ -1,4 +1,4 @@
-//! How a machine that knows nothing but a fingerprint finds the authority to trust.
+//! Fetches the cluster's CA certificate and checks it against a pinned fingerprint.
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -52,7 +52,7 @@ pub(crate) async fn authority(endpoints: &[Endpoint], wanted: &str) -> Result<Ve
         let Some(found) = authorities.find(|one| fingerprint(one) == wanted) else {
             return Err(Failure::local(
                 format!(
-                    "{endpoint} has no authority with this fingerprint: it is not the cluster that you mean, or somebody is in between"
+                    "{endpoint} has no authority with this fingerprint: it is the wrong cluster, or the connection is being intercepted"
                 ),
                 "compare: aesp cluster join-token shows the fingerprint, as does openssl x509 -fingerprint -sha256",
             ));

@@ -13,52 +13,52 @@ use super::{config, context::Context, failure::Failure, keep::Keep};
 /// Certificates: which there are, and those of the development authority that `aesp init` made.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Pki {
-    /// Show the certificates and revocation lists of all nodes and Runtimes: when they end, who renews them, what fails.
+    /// Show the certificates and revocation lists of all nodes and Runtimes, with their expiry, renewal source and errors.
     Status,
-    /// Have nodes get new certificates for new keys now, where somebody renews them.
+    /// Renew node certificates now, with new keys, on nodes that have automatic renewal.
     Renew {
-        /// This one only.
+        /// Only this node.
         #[arg(long)]
         node: Option<String>,
     },
-    /// Get the certificate of a client or Runtime from Vault, OpenBao or an ACME server, and renew it until told to stop.
+    /// Get a client or Runtime certificate from Vault, OpenBao or an ACME server, and keep renewing it until stopped.
     Keep(Keep),
-    /// Make a client certificate.
+    /// Issue a client certificate.
     Issue {
-        /// What its files are called, and whom it names unless it is for a Runtime.
+        /// The name of the output files and, unless --runtime is given, the certificate's identity.
         #[arg(long, value_parser = name)]
         name: String,
-        /// For the Runtime of this id.
+        /// Issue the certificate for the Runtime with this id.
         #[arg(long, value_name = "ID", value_parser = name)]
         runtime: Option<String>,
-        /// In this security zone.
+        /// The Runtime's security zone.
         #[arg(long, requires = "runtime", value_parser = name)]
         zone: Option<String>,
-        /// How long it holds.
+        /// How many days the certificate is valid.
         #[arg(long, default_value_t = 365, value_parser = clap::value_parser!(u32).range(1..=3_650))]
         days: u32,
-        /// Where the files go [default: the authority's folder].
+        /// The output directory [default: the CA's directory].
         #[arg(long, value_name = "DIR")]
         out: Option<PathBuf>,
     },
-    /// Make the certificate of a node: it serves clients and links to the other nodes.
+    /// Issue a node certificate, for serving clients and connecting to other nodes.
     Node {
-        /// As `node.name` of its configuration says.
+        /// The node's name, as in `node.name` of its configuration.
         #[arg(value_parser = name)]
         name: String,
-        /// A further name or address by which clients reach it; may be repeated.
+        /// An additional host name or address at which clients reach the node; may be repeated.
         #[arg(long = "host", value_name = "NAME")]
         hosts: Vec<String>,
-        /// How long it holds.
+        /// How many days the certificate is valid.
         #[arg(long, default_value_t = 397, value_parser = clap::value_parser!(u32).range(1..=3_650))]
         days: u32,
-        /// Where the files go [default: the authority's folder].
+        /// The output directory [default: the CA's directory].
         #[arg(long, value_name = "DIR")]
         out: Option<PathBuf>,
     },
-    /// Put a certificate on the revocation list; nodes close its connections.
+    /// Add a certificate to the revocation list. Nodes close its connections.
     Revoke {
-        /// As `aesp pki issue` showed it.
+        /// The serial number, from `aesp pki issue`.
         #[arg(long)]
         serial: String,
     },

@@ -1,4 +1,4 @@
-//! The platform log, its witnesses and its anchors. Everything that is shown is checked here first.
+//! Commands for the platform log, its witnesses and its anchors. Checkpoints and proofs are verified locally before they are printed.
 
 use std::{collections::BTreeMap, path::PathBuf};
 
@@ -23,7 +23,7 @@ pub(crate) struct Trusted {
     /// The public key that signs checkpoints, 64 hexadecimal digits; may be repeated. Without any, no signature is checked.
     #[arg(long = "log-key", value_name = "HEX", value_parser = public_key)]
     keys: Vec<PublicKey>,
-    /// The key of a witness, as aesp witness key shows it; may be repeated.
+    /// A witness's public key, from aesp witness key; may be repeated.
     #[arg(long = "witness", value_name = "KEY", value_parser = witness)]
     witnesses: Vec<Cosigner>,
     /// How many of these witnesses must have cosigned [default: all of them].
@@ -56,13 +56,13 @@ impl Trusted {
 /// Prove that a checkpoint of the tenant's log is in the platform log.
 #[derive(Args, Debug)]
 pub(crate) struct HeadProof {
-    /// The head of exactly so many events; 0 for the newest that is in it.
+    /// Prove the head with exactly this many events; 0 for the latest head in the platform log.
     #[arg(long, default_value_t = 0)]
     size: u64,
-    /// A checkpoint of the log that you kept: the proof must be of this one.
+    /// A saved checkpoint of the log, which the proof must match.
     #[arg(long, value_name = "FILE")]
     checkpoint: Option<PathBuf>,
-    /// Check a proof that was kept (as --output json shows it), without the Host.
+    /// Verify a proof saved from --output json, without contacting the Host.
     #[arg(long, value_name = "FILE", conflicts_with = "size")]
     offline: Option<PathBuf>,
     #[command(flatten)]
@@ -72,7 +72,8 @@ pub(crate) struct HeadProof {
 impl HeadProof {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let kept = self.checkpoint.as_deref().map(file::text).transpose()?;
-        let kept = kept.map(|note| Checkpoint::glance(&note).ok_or_else(|| bad("the file is no checkpoint")));
+        let kept =
+            kept.map(|note| Checkpoint::glance(&note).ok_or_else(|| bad("the file is not a checkpoint")));
         let kept = kept.transpose()?;
         if let Some(path) = &self.offline {
             let proof = super::render::from_json("HeadProof", &file::text(path)?)?;
@@ -87,7 +88,7 @@ impl HeadProof {
     }
 
     fn check(&self, proof: &v1::HeadProof, kept: Option<&Checkpoint>) -> Result<(), Failure> {
-        let leaf = Checkpoint::read(&proof.leaf).ok_or_else(|| bad("the leaf is no head of a log"))?;
+        let leaf = Checkpoint::read(&proof.leaf).ok_or_else(|| bad("the leaf is not a log head"))?;
         if kept.is_some_and(|kept| *kept != leaf) {
             return Err(bad("the leaf is not the checkpoint that you kept"));
         }
@@ -105,7 +106,7 @@ pub(crate) async fn platform_log(ctx: &Context, trusted: &Trusted) -> Result<(),
     let log = answer.get_ref();
     let head = trusted.open(&log.checkpoint).map_err(|why| bad(&why))?;
     if head.origin != log.origin || head.size != log.size || head.root.as_slice() != log.root {
-        return Err(bad("the checkpoint says something else than the answer"));
+        return Err(bad("the checkpoint does not match the response"));
     }
     ctx.show("PlatformLog", answer)
 }
@@ -123,11 +124,11 @@ pub(crate) async fn reset_witness(ctx: &Context, name: String) -> Result<(), Fai
 /// Check the anchored checkpoints against each other and against the platform log: name the first that does not fit.
 #[derive(Args, Debug)]
 pub(crate) struct VerifyAnchors {
-    /// Where they are: file:///PATH, s3://BUCKET/PREFIX, az://ACCOUNT/CONTAINER/PREFIX or gs://BUCKET/PREFIX, as audit.anchor.target
-    /// has it. What opens it comes from the environment.
+    /// The location of the anchors, as in audit.anchor.target: file:///PATH, s3://BUCKET/PREFIX, az://ACCOUNT/CONTAINER/PREFIX or
+    /// gs://BUCKET/PREFIX. Credentials come from the environment.
     #[arg(long, value_name = "TARGET")]
     from: String,
-    /// The authorities that the object store's certificate must come from, PEM.
+    /// The CA certificates for verifying the object store, PEM.
     #[arg(long, value_name = "FILE")]
     store_ca: Option<PathBuf>,
     /// The access key id.
@@ -152,7 +153,7 @@ impl VerifyAnchors {
         for (name, note) in self.read().await? {
             let head = self.trusted.open(&note).map_err(|why| misfit(&name, &why))?;
             if aesp_witness::anchor_name(&head.origin, head.size, &note) != name {
-                return Err(misfit(&name, "it is not what its name says"));
+                return Err(misfit(&name, "it does not match its name"));
             }
             logs.entry(head.origin.clone()).or_default().push(Anchored { name, head });
         }
@@ -207,7 +208,8 @@ impl VerifyAnchors {
         for name in files.list().await.map_err(unusable)? {
             if name.ends_with(CHECKPOINT) {
                 let bytes = files.read(&name).await.map_err(unusable)?;
-                let note = String::from_utf8(bytes.to_vec()).map_err(|_| misfit(&name, "it is no text"))?;
+                let note =
+                    String::from_utf8(bytes.to_vec()).map_err(|_| misfit(&name, "it is not UTF-8 text"))?;
                 out.push((name, note));
             }
         }

@@ -28,7 +28,7 @@ const VERSIONS: &[&str] = &["version", "stage", "created_at_ms", "comment", "fai
 /// Policies as files for review: NAME.cedar (NAME.json for CEL and decision points), with its tests beside it in NAME.tests.toml.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Policy {
-    /// Create a policy of one file that is in force at once.
+    /// Create a policy from one file, and activate it immediately.
     Create {
         name: String,
         /// Cedar source; `-` for standard input.
@@ -37,76 +37,76 @@ pub(crate) enum Policy {
         #[arg(long, default_value = "")]
         description: String,
     },
-    /// Store files as new versions of the policies that they are named for. What says the same is left alone.
+    /// Store each file as a new version of the policy with the same name. Unchanged policies are skipped.
     Apply {
-        /// Files, or folders with them.
+        /// Policy files, or directories that contain them.
         #[arg(required = true)]
         paths: Vec<PathBuf>,
-        /// Why; it stays with the version.
+        /// A comment to store with the version.
         #[arg(long, default_value = "")]
         comment: String,
-        /// Put them in force, too.
+        /// Also activate the new versions.
         #[arg(long)]
         activate: bool,
-        /// For every tenant; the platform's operators only.
+        /// Apply to every tenant as a guard-rail; for platform operators only.
         #[arg(long)]
         guard_rail: bool,
     },
-    /// Compare files with what is in force, and fail if it differs.
+    /// Compare files with the active policies, and fail if they differ.
     Diff {
-        /// Files, or folders with them.
+        /// Policy files, or directories that contain them.
         #[arg(required = true)]
         paths: Vec<PathBuf>,
     },
-    /// Write what is in force into a folder.
+    /// Write the active policies to a directory.
     Export { folder: PathBuf },
     /// List policies.
     List(Page),
-    /// Show one.
+    /// Show a policy.
     Show { policy: String },
-    /// List the versions of one, the latest first.
+    /// List the versions of a policy, newest first.
     Versions { policy: String },
-    /// Tell which recorded calls would be answered otherwise.
+    /// Show which recorded calls a policy would decide differently.
     Simulate(Simulate),
-    /// Put a version in force, or try it with some.
+    /// Activate a version, fully or as a canary.
     Activate {
         policy: String,
-        /// The latest, if nothing is said.
+        /// The version to activate [default: the latest].
         #[arg(long, default_value = "")]
         version: String,
         #[command(flatten)]
         canary: Canary,
-        /// Also if you could not take it back afterwards.
+        /// Proceed even if you would lose the permission to undo this.
         #[arg(long)]
         even_if_locked_out: bool,
     },
-    /// End a canary, or put in force again what was before.
+    /// End a canary, or reactivate the previous version.
     Rollback {
         policy: String,
-        /// Also if you could not activate policies afterwards.
+        /// Proceed even if you would lose the permission to activate policies.
         #[arg(long)]
         even_if_locked_out: bool,
     },
-    /// Delete one with all its versions.
+    /// Delete a policy and all its versions.
     Delete {
         policy: String,
-        /// Also if you could not activate policies afterwards.
+        /// Proceed even if you would lose the permission to activate policies.
         #[arg(long)]
         even_if_locked_out: bool,
     },
-    /// Say why something was decided, or what would be decided now.
+    /// Explain a recorded decision, or how a request would be decided now.
     Explain(Explain),
-    /// Find rules that can't matter or give too much, and, in the recorded calls, policies that never mattered and rights that nobody used.
+    /// Find ineffective or overly broad rules and, from recorded calls, policies that never affected a decision and unused permissions.
     Lint(Lint),
     /// Check Cedar source against the Host's schema; nothing is stored.
     Validate {
-        /// `-` for standard input.
+        /// Cedar source; `-` for standard input.
         #[arg(long, short)]
         file: PathBuf,
     },
     /// Check files and run their tests; nothing is stored.
     Test {
-        /// Files, or folders with them.
+        /// Policy files, or directories that contain them.
         #[arg(required = true)]
         paths: Vec<PathBuf>,
     },
@@ -115,13 +115,13 @@ pub(crate) enum Policy {
 /// Whom a version is tried with.
 #[derive(Args, Debug)]
 pub(crate) struct Canary {
-    /// Only with so many percent of the sessions.
+    /// Apply the version to only this percentage of sessions.
     #[arg(long, value_name = "PERCENT", default_value_t = 0)]
     canary: u32,
-    /// With these principals in any case, by id.
+    /// Always apply the version to these principals, by id.
     #[arg(long = "for", value_name = "PRINCIPAL")]
     principals: Vec<String>,
-    /// Decide nothing by it: only put on record where it would answer otherwise.
+    /// Don't enforce the version; only record where it would decide differently.
     #[arg(long)]
     shadow: bool,
 }
@@ -276,7 +276,7 @@ async fn diff(ctx: &Context, client: &Client, files: Vec<File>) -> Result<(), Fa
     }
     Err(Failure::local(
         format!("{differ} policies in force are not what the files say"),
-        "aesp policy apply --activate puts the files in force; aesp policy export writes what is",
+        "aesp policy apply --activate puts the files in force; aesp policy export saves the active ones",
     ))
 }
 
@@ -308,5 +308,5 @@ async fn check(ctx: &Context, client: &Client, file: File) -> Result<(), Failure
     if right {
         return Ok(());
     }
-    Err(Failure::local(format!("{} is not as it should be", file.name), "correct what is listed"))
+    Err(Failure::local(format!("{} failed its checks", file.name), "correct what is listed"))
 }

@@ -71,7 +71,7 @@ impl Profile {
         toml::from_str(&text).map_err(|error| {
             // The parser's own text quotes the line, which may hold the key.
             let message = format!("the profile {} is not valid: {}", path.display(), error.message());
-            Failure::usage(message, "correct it, or make it anew with aesp login")
+            Failure::usage(message, "correct it, or recreate it with aesp login")
         })
     }
 

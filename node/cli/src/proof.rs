@@ -1,5 +1,4 @@
-//! What shows that the audit log was not changed: checkpoints, proofs, and the keys behind them. Every proof is checked here before it
-//! is shown.
+//! Commands for the audit log's checkpoints, proofs and log keys. Every proof is verified locally before it is printed.
 
 use aesp_audit::{Handover, LogKey as PublicLogKey, PublicKey, believed, certified};
 use aesp_merkle::{Checkpoint, Hash, leaf_hash, proof::is_consistent, root_of_path};
@@ -11,8 +10,8 @@ use super::{context::Context, failure::Failure, verify::public_key};
 /// The key that the operator published.
 #[derive(Args, Debug)]
 pub(crate) struct Trusted {
-    /// A public key that signs checkpoints, 64 hexadecimal digits; may be repeated. One that was followed by others will do: the signed
-    /// hand-overs lead to them. Without any, no signature is checked.
+    /// A public key that signs checkpoints, 64 hexadecimal digits; may be repeated. An older key is enough: signed hand-overs link it to
+    /// its successors. Without any, no signature is checked.
     #[arg(long = "log-key", value_name = "HEX", value_parser = public_key)]
     keys: Vec<PublicKey>,
 }
@@ -22,10 +21,10 @@ pub(crate) struct Prove {
     /// The event's id.
     #[arg(long, value_name = "ID", required_unless_present = "index", conflicts_with = "index")]
     event: Option<String>,
-    /// Or its leaf in the log, counted from 0.
+    /// The event's leaf index in the log, counted from 0, instead of --event.
     #[arg(long, value_name = "LEAF")]
     index: Option<u64>,
-    /// In the tree of so many leaves; 0 for the newest.
+    /// The tree size for the proof; 0 for the latest.
     #[arg(long, default_value_t = 0)]
     size: u64,
     #[command(flatten)]
@@ -34,10 +33,10 @@ pub(crate) struct Prove {
 
 #[derive(Args, Debug)]
 pub(crate) struct Consistency {
-    /// The smaller size.
+    /// The smaller tree size.
     #[arg(long, value_name = "SIZE")]
     from: u64,
-    /// The larger size; 0 for the newest.
+    /// The larger tree size; 0 for the latest.
     #[arg(long, default_value_t = 0, value_name = "SIZE")]
     to: u64,
     #[command(flatten)]
@@ -47,9 +46,9 @@ pub(crate) struct Consistency {
 /// The keys that sign checkpoints.
 #[derive(Subcommand, Debug)]
 pub(crate) enum LogKey {
-    /// Show the public keys, in the order in which they sign; the last does now.
+    /// Show the public log keys, oldest first. The last one is the current signing key.
     Status,
-    /// Make the next key, for the logs of all tenants. The last one signs nothing but the hand-over.
+    /// Create the next log key for all tenants. The previous key signs only the hand-over to it.
     Rotate,
 }
 
@@ -83,10 +82,10 @@ impl Trusted {
             }
         };
         let head = head.ok_or_else(|| {
-            bad("the checkpoint is not signed by the key that you gave, nor by one that hand-overs connect with it")
+            bad("the checkpoint is not signed by the key that you gave, nor by a key linked to it by hand-overs")
         })?;
         let same = head.origin == origin && head.size == size && head.root.as_slice() == root;
-        if same { Ok(()) } else { Err(bad("the checkpoint says something else than the answer")) }
+        if same { Ok(()) } else { Err(bad("the checkpoint does not match the response")) }
     }
 }
 
@@ -103,7 +102,7 @@ pub(super) struct Listed {
 impl Listed {
     pub(super) fn read(answer: &v1::GetLogKeysResponse) -> Result<Self, Failure> {
         let key = |bytes: &[u8]| {
-            bytes.try_into().map(PublicKey).map_err(|_| bad("a public key of the answer has not 32 bytes"))
+            bytes.try_into().map(PublicKey).map_err(|_| bad("a public key in the response is not 32 bytes"))
         };
         let log_key = |listed: &v1::LogKey| {
             let handover = (!listed.handover_by_next.is_empty()).then(|| Handover {
@@ -177,7 +176,7 @@ impl Consistency {
         let proof = answer.get_ref();
         let (from, to) = (hash(&proof.from_root)?, hash(&proof.to_root)?);
         if !is_consistent((proof.from_size, &from), (proof.to_size, &to), &hashes(&proof.proof)?) {
-            return Err(bad("the proof does not show that the one tree begins with the other"));
+            return Err(bad("the proof does not show that one tree is a prefix of the other"));
         }
         let told = (proof.origin.as_str(), proof.to_size, proof.to_root.as_slice());
         self.trusted.check(ctx, ctx.tenant(), &proof.checkpoint, told).await?;
@@ -197,7 +196,7 @@ impl LogKey {
                 let key = audit.rotate_log_key(v1::RotateLogKeyRequest {}).await?;
                 ctx.show("RotateLogKeyResponse", key)?;
                 ctx.console.note(
-                    "Publish the new key. Who trusts an older one is led to it by the signed hand-over.",
+                    "Publish the new key. The signed hand-over links it to the older keys that verifiers trust.",
                 )
             }
         }
@@ -205,7 +204,7 @@ impl LogKey {
 }
 
 fn hash(bytes: &[u8]) -> Result<Hash, Failure> {
-    bytes.try_into().map_err(|_| bad("a hash of the answer has not 32 bytes"))
+    bytes.try_into().map_err(|_| bad("a hash in the response is not 32 bytes"))
 }
 
 pub(super) fn hashes(all: &[Vec<u8>]) -> Result<Vec<Hash>, Failure> {

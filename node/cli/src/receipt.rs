@@ -1,4 +1,4 @@
-//! Receipts: kept with `aesp call --receipt`, checked here offline, against an export, or with the Host.
+//! Receipts: saves them for `aesp call --receipt`, and verifies them offline, against an export, or against the Host.
 
 use std::{
     collections::BTreeSet,
@@ -32,17 +32,17 @@ const LOOK_AGAIN: Duration = Duration::from_millis(500);
 
 #[derive(Args, Debug)]
 pub(crate) struct VerifyReceipt {
-    /// The file of receipts, one a line; `-` for standard input.
+    /// The file of receipts, one per line; `-` for standard input.
     file: PathBuf,
     /// A public key that signs batches, 64 hexadecimal digits; may be repeated.
     #[arg(long = "key", value_name = "HEX", value_parser = public_key)]
     batch_keys: Vec<PublicKey>,
     #[command(flatten)]
     trusted: Trusted,
-    /// An export of the same log, made later: the very events must be in it. Its header has the keys, which --log-key certifies.
+    /// A later export of the same log, which must contain these exact events. Its header supplies the keys, which --log-key certifies.
     #[arg(long, value_name = "FILE", conflicts_with = "online")]
     export: Option<PathBuf>,
-    /// Ask the Host: for its keys, and for proofs that the very events are in the sealed log.
+    /// Get the keys from the Host, and proofs that these exact events are in the sealed log.
     #[arg(long)]
     online: bool,
 }
@@ -65,8 +65,8 @@ impl VerifyReceipt {
             None => {
                 if self.batch_keys.is_empty() {
                     return Err(Failure::usage(
-                        "a receipt does not bring the key that signed it",
-                        "give --key; or --log-key together with --export or --online, which bring what it certifies",
+                        "a receipt does not include the key that signed it",
+                        "give --key; or --log-key together with --export or --online, which supply the keys it certifies",
                     ));
                 }
                 Checked { receipts: signed(&receipts, &self.batch_keys)?, trusted: true, in_log: false }
@@ -188,7 +188,7 @@ fn read(path: &Path) -> Result<Vec<Receipt>, Failure> {
     Ok(receipts)
 }
 
-const ANOTHER: &str = "a receipt is only good as it came: take it from where it was kept first";
+const ANOTHER: &str = "a receipt is valid only if unmodified: use the original copy";
 
 fn signed(receipts: &[Receipt], keys: &[PublicKey]) -> Result<Vec<Acknowledged>, Failure> {
     (1..)
@@ -201,7 +201,7 @@ fn signed(receipts: &[Receipt], keys: &[PublicKey]) -> Result<Vec<Acknowledged>,
 fn bad(line: usize, error: &ReceiptError) -> Failure {
     let next = match error {
         ReceiptError::UnknownKey(_) => {
-            "take the key from the operator or from a certified export; if it is not among them, somebody else made the receipt"
+            "take the key from the operator or from a certified export; if it is not among them, the receipt is not from this Host"
         }
         _ => ANOTHER,
     };
@@ -259,11 +259,11 @@ fn show(ctx: &Context, checked: &Checked) -> Result<(), Failure> {
     }))?;
     if !checked.trusted {
         ctx.console.note(
-            "No key of yours leads to those that signed: give --log-key to be sure whose log this is.",
+            "The signing keys were not checked against a trusted key: give --log-key to be sure whose log this is.",
         )?;
     }
     if checked.in_log {
         return Ok(());
     }
-    ctx.console.note("That the Host signed is shown; whether the log still has the events is not: give --export or --online.")
+    ctx.console.note("The Host's signature is valid. To check that the log still has the events: give --export or --online.")
 }

@@ -31,7 +31,7 @@ impl Remembered {
         let turn = File::create(self.path.with_extension("lock")).map_err(|error| failed(&error))?;
         turn.lock().map_err(|error| failed(&error))?;
         let gone = || {
-            Error::new(ErrorCode::AuthenticationFailed, "nobody is logged in").remedy("log in: aesp login")
+            Error::new(ErrorCode::AuthenticationFailed, "you are not logged in").remedy("log in: aesp login")
         };
         let mut profile = Profile::read(&self.path).map_err(|_| gone())?;
         let login = profile.login.as_ref().ok_or_else(gone)?;

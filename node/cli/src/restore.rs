@@ -17,14 +17,14 @@ use super::{config, context::Context, failure::Failure, progress};
 /// Restore a backup into an empty store, offline. Which archive and which keys, the node's configuration says.
 #[derive(Args, Debug)]
 pub(crate) struct Restore {
-    /// `latest`, a time such as 2026-11-26T14:03:05.250Z, or a version.
+    /// The point to restore to: `latest`, a time such as 2026-11-26T14:03:05.250Z, or a version.
     #[arg(long, value_parser = point)]
     at: Point,
-    /// The new store: for lmdb a folder that is not there yet, or is empty; for FoundationDB the cluster file of the cluster,
-    /// which is locked meanwhile [default for FoundationDB: that of store.path].
+    /// The new store. For LMDB, a new or empty directory. For FoundationDB, a cluster file; that cluster is locked during the restore
+    /// [default for FoundationDB: the one in store.path].
     #[arg(long, value_name = "PATH")]
     into: Option<PathBuf>,
-    /// FoundationDB: the prefix of the new store, under which nothing may be [default: store.fdb.prefix].
+    /// FoundationDB only: the key prefix of the new store, which must be unused [default: store.fdb.prefix].
     #[arg(long)]
     prefix: Option<String>,
 }
@@ -48,7 +48,7 @@ impl Restore {
             None => Scope::Everything,
             Some(named) => Scope::Tenant(named.parse::<TenantId>().map_err(|_| {
                 let next = "aesp tenant list shows ids; without --tenant everything is restored";
-                Failure::usage("a restore knows tenants by their id only", next)
+                Failure::usage("a restore needs the tenant's id, not its name", next)
             })?),
         };
         let config = config::load(ctx, Vec::new())?;
@@ -165,7 +165,7 @@ fn advise(ctx: &Context, scope: Scope, store: &str, unread: bool) -> Result<(), 
         }
     };
     ctx.console.note(&format!(
-        "\nEverybody logs in again. API keys and passwords are as they were at that moment: revoke again what was revoked since.\n\
+        "\nAll users must log in again. API keys and passwords are as they were at that moment: revoke again what was revoked since.\n\
          Next:  {next}",
     ))
 }

@@ -11,60 +11,60 @@ const COLUMNS: &[&str] = &["name", "inherits", "grants", "built_in", "descriptio
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Role {
-    /// Make a role. It allows nothing that it does not grant.
+    /// Create a role. It allows only what it grants.
     Create {
         name: String,
         #[arg(long, default_value = "")]
         description: String,
-        /// A role whose grants this one has too; may be repeated.
+        /// A role whose grants this role inherits; may be repeated.
         #[arg(long)]
         inherits: Vec<String>,
         /// ACTIONS=RESOURCES, for example `tool.invoke=tool:git_*,tag:server:files` or `session.*=*`; may be repeated.
         #[arg(long, value_parser = grant)]
         grant: Vec<v1::Grant>,
     },
-    /// Change a role for all who have it. What is not said stays as it is.
+    /// Change a role for all its holders. Omitted options stay unchanged.
     Update(Edit),
     /// List roles.
     List(Page),
-    /// Delete a role; who had it loses it.
+    /// Delete a role. Its holders lose it.
     Delete { name: String },
-    /// Give a role to an account, or to the members of a group.
+    /// Assign a role to an account, or to the members of a group.
     Assign {
         role: String,
         #[command(flatten)]
         to: Receiver,
-        /// When it ends, in milliseconds since 1970; 0 for never.
+        /// When the assignment expires, in milliseconds since 1970; 0 for never.
         #[arg(long, default_value_t = 0)]
         expires_at_ms: i64,
-        /// A condition in Cedar: the role counts only where it holds, for example
+        /// A Cedar condition that must be true for the role to apply, for example
         /// `context has sourceIp && context.sourceIp.isInRange(ip("10.0.0.0/8"))`.
         #[arg(long = "when", value_name = "CONDITION", default_value = "")]
         condition: String,
     },
-    /// Take a role from an account or a group. Holds from the moment this returns.
+    /// Revoke a role from an account or a group. Takes effect by the time the command returns.
     Revoke {
         role: String,
         #[command(flatten)]
         from: Loser,
-        /// Also if you could not take it back afterwards.
+        /// Proceed even if you would lose the permission to undo this.
         #[arg(long)]
         even_if_locked_out: bool,
     },
     /// List the groups of identity providers and directories that have roles.
     Groups,
-    /// Let nobody have two of these roles, however they come by them.
+    /// Prevent any principal from holding two of these roles, directly or indirectly (separation of duties).
     Separate {
         name: String,
         #[arg(required = true, num_args = 2..)]
         roles: Vec<String>,
-        /// Why; whoever is refused reads it.
+        /// The reason, which is shown when an assignment is refused.
         #[arg(long, default_value = "")]
         description: String,
     },
-    /// List which roles are separated, and who has several of them all the same.
+    /// List role separations, and the principals that violate them.
     Separations,
-    /// Let roles be together again.
+    /// Remove a role separation.
     Unseparate { name: String },
 }
 
@@ -74,7 +74,7 @@ pub(crate) struct Receiver {
     /// Name or id of the account.
     #[arg(long = "to", value_name = "ACCOUNT")]
     account: Option<String>,
-    /// A group of an identity provider or directory, as long as that says who is in it.
+    /// A group of an identity provider or directory. Members have the role as long as that source lists them in the group.
     #[arg(long, value_name = "SOURCE:GROUP")]
     group: Option<String>,
 }
@@ -95,19 +95,19 @@ pub(crate) struct Edit {
     name: String,
     #[arg(long)]
     description: Option<String>,
-    /// A role that it inherits from, instead of those so far; may be repeated.
+    /// A role to inherit from; may be repeated. Replaces the current list.
     #[arg(long)]
     inherits: Vec<String>,
-    /// Let it inherit from no role.
+    /// Remove all inherited roles.
     #[arg(long, conflicts_with = "inherits")]
     no_inherits: bool,
-    /// ACTIONS=RESOURCES, instead of its grants so far; may be repeated.
+    /// ACTIONS=RESOURCES; may be repeated. Replaces the current grants.
     #[arg(long, value_parser = grant)]
     grant: Vec<v1::Grant>,
-    /// Let it grant nothing itself.
+    /// Remove all of the role's own grants.
     #[arg(long, conflicts_with = "grant")]
     no_grants: bool,
-    /// Also if you could not take it back afterwards.
+    /// Proceed even if you would lose the permission to undo this.
     #[arg(long)]
     even_if_locked_out: bool,
 }

@@ -31,58 +31,58 @@ const SEEN: &[&str] = &["runtime.connect", "runtime.register_tools", "runtime.fu
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Runtime {
-    /// Run MCP servers as a Runtime: their tools are offered, the Host governs every call.
+    /// Run MCP servers as a Runtime (the bridge). It offers their tools, and the Host governs every call.
     Mcp(Box<Mcp>),
-    /// Say which certificate may serve which tenants and contracts. Lifts a quarantine, too.
+    /// Register a Runtime: which certificate may serve which tenants and contracts. Also lifts a quarantine.
     Register {
         runtime_id: String,
         /// The SPIFFE id or DNS name in its certificate.
         #[arg(long)]
         identity: String,
-        /// May be repeated.
+        /// A tenant that the Runtime may serve; may be repeated.
         #[arg(long = "serves", value_name = "TENANT", required = true)]
         tenant_ids: Vec<String>,
         /// A contract's name, or `*`; may be repeated.
         #[arg(long = "contract", default_value = "*")]
         contracts: Vec<String>,
-        /// May be repeated.
+        /// A security zone that the Runtime may claim; may be repeated.
         #[arg(long = "zone")]
         security_zones: Vec<String>,
-        /// SHA-256 over a public key that its certificates may have, base64; may be repeated. Without one any key is as good.
+        /// The base64 SHA-256 of a public key that its certificates may have; may be repeated. Without a pin, any key is accepted.
         #[arg(long = "key-pin", value_name = "BASE64")]
         key_pins: Vec<String>,
     },
-    /// Make a token with which one machine may have a certificate made for a registered Runtime.
+    /// Create a token that one machine can exchange for the certificate of a registered Runtime.
     JoinToken {
         runtime_id: String,
-        /// For how long it may be used: 90s, 15m, 2h; a day at most.
+        /// How long the token is valid, such as 90s, 15m or 2h; at most 24h.
         #[arg(long, default_value = "15m", value_parser = seconds)]
         ttl: u32,
     },
-    /// List join tokens of Runtimes: those that are open, and what became of the others within a day.
+    /// List open Runtime join tokens, and the outcome of the others from the last day.
     JoinTokens,
-    /// Take a join token of a Runtime back.
+    /// Revoke a Runtime join token.
     RevokeJoinToken {
-        /// As aesp runtime join-tokens shows it.
+        /// The token id, from aesp runtime join-tokens.
         token_id: String,
     },
-    /// Get the certificate of a Runtime by a join token. Whoever serves with it renews it: aesp runtime mcp --enrolled, or the SDK.
+    /// Exchange a join token for a Runtime certificate. The process that uses it renews it: aesp runtime mcp --enrolled, or the SDK.
     Enrol(Enrol),
-    /// List the Runtimes that are connected.
+    /// List connected Runtimes.
     List,
-    /// List who may connect.
+    /// List registered Runtimes.
     Registrations(Page),
-    /// End a registration and close its connections.
+    /// Revoke a registration and close its connections.
     Revoke { runtime_id: String },
-    /// Show what the Host saw of Runtimes: connections, tools that they registered, and why others were refused.
+    /// Show Runtime events: connections, registered tools, and why other tools were refused.
     Logs {
-        /// Of this one only.
+        /// Only this Runtime.
         runtime_id: Option<String>,
-        /// Show it as it happens.
+        /// Stream events as they happen.
         #[arg(long, short)]
         follow: bool,
     },
-    /// Tell a connected Runtime to finish its calls and leave.
+    /// Ask a connected Runtime to finish its calls and disconnect.
     Drain {
         runtime_id: String,
         #[arg(long, default_value = "asked by an operator")]
@@ -92,19 +92,19 @@ pub(crate) enum Runtime {
 
 #[derive(Args, Debug)]
 pub(crate) struct Mcp {
-    /// The id that it was registered with.
+    /// The Runtime's registered id.
     #[arg(long, required_unless_present = "enrolled", default_value = "", hide_default_value = true)]
     runtime_id: String,
-    /// The folder in which aesp runtime enrol put its certificate, which is renewed there.
+    /// The directory in which aesp runtime enrol saved the certificate. The certificate is renewed in place.
     #[arg(long, value_name = "DIR", conflicts_with = "runtime_id")]
     enrolled: Option<PathBuf>,
-    /// The security zone that it claims.
+    /// The security zone that the Runtime claims.
     #[arg(long)]
     zone: Option<String>,
-    /// Calls at once.
+    /// The maximum number of concurrent calls.
     #[arg(long, default_value_t = 64)]
     concurrency: u32,
-    /// Several servers: a client's mcpServers file, or a TOML file. See docs/guides/bridge.md.
+    /// A file that lists several servers: a client's mcpServers file, or a TOML file. See docs/guides/bridge.md.
     #[arg(long, short, required_unless_present_any = ["command", "url"])]
     file: Option<PathBuf>,
     #[command(flatten)]
@@ -167,8 +167,8 @@ impl Runtime {
                 let fingerprint = answer.get_ref().ca_fingerprint.clone();
                 ctx.show("CreateRuntimeTokenResponse", answer)?;
                 ctx.console.note(&format!(
-                    "\nThe token is not shown again, and good for one certificate.\n\
-                     Next, where the Runtime is:  aesp runtime enrol --dir DIR --endpoint {endpoint} \\\n  \
+                    "\nThe token is not shown again, and is valid for one certificate.\n\
+                     Next, on the Runtime's machine:  aesp runtime enrol --dir DIR --endpoint {endpoint} \\\n  \
                      --ca-fingerprint {fingerprint} --token-file FILE",
                     endpoint = ctx.profile.endpoint.as_deref().unwrap_or("https://HOST:9443"),
                 ))
@@ -212,10 +212,7 @@ impl Mcp {
     async fn run(self, ctx: &Context) -> Result<(), Failure> {
         logs::start(&Log { level: "info".into(), format: LogFormat::Text });
         let servers = self.server.apply(self.file.as_deref().map(Servers::read).transpose()?)?;
-        servers
-            .notes
-            .iter()
-            .for_each(|note| tracing::info!(note, "the file of servers has more than the bridge uses"));
+        servers.notes.iter().for_each(|note| tracing::info!(note, "ignoring part of the server file"));
         for v1::ImportRefusal { name, reason } in &servers.refused {
             if servers.usable.is_empty() {
                 return Err(Failure::usage(

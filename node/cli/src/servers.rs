@@ -1,4 +1,5 @@
-//! The MCP servers that a command is about: from a file, or one from flags. The import and the bridge share this, so both name tools alike.
+//! Selects a command's MCP servers: several from a file, or one from flags. The import and the bridge share this module, so that both give
+//! tools the same names.
 
 use std::{
     collections::BTreeMap,
@@ -56,28 +57,28 @@ impl Servers {
 /// How a server is started or reached.
 #[derive(Args, Debug, Default)]
 pub(crate) struct ServerFlags {
-    /// The server's address: streamable HTTP, or the older HTTP+SSE.
+    /// The server's URL: streamable HTTP, or the older HTTP+SSE.
     #[arg(long, conflicts_with_all = ["file", "command", "inherit", "env"])]
     pub(crate) url: Option<String>,
     /// A header for --url, as "Name: value". A value of the form env:NAME or file:PATH is read from there. May be repeated.
     #[arg(long, value_name = "HEADER", requires = "url", value_parser = header)]
     header: Vec<(String, String)>,
-    /// The authority of the certificate at --url, PEM [default: the system's].
+    /// The CA certificate for verifying --url, PEM [default: the system's CAs].
     #[arg(long, value_name = "FILE", requires = "url")]
     server_ca: Option<PathBuf>,
-    /// A variable of ours that the server may see; may be repeated.
+    /// An environment variable to pass through to the server; may be repeated.
     #[arg(long, value_name = "NAME")]
     inherit: Vec<String>,
-    /// A variable for the server; may be repeated.
+    /// An environment variable to set for the server; may be repeated.
     #[arg(long, value_name = "NAME=VALUE", value_parser = variable)]
     env: Vec<(String, String)>,
-    /// Put before each tool's name, for example `git_`.
+    /// A prefix for each tool's name, for example `git_`.
     #[arg(long, default_value = "")]
     pub(crate) prefix: String,
     /// Only this tool of the server; may be repeated.
     #[arg(long, value_name = "TOOL")]
     pub(crate) include: Vec<String>,
-    /// Tell the server that it may ask this of its callers: it may then have more tools. May be repeated.
+    /// A kind of request that the server may send to its callers; may be repeated. The server may then offer more tools.
     #[arg(long, conflicts_with = "file")]
     may_ask: Vec<Asking>,
     /// The server's command line.

@@ -11,28 +11,28 @@ const TOOL_COLUMNS: &[&str] = &["name", "version", "effects", "risk", "available
 pub(crate) enum Session {
     /// Open a session as the caller.
     Create {
-        /// How long it lives unless it is renewed.
+        /// How long the session lasts unless it is renewed.
         #[arg(long, default_value_t = 3_600)]
         ttl_seconds: u32,
     },
-    /// List sessions: the caller's own, or with --tenant all of the tenant.
+    /// List your sessions or, with --tenant, all sessions of the tenant.
     List(Page),
-    /// Show one.
+    /// Show a session.
     Show { session: String },
-    /// List the tools that may be called in it now.
+    /// List the tools that a session may call now.
     Tools {
         session: String,
         #[command(flatten)]
         page: Page,
     },
-    /// Show what policies know of what it did: nothing where none looks at that.
+    /// Show the session history that policies can read. It is empty if no policy uses it.
     History { session: String },
-    /// Extend its life by its time to live.
+    /// Extend a session by its time to live.
     Renew { session: String },
-    /// End it.
+    /// End a session.
     Destroy {
         session: String,
-        /// Cancel the calls that run.
+        /// Cancel running calls.
         #[arg(long)]
         force: bool,
     },

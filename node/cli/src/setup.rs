@@ -1,4 +1,4 @@
-//! `aesp setup`: from a client's file of MCP servers to an agent that may call their tools through the Host.
+//! `aesp setup`: reads a client's file of MCP servers, and sets up an agent account that can call their tools through the Host.
 
 use std::{
     path::{Path, PathBuf},
@@ -28,10 +28,10 @@ pub(crate) struct Setup {
     /// A client's mcpServers file, or the bridge's TOML file with a name for each server.
     #[arg(long, value_name = "FILE")]
     servers: PathBuf,
-    /// The agent's account.
+    /// The name of the agent's account.
     #[arg(long, default_value = AGENT, value_name = "NAME")]
     agent: String,
-    /// Where the bridge's certificate and key go.
+    /// The directory for the bridge's certificate and key.
     #[arg(long, default_value = "aesp-bridge", value_name = "DIR")]
     dir: PathBuf,
     /// The Host's HTTPS address, for the client's configuration [default: port 8443 of --endpoint].
@@ -135,7 +135,10 @@ pub(super) async fn onboard(
 ) -> Result<Onboarded, Failure> {
     let names: Option<Vec<_>> = servers.usable.iter().map(|server| server.name.as_deref()).collect();
     let names = names.ok_or_else(|| {
-        Failure::usage("a server has no name", "add `name = \"…\"` to each server: its role is called by it")
+        Failure::usage(
+            "a server has no name",
+            "add `name = \"…\"` to each server: its role is named after it",
+        )
     })?;
     let tenant_id = || tenant.to_owned();
     let request =

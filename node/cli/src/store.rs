@@ -31,25 +31,25 @@ const PATIENCE: Duration = Duration::from_secs(3);
 /// The store as a whole or one tenant of it, offline: which one and under which key, the node's configuration says.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Store {
-    /// Write everything, or the tenant that --tenant names, into one file that any engine can import. Values stay sealed.
+    /// Export the store, or the tenant given by --tenant, to one file that any storage engine can import. Values stay encrypted.
     Export {
-        /// The file; nothing may be there.
+        /// The output file, which must not exist.
         #[arg(long = "file", short = 'f', value_name = "FILE")]
         file: PathBuf,
-        /// The master key of the store that will import it, if it is another one.
+        /// The master key of the destination store, if it differs.
         #[arg(long, value_name = "FILE")]
         for_key: Option<PathBuf>,
     },
-    /// Write an export into an empty store, under the configured master key; lmdb or FoundationDB. That of one tenant, which
-    /// --tenant names by its id, goes into the store of another cluster, whose nodes are stopped.
+    /// Import an export into an empty LMDB or FoundationDB store, under the configured master key. To import one tenant into another
+    /// cluster's store, stop that cluster's nodes and give the tenant's id with --tenant.
     Import {
-        /// The file.
+        /// The export file.
         #[arg(long = "file", short = 'f', value_name = "FILE")]
         file: PathBuf,
-        /// Only check that the file is whole, unchanged and meant for the configured key.
+        /// Only check that the file is complete, unmodified and made for the configured key.
         #[arg(long)]
         check: bool,
-        /// The name that the tenant gets, if its own is taken there.
+        /// A new name for the tenant, if its name is taken in the destination.
         #[arg(long, value_name = "NAME")]
         rename: Option<String>,
     },
@@ -65,7 +65,7 @@ impl Store {
                 Some(named) => {
                     let tenant = named.parse::<TenantId>().map_err(|_| {
                         let next = "aesp store import --check shows which tenant an export holds";
-                        Failure::usage("an export knows its tenant by its id only", next)
+                        Failure::usage("an export identifies its tenant by id only", next)
                     })?;
                     import_tenant(ctx, &config, &file, tenant, rename).await
                 }
@@ -221,7 +221,7 @@ async fn import(ctx: &Context, config: &Config, file: &Path) -> Result<(), Failu
     let (exported, reborn) = imported?;
     let more = json!({ "imported_into": config.store.path, "log_epoch": reborn.log_epoch });
     show(ctx, file, &exported, &more)?;
-    ctx.console.note("\nEverybody logs in again. Next:  start the nodes on the imported store")
+    ctx.console.note("\nAll users must log in again. Next:  start the nodes on the imported store")
 }
 
 async fn import_tenant(
@@ -263,8 +263,8 @@ async fn import_tenant(
     let more = json!({ "imported_into": config.store.path, "log_epoch": arrived.log_epoch });
     show(ctx, file, &exported, &more)?;
     ctx.console.note(
-        "\nIts principals log in again. Next:  start the nodes; offer the platform's tools to it, bind its certificates and\n\
-         register its Runtimes, which are the platform's. Delete it where it was, when it serves here",
+        "\nIts principals must log in again. Next:  start the nodes; offer the platform's tools to it, bind its certificates and\n\
+         register its Runtimes, which are the platform's. Once it works here, delete it from the old cluster",
     )
 }
 

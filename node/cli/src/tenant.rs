@@ -7,11 +7,11 @@ const COLUMNS: &[&str] = &["name", "tenant_id", "status", "display_name", "creat
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Tenant {
-    /// Make a tenant.
+    /// Create a tenant.
     Create {
-        /// Lower-case letters, digits and hyphens; unique.
+        /// A unique name of lower-case letters, digits and hyphens.
         name: String,
-        /// For people.
+        /// A human-readable name.
         #[arg(long, default_value = "")]
         display_name: String,
         #[command(flatten)]
@@ -19,32 +19,32 @@ pub(crate) enum Tenant {
     },
     /// List tenants.
     List(Page),
-    /// Show one, by name or id.
+    /// Show a tenant, by name or id.
     Show { tenant: String },
-    /// Show what a tenant uses of its quotas.
+    /// Show a tenant's quota usage.
     Usage { tenant: String },
-    /// Refuse its calls from now on, and cancel those that run.
+    /// Suspend a tenant: refuse new calls and cancel running ones.
     Suspend {
         tenant: String,
         #[arg(long)]
         reason: String,
     },
-    /// Take its calls again.
+    /// Resume a suspended tenant.
     Resume { tenant: String },
-    /// Destroy its keys: its data can't be read by anyone any more. The audit log stays verifiable.
+    /// Delete a tenant by destroying its keys, which makes its data unreadable. The audit log stays verifiable.
     Delete {
         tenant: String,
-        /// The tenant's name once more.
+        /// The tenant's name again, as confirmation.
         #[arg(long, value_name = "NAME")]
         confirm: String,
     },
-    /// Change its quotas.
+    /// Change a tenant's quotas.
     Quota {
         tenant: String,
         #[command(flatten)]
         quotas: Quotas,
     },
-    /// Its configuration.
+    /// Manage a tenant's configuration.
     #[command(subcommand)]
     Config(TenantConfig),
 }
@@ -52,16 +52,16 @@ pub(crate) enum Tenant {
 /// 0 stands for the platform's default.
 #[derive(Args, Debug)]
 pub(crate) struct Quotas {
-    /// Sessions at once.
+    /// The maximum number of concurrent sessions.
     #[arg(long, default_value_t = 0)]
     sessions: u32,
-    /// Calls at once.
+    /// The maximum number of concurrent calls.
     #[arg(long, default_value_t = 0)]
     calls_in_flight: u32,
-    /// Calls a second.
+    /// The maximum number of calls per second.
     #[arg(long, default_value_t = 0)]
     calls_per_second: u32,
-    /// Connected Runtimes.
+    /// The maximum number of connected Runtimes.
     #[arg(long, default_value_t = 0)]
     runtimes: u32,
 }

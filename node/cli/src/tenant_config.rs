@@ -15,22 +15,22 @@ pub(crate) enum TenantConfig {
     Set {
         key: String,
         value: String,
-        /// Only when this version is the stored one.
+        /// Change the value only if this is its current version.
         #[arg(long, default_value_t = 0, hide_default_value = true)]
         expected_version: u32,
-        /// Why, for the history.
+        /// A comment to store in the history.
         #[arg(long, default_value = "")]
         comment: String,
     },
-    /// List the keys that there are.
+    /// List the available keys.
     List,
-    /// List what a key has been.
+    /// List a key's past values.
     History {
         key: String,
         #[command(flatten)]
         page: Page,
     },
-    /// Set a key to what it was at a version.
+    /// Restore a key's value from an earlier version.
     Rollback { key: String, version: u32 },
 }
 

@@ -23,13 +23,13 @@ const USAGE: &[&str] = &["tool", "state", "succeeded", "failed", "denied", "call
 pub(crate) enum Tool {
     /// List contracts.
     List {
-        /// Only those in this state. Drafts are shown with what a reviewer needs.
+        /// Only contracts in this state. Drafts are shown with the details that a reviewer needs.
         #[arg(long, ignore_case = true)]
         status: Option<Status>,
-        /// Only those whose name starts with this.
+        /// Only contracts whose name has this prefix.
         #[arg(long, default_value = "", hide_default_value = true)]
         prefix: String,
-        /// Only those whose name or description has this text.
+        /// Only contracts whose name or description contains this text.
         #[arg(long, default_value = "")]
         text: String,
         #[arg(long, default_value = "")]
@@ -37,91 +37,91 @@ pub(crate) enum Tool {
         /// PUBLIC, INTERNAL, CONFIDENTIAL or RESTRICTED.
         #[arg(long, default_value = "")]
         classification: String,
-        /// Only those that somebody answers for: an account, role:NAME or group:SOURCE:GROUP.
+        /// Only contracts with this owner: an account, role:NAME or group:SOURCE:GROUP.
         #[arg(long, default_value = "")]
         owner: String,
         #[command(flatten)]
         page: Page,
     },
-    /// Write the documentation of one: Markdown.
+    /// Print a contract's documentation as Markdown.
     Docs {
         name: String,
         #[arg(long = "contract", default_value = "")]
         version: String,
     },
-    /// Show how tools are used, and how well they do.
+    /// Show usage and performance statistics of tools.
     Usage {
-        /// Only this one.
+        /// Only this tool.
         #[arg(default_value = "", hide_default_value = true)]
         tool: String,
-        /// From then on: RFC 3339, or milliseconds since 1970.
+        /// The start of the time range, inclusive: RFC 3339, or milliseconds since 1970.
         #[arg(long, value_parser = moment)]
         since: Option<i64>,
-        /// Before then.
+        /// The end of the time range, exclusive.
         #[arg(long, value_parser = moment)]
         until: Option<i64>,
     },
-    /// Show one: the active version, or else the highest draft. With `-o json`, as `tool create` reads it.
+    /// Show a contract's active version, or else its highest draft. `-o json` prints the format that `tool create` reads.
     Show {
         name: String,
         #[arg(long = "contract", default_value = "")]
         version: String,
     },
-    /// Store a draft. Nothing can be called by it.
+    /// Store a draft. Drafts can't be called until they are activated.
     Create {
         /// The contract as JSON; `-` for standard input.
         #[arg(long, short)]
         file: PathBuf,
-        /// Replace the draft of this name and version. Approvals of its old content don't count for the new.
+        /// Replace the draft with this name and version. Approvals of the old content don't carry over.
         #[arg(long)]
         replace: bool,
     },
-    /// Put drafts into service: one, several, or all that match.
+    /// Activate one draft, several, or all that match.
     Activate(Activate),
-    /// Activate the next patch version of one, with its scalar arguments and lists of strings visible to policies.
+    /// Activate a contract's next patch version, with its scalar and string-list arguments visible to policies.
     Expose(super::expose::Expose),
-    /// Run the security tests of a version, in another tenant where the tool can do no harm.
+    /// Run a version's security tests in a sandbox tenant, where the tool can do no harm.
     Check {
         name: String,
         version: String,
-        /// An API key of an account of that tenant, which has the same contract in service and a Runtime for it.
+        /// An API key of an account in the sandbox tenant. That tenant needs the same contract active, and a Runtime for it.
         #[arg(long, env = "AESP_SANDBOX_KEY", hide_env_values = true)]
         sandbox_key: String,
-        /// Arguments that the tool takes, a JSON object; may be repeated. Without them some are made from the schema.
+        /// Valid arguments for the tool, as a JSON object; may be repeated [default: generated from the schema].
         #[arg(long)]
         example: Vec<String>,
     },
-    /// Say that a version will go.
+    /// Mark a version as deprecated.
     Deprecate {
         name: String,
         version: String,
         /// The version to use instead.
         #[arg(long, default_value = "")]
         successor: String,
-        /// When it is retired by itself: RFC 3339, or milliseconds since 1970.
+        /// When to retire the version automatically: RFC 3339, or milliseconds since 1970.
         #[arg(long, value_parser = moment)]
         retire_at: Option<i64>,
         #[arg(long)]
         reason: String,
     },
-    /// Take a version out of service; running calls are cancelled.
+    /// Retire a version. Running calls are cancelled.
     Retire {
         name: String,
         version: String,
         #[arg(long)]
         reason: String,
     },
-    /// Call a tool once, in a session of its own.
+    /// Call a tool once, in a temporary session.
     Try {
         name: String,
-        /// Its arguments, a JSON object.
+        /// The arguments, as a JSON object.
         #[arg(long, default_value = "{}")]
         args: String,
-        /// The contract's version; the active one unless given.
+        /// The contract version [default: the active version].
         #[arg(long = "contract")]
         version: Option<String>,
     },
-    /// Make drafts from what others declare.
+    /// Create draft contracts from ADM manifests or MCP servers.
     #[command(subcommand)]
     Import(Import),
 }
@@ -129,7 +129,7 @@ pub(crate) enum Tool {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Status {
     Draft,
-    /// In service, deprecated or not.
+    /// Callable versions, including deprecated ones.
     Active,
     Deprecated,
     Retired,
@@ -220,7 +220,7 @@ impl Tool {
                 }
                 return Err(Failure::local(
                     "the tool did not pass its security tests",
-                    "correct what the report calls a failure, as a new version",
+                    "fix the reported failures in a new version",
                 ));
             }
             Self::Deprecate { name, version, successor, retire_at, reason } => {

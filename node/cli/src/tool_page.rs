@@ -1,4 +1,4 @@
-//! A contract as a page for people.
+//! Renders a contract as a Markdown page.
 
 use aesp_proto::v1::{ContractStatus, EnterpriseToolContract};
 use serde_json::{Map, Value};

@@ -17,24 +17,24 @@ use super::{audit::Times, context::Context, failure::Failure, progress};
 pub(crate) struct Verify {
     /// The export; `-` for standard input.
     file: PathBuf,
-    /// A public key that may have signed its batches, 64 hexadecimal digits; may be repeated. Without any key, those in the export are
-    /// believed: then anybody may have made it.
+    /// A public key trusted to sign the export's batches, 64 hexadecimal digits; may be repeated. Without any key, the keys in the export
+    /// are trusted, so anyone could have made it.
     #[arg(long = "key", value_name = "HEX", value_parser = public_key)]
     keys: Vec<PublicKey>,
-    /// A public key that signs checkpoints, 64 hexadecimal digits; may be repeated. The keys that it certifies, and those that
-    /// hand-overs connect with it, need not be given.
+    /// A public key that signs checkpoints, 64 hexadecimal digits; may be repeated. Keys that it certifies, and keys linked to it by
+    /// hand-overs, are trusted too.
     #[arg(long = "log-key", value_name = "HEX", value_parser = public_key)]
     log_keys: Vec<PublicKey>,
-    /// An earlier export of the same log: everything in it must be in this one, as far as this one goes.
+    /// An earlier export of the same log. Everything in it must also be in this export, as far as this export extends.
     #[arg(long, value_name = "FILE")]
     against: Option<PathBuf>,
-    /// Compare the last checkpoints of the two by a proof of the Host: for exports of time ranges that do not overlap.
+    /// Compare the last checkpoints of both exports with a consistency proof from the Host. Use this for time ranges that don't overlap.
     #[arg(long, requires = "against")]
     online: bool,
-    /// Ask whether the events of a time range are all that the log has of it. Without, that is asked of an export of a range about that.
+    /// Check that the export has all of the log's events in this time range [default: the export's own range, if it has one].
     #[command(flatten)]
     times: Times,
-    /// The manifest of an export in another form than JSON Lines.
+    /// The manifest of an export in a format other than JSON Lines.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["log_keys", "against", "start", "end"])]
     manifest: Option<PathBuf>,
 }
@@ -160,7 +160,7 @@ fn show(ctx: &Context, report: &Report) -> Result<(), Failure> {
         return Ok(());
     }
     ctx.console.note(
-        "The keys that sign checkpoints were not compared with keys of yours: give --log-key to be sure whose log this is.",
+        "The keys that sign checkpoints were not checked against a trusted key: give --log-key to be sure whose log this is.",
     )
 }
 
@@ -192,7 +192,7 @@ fn of_range(shown: &RangeReport) -> serde_json::Value {
 
 fn told_of_range(ctx: &Context, shown: &RangeReport) -> Result<(), Failure> {
     if shown.not_proven.is_empty() {
-        return ctx.console.note("These are all events of the time range that the log has.");
+        return ctx.console.note("The export has all of the log's events in the time range.");
     }
     shown.not_proven.iter().try_for_each(|what| ctx.console.note(&format!("Not proven: {what}.")))
 }

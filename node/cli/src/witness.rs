@@ -1,4 +1,4 @@
-//! An independent witness: for another party than the Host's owner, on a machine of its own.
+//! `aesp witness`: an independent witness server, meant to be run on a separate machine by a party other than the Host's owner.
 
 use std::{
     fs::{self, OpenOptions},
@@ -29,42 +29,42 @@ use super::{context::Context, failure::Failure};
 /// Cosign the checkpoints of others' logs, as C2SP tlog-witness says: never two histories of one log.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Witness {
-    /// Make the folder and the key of a witness.
+    /// Create a witness's directory and key.
     Init {
-        /// Where its key and its memory are.
+        /// The directory with the witness's key and state.
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
-        /// What its key is called: a name that is the witness's own in the world, such as witness.example/w1.
+        /// The key's name, which must be globally unique, such as witness.example/w1.
         #[arg(long)]
         name: String,
     },
-    /// Show the public key, which logs put into their configuration.
+    /// Show the public key, which log operators add to their configuration.
     Key {
-        /// Where its key and its memory are.
+        /// The directory with the witness's key and state.
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
     },
-    /// Show what the witness remembers of each log.
+    /// Show the witness's stored state for each log.
     Status {
-        /// Where its key and its memory are.
+        /// The directory with the witness's key and state.
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
     },
-    /// Serve until told to stop.
+    /// Run the witness server until it is stopped.
     Run {
-        /// Where its key and its memory are.
+        /// The directory with the witness's key and state.
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
-        /// Where to take HTTPS.
+        /// The address to listen on for HTTPS.
         #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8445")]
         listen: SocketAddr,
-        /// The certificate of the listener with its chain, PEM.
+        /// The server certificate and its chain, PEM.
         #[arg(long, value_name = "FILE")]
         certificate: PathBuf,
-        /// Its private key, PEM.
+        /// The certificate's private key, PEM.
         #[arg(long, value_name = "FILE")]
         certificate_key: PathBuf,
-        /// The key of a log to look at, as aesp audit platform-log shows it; may be repeated, also for several keys of one log.
+        /// The key of a log to witness, from aesp audit platform-log; may be repeated, also for several keys of one log.
         #[arg(long = "log", value_name = "KEY", required = true, value_parser = log_key)]
         logs: Vec<Verifier>,
     },
@@ -109,7 +109,7 @@ impl Witness {
                 let name = cosigner.name().to_owned();
                 let notary =
                     WitnessServer::open(cosigner, pair, looked_at, &memory(&dir)).map_err(|error| {
-                        Failure::local(error.to_string(), "one process has one memory, and only its own")
+                        Failure::local(error.to_string(), "give each witness process its own state directory")
                     })?;
                 let bound = Bound::bind(notary, listen, &certificate, &certificate_key).await?;
                 let https = bound.address()?;
@@ -156,7 +156,7 @@ fn cosigner(name: &str, pair: &Ed25519KeyPair) -> Result<Cosigner, Failure> {
 
 /// Makes the key in a new folder.
 fn make(dir: &Path, name: &str) -> Result<Cosigner, Failure> {
-    let unusable = |_| Failure::local("no key can be made", "look at this machine's randomness");
+    let unusable = |_| Failure::local("can't generate a key", "check this machine's random source");
     let pair = Ed25519KeyPair::generate().map_err(unusable)?;
     let key = cosigner(name, &pair)?;
     let seed = pair.seed().map_err(unusable)?;

@@ -13,7 +13,7 @@ pub(super) fn check_target(backup: &Backup) -> Result<(), &'static str> {
     // FoundationDB takes all before the first `@` for the login; a secret may have a slash in it.
     let (login, rest) = rest.split_once('@').unwrap_or(("", rest));
     if login.contains(':') {
-        return Err("without the secret, which belongs into backup.credentials_file");
+        return Err("without the secret, which belongs in backup.credentials_file");
     }
     let (head, options) = rest.split_once('?').ok_or(wrong)?;
     let (host, name) = head.split_once('/').ok_or(wrong)?;

@@ -1,4 +1,4 @@
-//! The address by which the Host names itself: in its tokens, its OAuth metadata and its links.
+//! The Host's issuer URL, used in its tokens, OAuth metadata and links.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 

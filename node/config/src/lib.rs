@@ -1,4 +1,4 @@
-//! One TOML file, `AESP_<SECTION>__<KEY>` variables, then flags: parsed, validated, and only then used.
+//! Loads a node's configuration from one TOML file, then `AESP_<SECTION>__<KEY>` variables, then flags, and validates it before use.
 
 mod alerts;
 mod approvals;

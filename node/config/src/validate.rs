@@ -184,12 +184,12 @@ impl Check<'_> {
                 return self.invalid(
                     key,
                     found,
-                    "left out for a store on FoundationDB, which knows no such thing",
+                    "left out for a store on FoundationDB, which does not support it",
                 );
             }
         }
         if let Some(ca) = &backup.ca {
-            let expected = "left out for a store on FoundationDB: its agents believe what store.fdb.ca names";
+            let expected = "left out for a store on FoundationDB: its agents trust the CAs in store.fdb.ca";
             return self.invalid("backup.ca", ca.display(), expected);
         }
         if backup.fdb.drill_cluster.is_none() && backup.drill_hours > 0 {

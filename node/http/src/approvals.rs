@@ -1,5 +1,5 @@
-//! Decisions by the links that approvers are sent: `/approvals/TOKEN`. Opening a link decides nothing, because programs that look through
-//! mail open links, too; the page asks, and what it sends decides.
+//! Approval links (`/approvals/TOKEN`). Opening a link decides nothing, because mail scanners open links too. The page shows a confirmation
+//! form, and submitting it records the decision.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! AuthZEN below `/access/v1`, for gateways and applications that ask others what somebody may do.
+//! The AuthZEN endpoint under `/access/v1`, for gateways and applications that delegate authorisation decisions to the Host. It evaluates
+//! requests about other principals as `AuthorizeAction` does.
 //!
 //! Source: OpenID AuthZEN Authorization API 1.0, <https://openid.net/specs/authorization-api-1_0.html>.
 

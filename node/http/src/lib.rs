@@ -1,7 +1,8 @@
-//! What the HTTPS listener serves: doors for those who don't speak gRPC.
+//! The endpoints of the HTTPS listener, for clients that don't use gRPC.
 //!
-//! A door translates; it decides nothing. What it is asked for goes through [`Inside`] to the same services, behind the same guard, as
-//! what comes over gRPC, so that authentication, forwarding to a session's owner, limits and records are the same at every door.
+//! An endpoint only translates requests and makes no access decisions. It identifies the caller (an API key is exchanged for an access
+//! token, which is cached) and calls the gRPC services in process, through [`Inside`] and the same guard. Authentication, forwarding to a
+//! session's owner node, limits and auditing are therefore the same for every protocol.
 
 mod address;
 mod approvals;

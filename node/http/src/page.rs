@@ -1,4 +1,4 @@
-//! What all pages have in common that the Host shows to people.
+//! The layout and headers shared by the Host's HTML pages.
 
 use axum::{
     http::{HeaderValue, StatusCode, header},

@@ -1,4 +1,4 @@
-//! REST: the RPCs of `aesp.v1` as HTTP and JSON below `/v1`, as [`aesp_rest`] finds them in the descriptors.
+//! The REST endpoint: serves the RPCs of `aesp.v1` as HTTP and JSON under `/v1`. [`aesp_rest`] derives the routes from the descriptors.
 
 use std::{convert::Infallible, error::Error as _, sync::Arc, time::Duration};
 
@@ -88,7 +88,7 @@ async fn read(body: Body, most: usize) -> Result<Bytes, Response> {
         }
         Ok(Err(_)) => Err(problem(&Error::invalid("the body broke off").remedy("send the request again"))),
         Err(_) => {
-            let error = Error::new(ErrorCode::DeadlineExceeded, "the body took too long to come");
+            let error = Error::new(ErrorCode::DeadlineExceeded, "the body took too long to arrive");
             Err(problem_as(StatusCode::REQUEST_TIMEOUT, &error.remedy("send the request again")))
         }
     }

@@ -1,4 +1,5 @@
-//! SCIM 2.0 (RFC 7644) below `/scim/v2`, for identity providers that tell of people by themselves. Whose people they are, the service account says.
+//! The SCIM 2.0 (RFC 7644) endpoint under `/scim/v2`, through which identity providers provision users. The calling service account
+//! determines which provider the users belong to.
 
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{

@@ -1,4 +1,4 @@
-//! The audit logs in the layout of C2SP tlog-tiles: a tenant's below `/audit/<tenant>/`, the platform log below `/audit/platform/`.
+//! Serves audit logs in the C2SP tlog-tiles layout: a tenant's under `/audit/<tenant>/`, the platform log under `/audit/platform/`.
 
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{

@@ -1,4 +1,4 @@
-//! An independent witness over HTTPS (`aesp witness run`): C2SP tlog-witness, for the logs that its operator names.
+//! An independent witness server (`aesp witness run`): serves C2SP tlog-witness over HTTPS for the logs that its operator configures.
 
 use std::{net::SocketAddr, path::Path, sync::Arc, time::Duration};
 
@@ -147,7 +147,7 @@ async fn add(State(notary): State<Arc<WitnessServer>>, body: Bytes) -> Response 
     match answered {
         Ok(reply) => {
             let status = StatusCode::from_u16(reply.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-            tracing::info!(status = reply.status, "a checkpoint was to be cosigned");
+            tracing::info!(status = reply.status, "handled a cosigning request");
             (status, [(header::CONTENT_TYPE, reply.content_type)], reply.body).into_response()
         }
         Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),

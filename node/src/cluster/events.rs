@@ -18,7 +18,7 @@ impl ObserveNotices for ClusterEvents {
         let (outcome, fields) = describe(&notice);
         if outcome != Outcome::Success {
             // All of them are in the log already; these need somebody.
-            warn!(?notice, "something is wrong in the cluster");
+            warn!(?notice, "cluster problem detected");
         }
         let action = format!("cluster.{name}");
         let mut event =

@@ -41,12 +41,12 @@ impl Follow {
             match tls::peers(&self.tls, &self.clock) {
                 Ok(material) => {
                     self.live.replace(material);
-                    info!("certificates of the links between nodes loaded");
+                    info!("peer link certificates loaded");
                 }
                 // What was loaded before stays in force; the next change of a file is the next attempt.
                 Err(error) => error!(
                     error = &error as &dyn std::error::Error,
-                    "certificates of the links between nodes can't be loaded; the previous ones stay"
+                    "failed to load peer link certificates; keeping the previous ones"
                 ),
             }
         }
@@ -55,11 +55,11 @@ impl Follow {
                 Ok(secrets) => {
                     self.gossip.rotate(&secrets);
                     self.cluster.rotate(secrets.fingerprints());
-                    info!("secrets of the gossip loaded");
+                    info!("gossip secrets loaded");
                 }
                 Err(error) => error!(
                     error = &error as &dyn std::error::Error,
-                    "secrets of the gossip can't be loaded; the previous ones stay"
+                    "failed to load gossip secrets; keeping the previous ones"
                 ),
             }
         }

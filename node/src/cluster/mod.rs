@@ -1,4 +1,4 @@
-//! The node as a member of its cluster: its links, what the cluster asks of it, and what other nodes send.
+//! Connects the node to its cluster: peer links, cluster callbacks, and routing of messages from other nodes.
 
 mod events;
 mod follow;

@@ -14,14 +14,14 @@ impl aesp_tenant::Peers for QuotaLinks {
         if let Some(peers) = self.0.peers()
             && let Err(error) = peers.tell(to, Topic::Quotas, payload)
         {
-            debug!(%to, %error, "a peer was not told of a tenant's credits");
+            debug!(%to, %error, "failed to send tenant credits to a peer");
         }
     }
 
     fn ask(&self, to: Incarnation, payload: Bytes) -> BoxFuture<'static, Option<Bytes>> {
         let answer = self.0.peers().map(|peers| peers.request(to, Topic::Quotas, payload));
         async move {
-            match answer?.map_err(|error| debug!(%to, %error, "a peer is not asked what a tenant uses")) {
+            match answer?.map_err(|error| debug!(%to, %error, "failed to query a peer for tenant usage")) {
                 Ok(answer) => answer.one().await.ok(),
                 Err(()) => None,
             }

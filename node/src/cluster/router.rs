@@ -53,7 +53,7 @@ impl PeerService for Router {
             Topic::Runtimes => self.runtimes.told(from, payload),
             Topic::Quotas => self.tenants.told(from, payload),
             Topic::Forward | Topic::Dispatch => {
-                debug!(%from, topic = topic.name(), "a peer told something that nobody here hears");
+                debug!(%from, topic = topic.name(), "no handler for a message from a peer");
             }
         }
     }

@@ -27,7 +27,7 @@ impl aesp_runtime::Peers for RuntimeLinks {
         if let Some(peers) = self.others.peers()
             && let Err(error) = peers.tell(to, Topic::Runtimes, payload)
         {
-            debug!(%to, %error, "a peer was not told of the Runtimes here");
+            debug!(%to, %error, "failed to announce Runtimes to a peer");
         }
     }
 

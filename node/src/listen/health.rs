@@ -35,7 +35,7 @@ impl Health {
         services.extend(here.filter_map(|(path, _)| Some(path.split('/').nth(1)?.to_owned())));
         services.dedup();
         let gauge = IntGaugeVec::new(
-            Opts::new("aesp_component_ready", "1 for a component that does its work, 0 otherwise."),
+            Opts::new("aesp_component_ready", "1 if the component is healthy, 0 otherwise."),
             &["component"],
         )?;
         registry.register(Box::new(gauge.clone()))?;

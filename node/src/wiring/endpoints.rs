@@ -1,4 +1,4 @@
-//! The gRPC services behind their guard, and the HTTPS endpoints in front of them.
+//! Builds the gRPC services, their guard, and the HTTPS endpoints that call them.
 
 use std::sync::Arc;
 

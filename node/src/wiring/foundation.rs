@@ -1,4 +1,4 @@
-//! What every component stands on: the supervisor, the audit log and the cluster.
+//! Starts what every component depends on: the supervisor, the audit log and the cluster.
 
 use std::{sync::Arc, time::Duration};
 

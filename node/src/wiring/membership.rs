@@ -1,4 +1,4 @@
-//! How a starting node takes its place in the cluster, and under which lease.
+//! Joins the cluster at startup and acquires the node's lease.
 
 use std::{sync::Arc, time::Duration};
 
@@ -46,7 +46,7 @@ pub(super) async fn join(
         metrics: aesp_cluster::Metrics::register(registry)?,
         notices: Arc::<ClusterEvents>::clone(events),
     };
-    Cluster::join(brings, options).await.context("the cluster does not take this node")
+    Cluster::join(brings, options).await.context("the cluster refused this node")
 }
 
 /// Links the node to its peers, if it has any, and begins to take shards.
@@ -106,7 +106,7 @@ async fn takes_up(cluster: &Cluster) {
     let until = Instant::now() + TAKES_UP;
     while let Err(why) = cluster.ready() {
         if Instant::now() >= until {
-            tracing::warn!(why, "the node begins before it is ready");
+            tracing::warn!(why, "the node starts before it is ready");
             return;
         }
         tokio::time::sleep(TAKES_UP_LOOK).await;

@@ -53,6 +53,6 @@ pub enum Error {
         node: String,
     },
     /// A certificate that is valid in itself but names nobody.
-    #[error("the certificate names nobody: {0}")]
+    #[error("the certificate has no identity: {0}")]
     Nameless(&'static str),
 }

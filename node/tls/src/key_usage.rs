@@ -1,4 +1,4 @@
-//! The key usage extension, which the verifier of rustls does not read.
+//! Checks the key usage extension, which the rustls verifier ignores.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! TLS 1.3 without resumption: who is on the other side, decided once a connection and again when files change.
+//! TLS 1.3 without session resumption. The peer's certificate is verified and mapped to an identity once per connection, and verified again
+//! when the certificate or revocation files change.
 
 mod acceptor;
 pub mod ca;

@@ -33,7 +33,7 @@ impl Metrics {
             reloads: IntCounterVec::new(reloads, &["outcome"])?,
             certificate_end: IntGauge::new(
                 "aesp_tls_certificate_not_after_seconds",
-                "When the node's certificate ends, Unix time.",
+                "Expiry of the node's certificate, Unix time.",
             )?,
         };
         registry.register(Box::new(metrics.handshakes.clone()))?;

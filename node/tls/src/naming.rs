@@ -1,4 +1,4 @@
-//! Who the holder of a certificate is, by the names that it has.
+//! Derives a peer's identity from the names in its certificate.
 
 use aesp_node_config::NamedBy;
 use x509_parser::{
@@ -79,7 +79,7 @@ fn upn(value: &[u8]) -> Result<String, Error> {
 
 /// Writes the subject so that two that differ read differently: a value may have nothing that could be the next part.
 fn subject(certificate: &X509Certificate<'_>) -> Result<Option<String>, Error> {
-    const UNFIT: Error = Error::Nameless("its subject has characters that can't stand in an identity");
+    const UNFIT: Error = Error::Nameless("its subject has characters not allowed in an identity");
     let mut parts = Vec::new();
     for part in certificate.subject().iter_attributes() {
         let value = part.as_str().map_err(|_| UNFIT)?;
@@ -100,7 +100,7 @@ fn bounded(name: &str) -> Result<String, Error> {
     if (1..=2_048).contains(&name.len()) && name.chars().all(visible) {
         return Ok(name.to_owned());
     }
-    Err(Error::Nameless("its name has characters that no name has"))
+    Err(Error::Nameless("its name has invalid characters"))
 }
 
 #[cfg(test)]

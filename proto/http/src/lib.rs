@@ -1,7 +1,7 @@
-//! The Host's one HTTP client for outside services: identity providers, key managers, sinks, receivers and object stores.
+//! The Host's shared HTTP client for external services: identity providers, key managers, sinks, receivers and object stores.
 //!
-//! An [`Endpoint`] describes a counterpart, [`Material`] is its certificates as they were read, and [`client`] joins both with the proxy
-//! settings of the environment. `docs/operations/outbound.md` describes the result for operators.
+//! An [`Endpoint`] describes a service, [`Material`] holds its loaded certificates, and [`client`] combines both with the environment's
+//! proxy settings. `docs/operations/outbound.md` describes the behaviour for operators.
 
 mod client;
 mod endpoint;

@@ -1,4 +1,4 @@
-//! Proxies, as the usual environment variables name them.
+//! Reads proxy settings from the standard environment variables.
 
 use reqwest::{NoProxy, Proxy, Url};
 

@@ -1,5 +1,5 @@
-//! TLS to outside services: the authorities that the operator names, and this node's client certificate where one is asked for. The files are
-//! read again for every use that is told that they changed, so that a rotation needs no restart.
+//! TLS to external services: the configured certificate authorities and, if required, this node's client certificate. Callers reload the
+//! files when they change, so rotation needs no restart.
 
 use std::{fs, path::Path, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! Content blocks in the terms of older revisions. What a revision has no form for becomes a block that it has.
+//! Converts content blocks for older MCP revisions. A block type that a revision lacks becomes one that it supports.
 
 use serde_json::{Value, value::RawValue};
 

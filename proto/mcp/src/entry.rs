@@ -1,4 +1,4 @@
-//! What the entries of all lists have in common.
+//! Fields shared by the entries of all MCP lists.
 
 use aesp_proto::v1::{ContractTraits, ToolSummary};
 use serde_json::value::RawValue;

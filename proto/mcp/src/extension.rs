@@ -1,4 +1,4 @@
-//! The names in `_meta`: those of the protocol, and the Host's own.
+//! The `_meta` keys defined by MCP and by the Host.
 
 pub(crate) const VERSION: &str = "io.modelcontextprotocol/protocolVersion";
 pub(crate) const CAPABILITIES: &str = "io.modelcontextprotocol/clientCapabilities";

@@ -1,4 +1,4 @@
-//! What `make fuzz` feeds with messages that nobody chose.
+//! Fuzz targets for MCP messages (`make fuzz`).
 
 use aesp_proto::v1::{FunctionResult, InvokeResponse};
 

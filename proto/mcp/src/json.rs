@@ -1,4 +1,4 @@
-//! JSON that passes through as it was written: `serde_json::Value` would round long numbers.
+//! Passes JSON through verbatim, because `serde_json::Value` would round long numbers.
 
 use std::fmt;
 

@@ -1,12 +1,12 @@
-//! The Model Context Protocol as the Host speaks it over streamable HTTP: pure functions from what a client sent to what it asks of
-//! AESP, and from AESP's answers to what the client reads. No I/O; the door itself is `node/http/src/mcp`.
+//! The Model Context Protocol over streamable HTTP: pure functions that translate client messages to AESP requests, and AESP responses
+//! back. No I/O; the endpoint is in `node/http/src/mcp`.
 //!
-//! Five [revisions](Revision) are spoken. In 2026-07-28 each request says everything itself; the earlier ones begin with a handshake, after which a header
-//! names the session. Whatever the revision, a call's idempotency key comes from [`Meta::idempotency_key`] alone, never from the id of the
-//! JSON-RPC message, which clients count from 1 in every process.
+//! Five [revisions](Revision) are supported. In 2026-07-28 each request is self-contained; earlier revisions begin with a handshake, after
+//! which a header identifies the session. In every revision a call's idempotency key comes only from [`Meta::idempotency_key`], never from
+//! the JSON-RPC id, which clients count from 1 in every process.
 //!
-//! The types here are not rmcp's: arguments and results pass through as the bytes that they are, refusals carry their HTTP status, and what
-//! the Host knows nothing of is not parsed.
+//! This crate does not use rmcp's types: arguments and results pass through byte for byte, refusals carry their HTTP status, and unknown
+//! fields are not parsed.
 //!
 //! Source: <https://modelcontextprotocol.io/specification/2026-07-28> and its predecessors.
 

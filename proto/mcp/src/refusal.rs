@@ -69,7 +69,7 @@ impl Refusal {
         let data = json!({ "supported": Revision::names(), "requested": requested });
         Self {
             data: Some(data),
-            ..Self::new(UNSUPPORTED_VERSION, "this revision of the protocol is not spoken", 400)
+            ..Self::new(UNSUPPORTED_VERSION, "this protocol revision is not supported", 400)
         }
     }
 
@@ -88,7 +88,7 @@ impl Refusal {
     #[must_use]
     pub fn incapable(missing: Map<String, Value>) -> Self {
         let data = json!({ "requiredCapabilities": missing });
-        let message = "this needs something of the client that it can't do";
+        let message = "the client lacks a capability that this request needs";
         Self { data: Some(data), ..Self::new(MISSING_CAPABILITY, message, 400) }
     }
 

@@ -1,4 +1,4 @@
-//! Schemas of contracts as clients read them.
+//! Converts contract schemas for MCP clients.
 
 use serde_json::{Map, Value};
 

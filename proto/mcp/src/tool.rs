@@ -1,4 +1,4 @@
-//! A tool as clients see it, made of its contract.
+//! Builds an MCP tool definition from a contract.
 
 use aesp_proto::v1::{ContractTraits, ToolSummary};
 use serde_json::{Value, json};

@@ -1,5 +1,5 @@
-//! Reads what MCP servers send: lines, server-sent events and JSON-RPC messages. Results stay the text that they are, so numbers keep their digits.
-//! A message that is too long or is not JSON still tells which request it answers, so that the request fails at once.
+//! Parses the output of MCP servers: lines, server-sent events and JSON-RPC messages. Results are kept verbatim, so numbers keep their
+//! digits. The request id is extracted even from an oversized or invalid message, so that the request fails immediately.
 
 use std::borrow::Cow;
 

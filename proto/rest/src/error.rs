@@ -8,7 +8,7 @@ pub enum Refusal {
     #[error("there is nothing at this path")]
     Path,
     /// What is at the path is asked for with these methods.
-    #[error("this is asked for with {}", names(.0))]
+    #[error("this path requires {}", names(.0))]
     Method(Vec<Method>),
     /// The body is not said to be JSON.
     #[error("the body must be JSON, with `content-type: application/json`")]
@@ -33,7 +33,7 @@ impl Refusal {
 
 impl From<Refusal> for Error {
     fn from(refusal: Refusal) -> Self {
-        let next = "see /v1/openapi.json for what can be asked, and how";
+        let next = "see /v1/openapi.json for the supported requests";
         let text = refusal.to_string();
         match refusal {
             Refusal::Path => Self::new(aesp_proto::ErrorCode::NotFound, text),

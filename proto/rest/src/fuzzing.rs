@@ -1,4 +1,4 @@
-//! What `make fuzz` feeds with requests that no client would send.
+//! Fuzz targets for malformed REST requests (`make fuzz`).
 
 use std::sync::OnceLock;
 

@@ -1,12 +1,12 @@
-//! The RPCs of `aesp.v1` as HTTP and JSON.
+//! Transcodes the RPCs of `aesp.v1` to HTTP and JSON.
 //!
-//! Nothing here says what the Host can do: the descriptors do. Each RPC that agents and administrators call names its method and path in an
-//! option (`options.proto`); what stands neither in the path nor in a header is the JSON body, or the query of a method that has none. JSON
-//! has the names of the `.proto` files, numbers as numbers, and JSON documents as they are instead of texts that hold them. From the same
-//! descriptors, with their comments, comes the OpenAPI document.
+//! All routes come from the protobuf descriptors. Each RPC for agents and administrators declares its method and path in an option
+//! (`options.proto`). Fields that are not in the path or a header go in the JSON body, or in the query if the method has no body. The JSON
+//! uses the field names of the `.proto` files, encodes numbers as numbers, and embeds JSON documents directly instead of as strings. The
+//! OpenAPI document is generated from the same descriptors and their comments.
 //!
-//! This crate is pure: it finds the RPC of a request ([`Api::find`]), makes its message ([`Api::message`]) and the HTTP answer
-//! ([`Api::answer`]). The door in the node does the rest.
+//! This crate is pure: it routes a request to its RPC ([`Api::find`]), and builds the request message ([`Api::message`]) and the HTTP
+//! response ([`Api::answer`]). The node's REST endpoint does the I/O.
 
 mod answer;
 mod api;

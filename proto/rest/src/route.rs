@@ -166,13 +166,13 @@ impl Route {
     /// Has a change refused unless the version is still that of `tag`, an `ETag` of what it changes.
     fn expect(&self, shapes: &Shapes, message: &mut DynamicMessage, tag: &str) -> Result<(), Invalid> {
         let Some(way) = self.members.0.get(EXPECTED_VERSION) else {
-            return Err(Invalid::new("this compares no versions"));
+            return Err(Invalid::new("versions are not supported"));
         };
         match tag.split_once('-').and_then(|(version, _)| version.parse::<u32>().ok()) {
             None => Err(Invalid::expected("an ETag of what is changed")),
             // To these fields 0 says that any version will do.
             Some(0) if !way.iter().all(|field| field.descriptor.supports_presence()) => {
-                Err(Invalid::new("nobody has changed this yet, so there is no version to compare"))
+                Err(Invalid::new("this was never changed, so there is no version to compare"))
             }
             Some(version) => place(shapes, message, way, version.into()),
         }

@@ -1,4 +1,4 @@
-//! Azure Key Vault: a key that wraps, and a place of secrets.
+//! Azure Key Vault as a key provider and a secret store.
 
 mod client;
 mod config;

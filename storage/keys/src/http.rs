@@ -1,4 +1,4 @@
-//! HTTPS to key managers, in bounded times.
+//! HTTPS requests to key managers, with timeouts.
 
 use std::time::Duration;
 

@@ -1,11 +1,11 @@
-//! Key managers that wrap the tenants' keys of an `aesp-storage` store, and references to secrets that lie elsewhere.
+//! Key managers that wrap the tenant keys of an `aesp-storage` store, and references to externally stored secrets.
 //!
-//! A master key never leaves its key manager: it wraps and unwraps there. Every question is bounded in time, and its failure
-//! says what is wrong: the key manager is away, refuses, has lost the version, or the key is another.
+//! A master key never leaves its key manager, which does the wrapping and unwrapping. Every request has a timeout. Errors distinguish an
+//! unavailable key manager, a refusal, a lost key version and a wrong key.
 //!
-//! Vault is not reached through `vaultrs`. That crate keeps the token and unwrapped keys in plain strings, which this one zeroes or marks as
-//! sensitive, and builds an HTTP client of its own. It would replace only `vault::client::send`: logging in again, renewing and telling
-//! failures apart would stay here.
+//! The Vault client does not use `vaultrs`. That crate builds its own HTTP client, and keeps the token and unwrapped keys in plain strings,
+//! whereas this one zeroes them or marks them as sensitive. It would replace only `vault::client::send`: logging in again, token renewal
+//! and error classification would stay here.
 
 mod azure;
 mod http;

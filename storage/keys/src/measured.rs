@@ -28,7 +28,7 @@ impl Metrics {
             failures: IntCounterVec::new(
                 Opts::new(
                     "aesp_keys_provider_failures_total",
-                    "Questions that the key provider did not answer, by operation and reason.",
+                    "Failed key provider requests, by operation and reason.",
                 ),
                 &["operation", "reason"],
             )?,

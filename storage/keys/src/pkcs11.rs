@@ -1,4 +1,4 @@
-//! A hardware security module through PKCS#11: an AES key that can't leave it wraps with AES-GCM.
+//! A hardware security module as key provider, through PKCS#11. A non-extractable AES key wraps keys with AES-GCM.
 
 mod config;
 mod failure;

@@ -167,7 +167,7 @@ impl SecretRef {
                 std::env::var(name).map_err(|error| self.unresolved(error.to_string()))?
             }
             Self::Vault { .. } | Self::Azure { .. } => {
-                return Err(self.unresolved("it lies elsewhere; only file: and env: can stand here".into()));
+                return Err(self.unresolved("it is remote; only file: and env: are allowed here".into()));
             }
         };
         let text = SecretText::new(

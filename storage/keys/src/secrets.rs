@@ -54,7 +54,7 @@ impl Secrets {
         }
         match self.places.iter().find(|place| place.has(reference)) {
             Some(place) => place.read(reference).await,
-            None => Err(reference.unresolved("no such place of secrets is configured".into())),
+            None => Err(reference.unresolved("no such secret store is configured".into())),
         }
     }
 
@@ -165,6 +165,6 @@ mod tests {
         let secrets = Secrets::new(vec![Arc::new(HeldSecrets::default().with(reference.clone(), "hunter2"))]);
         assert_eq!(secrets.read(&reference).await.unwrap().expose(), "hunter2");
         let why = secrets.read(&other).await.unwrap_err().to_string();
-        assert!(why.contains("azkv:ldap") && why.contains("no such place"), "{why}");
+        assert!(why.contains("azkv:ldap") && why.contains("no such secret store"), "{why}");
     }
 }

@@ -1,5 +1,4 @@
-//! Vault and OpenBao: the transit engine as key provider, the key-value engine as a place of secrets, and any other
-//! engine for who needs one.
+//! Vault and OpenBao: the transit engine as a key provider, the key-value engine as a secret store, and generic access to other engines.
 
 mod client;
 mod config;

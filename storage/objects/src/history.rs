@@ -1,7 +1,7 @@
-//! Which version counts of an object in a bucket that keeps versions.
+//! Selects the authoritative version of an object in a versioned bucket.
 //!
-//! Objects are written once. An object lock keeps a version from being removed, but not from being hidden by a delete marker or by another
-//! version. So the first version counts, whatever lies above it.
+//! Objects are written once. An object lock prevents a version from being deleted, but not from being hidden by a delete marker or a newer
+//! version. So the first version is always the authoritative one.
 
 use std::collections::HashMap;
 

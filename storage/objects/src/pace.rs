@@ -1,4 +1,4 @@
-//! Compressing, sealing and hashing megabytes takes as long as dozens of calls, so none of it is done on their threads.
+//! Runs compression, encryption and hashing off the threads that serve calls, because a few megabytes take as long as dozens of calls.
 
 use crate::Error;
 

@@ -1,4 +1,4 @@
-//! Destroying audit keys, and renaming a tenant's keys so that nobody uses what was remembered beside them.
+//! Destroys audit keys, and renames the tenant's keys to invalidate cached copies.
 
 use aesp_proto::{PrincipalId, TenantId, Timestamp};
 

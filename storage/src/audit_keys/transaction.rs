@@ -1,4 +1,4 @@
-//! What transactions do with audit keys.
+//! Transaction methods for audit keys.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The form of a master key file.
+//! The format of a master key file.
 
 use zeroize::Zeroizing;
 

@@ -223,7 +223,7 @@ impl Kept {
         };
         assert_eq!(refused.code(), ErrorCode::ServiceUnavailable, "{refused:?}");
         let readyz = soon("readiness", probe(&self.world.host)).await.unwrap();
-        assert!(readyz.contains("keys: the key provider is away"), "{readyz}");
+        assert!(readyz.contains("keys: the key provider is unavailable"), "{readyz}");
         assert_eq!(scrape(&self.world.host, "aesp_keys_provider_up").await.unwrap(), 0.0);
 
         come_back(&mut self.bao).await.unwrap();
@@ -281,7 +281,7 @@ async fn a_key_manager_that_does_not_give_the_key_is_told_at_the_start() {
     let token = kept.bao.folder().join("token");
     let good = fs::read_to_string(&token).unwrap();
     fs::write(&token, "s.wrong").unwrap();
-    says(&refused(host).await, "permission denied", "docs/operations/keys.md has the rights");
+    says(&refused(host).await, "permission denied", "docs/operations/keys.md lists the permissions");
     fs::write(&token, &good).unwrap();
 
     kept.bao.run(&["write", "-f", "transit/keys/aesp/rotate"]).await.unwrap();
@@ -290,7 +290,7 @@ async fn a_key_manager_that_does_not_give_the_key_is_told_at_the_start() {
     kept.bao.run(&["write", "transit/keys/aesp/config", "min_decryption_version=1"]).await.unwrap();
 
     kept.bao.kill().await.unwrap();
-    says(&refused(host).await, "key provider away", "unsealed and can be reached");
+    says(&refused(host).await, "key provider unavailable", "unsealed and can be reached");
     kept.bao.restart_sealed().await.unwrap();
     says(&refused(host).await, "sealed", "unsealed");
     kept.bao.restart().await.unwrap();

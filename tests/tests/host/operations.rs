@@ -187,7 +187,7 @@ impl Secrets {
             let process = &*node.process();
             until("the file is read again", async || {
                 let log = process.log();
-                let seen = log.iter().filter(|line| line.contains("secrets of the gossip loaded")).count();
+                let seen = log.iter().filter(|line| line.contains("gossip secrets loaded")).count();
                 ensure!(seen >= *reads, "{seen} of {reads}");
                 Ok(())
             })
@@ -303,7 +303,7 @@ async fn a_node_takes_a_new_certificate_while_it_runs_and_a_revoked_one_cuts_it_
     let second = renew(1).await;
     until("the new certificate is read", async || {
         let shown = fs::read_to_string(site.folder().join("n2.log"))?;
-        ensure!(shown.contains("certificates of the links between nodes loaded"), "not yet");
+        ensure!(shown.contains("peer link certificates loaded"), "not yet");
         Ok(())
     })
     .await

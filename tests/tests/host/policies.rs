@@ -124,8 +124,8 @@ async fn nobody_locks_themselves_out_by_mistake() {
         command
     };
     json_of(as_owner(&["apply", &file])).await.unwrap();
-    assert!(fails(as_owner(&["activate", "closed"])).await.contains("taking it back"));
-    assert!(fails(as_owner(&["activate", "closed", "--canary", "100"])).await.contains("taking it back"));
+    assert!(fails(as_owner(&["activate", "closed"])).await.contains("lock you out"));
+    assert!(fails(as_owner(&["activate", "closed", "--canary", "100"])).await.contains("lock you out"));
     json_of(as_owner(&["activate", "closed", "--shadow"])).await.unwrap();
     json_of(as_owner(&["activate", "closed", "--for", &world.agent.principal.principal_id])).await.unwrap();
     client.policies().list_policies(v1::ListPoliciesRequest::default()).await.unwrap();
@@ -142,7 +142,7 @@ async fn nobody_locks_themselves_out_by_mistake() {
     }
     world.acme.revoke_role(&owner.principal.principal_id, "tenant-admin").await.unwrap();
     for command in ["rollback", "delete"] {
-        assert!(fails(as_owner(&[command, "open"])).await.contains("taking it back"), "{command}");
+        assert!(fails(as_owner(&[command, "open"])).await.contains("lock you out"), "{command}");
     }
     json_of(as_owner(&["rollback", "open", "--even-if-locked-out"])).await.unwrap();
 }
@@ -220,7 +220,7 @@ async fn a_decision_is_explained_and_a_version_in_shadow_leaves_its_mark() {
     assert!(
         fails(policy(&world, "acme", &["explain", "dec_00000000000000000000000000"]))
             .await
-            .contains("nothing is on record")
+            .contains("no audit event has this decision id")
     );
 
     let ask = ["explain", "--principal", "assistant", "--resource", "tool:echo"];

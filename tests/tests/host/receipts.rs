@@ -109,7 +109,7 @@ async fn receipts_are_kept_and_checked_on_the_command_line() {
     assert_eq!(report["receipts"].as_array().unwrap().len(), 2);
     let stranger = "ab".repeat(32);
     for (args, why) in [
-        (vec![], "does not bring the key"),
+        (vec![], "does not include the key"),
         (vec!["--key", &stranger], "none of those that are trusted"),
         (vec!["--online", "--log-key", &stranger], "none of those that are trusted"),
         (vec!["--export", kept], "does not verify"),

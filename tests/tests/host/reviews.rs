@@ -41,7 +41,7 @@ async fn an_owner_gives_a_tool_to_a_program_and_a_reviewer_takes_it_back() {
     // For a program of one's own only; and nobody agrees to that, owner or not.
     let ask =
         ["access", "request", "--tool", "pay", "--to", "bot", "--justification", "invoices", "--for", "90d"];
-    assert!(told(&cy, &ask).await.contains("accounts that one owns"));
+    assert!(told(&cy, &ask).await.contains("accounts that you own"));
     let asked = run(&bo, &ask).await;
     let request = text(&asked, "request_id").unwrap();
     told(&bo, &["approval", "approve", &request]).await;

@@ -44,11 +44,11 @@ async fn who_pays_does_not_sign_whichever_way_the_roles_come() {
     run(&["role", "update", "held", "--grant", "role.*=*"]).await;
     json_of(widen()).await.unwrap();
     let locked_out = fails(aesp(&world.host, &ann, &["role", "update", "held", "--no-grants"])).await;
-    assert!(locked_out.contains("keep you from taking it back"), "{locked_out}");
+    assert!(locked_out.contains("lock you out of undoing it"), "{locked_out}");
     // Nor by giving it up, unless another role leaves the way back.
     let give_up = |role: &str| aesp(&world.host, &ann, &["role", "revoke", role, "--from", "ann"]);
     let locked_out = fails(give_up("held")).await;
-    assert!(locked_out.contains("keep you from taking it back"), "{locked_out}");
+    assert!(locked_out.contains("lock you out of undoing it"), "{locked_out}");
     run(&["role", "create", "deputy", "--inherits", "held"]).await;
     run(&["role", "assign", "deputy", "--to", "ann"]).await;
     json_of(give_up("held")).await.unwrap();

@@ -1,4 +1,4 @@
-//! An alert, as it is kept and told. Pure.
+//! An alert, as it is stored and sent. Pure.
 
 use std::collections::BTreeMap;
 

@@ -222,7 +222,7 @@ impl Receiver {
             return Err(("certificate", "given together with `certificate_key`, or both left out"));
         }
         if self.certificate.is_some() && self.kind == Kind::Email {
-            return Err(("certificate", "left out: e-mail knows users and passwords only"));
+            return Err(("certificate", "left out: e-mail supports only a user and password"));
         }
         let mailbox = |text: &String| text.parse::<Mailbox>().is_ok();
         if self.kind == Kind::Email {
@@ -236,7 +236,7 @@ impl Receiver {
             return Err(("from", "left out together with `to`: only email has them"));
         }
         if self.kind == Kind::Pagerduty && self.group_by.is_some_and(|group| group != GroupBy::Alert) {
-            return Err(("group_by", "left out, or `alert`: PagerDuty is told of each by itself"));
+            return Err(("group_by", "left out, or `alert`: PagerDuty receives each alert separately"));
         }
         let tenant = |text: &String| text == ALL || text.parse::<TenantId>().is_ok();
         if !self.tenants.iter().all(tenant) {

@@ -1,4 +1,4 @@
-//! Telling one receiver: message after message, with pauses after failures that hold up nobody else.
+//! Delivers notifications to one receiver, one at a time. Backoff after a failure delays no other receiver.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -61,12 +61,12 @@ impl Dispatcher {
                     let jitter = self.homes.entropy.below(JITTER_STEPS) as f64 / JITTER_STEPS as f64;
                     let pause = backoff.fail(jitter, failure.retry_after);
                     if let Err(error) = self.note_failure(tenant, &key, &failure, pause).await {
-                        tracing::warn!(receiver = self.receiver.name, %tenant, %error, "that a receiver of alerts was not told is not noted");
+                        tracing::warn!(receiver = self.receiver.name, %tenant, %error, "failed to record alert delivery failure");
                     }
                     sleep(pause).await;
                 }
                 Err(error) => {
-                    tracing::warn!(receiver = self.receiver.name, %tenant, due = %at, %error, "what a receiver of alerts was told is not noted; it is told again");
+                    tracing::warn!(receiver = self.receiver.name, %tenant, due = %at, %error, "failed to record alert delivery; will resend");
                     sleep(PAUSES.0).await;
                 }
             }
@@ -199,7 +199,7 @@ impl Dispatcher {
         };
         self.homes.metrics.deliveries.with_label_values(&[&self.receiver.name, outcome.name()]).inc();
         if let Some(failure) = failure {
-            tracing::warn!(receiver = self.receiver.name, tenant = %held.desk.tenant, %failure, outcome = outcome.name(), "a receiver of alerts was not told");
+            tracing::warn!(receiver = self.receiver.name, tenant = %held.desk.tenant, %failure, outcome = outcome.name(), "failed to deliver alert notification");
         }
         let event = self.event(held.desk.tenant, &delivery);
         let mut writing = Writing::of(&held.desk, &changes);

@@ -1,4 +1,4 @@
-//! The declarative form of rules, as people write it in TOML or JSON.
+//! The declarative form of rules, as users write it in TOML or JSON.
 
 use std::collections::BTreeMap;
 

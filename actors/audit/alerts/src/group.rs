@@ -1,4 +1,4 @@
-//! One group of a rule: what was counted, and whether there is an alert. Pure.
+//! One group of a rule: its counts, and whether an alert is firing. Pure.
 
 use aesp_proto::{AlertId, EventId, Timestamp};
 use serde::{Deserialize, Serialize};

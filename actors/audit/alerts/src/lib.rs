@@ -1,12 +1,17 @@
-//! Rules over the audit logs, and the alerts that they give.
+//! Evaluates alert rules over the audit logs and delivers the alerts. See docs/guides/alerts.md.
 //!
-//! A rule says which events of a log make an alert: many of them, too many a second, too large a part of all, none for too long, or one with
-//! a value never seen before. A tenant's rules are a versioned document of its own beside the built-in ones. At the tenant's home the log is
-//! looked through as it grows ([`aesp_follow::Follower`]), and what time alone changes is looked after; the counts, the alerts that last and
-//! what each receiver knows are rows that are replaced under the home's fence together with the events that say what happened, so that another
-//! home goes on without losing or doubling an alert. Receivers are told at least once, under a key that is the same each time.
+//! A rule fires on a count, rate or ratio of events, on their absence, or on a value never seen before. A tenant has the built-in rules and
+//! a versioned document of its own. The tenant's owner node evaluates them as the log grows ([`aesp_follow::Follower`]) and as time passes.
+//! Rules never see the audit events that the alerting jobs record.
 //!
-//! Everything that decides is pure: `window`, `group`, `tracker` (one rule), `desk` (a tenant), `note` (one receiver and group), `silence`.
+//! The owner node loads the tenant's alert state (counts, firing alerts, what each receiver was sent) and caches it while its fence holds.
+//! Each step commits the changed rows and their audit events in one fenced transaction, so a new owner neither loses nor duplicates an
+//! alert. That transaction also checks a counter that changes to rules, silences and acknowledgements increment; if the counter has moved,
+//! the node reloads the state. Each node runs one task per receiver for the tenants that it owns. Delivery is at least once, and a resent
+//! notification keeps its deduplication key.
+//!
+//! All decision logic is pure: `window`, `group`, `tracker` (one rule), `tenant_alerts` (one tenant), `note` (one receiver and group) and
+//! `silence`. Property tests compare it with models.
 
 mod alert;
 mod alerts;

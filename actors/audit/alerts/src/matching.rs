@@ -1,4 +1,4 @@
-//! Which events a rule is about, and what it tells them apart by.
+//! Selects the events that a rule matches, and the values that it groups them by.
 
 use std::collections::BTreeMap;
 

@@ -56,50 +56,47 @@ impl Metrics {
             |name: &str, help: &str, labels: &[&str]| IntGaugeVec::new(Opts::new(name, help), labels);
         let seconds = prometheus::HistogramOpts::new(
             "aesp_alert_delivery_seconds",
-            "Time from the sending of a message about alerts to the receiver's answer.",
+            "Time from sending an alert notification to the receiver's response.",
         )
         .buckets(prometheus::exponential_buckets(0.001, 4.0, 9)?);
         Ok(Self {
-            rules: IntGauge::new("aesp_alert_rules", "Alert rules at work at this node, over its tenants.")?,
+            rules: IntGauge::new(
+                "aesp_alert_rules",
+                "Active alert rules, over the tenants that this node owns.",
+            )?,
             firing: gauges(
                 "aesp_alerts_firing",
-                "Alerts that last, of the tenants whose home this node is.",
+                "Firing alerts of the tenants that this node owns.",
                 &["severity"],
             )?,
             fired: counters("aesp_alerts_fired_total", "Alerts that began.", &["severity"])?,
             resolved: counters("aesp_alerts_resolved_total", "Alerts that ended.", &["severity"])?,
-            escalated: IntCounter::new(
-                "aesp_alerts_escalated_total",
-                "Steps of escalations that were taken.",
-            )?,
+            escalated: IntCounter::new("aesp_alerts_escalated_total", "Escalation steps taken.")?,
             undeliverable: IntCounter::new(
                 "aesp_alerts_undeliverable_total",
-                "Alerts of which a receiver could not be told because there is none of its name, or not for that tenant.",
+                "Alerts not delivered because the named receiver does not exist or is not available to the tenant.",
             )?,
             overflows: IntCounter::new(
                 "aesp_alert_group_overflows_total",
-                "Alerts about rules that had more groups than they may have.",
+                "Alerts about rules that exceeded their group limit.",
             )?,
             pending: gauges(
                 "aesp_alert_pending_messages",
-                "Messages about alerts that are due.",
+                "Alert notifications that are due.",
                 &["receiver"],
             )?,
             late_seconds: GaugeVec::new(
-                Opts::new(
-                    "aesp_alert_late_seconds",
-                    "How late the message about alerts is that waits longest.",
-                ),
+                Opts::new("aesp_alert_late_seconds", "Delay of the oldest pending alert notification."),
                 &["receiver"],
             )?,
             deliveries: counters(
                 "aesp_alert_deliveries_total",
-                "Messages about alerts, by what became of them: delivered, failed (tried again) or dead.",
+                "Alert notifications by outcome: delivered, failed (retried) or dead.",
                 &["receiver", "outcome"],
             )?,
             failures: counters(
                 "aesp_alert_delivery_failures_total",
-                "Messages that were not taken, by cause.",
+                "Failed alert notifications, by cause.",
                 &["receiver", "cause"],
             )?,
             seconds: HistogramVec::new(seconds, &["receiver"])?,

@@ -1,4 +1,4 @@
-//! What one receiver is to be told of one group of alerts, and what it was told. Pure.
+//! Notification state of one receiver and one group of alerts: what is due and what was sent. Pure.
 
 use std::{collections::BTreeMap, time::Duration};
 

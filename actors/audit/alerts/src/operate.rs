@@ -1,4 +1,4 @@
-//! What people do with rules, alerts and silences. What changes rows runs in a transaction of its caller's, who records it.
+//! User operations on rules, alerts and silences. Writes run in the caller's transaction, and the caller records the audit event.
 
 mod listing;
 mod silences;

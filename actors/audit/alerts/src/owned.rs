@@ -1,4 +1,4 @@
-//! The tenants' desks at their homes: events and times are taken in, and what comes of them is stored, in steps under the homes' fences.
+//! Runs each tenant's alert state on its owner node: applies events and timers, and commits each step under the shard's fence.
 
 use std::{
     collections::HashMap,
@@ -255,7 +255,7 @@ impl OwnedTenants {
             match event {
                 Ok(event) => known.desk.observe(&event, &mut ids, changes),
                 Err(error) => {
-                    tracing::warn!(tenant = %known.desk.tenant, %error, "an event can't be read: no alert rule sees it");
+                    tracing::warn!(tenant = %known.desk.tenant, %error, "failed to read an event; alert rules skip it");
                 }
             }
             known.read.position = Some(position);

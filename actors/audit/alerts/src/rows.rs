@@ -1,4 +1,5 @@
-//! What alerts keep in the store. Natural identifiers are in keys as blinds under the tenant's keys only; everything is sealed, and gone with them.
+//! Stored rows for alerts. Keys contain natural identifiers only as keyed hashes (blinds) under the tenant's keys. Every row is sealed
+//! under those keys, so destroying them erases it.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! A rule that was found to make sense.
+//! A validated rule.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -179,7 +179,7 @@ impl RuleForm {
         only("armed", self.armed != Armed::default(), &[Kind::Absence])?;
         only("window", self.window.is_some(), &[Kind::Threshold, Kind::Rate, Kind::Ratio, Kind::Absence])?;
         if self.kind == Kind::FirstSeen && !self.hold.is_zero() {
-            return Err("`for` does not go with this `kind`: something is new only once".into());
+            return Err("`for` does not go with this `kind`: a value is new only once".into());
         }
         let memory_ms = self.memory.unwrap_or(MEMORY).ms();
         let window = || {
@@ -211,7 +211,7 @@ impl RuleForm {
             Kind::Absence => {
                 let at_once = self.armed == Armed::AtOnce;
                 if at_once && !group_by.is_empty() {
-                    return Err("`armed = \"at_once\"` does not go with `group_by`: which groups there will be is not known".into());
+                    return Err("`armed = \"at_once\"` does not go with `group_by`: the groups are not known in advance".into());
                 }
                 let after_ms = window()?.ms();
                 if memory_ms <= after_ms {
@@ -243,10 +243,10 @@ impl RuleForm {
             .keys()
             .find(|name| BASE_LABELS.contains(&name.as_str()) || groups.contains(name.as_str()))
         {
-            return Err(format!("`labels.{taken}` is said by the Host itself"));
+            return Err(format!("`labels.{taken}` is reserved by the Host"));
         }
         if let Some(taken) = groups.iter().find(|name| BASE_LABELS.contains(*name)) {
-            return Err(format!("`group_by`: `{taken}` is said by the Host itself"));
+            return Err(format!("`group_by`: `{taken}` is reserved by the Host"));
         }
         if self.labels.len() > TEXTS || self.annotations.len() > TEXTS {
             return Err(format!("there are more than {TEXTS} labels or annotations"));

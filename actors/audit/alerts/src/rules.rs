@@ -1,4 +1,4 @@
-//! The rules that hold for a tenant: its own and the built-in ones, as it tuned them.
+//! A tenant's effective rules: its own, and the built-in ones with its overrides.
 
 use std::{
     collections::BTreeSet,

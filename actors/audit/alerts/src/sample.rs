@@ -1,4 +1,4 @@
-//! Alerts to test with.
+//! Sample alerts for tests.
 
 use aesp_proto::{AlertId, TenantId, Timestamp};
 

@@ -1,4 +1,4 @@
-//! Silences: alerts of which nobody is told for some time. Pure.
+//! Silences, which suppress notifications of matching alerts for a time. Pure.
 
 use std::{collections::BTreeMap, str::FromStr};
 

@@ -1,4 +1,4 @@
-//! A tenant's desk as it is taken out of the store and put back.
+//! Loads and saves a tenant's alert state.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -70,7 +70,7 @@ pub(crate) async fn load(
         Ok(rules) => rules,
         Err(Error::Store(error)) => return Err(error),
         Err(error) => {
-            tracing::error!(%tenant, version = head.version, %error, "stored alert rules can't be used: the built-in ones hold");
+            tracing::error!(%tenant, version = head.version, %error, "stored alert rules are unusable; using the built-in rules");
             Rules::compile(tenant, &Document::default()).expect("the built-in rules are tested")
         }
     };

@@ -1,4 +1,4 @@
-//! Tests that a document brings along: made-up events, and what must become of them. Pure.
+//! The tests in a rules document: synthetic events and their expected results. Pure.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Texts with places for values. Pure.
+//! Text templates with placeholders. Pure.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! A tenant's rules, alerts and messages at its home. Pure: events and times come in; what is to be stored and put on record comes out.
+//! A tenant's alert state: rules, alerts and notifications. Pure: takes events and times, returns rows to store and events to audit.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

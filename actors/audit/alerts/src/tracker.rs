@@ -1,4 +1,4 @@
-//! One rule with its groups. Pure: events and times come in, alerts that begin and end come out.
+//! One rule and its groups. Pure: takes events and times, returns the alerts that fire and resolve.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

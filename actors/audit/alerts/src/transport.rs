@@ -1,4 +1,4 @@
-//! The ways in which receivers are told of alerts.
+//! Transports that deliver alerts to receivers.
 
 mod alertmanager;
 mod email;
@@ -50,7 +50,7 @@ pub(crate) trait Transport: Send + Sync + 'static {
 
     /// Tells one person, and waits until that was taken. In bounded time. Not every way leads to people.
     async fn write(&self, _letter: &DirectMessage) -> Result<(), Failure> {
-        Err(Failure::new(Cause::Refused, "receivers of this kind write to nobody"))
+        Err(Failure::new(Cause::Refused, "receivers of this kind can't send direct messages"))
     }
 }
 

@@ -1,4 +1,4 @@
-//! Clearing away what is too old to be kept: ended alerts, records of deliveries, silences that are over.
+//! Deletes old resolved alerts, delivery records and expired silences.
 
 use aesp_proto::{AlertId, DeliveryId, Id, SilenceId, TenantId, Timestamp};
 use aesp_storage::{Error, Scan, Transaction};
@@ -23,7 +23,7 @@ pub(crate) async fn trim_all(homes: &OwnedTenants, now: Timestamp) {
         match trimmed.await {
             Ok(()) | Err(Error::KeyDestroyed { .. } | Error::Fenced { .. }) => {}
             Err(error) => {
-                tracing::warn!(%tenant, %error, "old alerts were not cleared away; tried again later")
+                tracing::warn!(%tenant, %error, "failed to delete old alerts; will retry")
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Whose log one follower has to look at next. Pure: no I/O and no clock.
+//! Schedules which tenant's log a follower reads next. Pure: no I/O and no clock.
 
 use std::{
     collections::{BTreeSet, HashMap},

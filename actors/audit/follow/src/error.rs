@@ -10,7 +10,7 @@ pub enum Error {
     #[error(transparent)]
     Audit(aesp_audit::Error),
     /// What is stored is not what a follower wrote: an operator must look.
-    #[error("what was built behind the log is damaged: {0}")]
+    #[error("data derived from the audit log is damaged: {0}")]
     Damaged(String),
 }
 

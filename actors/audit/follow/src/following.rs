@@ -148,7 +148,7 @@ impl Following {
             Err(error) => {
                 taken.iter().for_each(|shard| self.shards.forget(*shard));
                 if !std::mem::replace(&mut self.blind, true) {
-                    warn!(%error, "the feed of audit commits can't be read; tried again until it can");
+                    warn!(%error, "failed to read the audit commit feed; will retry");
                 }
             }
         }
@@ -261,7 +261,7 @@ impl Following {
             Ok(false) => self.trimmed = Some(now),
             Err(error) => {
                 self.trimmed = Some(now);
-                warn!(%error, "the feed of audit commits was not cleared; tried again later");
+                warn!(%error, "failed to trim the audit commit feed; will retry");
             }
         }
     }
@@ -286,7 +286,7 @@ async fn step(follower: &dyn Follower, ownership: &Ownership, tenant: TenantId, 
         Ok(Ok(Ok(advance))) => Ended::Advanced(advance),
         Ok(Ok(Err(error))) if error.is_fenced() => Ended::Gone,
         Ok(Ok(Err(error))) => {
-            warn!(follower = name, %tenant, %error, "a tenant's log was not followed; tried again later");
+            warn!(follower = name, %tenant, %error, "follower step failed for a tenant; will retry");
             Ended::Failed
         }
         Ok(Err(panic)) => {
@@ -294,7 +294,7 @@ async fn step(follower: &dyn Follower, ownership: &Ownership, tenant: TenantId, 
             Ended::Failed
         }
         Err(_) => {
-            warn!(follower = name, %tenant, "a step behind a tenant's log took too long; tried again later");
+            warn!(follower = name, %tenant, "follower step timed out for a tenant; will retry");
             Ended::Failed
         }
     }

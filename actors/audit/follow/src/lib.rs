@@ -1,9 +1,10 @@
-//! What is built behind the audit logs, at each tenant's home: the node that owns the tenant's shard.
+//! Runs audit-log consumers (followers) on each tenant's owner node: scheduling, backoff, lag.
 //!
-//! A [`Follower`] builds something out of a tenant's log in steps of its own; it keeps in the store how far it has come, so that
-//! another node goes on after a crash. [`Following`] has each follower look wherever there is news: it reads the feed of commits
-//! (`aesp_audit::feed`), and looks once at every tenant of a shard that this node took over. Who looks where is decided by
-//! `agenda`, without I/O. A step runs under the shard's fence: two homes never write both.
+//! A [`Follower`] derives data from a tenant's log in steps. Each step is a transaction that reads and replaces the follower's stored
+//! cursor, so another node resumes after a crash. A step runs under the shard's fence, so two nodes never both write.
+//!
+//! [`Following`] is the background job on each node that runs the followers for tenants with new events. It reads the commit feed
+//! (`aesp_audit::feed`), and scans every tenant of a shard once when the node takes the shard over. `agenda` schedules this without I/O.
 
 mod agenda;
 mod error;

@@ -20,12 +20,12 @@ impl Metrics {
             lag_seconds: GaugeVec::new(
                 Opts::new(
                     "aesp_follow_lag_seconds",
-                    "The age of the oldest event at this node's tenants that the follower has not worked off.",
+                    "Age of the oldest event of this node's tenants that the follower has not processed.",
                 ),
                 labels,
             )?,
             waiting: IntGaugeVec::new(
-                Opts::new("aesp_follow_waiting_tenants", "Tenants with events that are not worked off."),
+                Opts::new("aesp_follow_waiting_tenants", "Tenants with unprocessed events."),
                 labels,
             )?,
             steps: IntCounterVec::new(
@@ -33,7 +33,7 @@ impl Metrics {
                 labels,
             )?,
             failures: IntCounterVec::new(
-                Opts::new("aesp_follow_failures_total", "Steps that failed; each is tried again."),
+                Opts::new("aesp_follow_failures_total", "Failed steps; each is retried."),
                 labels,
             )?,
         };

@@ -1,4 +1,4 @@
-//! Which shards a node looks after, as the duty last saw it. Pure.
+//! The shards that this node owns, as the background job last saw them. Pure.
 
 use std::collections::BTreeMap;
 

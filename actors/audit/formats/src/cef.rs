@@ -1,7 +1,7 @@
-//! ArcSight Common Event Format, version 0: one line an event.
+//! ArcSight Common Event Format, version 0: one line per event.
 //!
-//! Source: "Micro Focus Security ArcSight Common Event Format", revision 25: in the header `\` and `|` are escaped, in values `\`, `=`
-//! and line ends.
+//! Source: "Micro Focus Security ArcSight Common Event Format", revision 25. The header escapes `\` and `|`; values escape `\`, `=`
+//! and line breaks.
 
 use std::fmt::Write as _;
 

@@ -1,7 +1,7 @@
-//! RFC 4180, UTF-8, lines that end in CR LF, every cell in quotes.
+//! CSV (RFC 4180) in UTF-8, with CR LF line endings and every cell quoted.
 //!
-//! A cell that begins with `=`, `+`, `-`, `@`, tab, CR or `'` gets a `'` before it: spreadsheets would run the first six as a formula.
-//! Taking one leading `'` away gives back what was recorded.
+//! A cell that begins with `=`, `+`, `-`, `@`, tab, CR or `'` is prefixed with `'`, because spreadsheets would run the first six as a
+//! formula. Removing one leading `'` restores the recorded value.
 
 use aesp_proto::v1::AuditEvent;
 

@@ -1,5 +1,5 @@
-//! Audit events as other programs read them: CSV (RFC 4180), OCSF, CEF (ArcSight) and syslog (RFC 5424). Pure functions from an
-//! event to bytes, shared by exports and by whatever sends events elsewhere. docs/guides/audit-search.md describes the mappings.
+//! Encodes audit events as CSV (RFC 4180), OCSF, CEF (ArcSight) and syslog (RFC 5424). These are pure functions from an event to bytes,
+//! shared by exports and sinks. docs/guides/audit-search.md describes the mappings.
 
 pub mod cef;
 pub mod csv;

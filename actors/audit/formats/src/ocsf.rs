@@ -1,5 +1,5 @@
 //! Open Cybersecurity Schema Framework, version 1.8.0 (<https://schema.ocsf.io/1.8.0>): each event becomes one of eight classes.
-//! What the class has no attribute for is in `unmapped`, so that nothing is lost.
+//! Fields for which the class has no attribute go into `unmapped`, so nothing is lost.
 
 use aesp_proto::v1::{AuditEvent, EventType, Outcome};
 use serde_json::{Map, Value, json};

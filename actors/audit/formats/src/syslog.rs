@@ -1,4 +1,4 @@
-//! RFC 5424: facility "log audit" (13), the type as MSGID, all fields as structured data, and a sentence for people.
+//! Syslog (RFC 5424): facility "log audit" (13), the event type as MSGID, all fields as structured data, and a human-readable message.
 //!
 //! In values `"`, `\` and `]` are escaped (§6.3.3). Control characters, which receivers treat differently and which end a line, are
 //! written as `\u` with four hexadecimal digits.

@@ -1,4 +1,4 @@
-//! One attempt at a batch, inside its transaction.
+//! One attempt to write a batch, inside its transaction.
 
 use std::{
     collections::{HashMap, HashSet, hash_map::Entry},

@@ -1,4 +1,4 @@
-//! The chain of batches of one (writer, tenant), and the one signature over all the heads of a commit.
+//! The batch chain of one (writer, tenant) pair, and the single signature over all chain heads of a commit.
 
 use aesp_audit_receipt::{head, signature_input};
 use aesp_merkle::{Hash, Tree, leaf_hash};

@@ -1,4 +1,4 @@
-//! Checks one batch of an export: its place in its chain, its signature, and the events that follow it.
+//! Verifies one batch of an export: its position in its chain, its signature, and the events that follow it.
 
 use std::collections::BTreeMap;
 
@@ -103,8 +103,11 @@ pub(crate) fn batch(
     let end = match chains.get(&writer) {
         Some(end) => *end,
         None if part => ChainEnd {
-            last_sequence: link.first_sequence.checked_sub(1).ok_or("the batch has no place in its chain")?,
-            head: link.previous_head.as_slice().try_into().map_err(|_| "a head is not one")?,
+            last_sequence: link
+                .first_sequence
+                .checked_sub(1)
+                .ok_or("the batch has no position in its chain")?,
+            head: link.previous_head.as_slice().try_into().map_err(|_| "a chain head is malformed")?,
         },
         None => ChainEnd { last_sequence: 0, head: [0; 32] },
     };
@@ -119,7 +122,7 @@ pub(crate) fn batch(
     check_signature(&proof, keys).map_err(fault)?;
     let hashes: Option<Vec<Hash>> =
         line.leaf_hashes.iter().map(|hash| hash.0.as_slice().try_into().ok()).collect();
-    let hashes = hashes.ok_or_else(|| fault("a leaf hash is not one"))?;
+    let hashes = hashes.ok_or_else(|| fault("a leaf hash is malformed"))?;
     let last_sequence = end.last_sequence + u64::from(link.count);
     let same = hashes.len() == link.count as usize
         && Tree::new(hashes.clone()).root().as_slice() == link.leaves_root;
@@ -132,7 +135,7 @@ pub(crate) fn batch(
 pub(crate) fn check_signature(proof: &AuditBatchProof, keys: &[PublicKey]) -> Result<(), &'static str> {
     let key = keys.iter().find(|key| key.id().as_slice() == proof.key_id);
     let key = key.ok_or("the batch is signed by an unknown key")?;
-    let root = proven_root(proof).ok_or("the path of the batch does not fit its place")?;
+    let root = proven_root(proof).ok_or("the path of the batch does not fit its position")?;
     if key.verifies(&signature_input(&root), &proof.signature) {
         Ok(())
     } else {

@@ -1,4 +1,4 @@
-//! The signed checkpoints that are kept of each tenant's log, for exports and for what a restored log says of the one before.
+//! The stored signed checkpoints of each tenant's log. Exports use them, and a restored log uses them to refer to its predecessor.
 //!
 //! `tenant (16) | LOG_CHECKPOINT (2) | log epoch (4) | size (8)` → `milliseconds since 1970 (8) | note`, big-endian.
 

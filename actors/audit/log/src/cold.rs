@@ -1,8 +1,8 @@
-//! The shelf: where the oldest part of a tenant's log lies once it was moved out of the store, as bundles on an object store. What
-//! reads the log reads through it, and finds the same bytes; every bundle is compared with its digest, which stays in the store.
+//! The cold archive: bundles in an object store that hold the oldest part of a tenant's log. All log reads go through this module and
+//! return the same bytes as before archiving. Every bundle is checked against its digest, which stays in the store.
 //!
-//! `tenant (16) | AUDIT_BUNDLE (2) | log epoch (4) | versionstamp (10)` of a bundle's last commit → a [`Bundle`], in the clear: it has
-//! nothing but numbers and names. Bundles follow each other without a gap from the first commit on; what is not in one lies in the store.
+//! `tenant (16) | AUDIT_BUNDLE (2) | log epoch (4) | versionstamp (10)` of a bundle's last commit → a [`Bundle`], unencrypted because it
+//! holds only numbers and names. Bundles are contiguous from the first commit on; all later commits are in the store.
 
 mod bundle;
 mod pack;

@@ -1,7 +1,8 @@
-//! Events that are sealed before their batch begins.
+//! Seals events before their batch begins.
 //!
-//! A tenant has one writer, and digests and encryption are half of what an event costs. So whoever records an event seals it, on its own
-//! thread and while the writer commits what came before, under the key that sealed such events last.
+//! A tenant has one writer, and hashing and encryption are half the cost of an event. So the caller seals the event on its own thread while
+//! the writer commits earlier ones, under the key last used for such events. The batch's transaction still looks up the key, and the writer
+//! seals again if it differs, so nothing is written under a destroyed key.
 
 use std::sync::Arc;
 

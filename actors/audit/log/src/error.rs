@@ -127,7 +127,7 @@ impl From<Error> for aesp_proto::Error {
                 return if retryable { answer.retry_after(soon) } else { answer };
             }
             Error::Overloaded { retry_after } => {
-                ("the Host has too many requests in hand", Some(*retry_after))
+                ("the Host has too many requests in progress", Some(*retry_after))
             }
             Error::Parked { retry_after } => {
                 ("the audit log cannot be written at present", Some(*retry_after))

@@ -1,4 +1,4 @@
-//! The events of a tenant's log as they are stored, for what is built behind it.
+//! Reads a tenant's events in their stored form, for log consumers.
 
 use aesp_proto::TenantId;
 use aesp_storage::{Range, Transaction};

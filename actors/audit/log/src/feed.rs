@@ -1,10 +1,8 @@
-//! The feed of commits: whose logs grew, in the order of the commits. What is built behind the logs reads it instead of looking
-//! at every tenant.
+//! The commit feed: which tenants' logs grew, in commit order. Log consumers read it instead of polling every tenant.
 //!
 //! Each commit of the writers adds a row to the platform's tenant:
-//! `log epoch (4) | versionstamp (10) | part (2)` → `milliseconds since 1970 (8) | tenant (16) …`, big-endian, tenants sorted; a
-//! commit of more tenants than fit in a row has several parts. Old rows are cleared ([`trim`]); the row without a key of its own
-//! says up to where.
+//! `log epoch (4) | versionstamp (10) | part (2)` → `milliseconds since 1970 (8) | tenant (16) …`, big-endian, tenants sorted. A commit
+//! with more tenants than fit in a row has several parts. [`trim`] deletes old rows; the row at the bare prefix records how far.
 
 use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Error as StoreError, Range, Transaction};

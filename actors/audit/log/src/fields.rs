@@ -1,4 +1,4 @@
-//! Names of those of an event's [fields](crate::Details::fields) that mean something to the log itself.
+//! Names of the event [fields](crate::Details::fields) that the log itself interprets.
 
 /// The [`TraceId`](crate::TraceId) of the request.
 pub const TRACE_ID: &str = "trace_id";

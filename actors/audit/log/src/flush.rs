@@ -25,7 +25,7 @@ impl Flusher {
         self.queues.close();
         let lost: u64 = self.refusals.take().values().sum();
         if lost > 0 {
-            warn!(lost, "refusals before authentication could not be recorded before the stop");
+            warn!(lost, "failed to record pre-authentication refusals before shutdown");
         }
     }
 

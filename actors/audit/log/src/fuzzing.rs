@@ -1,4 +1,4 @@
-//! What `make fuzz` feeds with exports that no Host wrote.
+//! Entry points for `make fuzz`, which feeds them arbitrary exports.
 
 use std::sync::OnceLock;
 

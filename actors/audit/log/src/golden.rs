@@ -1,4 +1,4 @@
-//! Pins the bytes that can't change any more. A failing test here means: old logs would not verify.
+//! Golden tests of the frozen byte formats. A failure here means that existing logs would not verify.
 
 use aesp_audit_receipt::{head, proven_root, signature_input};
 use aesp_merkle::leaf_hash;

@@ -48,13 +48,13 @@ impl NodeKey {
     /// Returns the key of this seed.
     pub(crate) fn from_seed(seed: &[u8]) -> Result<Self, Error> {
         let pair =
-            Ed25519KeyPair::from_seed_unchecked(seed).map_err(|_| Error::Key("its seed is not one"))?;
+            Ed25519KeyPair::from_seed_unchecked(seed).map_err(|_| Error::Key("its seed is malformed"))?;
         Self::new(pair)
     }
 
     fn new(pair: Ed25519KeyPair) -> Result<Self, Error> {
         let public =
-            pair.public_key().as_ref().try_into().map_err(|_| Error::Key("its public half is not one"))?;
+            pair.public_key().as_ref().try_into().map_err(|_| Error::Key("its public key is malformed"))?;
         let public = PublicKey(public);
         Ok(Self { pair, id: public.id(), public })
     }

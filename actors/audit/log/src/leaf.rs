@@ -1,6 +1,6 @@
-//! The fixed bytes of an event: `AuditLeaf` with an `AuditSealed` inside (proto/aesp/v1/audit.proto).
+//! The canonical encoding of an event: an `AuditLeaf` that contains an `AuditSealed` (proto/aesp/v1/audit.proto).
 //!
-//! They are written field by field: the generated types own their texts, which would be thirty copies an event.
+//! It is written field by field, because the generated types own their strings, which would cost thirty copies per event.
 
 use std::borrow::Cow;
 

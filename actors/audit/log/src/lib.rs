@@ -1,8 +1,17 @@
 //! The audit log of the AESP Host: append-only, per tenant, in commit order, verifiable by anyone offline.
 //!
-//! A [`Recorder`] commits changes together with their events in batches; a change that fails, fails alone, and when the log
-//! can't be written, everything fails. Every batch links to the one before it and carries the node's signature; an export
-//! ([`Export`]) proves itself ([`verify`]). The bytes are fixed for ever and described in docs/reference/audit-format.md.
+//! A [`Recorder`] commits changes atomically with their events, in batches from many callers. A failing change is removed from its batch
+//! and fails alone; if the log can't be written, every change fails. A process has eight writers, each serving a share of the tenants.
+//! Their transactions stay below 1 MB and share the store's syncs.
+//!
+//! - **Signatures.** Each batch links to the previous one of its writer and tenant. The node signs one root over all chain heads of a
+//!   commit and each tenant stores its own path to that root, so an [`Export`] can be checked on its own ([`verify`]).
+//! - **Receipts** need no extra signature. The writer keeps a batch's Merkle tree and encoded proof while that commit's callers respond,
+//!   and gives each the position of its last event. The responding task looks up the path.
+//! - **Erasure.** An event's sensitive part, including captured payloads, is sealed under erasable keys (see the retention crate).
+//! - **Event ids** begin with the machine's time, so rows keyed by them are adjacent. Nothing derives an order from them.
+//!
+//! The byte formats are frozen, and described in docs/reference/audit-format.md.
 
 mod append;
 mod batch;

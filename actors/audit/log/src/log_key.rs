@@ -1,4 +1,4 @@
-//! The keys that sign checkpoints, as verifiers see them: each but the first is handed over by the one before.
+//! Log keys, which sign checkpoints, as verifiers see them. Each key after the first has a handover signed by its predecessor.
 
 use data_encoding::BASE64;
 

@@ -1,4 +1,4 @@
-//! Looks for the events of receipts in an export, also in one that does not verify: what is missing is to be named all the same.
+//! Finds the events of receipts in an export. It also searches an export that fails verification, so that missing events are reported.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,5 +1,5 @@
-//! The manifest of an export without proofs: one line for each part of the file, signed, so that nothing in the file can be changed,
-//! left out or added unnoticed, also when the export broke off and went on later.
+//! The manifest of an export without proofs: one signed line per part of the file. It makes any change, omission or addition
+//! detectable, even if the export was interrupted and resumed.
 
 use std::io::{BufRead, Read};
 
@@ -242,7 +242,8 @@ fn check(
 ) -> Result<Checked, String> {
     let part = read_part(line)?;
     let line: ReadLine<'_> = serde_json::from_str(line).map_err(|error| error.to_string())?;
-    let key = <[u8; 32]>::try_from(line.public_key.0.as_slice()).map_err(|_| "its public key is none")?;
+    let key =
+        <[u8; 32]>::try_from(line.public_key.0.as_slice()).map_err(|_| "its public key is malformed")?;
     let key = PublicKey(key);
     if !trusted.is_empty() && !trusted.contains(&key) {
         return Err("it is signed by a key that you don't trust".into());

@@ -53,8 +53,7 @@ impl Metrics {
         let seconds =
             HistogramOpts::new("aesp_audit_commit_seconds", "Time of one commit of the audit writer.")
                 .buckets(prometheus::exponential_buckets(0.000_5, 2.0, 14)?);
-        let refused =
-            Opts::new("aesp_audit_refused_units_total", "Units that the audit writer did not take on.");
+        let refused = Opts::new("aesp_audit_refused_units_total", "Units that the audit writer rejected.");
         let counter = |name: &str, help: &str| IntCounter::new(name, help);
         Ok(Self {
             events: counter("aesp_audit_events_total", "Events written durably.")?,
@@ -66,13 +65,13 @@ impl Metrics {
                 "Commits that failed with all their units.",
             )?,
             queue_depth: IntGauge::new("aesp_audit_queue_units", "Units that wait for the audit writer.")?,
-            failed_units: counter("aesp_audit_failed_units_total", "Units that failed by themselves.")?,
+            failed_units: counter("aesp_audit_failed_units_total", "Units that failed individually.")?,
             refused_units: IntCounterVec::new(refused, &["reason"])?,
             refused_strangers: counter(
                 "aesp_audit_refused_strangers_total",
                 "Refusals before authentication, which are written aggregated.",
             )?,
-            writers: counter("aesp_audit_writers_total", "Chains of this process begun anew.")?,
+            writers: counter("aesp_audit_writers_total", "Audit chains that this process restarted.")?,
         })
     }
 }

@@ -1,4 +1,4 @@
-//! What an export shows of a time range: how many events are in it, and how far it is proven that the log had no others.
+//! Checks an export against a time range: how many events are in the range, and how far their completeness is proven.
 
 use aesp_proto::{EventId, Timestamp};
 

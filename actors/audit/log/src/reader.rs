@@ -1,4 +1,4 @@
-//! The log for those who build something behind it: events in their order, with their places.
+//! Reads events in log order with their positions, for log consumers.
 
 use aesp_proto::{
     TenantId, Timestamp,

@@ -1,4 +1,4 @@
-//! What strangers can trigger before authentication is counted, not written one by one.
+//! Aggregates refusals that unauthenticated clients can trigger into counts, instead of writing one event each.
 
 use std::{
     borrow::Cow,

@@ -1,4 +1,4 @@
-//! How long a tenant's events are kept: the rules, and which stretch of which class an event falls into as it is written.
+//! A tenant's retention rules, and the retention class and period that an event is assigned when it is written.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -141,7 +141,7 @@ pub(crate) async fn rules(
     let rules = match tx.find::<RetentionPolicy>(tenant, &()).await? {
         None => RetentionPolicy::default(),
         Some(found) => found.row.unwrap_or_else(|error| {
-            tracing::error!(%tenant, %error, "a tenant's retention rules are damaged; new events are of no rule");
+            tracing::error!(%tenant, %error, "a tenant's retention rules are damaged; no rule applies to new events");
             RetentionPolicy::default()
         }),
     };

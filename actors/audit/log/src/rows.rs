@@ -1,4 +1,4 @@
-//! What the log stores. Typed: `AUDIT_WRITER` and `AUDIT_KEY`. Raw, because their bytes are what is hashed and because
+//! The log's stored rows. `AUDIT_WRITER` and `AUDIT_KEY` are typed. These are raw, because their exact bytes are hashed and
 //! their keys carry the commit's versionstamp:
 //!
 //! `tenant (16) | AUDIT_EVENT (2) | log epoch (4) | versionstamp (10) | index (2)` → the bytes of the leaf;

@@ -98,7 +98,7 @@ impl Trees {
         let Some(head) = opened.clone().find_map(Result::ok) else {
             let why = opened.filter_map(Result::err).next_back().map(|error| error.to_string());
             return fault(format!(
-                "the checkpoint is not believed: {}",
+                "the checkpoint is not trusted: {}",
                 why.unwrap_or_else(|| "no key is".into())
             ));
         };

@@ -1,4 +1,4 @@
-//! Compares stored events with the batches that their writers signed, before anything else vouches for them.
+//! Checks stored events against the batches that their writers signed, before anything else signs them.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Reading a tenant's log onwards from a place in it, for what follows the log.
+//! Reads a tenant's log forward from a position, for log consumers.
 
 use aesp_proto::{
     TenantId, Timestamp,

@@ -1,4 +1,4 @@
-//! The files of C2SP tlog-tiles, made of an export.
+//! Writes C2SP tlog-tiles files from an export.
 
 use std::io::{self, BufRead};
 

@@ -1,7 +1,7 @@
-//! Where the times of a log go back, because a clock was wrong or was set right.
+//! Tracks where a log's timestamps go backwards because a clock was wrong or was corrected.
 //!
-//! Times are found by halving, which needs them in order but for [`DISORDER`]. The sealer, which sees every event, notes the runs in
-//! which they are; a log of several runs is searched run by run.
+//! Lookup by time is a binary search, which needs timestamps in order to within [`DISORDER`]. The sealer sees every event and records the
+//! ordered runs; a log with several runs is searched one run at a time.
 
 use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Kind, Range, Row, Transaction};

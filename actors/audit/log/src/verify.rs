@@ -243,7 +243,7 @@ impl Verifier {
             }
             (Line::Checkpoint(checkpoint), Some((header, _))) => {
                 if header.format != line::SEALED_FORMAT {
-                    return Err("a checkpoint in an export of a format without".into());
+                    return Err("a checkpoint in an export whose format has none".into());
                 }
                 self.trees.checkpoint(&checkpoint.note)?;
                 if let Some(range) = &mut self.range {
@@ -270,7 +270,7 @@ impl Verifier {
     }
 
     fn header(&mut self, header: Header, trust: &Trust) -> Result<(), Fault> {
-        let keys = line::public_keys(&header).ok_or("a public key is not one")?;
+        let keys = line::public_keys(&header).ok_or("a public key is malformed")?;
         // A key that nobody trusts may be named, but nothing that it signed is believed.
         let mut believed: Vec<_> = keys.iter().filter(|key| trust.keys.contains(key)).copied().collect();
         match (header.format.as_str(), &header.log_keys, &header.certificates) {
@@ -280,7 +280,7 @@ impl Verifier {
             }
             (line::SEALED_FORMAT, Some(listed), Some(certificates)) => {
                 let listed: Option<Vec<LogKey>> = listed.iter().map(LogKeyLine::key).collect();
-                let listed = listed.ok_or("a log key is not one")?;
+                let listed = listed.ok_or("a log key is malformed")?;
                 let log_keys = log_key::believed(&listed, &trust.log_keys);
                 if !trust.log_keys.is_empty() && log_keys.is_empty() {
                     return Err("no log key in the header is a trusted one".into());

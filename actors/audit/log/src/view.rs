@@ -1,4 +1,4 @@
-//! A leaf as people read it: sensitive fields opened, or left empty with the reason.
+//! The readable view of a leaf: sensitive fields are decrypted, or left empty with the reason.
 
 use std::collections::HashMap;
 

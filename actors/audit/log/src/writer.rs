@@ -96,7 +96,7 @@ impl Writer {
     async fn commit(&mut self, mut units: Units) {
         // Within a chain time never goes back: after a clock that was far ahead it would stand still.
         if self.chains.last_timestamp.since(self.clock.now()) > DISORDER {
-            warn!("the clock was set back; the audit writer's chains begin anew");
+            warn!("the clock was set back; restarting the audit writer's chains");
             Arc::make_mut(&mut self.chains).last_timestamp = Timestamp::default();
             self.retire();
         }
@@ -195,7 +195,7 @@ impl Writer {
 
     fn noted_full(&mut self) {
         if !std::mem::replace(&mut self.full, true) {
-            warn!("the store is full: only removals and revocations are taken until there is room");
+            warn!("the store is full: only removals and revocations are accepted until there is room");
         }
         self.metrics().commit_failures.inc();
     }

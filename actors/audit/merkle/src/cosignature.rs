@@ -1,5 +1,5 @@
-//! Cosignatures: a witness says that it saw a checkpoint at a time, and never another history of the log. Only `cosignature/v1`
-//! (Ed25519, type 04).
+//! Cosignatures: a witness attests that it saw a checkpoint at a given time, and no conflicting history of the log. Supports only
+//! `cosignature/v1` (Ed25519, type 04).
 //!
 //! Source: C2SP tlog-cosignature.
 

@@ -1,4 +1,4 @@
-//! Entries of the fuzz targets.
+//! Entry points of the fuzz targets.
 
 use crate::{Checkpoint, Cosigner, Verifier, witness::AddCheckpoint};
 

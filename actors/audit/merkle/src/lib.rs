@@ -1,7 +1,7 @@
-//! Merkle trees as transparency logs use them (RFC 6962), pure: no I/O.
+//! Merkle trees for transparency logs (RFC 6962). Pure: no I/O.
 //!
-//! A tree over few leaves is a [`Tree`]. A log that grows keeps its right edge ([`Edge`]) and stores the rest as [`Tile`]s (C2SP
-//! tlog-tiles); [`proof`] says which tiles a proof needs and makes it out of them. A [`Checkpoint`] is the signed head of such a
+//! A [`Tree`] holds a small tree. A growing log keeps its right edge ([`Edge`]) and stores the rest as [`Tile`]s (C2SP tlog-tiles);
+//! [`proof`] lists the tiles that a proof needs and builds the proof from them. A [`Checkpoint`] is the signed head of such a
 //! log (C2SP tlog-checkpoint), to which witnesses add [cosignatures](Cosigner) (C2SP tlog-cosignature, tlog-witness).
 
 mod checkpoint;

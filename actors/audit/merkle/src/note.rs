@@ -1,4 +1,4 @@
-//! Signed notes: a text and lines of signatures below it. Only Ed25519 (type 01).
+//! Signed notes: a text followed by signature lines. Supports only Ed25519 (type 01).
 //!
 //! Source: C2SP signed-note.
 

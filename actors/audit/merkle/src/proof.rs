@@ -1,7 +1,7 @@
-//! Proofs of inclusion and of consistency, made out of tiles and checked against roots.
+//! Builds inclusion and consistency proofs from tiles, and verifies them against roots.
 //!
-//! A hash of a proof is the root of the tree over a range of leaves; such a range falls into perfect trees, whose roots are in
-//! tiles. [`Needs`] says which.
+//! Each hash in a proof is the root over a range of leaves. Such a range splits into perfect subtrees, whose roots are in tiles.
+//! [`Needs`] lists those tiles.
 
 use std::{collections::BTreeSet, ops::Range};
 

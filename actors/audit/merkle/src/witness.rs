@@ -1,4 +1,4 @@
-//! What a log says to a witness, and how a witness decides. Pure.
+//! The request that a log sends to a witness, and the witness's decision on it. Pure.
 //!
 //! Source: C2SP tlog-witness.
 

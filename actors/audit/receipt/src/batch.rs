@@ -1,4 +1,4 @@
-//! The signed batch: its head in its chain, and the way from there to the signature of the commit.
+//! A signed batch: its chain head, and the Merkle path from that head to the commit's signature.
 
 use aesp_merkle::{Hash, leaf_hash, root_of_path, sha256};
 use aesp_proto::v1::AuditBatchProof;

@@ -1,8 +1,9 @@
-//! Receipts of the audit log: what the Host signed when it recorded an answer, checked by whoever kept it.
+//! Audit receipts: signed proof that the Host recorded a call's result.
 //!
-//! A [`Receipt`] verifies alone, with the public key that signs batches and nothing else: no store, no network, so that clients can
-//! do it as well. What a batch is and how it is signed ([`head`], [`signature_input`], [`proven_root`]) is here too, because the log
-//! and its receipts must agree on it. docs/reference/audit-format.md has the bytes.
+//! Verifying a [`Receipt`] needs only the public key that signs batches, with no store or network, so clients can do it too. A receipt
+//! travels in the response message, so forwarding nodes pass it on unchanged. This crate also defines batches and their signatures
+//! ([`head`], [`signature_input`], [`proven_root`]), because the log and its receipts must agree on them.
+//! docs/reference/audit-format.md describes the byte formats.
 
 mod batch;
 mod error;

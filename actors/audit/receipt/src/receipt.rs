@@ -96,7 +96,7 @@ impl Receipt {
             return Err(Error::Altered("the event and the batch are not of one log"));
         }
         if leaf.sequence.checked_sub(batch.first_sequence) != Some(receipt.leaf_index) {
-            return Err(Error::Altered("the event has another place in its chain"));
+            return Err(Error::Altered("the event has another position in its chain"));
         }
         let (tenant, event) = names(&leaf)?;
         let path: Option<Vec<Hash>> = receipt.path.iter().map(|hash| hash.as_ref().try_into().ok()).collect();
@@ -109,7 +109,7 @@ impl Receipt {
         let key_id = self.key_id()?;
         let key = trusted.iter().find(|key| key.id() == key_id).ok_or(Error::UnknownKey(key_id))?;
         let heads =
-            proven_root(&proof).ok_or(Error::Altered("the path of the batch does not fit its place"))?;
+            proven_root(&proof).ok_or(Error::Altered("the path of the batch does not fit its position"))?;
         if !key.verifies(&signature_input(&heads), &proof.signature) {
             return Err(Error::Signature);
         }
@@ -135,7 +135,7 @@ impl Receipt {
     /// [`Error::Malformed`].
     pub fn from_line(line: &str) -> Result<Self, Error> {
         let kept: Kept =
-            serde_json::from_str(line).map_err(|_| Error::Malformed("the line is none of a receipt"))?;
+            serde_json::from_str(line).map_err(|_| Error::Malformed("the line is not a receipt"))?;
         if kept.format != KEPT_FORMAT {
             return Err(Error::Malformed("it has another format"));
         }

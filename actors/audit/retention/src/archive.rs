@@ -1,4 +1,4 @@
-//! Moving the oldest events of a tenant's log to an object store, from where they are read as before.
+//! Moves the oldest events of a tenant's log to the cold archive, where they stay readable.
 
 use std::{sync::Arc, time::Duration};
 

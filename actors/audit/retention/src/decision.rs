@@ -1,4 +1,4 @@
-//! What may be destroyed, and when. Pure.
+//! Decides which keys may be destroyed, and when. Legal holds always take precedence. Pure.
 
 use aesp_proto::{HoldId, PrincipalId, Timestamp};
 use aesp_storage::AuditPeriod;

@@ -133,14 +133,14 @@ impl Wiring {
                 && !error.is_fenced()
             {
                 self.metrics.failures.inc();
-                warn!(%tenant, %error, "a tenant's old events were not moved to the archive; tried again later");
+                warn!(%tenant, %error, "failed to archive a tenant's old events; will retry");
             }
             match self.destroy(*tenant, fence).await {
                 Ok(holds) => held += holds,
                 Err(error) if error.is_fenced() || is_gone(&error) => {}
                 Err(error) => {
                     self.metrics.failures.inc();
-                    warn!(%tenant, %error, "a tenant's keys that are due were not destroyed; tried again later");
+                    warn!(%tenant, %error, "failed to destroy a tenant's expired keys; will retry");
                 }
             }
         }
@@ -182,7 +182,7 @@ impl Wiring {
             });
             let destroyed = destroyed.await?;
             self.metrics.destroyed.with_label_values(&["partition"]).inc_by(destroyed as u64);
-            info!(%tenant, keys = destroyed, "audit keys whose time was over were destroyed");
+            info!(%tenant, keys = destroyed, "destroyed expired audit keys");
             if destroyed == 0 {
                 return Ok(held.len());
             }
@@ -213,12 +213,12 @@ impl Wiring {
                 });
                 match step.await {
                     Ok(Progress::More(found)) => self.metrics.swept.inc_by(found),
-                    Ok(Progress::Done) => info!(%tenant, "a log was gone through for erased events"),
+                    Ok(Progress::Done) => info!(%tenant, "scanned a log for erased events"),
                     Err(error) if error.is_fenced() => {}
                     // One tenant's trouble is not the others'.
                     Err(error) => {
                         self.metrics.failures.inc();
-                        warn!(%tenant, %error, "erased events of a tenant were not looked for; tried again later");
+                        warn!(%tenant, %error, "failed to scan a tenant's log for erased events; will retry");
                         failed.insert(tenant);
                     }
                 }

@@ -30,7 +30,7 @@ pub enum Error {
     #[error("the archive of audit events does not take a bundle")]
     Objects(#[source] Arc<aesp_objects::Error>),
     /// An object of this name is there already, and is another.
-    #[error("object {0} of the audit archive is another than the one that is to be written")]
+    #[error("object {0} of the audit archive already exists with different content")]
     Taken(String),
     /// The log could not be read.
     #[error(transparent)]
@@ -93,15 +93,15 @@ impl From<Error> for aesp_proto::Error {
             }
             Error::Objects(_) => Self::new(code, text).retry_after(Duration::from_secs(5)).because(error),
             Error::Taken(_) => {
-                Self::new(code, text).remedy("look who else writes there, and move the object away")
+                Self::new(code, text).remedy("check what else writes there, and move the object elsewhere")
             }
             Error::Changed(_) => {
                 Self::new(code, text).remedy("read them with aesp audit retention show, then set them again")
             }
             Error::Held(_) => Self::new(code, text)
-                .remedy("aesp audit hold list shows it; release it if whoever placed it agrees"),
+                .remedy("aesp audit hold list shows it; release it if the person who placed it agrees"),
             Error::Platform(_) => Self::new(code, text).remedy("an operator of the platform releases it"),
-            Error::NoHold => Self::new(code, text).remedy("aesp audit hold list shows those that there are"),
+            Error::NoHold => Self::new(code, text).remedy("aesp audit hold list shows the existing holds"),
             Error::NothingToErase => Self::new(code, text)
                 .remedy("aesp audit destructions shows what was erased; the id is that of aesp account list"),
         }

@@ -1,9 +1,9 @@
-//! How long a tenant's audit events are kept.
+//! Retention of audit events: policies, legal holds and erasure.
 //!
-//! What is sensitive of an event is sealed under a key that belongs to a stretch of time and a class of retention, and to the person
-//! whom the event is about. Events are erased by destroying keys: the log, its tree and its proofs stay whole. [`set_policy`] says how
-//! long which events are kept, [`place_hold`] keeps what a court may ask for, [`erase`] destroys the key of one person, and the
-//! [`Enforcer`] destroys the keys whose time is over, at each tenant's home, and has the index forget what they sealed.
+//! An event's sensitive fields are sealed under a key for its time period and retention class, and a key for the principal that it is
+//! about. Events are erased by destroying keys, so the log, its tree and its proofs stay intact. [`set_policy`] sets how long events are
+//! kept, [`place_hold`] places a legal hold, and [`erase`] destroys one principal's key. The [`Enforcer`] runs on each tenant's owner
+//! node, destroys expired keys, and removes what they sealed from the search index.
 
 mod archive;
 mod decision;

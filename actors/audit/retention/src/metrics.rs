@@ -28,11 +28,11 @@ impl Metrics {
             )?,
             waiting: IntGauge::new(
                 "aesp_retention_sweeping_tenants",
-                "Tenants of this node whose logs are gone through for erased events.",
+                "Tenants of this node whose logs are being scanned for erased events.",
             )?,
             held: IntGauge::new(
                 "aesp_retention_holds_in_the_way",
-                "Legal holds of this node's tenants that keep partitions whose time is over.",
+                "Legal holds of this node's tenants that keep expired partitions.",
             )?,
             archived: IntCounter::new(
                 "aesp_retention_archived_events_total",
@@ -40,7 +40,7 @@ impl Metrics {
             )?,
             failures: IntCounter::new(
                 "aesp_retention_failures_total",
-                "Looks at a tenant's retention that failed and are made again.",
+                "Failed retention runs for a tenant; each is retried.",
             )?,
         })
     }

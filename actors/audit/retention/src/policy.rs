@@ -149,7 +149,9 @@ fn check(new: &NewPolicy, limits: &Limits) -> Result<(), Error> {
             ));
         }
         if name == STANDARD {
-            return refuse(format!("{STANDARD} is what no rule fits: say its days with standard_days"));
+            return refuse(format!(
+                "{STANDARD} is for events that match no rule: set its days with standard_days"
+            ));
         }
         if *days.entry(name).or_insert(rule.days) != rule.days {
             return refuse(format!("the rules called {name} say different days"));

@@ -1,5 +1,5 @@
-//! What follows the destruction of keys: the log is gone through once for the events that they sealed, which are counted, and the
-//! index forgets them. In small steps that note how far they came, so that another home goes on.
+//! After keys are destroyed, scans the log once for the events that they sealed, counts them and removes them from the index. Each small
+//! step stores its progress, so that a new owner node can resume.
 
 use std::{collections::BTreeSet, ops::ControlFlow};
 

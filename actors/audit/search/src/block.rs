@@ -1,7 +1,7 @@
-//! Blocks: the terms of 16 segments, copied into rows that are cut the other way. Each has a sixteenth of a bucket of all the
-//! segments, so that a search opens one row for 16, and of no greater size unless its term is frequent.
+//! Blocks: a transposed copy of the terms of 16 segments. Each row holds a sixteenth of one bucket from all 16 segments, so a search
+//! reads one row instead of 16, and that row is no larger unless its term is frequent.
 //!
-//! INVARIANT: a row of a block says what the rows of its segments say, or is not there: whoever writes a segment calls [`discard`]
+//! INVARIANT: a block's row either agrees with its segments' rows or is absent. Code that writes a segment calls [`discard`]
 //! in the same transaction.
 
 use aesp_proto::TenantId;

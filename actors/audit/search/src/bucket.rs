@@ -1,5 +1,5 @@
-//! Which events of a segment have which term. A segment's terms are spread over [`BUCKETS`] rows by the first byte of their
-//! blind, so that a search reads of each segment only what may have its terms, and those lie side by side.
+//! Maps terms to the events of a segment. The terms are spread over [`BUCKETS`] rows by the first byte of their HMAC (blind), so a
+//! search reads only the rows that may hold its terms, and those rows are adjacent.
 
 use aesp_storage::{Kind, TenantKeys};
 

@@ -1,4 +1,4 @@
-//! How many events of a segment are of each sort: what statistics are made of, without a look at the events.
+//! Event counts per segment and category, from which statistics are computed without reading the events.
 
 use std::collections::{BTreeMap, HashMap};
 

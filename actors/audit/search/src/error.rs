@@ -42,14 +42,14 @@ impl From<Error> for aesp_proto::Error {
             Error::Audit(error) => error.into(),
             Error::Store(error) => error.into(),
             Error::Segment(_) => {
-                let text = "the index of the audit log is being made anew";
+                let text = "the index of the audit log is being rebuilt";
                 Self::new(error.code(), text)
                     .retry_after(std::time::Duration::from_millis(500))
                     .because(error)
             }
             Error::TooManyGroups(most) => {
                 let text = format!("the statistics would have more than {most} lines");
-                Self::new(error.code(), text).remedy("group by less, or ask for a shorter time")
+                Self::new(error.code(), text).remedy("group by fewer fields, or choose a shorter period")
             }
         }
     }

@@ -1,4 +1,4 @@
-//! The index among what is built behind the logs.
+//! Runs the index as a follower of the audit logs.
 
 use aesp_cluster::Fence;
 use aesp_follow::{Advance, Follower};

@@ -1,4 +1,4 @@
-//! Having the index forget what can't be read any more.
+//! Removes erased data from the index.
 
 use std::ops::ControlFlow;
 

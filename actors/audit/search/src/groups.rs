@@ -1,4 +1,4 @@
-//! The lines of statistics while they are counted.
+//! Accumulates the result rows of statistics.
 
 use std::collections::{BTreeMap, HashMap};
 

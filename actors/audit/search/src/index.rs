@@ -189,7 +189,7 @@ impl Index {
     /// # Errors
     /// The store's, or that of a damaged log.
     pub(crate) async fn repair(&self, tenant: TenantId, number: u64) -> Result<(), Error> {
-        tracing::warn!(%tenant, segment = number, "a segment of the audit index is made anew");
+        tracing::warn!(%tenant, segment = number, "rebuilding an audit index segment");
         self.metrics.repaired_segments.inc();
         self.store.run(move |tx| Box::pin(async move { repair(tx, tenant, number).await })).await
     }

@@ -1,7 +1,11 @@
-//! Finding and counting audit events: an index that is built behind each tenant's log, at the tenant's home.
+//! Search and statistics for audit events, from an index that each tenant's owner node builds as the log grows.
 //!
-//! [`Index::advance`] builds it, [`Index::search`] answers with pages and [`Index::statistics`] with counts; both are complete
-//! whatever the index holds, because the rest is read from the log.
+//! [`Index::advance`] builds the index, [`Index::search`] returns pages of events and [`Index::statistics`] returns counts. Results are
+//! complete even if the index lags, because the remainder is read from the log.
+//!
+//! The index consists of write-once segments of 4,096 events. A segment's terms are spread over 256 rows, so a search reads one row per
+//! segment and term, and a term unique to one event needs no row of its own. Every hit is confirmed against the log, and rows that can't
+//! be decrypted are rebuilt.
 
 mod block;
 mod bucket;

@@ -1,4 +1,4 @@
-//! Which segments a question is about, by halving: segments are in the order of the log, and times nearly are.
+//! Finds the segments that a query covers by binary search: segments are in log order, and timestamps nearly are.
 
 use std::ops::Range;
 

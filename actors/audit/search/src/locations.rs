@@ -1,5 +1,5 @@
-//! Where the events of a segment stand in the log: for each stretch of one commit the distance from the commit before, the first
-//! index and how many follow each other.
+//! The log positions of a segment's events. Each run within one commit is stored as the distance from the previous commit, the first
+//! index and the number of events.
 
 use aesp_audit::Position;
 

@@ -25,7 +25,7 @@ impl Metrics {
             indexed_events: IntCounter::new("aesp_search_indexed_events_total", "Events indexed.")?,
             repaired_segments: IntCounter::new(
                 "aesp_search_repaired_segments_total",
-                "Segments of an audit index that were damaged and made anew.",
+                "Segments of an audit index that were damaged and rebuilt.",
             )?,
             search_seconds: seconds("aesp_search_page_seconds", "Time for one page of events.")?,
             statistics_seconds: seconds("aesp_search_statistics_seconds", "Time for one count of events.")?,

@@ -1,4 +1,4 @@
-//! Which events of which segments have the terms that are looked for.
+//! Posting lists: the events of each segment that contain the search terms.
 
 use std::ops::Range;
 

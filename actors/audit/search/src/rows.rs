@@ -1,6 +1,6 @@
-//! What the index stores, all of it under the tenant and sealed: `SEARCH_STATE`, and of each segment one `SEARCH_SEGMENT`, one
-//! `SEARCH_PLACES`, one `SEARCH_COUNTS` and 256 `SEARCH_TERMS`. A segment is written once, in one transaction, and is the same
-//! whenever it is made again. Of each [`block`](crate::block) 4,096 `SEARCH_BLOCK`, and one `SEARCH_MERGE` until they are all there.
+//! The index's stored rows, all sealed and under the tenant: `SEARCH_STATE`, and per segment one `SEARCH_SEGMENT`, one `SEARCH_PLACES`,
+//! one `SEARCH_COUNTS` and 256 `SEARCH_TERMS`. A segment is written once, in one transaction, and rebuilding it gives the same result.
+//! Each [`block`](crate::block) has 4,096 `SEARCH_BLOCK` rows, and one `SEARCH_MERGE` row until all of them are written.
 
 use aesp_audit::Position;
 use aesp_proto::{TenantId, Timestamp};
@@ -162,7 +162,7 @@ pub(crate) async fn state(tx: &Transaction, tenant: TenantId) -> Result<Option<S
         Err(error) => Err(error),
         Ok(None) => Ok(Some(StateRow::default())),
         Ok(Some(found)) => Ok(Some(found.row.unwrap_or_else(|error| {
-            tracing::warn!(%tenant, %error, "the state of an audit index is damaged; the index is made anew");
+            tracing::warn!(%tenant, %error, "audit index state is damaged; rebuilding the index");
             StateRow::default()
         }))),
     }

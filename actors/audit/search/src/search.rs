@@ -45,7 +45,7 @@ impl Index {
                 other => return other,
             }
         }
-        tracing::error!(tenant = %query.tenant, "an audit index is damaged in many places; the log is read instead");
+        tracing::error!(tenant = %query.tenant, "audit index is widely damaged; reading the log instead");
         let page = aesp_audit::query(&self.store, query).await?;
         Ok(Found { page, index: Status::default() })
     }

@@ -1,4 +1,4 @@
-//! A segment: made of events, written, read again.
+//! Builds a segment from events, writes it and reads it back.
 
 use aesp_audit::{Opener, Position, Stored};
 use aesp_proto::{TenantId, Timestamp};

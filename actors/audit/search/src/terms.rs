@@ -1,4 +1,4 @@
-//! What an event can be found by, and what a search looks for. A term is one letter for the sort and the value behind it.
+//! The index terms of events and queries. A term is a one-letter kind followed by the value.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! Numbers in as few bytes as they need: seven bits a byte, the lowest first, the highest bit says that more follow (LEB128).
+//! Variable-length integers (LEB128): seven bits per byte, least significant first; the high bit means that more bytes follow.
 
 /// What was read is not what was written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -200,7 +200,7 @@ impl Config {
 
     fn check_target(&self) -> Result<(), (&'static str, &'static str)> {
         let expected = match self.kind {
-            Kind::Syslog => "`tls://HOST:PORT`; syslog without TLS is not spoken",
+            Kind::Syslog => "`tls://HOST:PORT`; syslog without TLS is not supported",
             Kind::Objects => {
                 "`file:///PATH`, `s3://BUCKET/PREFIX`, `az://ACCOUNT/CONTAINER/PREFIX` or `gs://BUCKET/PREFIX`"
             }
@@ -228,7 +228,7 @@ impl Config {
                 Err(("secret", "a reference to the HEC token, such as `file:PATH` or `vault:…`"))
             }
             Kind::Syslog if self.secret.is_some() => {
-                Err(("secret", "left out: syslog knows client certificates only"))
+                Err(("secret", "left out: syslog supports only client certificates"))
             }
             Kind::Elasticsearch | Kind::Objects => Ok(()),
             _ if !self.user.is_empty() => Err(("user", "left out: only elasticsearch and objects have one")),

@@ -1,4 +1,4 @@
-//! An audit event in the formats that sinks take.
+//! Encodes an audit event in the formats that sinks accept.
 
 use std::collections::BTreeMap;
 

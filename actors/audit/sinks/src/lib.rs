@@ -1,10 +1,13 @@
-//! Sends audit events to the outside as they happen: to syslog receivers, webhooks, Splunk, Elasticsearch, object stores and
-//! OpenTelemetry collectors.
+//! Streams audit events to external systems: syslog receivers, webhooks, Splunk, Elasticsearch, object stores and OpenTelemetry
+//! collectors. See docs/operations/audit-sinks.md.
 //!
-//! Each [`Config`] is a sink. A tenant's home reads its log onwards from the sink's cursor in the store, sends batches, and moves the
-//! cursor on, under the home's fence, once the sink has confirmed them: every event arrives at least once, and a tenant's events arrive
-//! in the order of its log. Each sink has its own tasks and its own bounded memory, so that one that is blocked delays itself alone.
-//! An event that a sink refuses for good is put aside with the reason (a dead letter), and what follows goes on.
+//! Each [`Config`] defines a sink. Sinks are node configuration and not stored rows, because a sink can see every tenant and refers to
+//! files on each machine. A follower reports which logs have grown. The tenant's owner node then reads the log from the sink's stored
+//! cursor and sends batches. Once the sink confirms them, the node advances the cursor under the same fence that it read them under.
+//! Every event arrives at least once, and a tenant's events arrive in log order.
+//!
+//! Each sink has its own tasks and bounded memory, so a blocked sink delays only itself. An event that a sink rejects permanently is
+//! stored as a dead letter with the reason, and delivery continues.
 
 mod config;
 mod delivery;

@@ -40,26 +40,26 @@ impl Metrics {
             |name: &str, help: &str, labels: &[&str]| IntCounterVec::new(Opts::new(name, help), labels);
         let seconds = prometheus::HistogramOpts::new(
             "aesp_audit_sink_delivery_seconds",
-            "Time from the sending of a batch to the sink's answer.",
+            "Time from sending a batch to the sink's response.",
         )
         .buckets(prometheus::exponential_buckets(0.001, 4.0, 9)?);
         Ok(Self {
             lag_seconds: GaugeVec::new(
                 Opts::new(
                     "aesp_audit_sink_lag_seconds",
-                    "How long the event has waited that waits longest for the sink.",
+                    "How long the oldest pending event has waited for the sink.",
                 ),
                 &["sink"],
             )?,
             pending: IntGaugeVec::new(
                 Opts::new(
                     "aesp_audit_sink_pending_events",
-                    "Events in hand that the sink has not taken; those not yet read from the log are not among them.",
+                    "Buffered events that the sink has not accepted, excluding those not yet read from the log.",
                 ),
                 &["sink"],
             )?,
             blocked: IntGaugeVec::new(
-                Opts::new("aesp_audit_sink_blocked", "1 while the sink takes nothing."),
+                Opts::new("aesp_audit_sink_blocked", "1 while the sink accepts no events."),
                 &["sink"],
             )?,
             delivered: counter(
@@ -69,12 +69,12 @@ impl Metrics {
             )?,
             dead_letters: counter(
                 "aesp_audit_sink_dead_letters_total",
-                "Events that the sink refused for good.",
+                "Events that the sink rejected permanently.",
                 &["sink"],
             )?,
             failures: counter(
                 "aesp_audit_sink_failures_total",
-                "Batches that the sink did not take, by cause.",
+                "Failed batch deliveries, by cause.",
                 &["sink", "cause"],
             )?,
             delivery_seconds: prometheus::HistogramVec::new(seconds, &["sink"])?,

@@ -1,4 +1,4 @@
-//! What operators do with sinks.
+//! Operator actions on sinks.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Reading a tenant's log onwards for a sink.
+//! Reads a tenant's log forward for a sink.
 
 use std::sync::Arc;
 
@@ -47,7 +47,7 @@ impl Reader {
                 Event::Lost { tenant, fence }
             }
             Err(error) => {
-                tracing::warn!(%tenant, %error, "a log can't be read for an audit sink; tried again later");
+                tracing::warn!(%tenant, %error, "failed to read a log for an audit sink; will retry");
                 Event::ReadFailed { tenant }
             }
         }

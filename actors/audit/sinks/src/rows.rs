@@ -1,5 +1,5 @@
-//! What sinks keep in the store. Their keys name a sink by the blind of its name under the platform's keys, which outlives every
-//! tenant's: how far a deleted tenant's log was sent must stay readable.
+//! Stored rows for sinks. A key identifies a sink by a keyed hash (blind) of its name under the platform's keys. Those outlive every
+//! tenant's keys, so the cursor of a deleted tenant stays readable.
 
 use std::time::Duration;
 

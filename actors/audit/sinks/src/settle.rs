@@ -1,4 +1,4 @@
-//! Noting what a sink has settled.
+//! Commits a sink's progress: advances its cursors and stores its dead letters.
 
 use std::collections::HashMap;
 

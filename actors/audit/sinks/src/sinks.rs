@@ -325,7 +325,7 @@ fn tell_lag(inner: &Inner, sink: &Sink, lags: bool, lag: Duration) {
     let recorder = inner.recorder.clone();
     tokio::spawn(async move {
         if let Err(error) = recorder.append(vec![event]).await {
-            tracing::warn!(%error, "an event about an audit sink is not on record");
+            tracing::warn!(%error, "failed to record an event about an audit sink");
         }
     });
 }

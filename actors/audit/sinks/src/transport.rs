@@ -1,4 +1,4 @@
-//! The ways in which sinks take events.
+//! Transports that deliver events to sinks.
 
 mod elasticsearch;
 mod objects;

@@ -1,4 +1,4 @@
-//! The task of one lane: performs what its [`State`] says.
+//! The task of one sink worker: performs the reads, sends and commits that its pure [`State`] asks for.
 
 use std::{
     collections::HashMap,
@@ -144,7 +144,7 @@ impl Worker {
                 working.spawn(async move { lane.commit(settled).await });
             }
             Effect::Troubled(failure) => {
-                tracing::warn!(sink = lane.sink, %failure, "an audit sink takes nothing; tried again until it does");
+                tracing::warn!(sink = lane.sink, %failure, "audit sink is not accepting events; will retry");
                 self.tell(
                     "failed",
                     Outcome::Failure,
@@ -153,7 +153,7 @@ impl Worker {
                 );
             }
             Effect::Recovered => {
-                tracing::info!(sink = lane.sink, "an audit sink takes events again");
+                tracing::info!(sink = lane.sink, "audit sink is accepting events again");
                 self.tell("recovered", Outcome::Success, "", &[]);
             }
         }
@@ -163,7 +163,7 @@ impl Worker {
         let noted = match settle(&self.reader.store, &*self.clock, self.id, &settled).await {
             Ok(noted) => noted,
             Err(error) => {
-                tracing::warn!(sink = self.sink, %error, "what an audit sink took is not noted yet");
+                tracing::warn!(sink = self.sink, %error, "failed to record audit sink progress");
                 return Event::NotCommitted;
             }
         };
@@ -196,7 +196,7 @@ impl Worker {
         let recorder = self.recorder.clone();
         tokio::spawn(async move {
             if let Err(error) = recorder.append(vec![event]).await {
-                tracing::warn!(%error, "an event about an audit sink is not on record");
+                tracing::warn!(%error, "failed to record an event about an audit sink");
             }
         });
     }

@@ -1,4 +1,4 @@
-//! The writers' chains from step to step: what is sealed is what they signed, and all of it.
+//! Tracks the writers' chains across steps, so that the sealer seals exactly what the writers signed, without gaps.
 
 use aesp_audit::{Position, signed};
 use aesp_merkle::Hash;

@@ -105,8 +105,9 @@ impl From<Error> for aesp_proto::Error {
             }
             Error::UnknownEvent => Self::new(code, error.to_string())
                 .remedy("an event is sealed within seconds: ask again, or correct the id"),
-            Error::UnknownHead(_) => Self::new(code, error.to_string())
-                .remedy("a new head is in within seconds; of several in one second only the newest: leave the size out"),
+            Error::UnknownHead(_) => Self::new(code, error.to_string()).remedy(
+                "new heads are added within seconds, but only the newest of each second: leave the size out",
+            ),
             Error::Impossible(_) | Error::UnknownLog => Self::new(code, error.to_string()),
         };
         refusal.because(error)

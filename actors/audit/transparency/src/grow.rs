@@ -1,4 +1,4 @@
-//! What a step adds to a log. Pure.
+//! Computes what a sealer step appends to a log. Pure.
 
 use aesp_audit::Position;
 use aesp_merkle::{Edge, Hash, Tile, leaf_hash};

@@ -1,4 +1,6 @@
-//! The keys that sign checkpoints: one at a time for all logs of the Host, rotated with a signed hand-over.
+//! Log keys. One at a time signs the checkpoints of all logs and certifies the keys that sign batches. Rotation stores a handover signed
+//! by both keys, and keeps only the public half of the old one. The key is sealed in the store or held by the key provider; a provider
+//! signs during the sealer's transaction, and its signatures are verified.
 
 use aesp_audit::{Handover, LogKey, PublicKey, Seals, handover_text, node_key_text};
 use aesp_merkle::Checkpoint;
@@ -162,7 +164,7 @@ impl KeyRow {
             let checked = UnparsedPublicKey::new(&ED25519, public).verify(text, &signature);
             return checked
                 .map(|()| signature)
-                .map_err(|_| Error::Key("the key provider signed with another"));
+                .map_err(|_| Error::Key("the key provider signed with another key"));
         };
         let seed = BASE64.decode(seed.as_bytes()).map(Zeroizing::new).map_err(|_| DAMAGED)?;
         let pair = Ed25519KeyPair::from_seed_and_public_key(&seed, &public).map_err(|_| DAMAGED)?;

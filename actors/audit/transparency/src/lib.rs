@@ -1,11 +1,15 @@
 //! The transparency log of each tenant: an RFC 6962 Merkle tree over its events in commit order, with signed checkpoints.
 //!
-//! A [`Sealer`] builds it at the tenant's home, behind the log, and never signs two different checkpoints of one size: what it signs
-//! follows from the row of the state that the same transaction reads and replaces. [`Log`] reads: checkpoints, tiles, bundles of
-//! entries, proofs; it believes nothing that does not lead to the signed root. Nothing here is sealed under the tenant's keys, so that
-//! the tree outlives them: it has hashes, positions and random ids only. docs/reference/audit-format.md has the bytes.
+//! A [`Sealer`] follows the audit log on the tenant's owner node. One transaction appends events, stores tiles, signs a checkpoint, and
+//! reads and replaces the state row, so two different checkpoints of one size are never signed. Before signing, the sealer checks the
+//! tiles' right edge against the signed root, and the new events against their signed batches (one signature per chain and step). On a
+//! mismatch or a gap in a chain, it signs nothing and records `log.damaged`.
 //!
-//! The [`platform`] log is another such tree, over the heads of all of them: what witnesses see.
+//! [`Log`] reads checkpoints, tiles, entry bundles and proofs, and trusts only data that leads to the signed root. The tree holds only
+//! hashes, positions and random ids. It is not sealed under the tenant's keys, so it outlives them. docs/reference/audit-format.md
+//! describes the byte formats.
+//!
+//! The [`platform`] log is another such tree, over the heads of all tenants' logs. Witnesses see only that one.
 
 mod chains;
 mod error;

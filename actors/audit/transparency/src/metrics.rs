@@ -24,7 +24,7 @@ impl Metrics {
             seconds: Histogram::with_opts(seconds)?,
             damaged: counter(
                 "aesp_log_damaged_total",
-                "Steps that found a stored log other than it was signed, and signed nothing.",
+                "Steps that signed nothing because a stored log differed from what was signed.",
             )?,
         };
         registry.register(Box::new(metrics.leaves.clone()))?;

@@ -1,4 +1,4 @@
-//! What a log stores, all of it in the clear. Typed: `LOG_STATE`, one row a log epoch. Raw, as they are served and hashed:
+//! A log's stored rows, all unencrypted. `LOG_STATE` is typed, one row per log epoch. These are raw, exactly as served and hashed:
 //!
 //! `tenant (16) | LOG_TILE (2) | log epoch (4) | level (1) | index (8)` → 1 to 256 hashes of 32 bytes;
 //! `tenant (16) | LOG_BUNDLE (2) | log epoch (4) | index (8)` → the position (16) of the event that is leaf `256 · index`;

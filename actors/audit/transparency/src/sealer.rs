@@ -103,13 +103,13 @@ impl Sealer {
         if !new {
             return;
         }
-        error!(%tenant, what, "the stored log is not what was signed: nothing more is sealed of it");
+        error!(%tenant, what, "the stored log is not what was signed: sealing has stopped");
         let (kind, outcome) = (EventType::SecurityAlert, Outcome::Failure);
         let mut event = Event::new(&self.entropy, TenantId::PLATFORM, kind, actions::LOG_DAMAGED, outcome);
         event.details.resource = format!("tenant:{tenant}");
         event.details.reason = what.clone();
         if let Err(error) = self.recorder.append(vec![event]).await {
-            warn!(%tenant, %error, "a damaged log is not on record");
+            warn!(%tenant, %error, "failed to record that a log is damaged");
             self.damaged.lock().unwrap_or_else(PoisonError::into_inner).remove(&tenant);
         }
     }

@@ -1,4 +1,4 @@
-//! Which part of a log shows the events of a time range, and what leads from there to the signed roots.
+//! Finds the section of a log that covers a time range, and the proofs that link it to the signed roots.
 
 use aesp_audit::{
     DISORDER, Position, Section, TimeRange, checkpoints, checkpoints::Head, events, place_before, timeline,

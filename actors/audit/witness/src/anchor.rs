@@ -66,7 +66,7 @@ impl Anchors {
             self.store.run(|tx| Box::pin(async move { tx.get::<AnchorRow>(PLATFORM, &()).await })).await;
         let last = match last {
             Ok(last) => last.filter(|last| last.origin == status.head.origin),
-            Err(error) => return warn!(%error, "the last anchor can't be read"),
+            Err(error) => return warn!(%error, "failed to read the last anchor"),
         };
         let now = self.clock.now();
         self.metrics
@@ -91,7 +91,7 @@ impl Anchors {
             Err(why) => {
                 self.metrics.anchor_failures.inc();
                 if self.failing.as_ref() != Some(&why) {
-                    warn!(why, "a checkpoint is not anchored; tried again until it is");
+                    warn!(why, "failed to anchor a checkpoint; will retry");
                     self.teller.alert(actions::LOG_ANCHOR_FAILED, "platform-log", &why, &[]).await;
                     self.failing = Some(why);
                 }
@@ -122,7 +122,7 @@ impl Anchors {
             })
         });
         if let Err(error) = kept.await {
-            warn!(%error, "the last anchor is not kept");
+            warn!(%error, "failed to store the last anchor");
         }
     }
 

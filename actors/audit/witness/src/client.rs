@@ -1,4 +1,4 @@
-//! One witness over HTTPS.
+//! The HTTPS client for one witness.
 
 use aesp_merkle::witness::AddCheckpoint;
 use aesp_outbound::{Endpoint, Http};
@@ -55,7 +55,7 @@ impl Client {
     /// # Errors
     /// What can't be used, and why.
     pub(crate) fn new(config: &Config) -> Result<Self, String> {
-        let url = config.add_checkpoint().ok_or("url is no address that may be used")?;
+        let url = config.add_checkpoint().ok_or("url is not a permitted address")?;
         let endpoint =
             Endpoint { ca: config.ca.clone(), ..Endpoint::new(&config.name, url.as_str(), config.timeout()) };
         Ok(Self { url, http: Http::new(&endpoint)?.bounded(ANSWER_BYTES) })

@@ -1,10 +1,13 @@
-//! The platform log before witnesses: at the home of the platform's shard a [`Witnessing`] appends the heads of all logs to it, has each
-//! configured witness cosign its checkpoints (C2SP tlog-witness), and anchors them to an object store and as audit events. The other side
-//! is here, too: a [`WitnessServer`] is what an independent witness runs.
+//! Witnessing of the platform log. See docs/operations/audit-witnesses.md.
 //!
-//! Each witness has its own lane, which holds up nobody else. What a witness answers is believed only if it is a cosignature of its key
-//! over this very checkpoint. One that remembers another history than this log's is sent nothing more until an operator has looked:
-//! either the log was rewritten, or the witness is wrong, and both are an operator's matter.
+//! [`Witnessing`] runs on the owner of the platform's shard. It appends the heads of all logs to the platform log, has each configured
+//! witness cosign its checkpoints (C2SP tlog-witness), and anchors them in an object store and as audit events. [`WitnessServer`] is the
+//! server that an independent witness runs.
+//!
+//! Each witness has its own worker, so it delays no other. A response is trusted only if it is a cosignature by that witness's key over
+//! exactly this checkpoint. One fenced transaction stores what the witness cosigned and merges the cosignature into the published note.
+//! A witness that reports a conflicting history is sent nothing more until an operator resets it: either the log was rewritten or the
+//! witness is wrong, and both need investigation.
 
 mod anchor;
 mod client;

@@ -31,11 +31,11 @@ impl Metrics {
             )?,
             size: IntGauge::new(
                 "aesp_platform_log_size",
-                "Leaves of the platform log, at its home; elsewhere 0.",
+                "Leaves of the platform log, on its owner node; 0 elsewhere.",
             )?,
             damaged: IntCounter::new(
                 "aesp_platform_log_damaged_total",
-                "Steps that found the stored platform log other than it was signed, and signed nothing.",
+                "Steps that signed nothing because the stored platform log differed from what was signed.",
             )?,
             cosigned: IntCounterVec::new(
                 Opts::new("aesp_witness_cosigned_total", "Checkpoints that the witness cosigned."),
@@ -44,31 +44,31 @@ impl Metrics {
             failures: IntCounterVec::new(
                 Opts::new(
                     "aesp_witness_failures_total",
-                    "Requests to the witness without an answer to go by.",
+                    "Requests to the witness that got no usable response.",
                 ),
                 &["witness", "cause"],
             )?,
             refused: IntCounterVec::new(
-                Opts::new("aesp_witness_refused_total", "Answers of the witness that were not believed."),
+                Opts::new("aesp_witness_refused_total", "Responses of the witness that were not trusted."),
                 &["witness", "reason"],
             )?,
             contradicts: IntGaugeVec::new(
                 Opts::new(
                     "aesp_witness_contradicts",
-                    "1 while the witness is sent nothing because it remembers another history.",
+                    "1 while the witness is sent nothing because it reports a conflicting history.",
                 ),
                 &named,
             )?,
             lag: GaugeVec::new(
                 Opts::new(
                     "aesp_witness_lag_seconds",
-                    "How long there has been a checkpoint that the witness has not cosigned, at the home.",
+                    "How long there has been a checkpoint that the witness has not cosigned, on the owner node.",
                 ),
                 &named,
             )?,
             quorum: IntGauge::new(
                 "aesp_witness_quorum_missing",
-                "Witnesses that are missing from the quorum, at the home; elsewhere 0.",
+                "Witnesses that are missing from the quorum, on the owner node; 0 elsewhere.",
             )?,
             anchored: IntCounter::new("aesp_anchors_total", "Checkpoints that this node anchored.")?,
             anchor_failures: IntCounter::new(
@@ -77,7 +77,7 @@ impl Metrics {
             )?,
             anchored_size: IntGauge::new(
                 "aesp_anchored_size",
-                "Leaves of the last anchored checkpoint, at the home.",
+                "Leaves of the last anchored checkpoint, on the owner node.",
             )?,
         };
         registry.register(Box::new(metrics.leaves.clone()))?;

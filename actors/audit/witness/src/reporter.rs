@@ -60,7 +60,7 @@ impl Reporter {
             fields.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect();
         let told = self.recorder.append(vec![event]).await;
         if let Err(error) = &told {
-            warn!(%error, %action, "an event of the platform log is not on record");
+            warn!(%error, %action, "failed to record an event about the platform log");
         }
         told.is_ok()
     }

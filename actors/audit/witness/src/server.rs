@@ -1,4 +1,4 @@
-//! The other side: what an independent witness does with a request. Its memory is one file, replaced whole and synced before the answer.
+//! The witness server. Its state is one file, which is replaced whole and synced before each response.
 
 use std::{
     collections::BTreeMap,
@@ -91,7 +91,7 @@ impl WitnessServer {
             Err(error) => return Err(bad(error.to_string())),
         };
         if known.values().any(|known| seen(known).is_none()) {
-            return Err(bad("a root is none".into()));
+            return Err(bad("a root hash is malformed".into()));
         }
         let notary =
             Self { cosigner, pair, logs, path: path.to_owned(), known: Mutex::new(known), _lock: lock };
@@ -115,7 +115,7 @@ impl WitnessServer {
         let Some(asked) = asked else { return Reply::words(400, "not a request to add a checkpoint") };
         let origin = asked.note.split('\n').next().unwrap_or_default();
         if !self.logs.iter().any(|key| key.name() == origin) {
-            return Reply::words(404, "this log is not one that this witness looks at");
+            return Reply::words(404, "this witness is not configured for this log");
         }
         let Some((head, text)) = self.open_note(origin, &asked.note) else {
             return Reply::words(403, "the checkpoint is not signed by a key of the log");
@@ -129,11 +129,15 @@ impl WitnessServer {
             Err(refusal @ Refusal::Backwards) => Reply::words(400, &refusal.to_string()),
             // The specification has this one without a size.
             Err(refusal @ Refusal::Fork) => {
-                tracing::error!(origin, size = head.size, "a log shows another root of a size than before");
+                tracing::error!(
+                    origin,
+                    size = head.size,
+                    "a log presented a different root for a known size"
+                );
                 Reply::words(409, &refusal.to_string())
             }
             Err(refusal @ Refusal::Inconsistent) => {
-                tracing::error!(origin, size = head.size, "a log shows another history than before");
+                tracing::error!(origin, size = head.size, "a log presented a conflicting history");
                 Reply::words(422, &refusal.to_string())
             }
             Ok(Seen { size, root }) => {
@@ -142,7 +146,7 @@ impl WitnessServer {
                 let mut next = known.clone();
                 next.insert(origin.to_owned(), Known { size, root: BASE64.encode(&root), time, checkpoint });
                 if let Err(error) = self.write(&next) {
-                    tracing::error!(%error, "the memory can't be written: nothing is cosigned");
+                    tracing::error!(%error, "failed to write the witness state file; not cosigning");
                     return Reply::words(500, "the witness can't write its memory");
                 }
                 *known = next;

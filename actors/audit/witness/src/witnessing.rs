@@ -255,16 +255,13 @@ async fn grow(grower: Grower, fence: Fence, heads: watch::Sender<u64>, metrics: 
             Err(LogError::Damaged(what)) => {
                 metrics.damaged.inc();
                 if !damaged {
-                    error!(
-                        what,
-                        "the stored platform log is not what was signed: nothing more is signed of it"
-                    );
+                    error!(what, "the stored platform log is not what was signed: signing has stopped");
                     damaged = teller.critical(actions::LOG_DAMAGED, "platform-log", &what, &[]).await;
                 }
                 sleep(TURN).await;
             }
             Err(error) => {
-                warn!(%error, "the platform log does not grow; tried again until it does");
+                warn!(%error, "failed to append to the platform log; will retry");
                 sleep(TURN).await;
             }
         }
@@ -281,7 +278,7 @@ async fn anchor(anchors: Option<Anchors>, log: PlatformLog, fence: Fence, quorum
             Ok(status) => status,
             Err(LogError::Empty) => continue,
             Err(error) => {
-                warn!(%error, "the platform log can't be read to be anchored");
+                warn!(%error, "failed to read the platform log for anchoring");
                 continue;
             }
         };

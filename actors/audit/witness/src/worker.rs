@@ -138,7 +138,7 @@ impl Worker {
             (Ok(row), Ok(status)) => (row, status),
             (_, Err(LogError::Empty)) => return Attempt::UpToDate,
             (Err(error), _) => {
-                warn!(%error, witness = name, "what is known of a witness can't be read");
+                warn!(%error, witness = name, "failed to read a witness's stored state");
                 return Attempt::Failed;
             }
             (_, Err(error)) => {
@@ -210,7 +210,7 @@ impl Worker {
             Ok(Answer::Inconsistent) if old > 0 => other_root(old),
             Ok(Answer::Conflict) if old == status.head.size => other_root(old),
             Ok(Answer::Conflict) => {
-                Verdict::Trouble(Trouble::new("garbled", "it speaks of a conflict and names no size"))
+                Verdict::Trouble(Trouble::new("garbled", "it reports a conflict without a size"))
             }
             Ok(Answer::Inconsistent) => {
                 Verdict::Trouble(Trouble::new("refused", "it refuses a first checkpoint"))
@@ -222,7 +222,7 @@ impl Worker {
     async fn beyond(&self, size: u64) -> Verdict {
         match self.shared.log.status().await {
             Ok(now) if now.head.size >= size => {
-                Verdict::Trouble(Trouble::new("overtaken", "another home was faster"))
+                Verdict::Trouble(Trouble::new("overtaken", "another owner node was faster"))
             }
             Ok(now) => Verdict::Contradiction(format!(
                 "it saw {size} leaves of this log, which has {}: the log was rolled back or rewritten",
@@ -310,7 +310,7 @@ impl Worker {
                 metrics.refused.with_label_values(&[name.as_str(), reason]).inc();
                 let new = row.cause != reason;
                 if new {
-                    warn!(witness = name, reason, why, "a cosignature is not believed");
+                    warn!(witness = name, reason, why, "rejected an untrusted cosignature");
                     self.shared.teller.alert(actions::WITNESS_REFUSED, &resource, &why, &about).await;
                 }
                 let refused = row.refused + 1;
@@ -328,7 +328,7 @@ impl Worker {
     async fn failing(&self, fence: Fence, row: WitnessRow, cause: &str, why: String) -> Attempt {
         if row.cause != cause || row.trouble != why {
             let since = if row.cause.is_empty() { self.shared.clock.now() } else { row.since };
-            warn!(witness = row.name, cause, why, "the witness does not cosign; tried again until it does");
+            warn!(witness = row.name, cause, why, "the witness did not cosign; will retry");
             self.keep(fence, WitnessRow { cause: cause.into(), trouble: why, since, ..row }).await;
         }
         Attempt::Failed
@@ -343,7 +343,7 @@ impl Worker {
             })
         });
         if let Err(error) = kept.await {
-            warn!(%error, witness = row.name, "what a witness did is not kept");
+            warn!(%error, witness = row.name, "failed to store a witness's state");
         }
     }
 
@@ -361,7 +361,7 @@ impl Worker {
         match published.await {
             Ok(()) => true,
             Err(error) => {
-                warn!(%error, witness = row.name, "a cosignature is not kept");
+                warn!(%error, witness = row.name, "failed to store a cosignature");
                 false
             }
         }

@@ -1,6 +1,6 @@
-//! The form of an object: `magic (8) | format (2) | kind (1) | key (4) | line (4) | cluster length (2) | cluster | clear length (4)
-//! | clear (JSON) | sealed (nonce, zstd of the body, tag)`, numbers big-endian. Sealed under the backup key `key`; everything
-//! before it and the object's name are authenticated with it, so that nothing can stand in another's place.
+//! The layout of an archive object: `magic (8) | format (2) | kind (1) | key (4) | line (4) | cluster length (2) | cluster |
+//! clear length (4) | clear (JSON) | sealed (nonce, zstd of the body, tag)`, numbers big-endian. The body is sealed under the backup key
+//! `key`. All preceding bytes and the object's name are authenticated with it, so one object can't be substituted for another.
 
 use std::{
     io::{self, Write},
@@ -56,7 +56,7 @@ pub(crate) fn encode(
     let clear = serde_json::to_vec(clear).map_err(|error| invalid(&error.to_string()))?;
     let cluster = place.cluster.0.as_bytes();
     let cluster_length = u16::try_from(cluster.len()).map_err(|_| invalid("the cluster's id is too long"))?;
-    let clear_length = u32::try_from(clear.len()).map_err(|_| invalid("too much to say"))?;
+    let clear_length = u32::try_from(clear.len()).map_err(|_| invalid("the plaintext header is too long"))?;
     let mut out = Vec::with_capacity(64 + clear.len() + body.len());
     out.extend_from_slice(MAGIC);
     out.extend_from_slice(&FORMAT.to_be_bytes());
@@ -151,7 +151,7 @@ pub(crate) fn decode<T: DeserializeOwned>(
     let size = size.ok_or_else(|| damaged("it does not say how long it is"))?;
     let body = zstd::bulk::decompress(&packed, size).map_err(|_| damaged("it can't be unpacked"))?;
     let clear = serde_json::from_slice(&object[header.clear.clone()])
-        .map_err(|error| damaged(&format!("what it says of itself makes no sense: {error}")))?;
+        .map_err(|error| damaged(&format!("its plaintext header is malformed: {error}")))?;
     Ok((clear, body))
 }
 

@@ -1,4 +1,4 @@
-//! Objects that all later ones need are locked for as long as the newest: the archive's own file, its keys, and the beginnings of its lines.
+//! Keeps the objects that all later ones depend on locked for as long as the newest: the archive's own file, its keys and its line starts.
 
 use std::{iter, sync::PoisonError};
 

@@ -201,9 +201,8 @@ impl Shared {
             Err(Error::Missing { .. }) => return Err(Error::NoSuchSnapshot(id)),
             other => other?,
         };
-        let chunks: Vec<ManifestChunk> = serde_json::from_slice(&opened.body).map_err(|error| {
-            Error::damaged(&object, format!("its list of chunks makes no sense: {error}"))
-        })?;
+        let chunks: Vec<ManifestChunk> = serde_json::from_slice(&opened.body)
+            .map_err(|error| Error::damaged(&object, format!("its list of chunks is malformed: {error}")))?;
         if opened.clear.snapshot != id || chunks.len() as u64 != opened.clear.chunks {
             return Err(Error::damaged(object, "it contradicts itself"));
         }

@@ -83,7 +83,7 @@ pub async fn import_tenant(
 fn audit_keys(header: &TenantHeader) -> Result<Vec<PublicKey>, Error> {
     let key = |text: &String| BASE64.decode(text.as_bytes()).ok()?.try_into().ok().map(PublicKey);
     let keys: Option<Vec<_>> = header.audit_keys.iter().map(key).collect();
-    keys.ok_or(Error::Altered("a key of its audit log is none"))
+    keys.ok_or(Error::Altered("a key of its audit log is malformed"))
 }
 
 /// Makes sure that the store has nothing of the tenant but what the same import left, and keeps nodes away from it.

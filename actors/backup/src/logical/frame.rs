@@ -155,7 +155,7 @@ pub(super) type Row<'f> = (&'f [u8], &'f [u8]);
 
 /// Takes the next row out of a frame; nothing at its end.
 pub(super) fn take_row<'f>(frame: &mut &'f [u8]) -> Result<Option<Row<'f>>, Error> {
-    const BAD: Error = Error::Altered("a row is none");
+    const BAD: Error = Error::Altered("a row is malformed");
     if frame.is_empty() {
         return Ok(None);
     }

@@ -35,7 +35,7 @@ pub async fn check(
     let mut reader = Reader::begin(file)?;
     let header = header(&mut reader)?;
     let wrapped = HEXLOWER.decode(header.mac_key.as_bytes());
-    let wrapped = wrapped.map_err(|_| Error::Altered("the key of its HMAC is none"))?;
+    let wrapped = wrapped.map_err(|_| Error::Altered("its HMAC key is malformed"))?;
     let key = provider.unwrap(&wrapped, MAC_AAD).await.map(Zeroizing::new);
     let key = key.map_err(|source| Error::OtherKey { provider: header.key_provider.clone(), source })?;
     reader.keyed(&hmac::Key::new(hmac::HMAC_SHA256, &key));
@@ -49,9 +49,10 @@ pub async fn check(
                 }
             }
             (MANIFEST, json) => {
-                break serde_json::from_slice(&json).map_err(|_| Error::Altered("its manifest is none"))?;
+                break serde_json::from_slice(&json)
+                    .map_err(|_| Error::Altered("its manifest is malformed"))?;
             }
-            _ => return Err(Error::Altered("a frame has no meaning")),
+            _ => return Err(Error::Altered("a frame has an unexpected tag")),
         }
     };
     let counted = Manifest { mac: reader.mac(), ..count.manifest };
@@ -126,7 +127,9 @@ pub(super) async fn load(
 
 fn header<R: Read>(reader: &mut Reader<R>) -> Result<Header, Error> {
     match reader.next()? {
-        (HEADER, json) => serde_json::from_slice(&json).map_err(|_| Error::Altered("its header is none")),
+        (HEADER, json) => {
+            serde_json::from_slice(&json).map_err(|_| Error::Altered("its header is malformed"))
+        }
         _ => Err(Error::Altered("it does not begin with its header")),
     }
 }
@@ -171,7 +174,7 @@ pub(crate) fn read_unchecked(file: &[u8]) -> usize {
                 }
                 (_, json) => {
                     serde_json::from_slice::<Manifest>(&json)
-                        .map_err(|_| Error::Altered("its manifest is none"))?;
+                        .map_err(|_| Error::Altered("its manifest is malformed"))?;
                     return reader.end();
                 }
             }

@@ -1,7 +1,8 @@
-//! A store as one file that every engine can write and read: the way from lmdb to FoundationDB, and a copy that needs no archive.
+//! Logical export and import: a store as one file that every engine can write and read. It serves to migrate from LMDB to FoundationDB,
+//! and as a copy that needs no archive.
 //!
-//! Values stay sealed as they are; the tenants' keys are wrapped for whoever imports. The whole file is under an HMAC whose key is
-//! wrapped with them, so that a changed, cut or made-up file is refused before the first row is written.
+//! Values stay sealed; the tenants' keys are wrapped for the importer. An HMAC, whose key is wrapped with them, covers the whole file, so
+//! a modified, truncated or forged file is refused before the first row is written.
 //!
 //! ```text
 //! "aespxprt" | format (2) | frame*        frame: tag (1) | length (4) | payload

@@ -203,15 +203,15 @@ impl Error {
             Self::Unconfigured => "write a [backup] section: aesp config default explains it",
             Self::Credentials { .. } => "correct the file; docs/operations/backup.md lists the names",
             Self::Occupied(_) => "name a folder that is not there yet, or is empty, with --into",
-            Self::Folder { .. } => "check the right to it and the room on its disk",
+            Self::Folder { .. } => "check its permissions and the free space on its disk",
             Self::Log { .. } => "keep what was restored for an investigation, and restore an earlier point",
             Self::Program { .. } => {
                 "install the servers' release of FoundationDB's programs, or correct [backup.fdb]: docs/operations/backup.md"
             }
             Self::Tool { .. } => {
-                "see FoundationDB's words above; fdbcli --exec status tells how the cluster is"
+                "see FoundationDB's error above; fdbcli --exec status shows the cluster's state"
             }
-            Self::Silent { .. } => "look at the cluster: fdbcli --exec status",
+            Self::Silent { .. } => "check the cluster: fdbcli --exec status",
             Self::Answer { .. } => "use the programs of FoundationDB 7.3 in backup.fdb.programs",
             Self::Paused => "resume them: fdbbackup resume",
             Self::NotRunning => {
@@ -255,10 +255,10 @@ impl Error {
                 Archive::NoSnapshot => "wait for the first snapshot: aesp backup now",
                 Archive::NotEmpty => "name a folder that is not there yet, or is empty, with --into",
                 Archive::StoreBehind { .. } => {
-                    "name an empty place in backup.target: this store begins an archive of its own"
+                    "name an empty location in backup.target: this store begins an archive of its own"
                 }
                 Archive::Full => "make room in the object store",
-                Archive::Refused(_) => "check the credentials and the rights of the bucket",
+                Archive::Refused(_) => "check the credentials and the bucket's permissions",
                 _ => return None,
             },
             Self::Store(_) | Self::Audit(_) | Self::Transparency(_) | Self::Crashed(_) => return None,

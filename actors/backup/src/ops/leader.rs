@@ -177,7 +177,7 @@ impl Leader {
             warn!(reason = %drilled.row.reason, "the recovery drill failed");
         }
         if let Err(error) = drilled.record(&self.wiring.recorder, &self.wiring.entropy).await {
-            warn!(%error, "the recovery drill is not on record; it is made again");
+            warn!(%error, "failed to record the recovery drill; will repeat it");
         }
     }
 
@@ -192,7 +192,7 @@ impl Leader {
         let mut new = false;
         self.watched.note(|seen| new = seen.trouble.insert(what, text.clone()).is_none());
         if new {
-            warn!(what, error = %text, "backups fail; tried again until they succeed");
+            warn!(what, error = %text, "backup failed; will retry");
             self.tell(actions::BACKUP_FAILED, Outcome::Failure, &text, &[("what", what.to_owned())]).await;
         }
     }
@@ -222,7 +222,7 @@ impl Leader {
         event.details.fields =
             fields.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect();
         if let Err(error) = self.wiring.recorder.append(vec![event]).await {
-            warn!(%error, %action, "an event of the backups is not on record");
+            warn!(%error, %action, "failed to record a backup event");
         }
     }
 }

@@ -53,7 +53,7 @@ impl Metrics {
             leader: IntGauge::new("aesp_backup_leader", "1 on the node that takes the backups.")?,
             age_seconds: Gauge::new(
                 "aesp_backup_restorable_to_age_seconds",
-                "How long ago the last moment is to which the store can be restored.",
+                "Age of the latest point to which the store can be restored.",
             )?,
             snapshot_timestamp_seconds: Gauge::new(
                 "aesp_backup_last_snapshot_timestamp_seconds",

@@ -1,4 +1,4 @@
-//! Operating backups: the job of the node that takes them, recovery drills, and offline restores.
+//! Backup operations: the backup job on the owner of the platform's shard, recovery drills, and offline restores.
 
 mod archive;
 mod drill;

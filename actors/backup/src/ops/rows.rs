@@ -1,4 +1,4 @@
-//! What backups keep in the store, for the nodes that come after: plain settings of the cluster.
+//! Backup state in the store, for the next node that takes backups. The rows are plain cluster settings.
 
 use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Error, Kind, Row, Transaction};

@@ -1,4 +1,4 @@
-//! Keys that were destroyed stay destroyed: who destroys a tenant's keys wants its data gone, also from what is restored.
+//! Keeps destroyed keys destroyed across a restore: destroying a tenant's keys must also erase its data from restored stores.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! What a restored or imported store changes before a node may start on it: nothing that its former life gave out may hold in
-//! the new one, nor be given out again, also not what came after the restored point.
+//! Starts a restore epoch, which a restored or imported store needs before a node may start on it: a new log epoch, counters above all
+//! old values, and no old tokens. Nothing that the original store issued, even after the restored point, may be valid or be issued again.
 
 mod epoch;
 mod error;
@@ -120,7 +120,7 @@ pub(crate) async fn quiet(store: &Store, patience: Duration) -> Result<(), Error
     watch(store, patience).await.map(|_| ())
 }
 
-/// Keeps nodes away from a store that is being filled, until its [`rebirth`].
+/// Keeps nodes off a store that is being filled, until [`begin_epoch`].
 ///
 /// # Errors
 /// The store's.

@@ -1,4 +1,4 @@
-//! What an answer of HTTP means to the one who sent something.
+//! Classifies an HTTP response for the sender.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! HTTP with bounded times and answers, which follows changes of its certificates.
+//! An HTTP client with timeouts and response size limits, which reloads its certificates when they change.
 
 use std::{
     sync::{Mutex, PoisonError},
@@ -60,7 +60,7 @@ impl Http {
     /// # Errors
     /// If it is no address that may be used.
     pub fn below(&self, path: &str) -> Result<Url, String> {
-        let mut url = url(&self.endpoint.target).ok_or("target is no address that may be used")?;
+        let mut url = url(&self.endpoint.target).ok_or("target is not a permitted address")?;
         let base = url.path().trim_end_matches('/').to_owned();
         url.set_path(&format!("{base}/{path}"));
         Ok(url)
@@ -82,13 +82,17 @@ impl Http {
                 Ok(Some((fingerprint, client))) => {
                     tracing::info!(
                         endpoint = self.endpoint.name,
-                        "a certificate for connections to others was replaced"
+                        "reloaded a certificate for outbound connections"
                     );
                     (held.fingerprint, held.client) = (fingerprint, client);
                 }
                 Ok(None) => {}
                 Err(error) => {
-                    tracing::warn!(endpoint = self.endpoint.name, error, "certificates stay as they were");
+                    tracing::warn!(
+                        endpoint = self.endpoint.name,
+                        error,
+                        "failed to reload certificates; keeping the current ones"
+                    );
                 }
             }
         }

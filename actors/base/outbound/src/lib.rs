@@ -1,8 +1,7 @@
-//! What the Host sends to others over the network, whatever it is: audit events to sinks, alerts to receivers.
+//! Shared code for outbound delivery, such as audit events to sinks and alerts to receivers.
 //!
-//! Bounded requests by the client of `aesp-http` ([`Http`]), secrets that
-//! are read late and followed ([`LateSecret`]), signatures after Standard Webhooks ([`sign_webhook`]), one set of causes why something
-//! was not taken ([`Cause`]), and the pauses between attempts ([`Backoff`]).
+//! It provides bounded requests over the `aesp-http` client ([`Http`]), secrets that are loaded on first use and then kept current
+//! ([`LateSecret`]), Standard Webhooks signatures ([`sign_webhook`]), and one set of failure causes ([`Cause`]).
 
 mod answer;
 mod failure;

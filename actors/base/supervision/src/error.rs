@@ -37,7 +37,7 @@ impl From<Error> for aesp_proto::Error {
 /// What an actor returns from `pre_start` or `handle` when something outside, usually the store, is away. The supervisor
 /// parks the actor with back-off and does not count a crash.
 #[derive(Debug, thiserror::Error)]
-#[error("what the actor depends on is unavailable")]
+#[error("a dependency of the actor is unavailable")]
 pub struct Unavailable(#[source] ActorProcessingErr);
 
 impl Unavailable {

@@ -1,4 +1,4 @@
-//! Background jobs: each is an actor that runs on a schedule, restarts after a panic and reports how it does.
+//! Background jobs: each is an actor that runs on a schedule, restarts after a panic and reports its status.
 
 mod actor;
 mod per_tenant;

@@ -29,7 +29,7 @@ impl Metrics {
         Ok(Self {
             restarts: counter("aesp_actor_restarts_total", "Actors restarted after a crash.")?,
             panics: counter("aesp_actor_panics_total", "Panics caught in actors.")?,
-            parks: counter("aesp_actor_parks_total", "Actors parked because their store was away.")?,
+            parks: counter("aesp_actor_parks_total", "Actors parked because their store was unavailable.")?,
             escalations: counter(
                 "aesp_actor_escalations_total",
                 "Actors that crashed beyond their intensity.",

@@ -1,7 +1,7 @@
-//! Tools that ask something of their caller before they answer, and what goes to a Runtime beside the arguments.
+//! Handles tools that request input from their caller, and the data sent to a Runtime with the arguments.
 //!
-//! The caller answers with another call, which passes every stage as the first did. Between the two nothing is kept: what the tool wants back, the
-//! caller brings, under a seal that holds for this session, tool and arguments alone.
+//! The caller answers with a second call, which passes through every stage again. The Host keeps no state between the two: the caller
+//! returns the tool's state, sealed so that it is valid only for this session, tool and arguments.
 
 use aesp_proto::{Error, ErrorCode, v1::FunctionResult};
 use aesp_runtime::Enclosed;
@@ -38,7 +38,7 @@ impl Running<'_> {
             Err(error) => {
                 let error = Error::new(
                     ErrorCode::SchemaViolation,
-                    "the tool asks what its contract does not let it ask",
+                    "the tool requested input that its contract does not allow",
                 )
                 .remedy("report it to the owner of the tool, who may have it allowed: may_ask")
                 .because(error);

@@ -1,4 +1,4 @@
-//! What a running call does with its output: opening a stream, screening, and counting results that violate the contract.
+//! Handles a running call's output: opens streams, screens results, and counts results that violate the contract.
 
 use aesp_proto::{
     Error, actions,
@@ -50,7 +50,7 @@ impl Running<'_> {
             let (calls, tool) = (self.calls.clone(), contract.name().to_owned());
             self.calls.tasks().spawn(async move {
                 if let Err(error) = calls.quarantine(&identity, tenant, &tool).await {
-                    warn!(runtime = &*identity, tool, %error, "a Runtime that left its contract is not quarantined");
+                    warn!(runtime = &*identity, tool, %error, "failed to quarantine a runtime that violated its contract");
                 }
             });
         }

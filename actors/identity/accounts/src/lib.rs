@@ -1,7 +1,9 @@
-//! The life cycle of accounts: logins and logouts of federated users, disabling service accounts that nobody uses, and handing over
-//! those whose owner has left.
+//! Account life cycle: logs federated users in and out, disables unused service accounts, and reassigns accounts whose owner has left.
 //!
-//! Roles, tenant settings and sessions belong to later components, and are reached through [`Host`].
+//! A federated login is one transaction that stores the user's details, the login and their audit events. If the user's details changed, it
+//! returns only after the change has been applied on every node.
+//!
+//! Roles, tenant settings and sessions belong to higher-level crates, and are reached through [`Host`].
 
 mod accounts;
 mod jobs;

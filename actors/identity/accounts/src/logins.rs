@@ -1,4 +1,4 @@
-//! The transactions of logins and logouts of federated users.
+//! Transactions that log federated users in and out.
 
 use std::{net::IpAddr, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! What becomes of accounts that nobody uses, and of those whose owner has left.
+//! Disables unused accounts and reassigns accounts whose owner has left.
 
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
@@ -95,7 +95,8 @@ impl Accounts {
                 return Ok(active);
             }
         }
-        Err(Error::invalid("there is more in the log than one look counts").remedy("ask for fewer days"))
+        Err(Error::invalid("the audit log has too many events to scan in one request")
+            .remedy("ask for fewer days"))
     }
 
     /// Disables the service accounts of a tenant that nobody has used for as long as its rule says. Returns how many.
@@ -219,11 +220,8 @@ impl Accounts {
             })
         });
         let nobody = || {
-            Error::new(
-                aesp_proto::ErrorCode::StateConflict,
-                "nobody is there who could answer for these accounts",
-            )
-            .remedy("name somebody: aesp account hand-over OWNER --to ACCOUNT")
+            Error::new(aesp_proto::ErrorCode::StateConflict, "no new owner was found for these accounts")
+                .remedy("name a new owner: aesp account hand-over OWNER --to ACCOUNT")
         };
         let handed = handed.await?.ok_or_else(nobody)?;
         if !handed.is_empty() {

@@ -1,4 +1,4 @@
-//! What becomes of accounts that nobody uses, or whose owner leaves; and where somebody is told of something.
+//! Account life-cycle data: last use, exemption from being disabled when unused, successor, and notification address.
 
 use aesp_proto::{PrincipalId, TenantId, Timestamp};
 use aesp_storage::{Kind, Row, Transaction};
@@ -79,7 +79,7 @@ pub async fn set_care(
         return Err(Error::InvalidCare("reason has 1 to 1000 bytes"));
     }
     if care.successor == Some(principal) {
-        return Err(Error::InvalidCare("somebody else must be the successor"));
+        return Err(Error::InvalidCare("an account can't be its own successor"));
     }
     Ok(tx.put(tenant, &principal, care).await?)
 }

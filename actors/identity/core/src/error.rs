@@ -109,10 +109,10 @@ pub enum Error {
     #[error("invalid group")]
     InvalidGroup,
     /// What another system says of a person is beyond the bounds.
-    #[error("the person can't be taken over: {0}")]
+    #[error("the user can't be provisioned: {0}")]
     InvalidPerson(&'static str),
     /// Another principal has the person's name; an administrator decides what that means.
-    #[error("another principal has the person's name")]
+    #[error("another principal has the user's name")]
     NameOfAnother,
     /// What is to be said of an account is malformed.
     #[error("{0}")]
@@ -133,7 +133,7 @@ pub enum Error {
     #[error("the credential can't be kept: {0}")]
     InvalidOwnCredential(&'static str),
     /// Delete one of them first.
-    #[error("somebody has at most 50 credentials")]
+    #[error("a principal can have at most 50 credentials")]
     TooManyCredentials,
     /// No such principal in this tenant.
     #[error("no such principal")]
@@ -253,7 +253,7 @@ impl Error {
             }
             Self::InvalidSource => "use 1 to 32 characters from a-z, 0-9 and '-', the first a letter",
             Self::InvalidGroup => "write SOURCE:GROUP, with the name of a provider or directory",
-            Self::InvalidPerson(_) => "have an administrator look at what the identity source says",
+            Self::InvalidPerson(_) => "ask an administrator to check the identity source's data",
             Self::NameOfAnother => {
                 "have an administrator choose what a taken name means for this source: refuse, qualify or join"
             }

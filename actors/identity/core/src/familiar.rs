@@ -1,4 +1,4 @@
-//! From where a person has shown the right password, so that every node can tell the owner from those who guess.
+//! Stores the addresses from which a user has given the right password, so that every node can distinguish the user from password guessers.
 
 use std::net::{IpAddr, Ipv6Addr};
 

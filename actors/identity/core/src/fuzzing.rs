@@ -1,4 +1,4 @@
-//! What `make fuzz` feeds with tokens that nobody issued.
+//! Fuzz targets for token parsing and verification (`make fuzz`).
 
 use std::{str::FromStr, sync::OnceLock};
 

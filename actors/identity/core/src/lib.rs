@@ -1,12 +1,12 @@
-//! Who is calling: principals, API keys, refresh tokens, certificate bindings, access tokens and the keys that sign them.
-//! What a principal may do is the policy component's question.
+//! Authentication: principals, API keys, refresh tokens, certificate bindings, access tokens and their signing keys.
+//! Authorisation is in `aesp-policy`.
 //!
-//! People whom other systems know ([`Person`]) become principals through [`provision`], which identity providers and directories
-//! call alike; roles and policies name their groups.
+//! Federated users ([`Person`]) become principals through [`provision`], which both identity providers and directories call.
+//! Roles and policies refer to their groups.
 //!
-//! The functions that take a [`Transaction`](aesp_storage::Transaction) change or read the store and belong in the
-//! caller's unit of work, so that a change and its audit event commit together. Each that takes a right away bumps the
-//! tenant's revision. [`Tokens`] and [`Snapshot`] are in memory and answer on every request.
+//! Functions that take a [`Transaction`](aesp_storage::Transaction) run in the caller's transaction, so that a change and its audit
+//! event commit together. Each one that removes a permission bumps the tenant's revision. [`Tokens`] and [`Snapshot`] are held in
+//! memory and are consulted on every request.
 
 mod accounts;
 mod care;

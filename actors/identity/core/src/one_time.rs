@@ -1,4 +1,4 @@
-//! One-time codes as a second factor of accounts of the Host's own. Who has an account's API key and no code does not come in.
+//! One-time codes as a second factor for local accounts. With one enrolled, the account's API key alone is not enough to log in.
 
 use std::time::Duration;
 

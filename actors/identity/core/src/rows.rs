@@ -1,4 +1,4 @@
-//! What this component stores. Everything is sealed; names and certificate identities occur in keys only as blind indexes.
+//! Stored rows. All values are sealed; names and certificate identities appear in keys only as blind indexes.
 
 use std::{collections::BTreeMap, marker::PhantomData};
 

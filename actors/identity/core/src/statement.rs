@@ -1,7 +1,9 @@
-//! Tokens and assertions stay valid after what they say has ceased to be true, and come in any order: an older one undoes nothing.
+//! Orders a provider's tokens and assertions. They stay valid after their claims become stale and can arrive in any order, so one issued
+//! before the newest one, or before a logout, changes nothing.
 //!
-//! A provider's id tokens and access tokens also differ in what they say. A missing groups claim means "no groups" in the kind of token that has
-//! had the claim before, since providers leave out an empty one. In the other kind it means nothing.
+//! A provider's id tokens and access tokens also carry different claims. Providers omit an empty groups claim, so a missing claim means
+//! "no groups" in the kind of token that has carried it before. In the other kind it is ignored. Claims that one kind never carries are
+//! taken from the other for a bounded time.
 
 use std::time::Duration;
 

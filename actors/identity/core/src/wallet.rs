@@ -1,5 +1,5 @@
-//! Credentials that people and agents have at what is behind the tools. They go to the Runtime with calls of contracts that name them, and
-//! nobody can read them, their owner included.
+//! Credentials that users and agents hold for the services behind tools. The Host sends them to the Runtime with calls whose contract names
+//! them. They can't be read back, even by their owner.
 
 use std::{fmt, sync::Arc};
 

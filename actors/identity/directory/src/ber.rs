@@ -1,4 +1,4 @@
-//! Values of controls, which ldap3 does not know or reads with panics.
+//! BER values of LDAP controls that ldap3 does not support, or parses with panics.
 
 use std::collections::HashSet;
 

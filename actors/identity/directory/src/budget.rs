@@ -1,4 +1,4 @@
-//! A server need not heed the size of a page, and the library would keep whatever comes. Nor need it ever send the last one.
+//! Limits the entries and pages of a search. A server may ignore the page size or never send the last page, and ldap3 would buffer it all.
 
 use aesp_outbound::{Cause, Failure};
 use ldap3::asn1::{PL, StructureTag};

@@ -1,5 +1,6 @@
-//! One request at a time, written and read by whoever asks. Through the library each message would pass two more tasks and a pair of
-//! sockets, and a login has more than a dozen.
+//! Sends one LDAP request at a time, with the caller writing and reading the connection itself. Through ldap3 each message would pass two
+//! more tasks and a socket pair, and a login takes more than a dozen messages. Only connections with persistent searches are driven by
+//! ldap3.
 
 use aesp_outbound::{Cause, Failure};
 use futures::FutureExt as _;

@@ -1,4 +1,4 @@
-//! Distinguished names, which have many spellings.
+//! Normalises distinguished names, which have many equivalent spellings.
 
 /// Returns the one spelling under which a distinguished name is compared: small letters, no spaces that mean nothing, one form of
 /// escapes, the parts of a name with several in their order. What is no distinguished name stays what it is, more or less.

@@ -1,4 +1,4 @@
-//! Requests are written into one buffer: the library builds two trees for each, and a buffer for every branch.
+//! Encodes LDAP requests into a single buffer. ldap3 builds two trees for each request, and a buffer for every branch.
 //!
 //! Source: X.690 §8, RFC 4511 §5.1.
 

@@ -10,7 +10,7 @@ pub enum Refusal {
     #[error("malformed name or password")]
     Malformed,
     /// The name leads to no directory, or to several.
-    #[error("no directory is meant")]
+    #[error("the login name matches no directory, or several")]
     NoDirectory,
     /// Nobody is called so, or several are.
     #[error("unknown user")]
@@ -147,7 +147,7 @@ impl From<Error> for aesp_proto::Error {
             Error::NotFound => Self::new(code, error.to_string()).remedy("aesp directory list shows those that there are"),
             Error::TooMany(_) => Self::new(code, error.to_string()).remedy("remove one that is not needed: aesp directory remove"),
             Error::Refused(Refusal::Disabled) => {
-                Self::new(code, "the account is disabled in its directory").remedy("have those who look after the directory enable it").because(error)
+                Self::new(code, "the account is disabled in its directory").remedy("ask a directory admin to enable it").because(error)
             }
             Error::Refused(Refusal::PasswordExpired) => {
                 Self::new(code, "the password must be changed first").remedy("change it where the directory has you change it, then log in again").because(error)

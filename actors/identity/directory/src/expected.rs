@@ -1,10 +1,10 @@
-//! Somebody's groups are nearly always those of the last login. One search has the directory confirm that, where finding them takes one for
-//! each level and one more. Nothing is believed without it.
+//! Confirms with one search that a user's groups are those of the last login, as they nearly always are. Resolving them from scratch takes
+//! one search per nesting level, plus one. Cached groups are never used without this confirmation.
 //!
 //! The user is level 0, and a group's level is that at which it was found. The search finds each group that has a member of some level and
-//! is not itself of that level or a lower one. If that is exactly what is expected, then
-//! - none is too many: each has a member of a lower level, and so a way down to the user. A cycle does not hold itself up;
-//! - none is missing: any other group with one of them, or the user, as a member would have been found.
+//! is not itself of that level or a lower one. If the result is exactly the expected set, then
+//! - no group is extra: each has a member of a lower level, and so a path down to the user. A cycle can't sustain itself;
+//! - no group is missing: any other group with one of them, or the user, as a member would have been found.
 
 use std::{collections::BTreeSet, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! What directories tell of their entries: all of them once, then changes as they happen, in the way that a server has for it.
+//! Directory change feeds: all entries once, then changes as they happen, by the mechanism that the server supports.
 
 mod dirsync;
 mod listing;
@@ -62,15 +62,12 @@ pub(crate) async fn follow(
     } else if !pool.settings.is_active_directory() && speaks(ber::SYNC_REQUEST) {
         syncrepl::follow(&mut connection, ldap, &pool.settings, from, news).await
     } else {
-        Err(Failure::new(Cause::Refused, "it has no way to tell of changes"))
+        Err(Failure::new(Cause::Refused, "it does not support change notifications"))
     };
     match told {
         // The Host's own account may have no right to that; reading is enough for the next best.
         Err(failure) if failure.cause == Cause::Refused => {
-            tracing::warn!(
-                why = failure.why,
-                "a directory does not tell of changes: it is read whole again and again"
-            );
+            tracing::warn!(why = failure.why, "directory does not report changes; falling back to polling");
             // A page of large groups may be longer than a dialogue takes.
             let (connection, _) = pool.reader().await?.share().await?;
             poll(connection, &pool.settings, news).await

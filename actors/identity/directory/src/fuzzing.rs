@@ -1,4 +1,4 @@
-//! What must hold for any bytes that a server sends.
+//! Fuzz targets for bytes received from an LDAP server.
 
 use ldap3::asn1::parse_tag;
 

@@ -1,5 +1,5 @@
-//! Directories lock accounts themselves, everywhere in the organisation. Strangers must neither have them do it from here, nor keep the
-//! owner out by what prevents that.
+//! Throttles password guessing. A directory's account lockout applies across the organisation, so unauthenticated clients must not be able
+//! to trigger it through the Host, nor use the throttle to keep the real user out.
 
 use std::{
     collections::{HashMap, VecDeque},

@@ -101,7 +101,7 @@ impl Directories {
         let name = directory.name.clone();
         match Worker::run(self, settle, (tenant, fence), directory).await {
             Err(error) if !error.is_over() => {
-                warn!(%tenant, directory = %name, %error, "a directory is followed anew");
+                warn!(%tenant, directory = %name, %error, "directory sync failed; will restart");
             }
             _ => {}
         }

@@ -1,14 +1,16 @@
-//! The organisation's directories decide who exists and who belongs to what: LDAP and Active Directory.
+//! Users and groups from an organisation's directories: LDAP and Active Directory.
 //!
-//! A tenant has any number of directories ([`Settings`]). [`Directories::log_in`] has one say who somebody is. What it says of a person goes
-//! to `aesp_identity::provision`, which makes a principal of it.
+//! A tenant has any number of directories ([`Settings`]). [`Directories::log_in`] authenticates a user against one, and
+//! `aesp_identity::provision` turns the result into a principal.
 //!
-//! Each directory is followed at its tenant's home ([`Directories::start`]): it tells of changes (RFC 4533, or the ways of Active Directory; where it
-//! can't, it is read again and again), which are kept in rows of their own, so that another home goes on from there. Principals that come from it
-//! are compared with what it has told (`mirror`), and lose within moments what they have lost there. Whoever never logged in is no principal.
+//! The tenant's owner node syncs each directory ([`Directories::start`]) through RFC 4533 or Active Directory's DirSync, or else by
+//! polling. It stores entries in their own rows, fenced and in the same transaction as the sync cookie, so that another owner node can
+//! resume from the rows alone. It then compares principals with an in-memory copy (`mirror`): those whose entry, groups or row changed, and
+//! all of them each minute and when an account expires. So access removed in the directory is removed here within moments, and a login that
+//! read stale groups is corrected. A user who has never logged in has no principal.
 //!
-//! Connections are always within TLS. Those that read are the Host's own account's; those that check passwords do nothing else. A slow
-//! directory holds up a bounded number of logins, and nothing else.
+//! Connections always use TLS. Searches use the Host's own account; connections that check passwords do nothing else. A slow directory
+//! delays a bounded number of logins, and nothing else.
 
 mod ber;
 mod brake;

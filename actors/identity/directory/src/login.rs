@@ -74,7 +74,7 @@ async fn is_familiar(
         Box::pin(async move { aesp_identity::is_familiar(tx, tenant, &source, &id, from).await })
     });
     read.await.unwrap_or_else(|error| {
-        tracing::warn!(%tenant, %error, "familiar addresses can't be read");
+        tracing::warn!(%tenant, %error, "failed to read known login addresses");
         false
     })
 }

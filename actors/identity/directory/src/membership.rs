@@ -1,4 +1,4 @@
-//! The groups of somebody who logs in, as the directory has them now.
+//! Resolves a user's current groups at login.
 
 use std::{
     collections::{BTreeSet, HashSet},

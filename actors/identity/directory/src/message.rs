@@ -1,4 +1,4 @@
-//! Binds, searches and their answers as they travel.
+//! Wire format of LDAP binds, searches and their responses.
 //!
 //! Source: RFC 4511 §4.
 

@@ -21,7 +21,7 @@ impl Metrics {
     pub fn register(registry: &Registry) -> Result<Self, Error> {
         let seconds = HistogramOpts::new(
             "aesp_directory_login_seconds",
-            "Time that directories took for a login, the Host's own not counted.",
+            "Time that directories took for a login, excluding the Host's own time.",
         );
         let metrics = Self {
             logins: IntCounterVec::new(
@@ -40,11 +40,11 @@ impl Metrics {
             )?,
             entries: IntCounter::new(
                 "aesp_directory_entries_total",
-                "Users and groups that directories told of as new, changed or gone.",
+                "Users and groups that directories reported as new, changed or removed.",
             )?,
             people: IntCounter::new(
                 "aesp_directory_people_changed_total",
-                "Principals that were changed because their directory did.",
+                "Principals updated because of a change in their directory.",
             )?,
         };
         let all: [Box<dyn Collector>; 5] = [

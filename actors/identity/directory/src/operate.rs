@@ -1,4 +1,4 @@
-//! What people change about directories, inside a transaction of the caller's.
+//! Administrative changes to directories, in the caller's transaction.
 
 use aesp_identity::{Change, OnTakenName, SourceName, provision};
 use aesp_proto::{Entropy, PrincipalId, TenantId, Timestamp};

@@ -1,5 +1,5 @@
-//! What this component stores. Names stand in keys as blind indexes only; a directory may have a hundred thousand entries, which are rows
-//! of their own and in no snapshot of a tenant.
+//! Stored rows. Names appear in keys only as blind indexes. A directory may have a hundred thousand entries, so each is a separate row and
+//! none is part of a tenant's snapshot.
 
 use aesp_identity::SourceName;
 use aesp_proto::{PrincipalId, TenantId, Timestamp};

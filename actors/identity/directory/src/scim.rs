@@ -1,7 +1,7 @@
-//! People and groups that the organisation's identity provider tells of by itself (SCIM 2.0). Each user is a principal from the start; the groups are
-//! called `scim:NAME` in roles and policies.
+//! Users and groups that an identity provider pushes over SCIM 2.0. Each user is a principal from creation. Roles and policies refer to the
+//! groups as `scim:NAME`.
 //!
-//! What is behind an address is found here; the protocol's own rules are `aesp_scim`'s.
+//! This module reads and writes the resources; `aesp_scim` implements the protocol's rules.
 
 mod groups;
 mod listing;

@@ -1,5 +1,5 @@
-//! The way to a server: TLS, always, and only messages that can be read without harm. The library reads them by recursion, and to whatever
-//! length they claim; a server that was taken over must not take the node with it.
+//! Transport to an LDAP server: always TLS, with each message's length and depth checked before ldap3 parses it. ldap3 parses recursively
+//! and trusts declared lengths, and a compromised server must not be able to crash the node.
 
 use std::{io, sync::Arc};
 

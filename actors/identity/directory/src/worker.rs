@@ -295,7 +295,7 @@ impl Worker {
     /// Notes that the directory can't be followed.
     async fn troubled(&mut self, failure: &Failure) -> Result<(), Error> {
         self.current = false;
-        warn!(tenant = %self.tenant, directory = %self.directory.name, %failure, "a directory can't be followed; tried again soon");
+        warn!(tenant = %self.tenant, directory = %self.directory.name, %failure, "failed to sync directory; will retry");
         let why = failure.to_string();
         if self.state.trouble.is_empty() {
             self.say(actions::DIRECTORY_AWAY, Outcome::Failure, why.clone()).await?;

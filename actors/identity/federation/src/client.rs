@@ -95,7 +95,7 @@ impl Client {
             let (client, old) = (Arc::clone(self), Arc::clone(&known));
             tokio::spawn(async move {
                 if let Err(error) = client.newer(Some(&old)).await {
-                    tracing::warn!(provider = %client.provider.name, %error, "keys of an identity provider stay as they were");
+                    tracing::warn!(provider = %client.provider.name, %error, "failed to refresh provider keys; keeping old keys");
                 }
             });
         }

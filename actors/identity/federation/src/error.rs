@@ -109,7 +109,7 @@ impl From<Error> for aesp_proto::Error {
                 "log in at the identity provider again; the tenant's audit log has the cause, and aesp identity provider test --token explains a token"
             }
             Error::Declined(_) => "log in again, or ask the administrators of the identity provider",
-            Error::Away { .. } => "try again in a moment; whoever is logged in stays so meanwhile",
+            Error::Away { .. } => "try again in a moment; existing logins are not affected",
         };
         // A stranger learns that the token is not good, not what a better one would be like.
         let text = match &error {

@@ -1,4 +1,4 @@
-//! What `make fuzz` feeds with documents and tokens of providers that nobody runs.
+//! Fuzz targets for providers' documents and tokens (`make fuzz`).
 
 use std::sync::{Arc, OnceLock};
 

@@ -1,9 +1,11 @@
-//! People and programs that an organisation's identity provider knows: which OpenID providers, OAuth authorisation servers and SAML
-//! identity providers a tenant trusts ([`Provider`]), and for whom one of them vouches ([`Federation`] returns an [`Arrival`]). What becomes of somebody who arrives is
-//! the identity component's part.
+//! Authenticates users and programs through external identity providers. A tenant configures the OpenID providers, OAuth authorisation
+//! servers and SAML identity providers that it trusts ([`Provider`]). [`Federation`] verifies a login and returns an [`Arrival`], which
+//! `aesp-identity` turns into a principal.
 //!
-//! What decides is pure: reading a provider's metadata and keys, verifying a token, mapping its claims to a person. Around it lies a client
-//! for each provider, which keeps the keys, follows their rotation, and bounds how often and how long a provider is asked.
+//! Parsing a provider's metadata and keys, verifying a token and mapping its claims are pure functions. A client for each provider caches
+//! the keys, follows their rotation, and limits the rate and duration of requests to the provider.
+//!
+//! OpenID logins in progress are not stored: PKCE verifiers and nonces are derived from the state with the tenant's key.
 
 mod attempt;
 mod claims;

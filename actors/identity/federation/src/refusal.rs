@@ -44,7 +44,7 @@ pub enum Refusal {
     #[error("the provider says that the token is not active")]
     Inactive,
     /// What the provider says can't be mapped to a person.
-    #[error("the provider's claims name nobody")]
+    #[error("the provider's claims identify no user")]
     Nobody,
     /// A required claim is missing or has another value.
     #[error("a claim that the configuration requires is missing or has another value")]

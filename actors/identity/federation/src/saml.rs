@@ -1,5 +1,6 @@
-//! Providers that speak SAML 2.0. Towards whoever begins a login they are as all others: it ends with a code, which is good for who has begun
-//! it. That code is the Host's own. A browser brings the provider's answer to the Host first; what is believed of it waits for the code.
+//! SAML 2.0 providers. To the client, a login works as with any other provider: it ends with a code that only the client that began it can
+//! redeem. The Host issues that code itself. The browser, which has no secret of the login, first brings the provider's response to the
+//! Host, which keeps the verified result sealed until the code is redeemed.
 
 mod arrivals;
 mod attempt;

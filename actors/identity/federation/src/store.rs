@@ -1,4 +1,4 @@
-//! What changes a tenant's providers, inside a transaction of the caller's.
+//! Changes a tenant's providers, in the caller's transaction.
 
 use aesp_identity::SourceName;
 use aesp_proto::TenantId;

@@ -1,4 +1,4 @@
-//! Providers as they travel.
+//! Converts providers to and from their protobuf messages.
 
 use std::str::FromStr;
 

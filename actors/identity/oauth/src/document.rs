@@ -1,4 +1,4 @@
-//! Clients whose id is the HTTPS address of a document that describes them.
+//! OAuth clients whose id is the HTTPS URL of their metadata document.
 //!
 //! Source: MCP 2026-07-28, Authorization, "Client ID Metadata Documents".
 

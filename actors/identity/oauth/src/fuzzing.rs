@@ -1,4 +1,4 @@
-//! What `make fuzz` feeds with requests of clients that nobody registered.
+//! Fuzz targets for requests from unregistered OAuth clients (`make fuzz`).
 
 use aesp_proto::Timestamp;
 use url::Url;

@@ -1,9 +1,9 @@
-//! The Host as an authorisation server, for clients that log in as the MCP specification says: metadata, dynamic registration, client ID
-//! metadata documents, authorisation codes with PKCE.
+//! OAuth authorisation server for clients that follow the MCP specification: metadata, dynamic registration, client ID metadata documents,
+//! authorisation codes with PKCE.
 //!
-//! Nothing is stored. What the server must find again, it gives away [sealed](Seal): a registration is its own client id, a login that goes on
-//! at an identity provider travels in a cookie, and a code holds the refresh token that it is exchanged for. So every node goes on where
-//! another stopped, strangers fill nothing, and a code that is used twice ends the login, because its refresh token is.
+//! The server stores nothing. It hands its state to the client [sealed](Seal): a client id contains the registration, a cookie carries a
+//! login in progress at an identity provider, and a code contains the refresh token that it is exchanged for. So any node can continue a
+//! flow, and unauthenticated clients can't fill the store. Reusing a code reuses its refresh token, which ends the login.
 
 mod code;
 mod document;

@@ -27,7 +27,7 @@ impl Parameters {
             }
             // The one that may come again (RFC 8707 §2); tokens are of this Host's one resource anyway.
             if read.insert(name.to_string(), value.into_owned()).is_some() && name != "resource" {
-                return refused("a parameter comes twice");
+                return refused("a parameter is repeated");
             }
         }
         Ok(Self(read))

@@ -90,7 +90,7 @@ impl AcmeIssuer {
         let mut serving = JoinSet::new();
         serving.spawn(async move {
             if let Err(error) = axum::serve(listener, router).await {
-                tracing::warn!(%error, "the questions of the ACME server are not answered any more");
+                tracing::warn!(%error, "stopped serving ACME challenges");
             }
         });
         Ok(serving)

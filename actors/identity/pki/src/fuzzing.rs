@@ -1,4 +1,4 @@
-//! What `make fuzz` feeds with certificate requests, revocation lists and answers of responders.
+//! Fuzz targets for certificate requests, revocation lists and OCSP responses (`make fuzz`).
 
 use aesp_proto::Timestamp;
 use x509_parser::prelude::{FromDer, X509Certificate};

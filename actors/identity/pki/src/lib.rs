@@ -1,10 +1,14 @@
-//! Certificates from an organisation's PKI.
+//! Obtains and renews certificates from an organisation's PKI, and checks revocation.
 //!
-//! An [`Issuer`] makes certificates: an engine of Vault or OpenBao ([`VaultIssuer`]), an ACME server ([`AcmeIssuer`]), or what
-//! the node adds. [`obtain`] asks it, and believes
-//! nothing that it gives: a certificate that is not for the key and the names that were asked for is not handed on. [`OwnCertificate`] keeps
-//! that of a node or client new, in one file that is replaced whole; [`Renewal`] says when, and is pure. [`Lists`] fetches revocation lists by URL
-//! into files of their own, and [`Responders`] asks by OCSP. Whoever serves TLS follows these files as all others, so nothing here touches a connection.
+//! - An [`Issuer`] issues certificates: a Vault or OpenBao engine ([`VaultIssuer`]), an ACME server ([`AcmeIssuer`]), or one that the node
+//!   adds.
+//! - [`obtain`] requests a certificate, and rejects one that does not match the requested key and names.
+//! - [`OwnCertificate`] renews a node's or client's certificate, in one file that is replaced atomically. [`Renewal`] schedules it, without
+//!   I/O.
+//! - [`Lists`] downloads revocation lists into separate files, and [`Responders`] queries OCSP responders.
+//!
+//! TLS servers watch these files like any other certificate files, so this crate never touches their connections. Renewal, reload, closing
+//! revoked connections and starting while the issuer is unavailable all use that one mechanism.
 
 mod acme;
 mod certificate;

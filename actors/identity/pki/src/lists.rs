@@ -126,7 +126,7 @@ impl Source {
             }
             Err(failure) => {
                 let failures = self.trouble.as_ref().map_or(0, |(_, failures)| *failures) + 1;
-                tracing::warn!(url = %self.url, %failure, failures, "a revocation list was not fetched; the one before stays");
+                tracing::warn!(url = %self.url, %failure, failures, "failed to fetch revocation list; keeping the previous one");
                 self.next = now.plus(self.backoff.fail(1.0, failure.retry_after));
                 self.trouble = Some((failure.to_string(), failures));
                 metrics.fetched("failed");
@@ -146,7 +146,7 @@ impl Source {
         // A file that did not change is not read again by who serves TLS.
         if std::fs::read(&self.file).ok().as_ref() != Some(&answer) {
             file::replace(&self.file, &answer).map_err(|error| here(error, &self.file))?;
-            tracing::info!(url = %self.url, revoked = list.revoked, "a new revocation list is here");
+            tracing::info!(url = %self.url, revoked = list.revoked, "fetched a new revocation list");
         }
         Ok(list)
     }

@@ -22,12 +22,12 @@ impl Metrics {
         let metrics = Self {
             ends: gauge(
                 "aesp_pki_certificate_not_after_seconds",
-                "When the certificate that ends first ends, by what it is for, Unix time.",
+                "Earliest certificate expiry, by purpose, Unix time.",
                 "purpose",
             )?,
             lists_end: gauge(
                 "aesp_pki_crl_next_update_seconds",
-                "When the revocation list that ends first ends, Unix time; then certificates of its issuer are refused.",
+                "Earliest revocation list expiry, Unix time; after it, certificates of its issuer are refused.",
                 "kind",
             )?,
             renewals: counter("aesp_pki_renewals_total", "Attempts to renew the node's certificate.")?,

@@ -1,4 +1,4 @@
-//! Questions to OCSP responders and their answers. Pure.
+//! Encodes OCSP requests and reads their responses. No I/O.
 //!
 //! Source: RFC 6960.
 

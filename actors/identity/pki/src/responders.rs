@@ -84,7 +84,7 @@ impl Responders {
                 verdict(said.word)
             }
             Err(why) => {
-                tracing::warn!(why, "an OCSP responder did not say whether a certificate holds");
+                tracing::warn!(why, "failed to get certificate status from OCSP responder");
                 match (known, self.away) {
                     // What it said last still holds, and it is left alone for a while.
                     (Some(known), _) => {

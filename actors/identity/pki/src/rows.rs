@@ -1,4 +1,4 @@
-//! What nodes tell each other of certificates, under the platform. Names occur in keys only as blind indexes.
+//! Platform-level rows in which nodes share certificate status. Names appear in keys only as blind indexes.
 
 use std::time::Duration;
 

@@ -1,3 +1,5 @@
+//! Decrypts encrypted SAML elements.
+//!
 //! Source: XML Encryption Syntax and Processing 1.1 §5.2, §5.5.
 
 use aesp_saml_protocol::Refusal;

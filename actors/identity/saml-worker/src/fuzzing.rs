@@ -1,4 +1,4 @@
-//! What must hold for any bytes.
+//! Fuzz targets for SAML messages.
 
 use aesp_saml_protocol::{Algorithm, Answer, Message, Question, Trust};
 use data_encoding::BASE64;

@@ -1,4 +1,4 @@
-//! What `aesp-saml` does once it is confined. A library for the fuzzer's sake: no other program may link it.
+//! The logic that `aesp-saml` runs inside its sandbox. It is a library only for the fuzzer; no other program may link it.
 
 mod answer;
 mod decrypt;

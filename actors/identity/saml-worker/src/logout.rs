@@ -1,3 +1,5 @@
+//! Reads SAML logout messages.
+//!
 //! Source: SAML Core §3.7; SAML Bindings §3.4.4.1, §3.5.4.
 
 use std::io::Read as _;

@@ -1,11 +1,11 @@
-//! `aesp-saml` reads what strangers' browsers bring in XML, and says what an identity provider has signed of it. `aesp` starts it for each
-//! message; it is of no use by itself.
+//! `aesp-saml` parses untrusted SAML XML and returns the parts that an identity provider has signed. `aesp` starts it for each message;
+//! it is not meant to be run directly.
 //!
-//! XML signatures need large libraries in C. So all of that is here, in a process that has nothing to lose: it has no files, no network, an
-//! empty environment and little memory and time, and knows no secret but the Host's keys for one provider: one signs, and for each an assertion may be encrypted.
+//! XML signatures need large C libraries (xmlsec, OpenSSL), so only this sandboxed process links them. It has no files, no network, an
+//! empty environment, and little memory and time. Its only secrets are the Host's keys for one provider: one signs, and any may decrypt an
+//! assertion.
 //!
-//! What is read of a message is only what xmlsec says it has digested for a good signature, never the message itself: there is nothing to
-//! wrap.
+//! It reads only the bytes that xmlsec digested for a valid signature, never the message itself, which prevents signature wrapping attacks.
 
 mod confine;
 

@@ -1,3 +1,5 @@
+//! Reads an identity provider's metadata.
+//!
 //! Source: SAML Metadata §2.3, §2.4.
 
 use aesp_saml_protocol::{Endpoint, Metadata, Refusal};

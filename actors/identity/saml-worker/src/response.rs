@@ -1,3 +1,5 @@
+//! Reads SAML responses and their assertions.
+//!
 //! Source: SAML Core §2, §3.3.3; SAML Profiles §4.1.4; SAML Bindings §3.5.5.2.
 
 use aesp_saml_protocol::{Answer, Assertion, Confirmation, Envelope, NameId, Refusal, Response, Trust};

@@ -1,4 +1,6 @@
-//! Source: SAML Bindings §3.5.4: what a form brings is signed within.
+//! Signs messages for the HTTP POST binding, which embeds the signature in the XML.
+//!
+//! Source: SAML Bindings §3.5.4.
 
 use aesp_saml_protocol::Refusal;
 use openssl::pkey::PKey;

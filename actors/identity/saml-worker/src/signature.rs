@@ -1,4 +1,4 @@
-//! What a provider has signed of a message.
+//! Verifies XML signatures and extracts the signed content.
 //!
 //! Source: SAML Core §5.4; XML Signature Syntax and Processing.
 

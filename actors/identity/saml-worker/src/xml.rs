@@ -1,4 +1,4 @@
-//! XML as far as SAML needs it, and no further.
+//! The subset of XML that SAML needs.
 
 use std::collections::HashMap;
 

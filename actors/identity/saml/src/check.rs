@@ -1,4 +1,4 @@
-//! Whether what a provider has signed lets somebody in here, now. Pure.
+//! Decides whether a provider's signed message is valid for this Host at this time. No I/O.
 //!
 //! Source: SAML Profiles §4.1.4.3, §4.4.4.1; SAML Core §2.5.1.
 

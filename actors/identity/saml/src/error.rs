@@ -5,7 +5,7 @@ use std::path::PathBuf;
 pub enum Error {
     /// Install it.
     #[error(
-        "the SAML worker {} is not there: install aesp-saml beside aesp, or name its place (node.saml_worker)", .0.display()
+        "the SAML worker {} is not there: install aesp-saml beside aesp, or set its path (node.saml_worker)", .0.display()
     )]
     Missing(PathBuf),
     /// It ended without an answer; what it said last. Most often libraries are missing, which it needs when it starts.

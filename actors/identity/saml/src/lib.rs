@@ -1,7 +1,7 @@
-//! SAML 2.0, the Host's side as a service provider. What it writes: requests, answers to logouts, its metadata. What it believes of what a
-//! provider has signed ([`check`]). And the [`Worker`], a process of its own for each message, that reads XML for it: nothing here does.
+//! SAML 2.0 service provider. Writes requests, logout responses and the Host's metadata, and validates what a provider has signed
+//! ([`check`]). This crate parses no XML: [`Worker`] starts a separate process to parse each message.
 //!
-//! Who a provider is, and what becomes of whoever comes in by it, `aesp-federation` knows.
+//! Provider configuration and the handling of logins are in `aesp-federation`.
 
 mod check;
 mod credential;

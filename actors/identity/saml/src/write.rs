@@ -1,4 +1,4 @@
-//! What the Host writes. All of it is small and of one form, so that it needs no library; texts are escaped.
+//! Writes the Host's SAML messages. They are small and of fixed form, so no XML library is needed; text is escaped.
 
 use std::{borrow::Cow, fmt::Write as _, io::Write as _};
 

@@ -1,4 +1,4 @@
-//! What must hold for any bytes.
+//! Fuzz targets for SCIM input.
 
 use serde_json::Value;
 

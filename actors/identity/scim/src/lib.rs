@@ -1,8 +1,8 @@
-//! SCIM 2.0 (RFC 7643, RFC 7644) without a store or a network. Pure.
+//! SCIM 2.0 (RFC 7643, RFC 7644) protocol logic, without I/O.
 //!
-//! Resources are JSON. [`Schema`] says what they may have: [`Schema::accept`] makes what a client sent into what is kept, [`patch`] changes it,
-//! [`Filter`] finds it, [`Projection`] says what of it is returned. What a client may not send is an [`Error`] with the protocol's own words;
-//! depth and length of everything are bounded.
+//! Resources are JSON, described by a [`Schema`]. [`Schema::accept`] converts a client's resource to its stored form, [`patch`] modifies
+//! it, [`Filter`] matches it, and [`Projection`] selects the attributes to return. Invalid input yields an [`Error`] with a SCIM error
+//! type. The depth and length of all input are bounded.
 
 mod error;
 mod filter;

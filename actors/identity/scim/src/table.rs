@@ -1,4 +1,4 @@
-//! The attributes of users and groups. Those that the Host has no use for are ignored: it keeps no personal data without need.
+//! User and group attributes. Those that the Host does not use are ignored, so that it stores no unnecessary personal data.
 //!
 //! Source: RFC 7643 §4.1–§4.3, §8.7.1.
 

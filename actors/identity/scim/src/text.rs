@@ -1,4 +1,4 @@
-//! What filters and paths are written in.
+//! Lexical syntax of filters and paths.
 //!
 //! Source: RFC 7644 §3.4.2.2.
 

@@ -1,5 +1,5 @@
-//! Reports policies of an earlier release that read arguments which contracts hide, and so don't do what they say. The built-in alert
-//! rule `policy-hidden-argument` fires on these events.
+//! Reports policies activated under an earlier release that read arguments which contracts hide, and so don't work as written. The built-in
+//! alert rule `policy-hidden-argument` fires on these events.
 
 use std::{
     collections::{BTreeMap, HashMap},

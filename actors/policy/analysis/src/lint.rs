@@ -1,5 +1,5 @@
-//! What policies and rights say about themselves, and what the recorded decisions say about them: which never mattered, and which nobody
-//! used.
+//! Lints policies and permissions, statically and against recorded decisions: finds policies that never affected a decision, and unused
+//! permissions.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -107,8 +107,8 @@ impl Analyser {
                 return Ok(used);
             }
         }
-        Err(Error::invalid("there is more in the log than one answer counts")
-            .remedy("ask for a shorter time: --start and --end"))
+        Err(Error::invalid("the audit log has too many events to count in one request")
+            .remedy("choose a shorter period with --start and --end"))
     }
 }
 

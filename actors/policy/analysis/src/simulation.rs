@@ -1,4 +1,4 @@
-//! What a policy would have decided, had it been in force: recorded calls, decided again by the rights of now, with it and without.
+//! Simulates a policy: evaluates recorded calls again under the current permissions, with and without it.
 
 mod pages;
 
@@ -341,7 +341,7 @@ impl Analyser {
         if erased && replayed == 0 {
             let error =
                 Error::new(ErrorCode::StateConflict, "the records of the calls in this range were erased");
-            return Err(error.remedy("choose a later range; aesp audit destructions tells what is gone"));
+            return Err(error.remedy("choose a later range; aesp audit destructions lists what is gone"));
         }
         let Compared { changed, lines, .. } = compared;
         let page = pages::page(lines.into_values().collect(), cursor, newest_ms.saturating_add(1))?;

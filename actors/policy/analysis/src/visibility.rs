@@ -1,4 +1,5 @@
-//! Keeps policies and contracts in step: no policy comes to read an argument that a contract hides.
+//! Checks, when a policy or contract is activated, that no policy reads an argument that a contract hides. A mismatch that gets past this
+//! check causes the call to be refused.
 
 mod hidden;
 

@@ -1,4 +1,4 @@
-//! ADM tool manifests. Their parameters are OpenAPI-style; what has no meaning there is refused rather than dropped.
+//! Imports ADM tool manifests. Their parameters are OpenAPI-style; keywords that have no meaning there are refused rather than dropped.
 
 use aesp_proto::v1;
 use serde_json::{Map, Value, json};

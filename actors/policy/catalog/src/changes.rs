@@ -1,9 +1,9 @@
-//! What changes a catalogue, inside a transaction of the caller's.
+//! Changes a catalogue, in the caller's transaction.
 //!
 //! A version goes from DRAFT to ACTIVE to RETIRED and never back. Several versions of a name may be ACTIVE: each can be called
 //! by naming it, and the one activated last is the default. Retiring the default leaves the name without one until a version is
-//! activated (again): nobody is moved to an older version silently. A version may be introduced to a part of the sessions first, and
-//! deprecated before it is retired. What breaks those who use the version before needs a new major version.
+//! activated (again), so that no caller is silently moved to an older version. A version may be rolled out to a share of the sessions
+//! first, and deprecated before it is retired. A breaking change needs a new major version.
 
 use aesp_proto::{PrincipalId, TenantId, Timestamp};
 use aesp_storage::{Blind, Kind, Scan, Transaction, encode};

@@ -1,4 +1,4 @@
-//! Whether whoever uses one version of a tool can use the next. Pure, and careful: what can't be compared counts as a break.
+//! Checks whether a tool's next version is backward compatible. Pure and conservative: what can't be compared counts as a breaking change.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Says how an MCP server's tool differs from the contract that was made of it.
+//! Describes how an MCP server's tool differs from the contract imported from it.
 
 use serde_json::{Value, json};
 

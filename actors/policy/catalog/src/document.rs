@@ -1,5 +1,5 @@
-//! JSON of strangers, read within limits: what the rest of the Host holds has no key twice and a bounded depth. An integer
-//! beyond 64 bits is checked as the nearest float; the document itself is passed on as it was written.
+//! Parses untrusted JSON within limits, so that the rest of the Host sees no duplicate keys and a bounded depth. An integer
+//! beyond 64 bits is validated as the nearest float; the document itself is passed on unchanged.
 
 use std::fmt;
 

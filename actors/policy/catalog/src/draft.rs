@@ -1,4 +1,4 @@
-//! From what an administrator writes to a [`Contract`] that can't be wrong.
+//! Validates an administrator's draft and builds a [`Contract`] from it.
 
 use std::collections::{BTreeSet, HashSet};
 

@@ -76,7 +76,7 @@ pub enum Error {
         owner: &'static str,
     },
     /// Give it a new major version: whoever uses the last one could not use this.
-    #[error("{name} {version} breaks those who use {before}: {}", .changes.join("; "))]
+    #[error("{name} {version} breaks callers of {before}: {}", .changes.join("; "))]
     Breaking {
         /// The contract.
         name: String,

@@ -1,4 +1,4 @@
-//! What `make fuzz` feeds with documents that nobody chose.
+//! Fuzz targets for untrusted documents (`make fuzz`).
 
 use aesp_proto::v1;
 

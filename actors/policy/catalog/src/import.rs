@@ -1,4 +1,4 @@
-//! What imports have in common. Imported contracts are drafts: an administrator reads and activates them.
+//! Code shared by the importers. Imported contracts are drafts, which an administrator reviews and activates.
 
 use std::collections::HashSet;
 

@@ -1,5 +1,5 @@
-//! The catalogue of tool contracts: the Host's own description of what tools take, give and do, content-addressed, activated by
-//! administrators, imported from elsewhere as drafts only. A Runtime never supplies a schema.
+//! The catalogue of tool contracts: the Host's own definitions of tools' inputs, outputs and effects. Contracts are content-addressed and
+//! activated by administrators. Imports create only drafts. A Runtime never supplies a schema.
 
 mod adm;
 mod changes;

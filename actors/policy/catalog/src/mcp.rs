@@ -1,4 +1,6 @@
-//! What MCP servers list. Source: <https://modelcontextprotocol.io/specification>, `tools/list`, `prompts/list`, `resources/list`.
+//! Imports the tools, prompts and resources that MCP servers list.
+//!
+//! Source: <https://modelcontextprotocol.io/specification>, `tools/list`, `prompts/list`, `resources/list`.
 
 use aesp_mcp::{Feature, Listed, embedded, fingerprint_of, listed, shape_of, upstream::well_formed};
 use aesp_proto::v1;

@@ -1,4 +1,4 @@
-//! Reads a catalogue's changed rows in short transactions: a large catalogue does not fit the time of one.
+//! Reads a catalogue's changed rows in short transactions, because a large catalogue would exceed the time limit of one.
 
 use aesp_proto::TenantId;
 use aesp_storage::{Changes, Row, Scan, Store, Transaction, encode};

@@ -1,4 +1,4 @@
-//! What reads a catalogue, inside a transaction of the caller's.
+//! Reads a catalogue, in the caller's transaction.
 
 use aesp_proto::{TenantId, v1};
 use aesp_storage::{Error as StoreError, Kind, Transaction};

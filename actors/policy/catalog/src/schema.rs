@@ -1,7 +1,7 @@
-//! JSON Schemas of drafts 4 to 2020-12, from anybody. Nothing is fetched, and checking a document takes bounded time and stack whatever the schema.
+//! Validates against untrusted JSON Schemas of drafts 4 to 2020-12. Nothing is fetched, and time and stack are bounded for any schema.
 //!
-//! A contract keeps a schema as it was written. The validator gets a copy in one plain form ([`normal`]), whose cost is known ([`cost`]) and
-//! whose patterns run on engines with limits ([`pattern`]).
+//! A contract stores a schema as written. The validator gets a normalised copy ([`normal`]), whose cost is known ([`cost`]) and
+//! whose patterns run on regex engines with limits ([`pattern`]).
 
 mod cost;
 mod normal;

@@ -1,4 +1,4 @@
-//! What contracts are besides tools that are called by their names.
+//! Contract properties beyond a plain tool call: its kind (tool, resource or prompt), its URI, and what it may request from the caller.
 
 use aesp_proto::v1;
 use serde::{Deserialize, Serialize};

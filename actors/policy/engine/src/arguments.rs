@@ -1,4 +1,5 @@
-//! The arguments of calls, as far as contracts show them to policies.
+//! The call arguments that contracts expose to policies. Those exposed by default are extracted only for a decision's candidate policies,
+//! and are not recorded.
 
 mod blind;
 mod extracted;

@@ -1,4 +1,4 @@
-//! What changes who has which role, inside a transaction of the caller's. Every change bumps the revision.
+//! Changes role assignments, in the caller's transaction. Every change bumps the revision.
 
 use aesp_proto::{PrincipalId, TenantId, Timestamp};
 use aesp_storage::Transaction;

@@ -1,7 +1,7 @@
-//! What Cedar found for a request, kept for the next one of which the policies see the same.
+//! Caches the results of Cedar conditions, keyed by everything in the request that the policies read.
 //!
-//! Only the conditions' answers are kept. Roles, tenants, the choice of policies, approvals and overrides are looked at anew for every
-//! decision, and each has an id of its own.
+//! Only those results are cached. Roles, tenants, policy selection, approvals and overrides are evaluated for every decision, and each
+//! decision has its own id.
 
 use std::{
     fmt,

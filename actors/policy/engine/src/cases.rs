@@ -1,4 +1,4 @@
-//! Unit tests of a policy: tables that stand beside its text and say what it must say.
+//! Unit tests of a policy: tables stored with its text that give the expected decisions.
 
 mod contract;
 

@@ -1,4 +1,4 @@
-//! Bounds on what is given to Cedar's parser, which recurses with the text: too deep a text would end the process.
+//! Limits the input to Cedar's recursive parser: a text nested too deeply would overflow the stack and abort the process.
 
 /// How deep brackets may nest.
 const MAX_DEPTH: usize = 32;

@@ -1,4 +1,4 @@
-//! Conditions under which a principal has a role: what Cedar says of the request at hand.
+//! Conditional roles: Cedar conditions on the current request under which a principal has a role.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! A `PolicyDefinition` as a policy's text, in JSON: one rule whose condition another engine than Cedar evaluates. What it is about
-//! becomes a Cedar scope, so that it lies in the same index, and has the same life cycle, as every policy.
+//! Policies written as a JSON `PolicyDefinition`: one rule whose condition is evaluated by an engine other than Cedar. Its target
+//! becomes a Cedar scope, so it shares the index and life cycle of all other policies.
 
 use std::{collections::BTreeSet, sync::Arc};
 

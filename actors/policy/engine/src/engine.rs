@@ -1,5 +1,4 @@
-//! Engines evaluate the conditions of policies. What they find is combined in one place, deny-overrides: `authorize.rs`. One that
-//! fails, or takes too long, denies.
+//! Engines evaluate policy conditions. `authorize.rs` combines their results by deny-overrides. An engine that fails or times out denies.
 
 mod cedar;
 mod cel;

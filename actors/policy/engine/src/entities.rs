@@ -1,7 +1,7 @@
-//! The slice of the world that a decision sees: the principal, the resource, the action, and whom else the request names.
+//! The entities that a decision sees: the principal, the resource, the action, and any others that the request names.
 //!
-//! It is made of the evaluator's own values. Cedar's public interface takes expressions and evaluates them first, which costs several
-//! times as much as the decision.
+//! They are built directly from the evaluator's value types. Cedar's public interface takes expressions and evaluates them first, which
+//! costs several times as much as the decision.
 
 mod context;
 

@@ -133,19 +133,17 @@ impl From<Error> for aesp_proto::Error {
             Error::PolicyExists(_) => {
                 "choose another name, or propose a version of that policy: aesp policy apply"
             }
-            Error::Changed { .. } => {
-                "look at what the other change did, and make yours again: aesp policy show"
-            }
+            Error::Changed { .. } => "review the other change, then repeat yours: aesp policy show",
             Error::VersionTaken { .. } => "name a higher version, or none",
             Error::TestsFailed(_) => "correct the policy, or what its tests expect, and propose it again",
             Error::NothingBefore => "activate another version, or delete the policy",
             Error::RoleExists(_) => "choose another name, or delete the role first",
-            Error::RoleChanged(_) => "look at it, and make your change again: aesp role list",
+            Error::RoleChanged(_) => "review the role, then repeat your change: aesp role list",
             Error::BuiltIn(_) => "create a role of your own that inherits from it",
             Error::InUse { .. } => {
                 "revoke it from its principals and from the roles that inherit it, then delete it"
             }
-            Error::Separated { .. } => "give the role to somebody else, or take the other one away first",
+            Error::Separated { .. } => "assign the role to another account, or remove the other role first",
             Error::Cycle(_) => "leave out the role that leads back",
             Error::TooMany { .. } => "delete what is no longer needed",
         };

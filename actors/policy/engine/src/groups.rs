@@ -1,4 +1,4 @@
-//! Roles that the members of a group have, as long as an identity provider or directory says that they are in it. Every change bumps
+//! Roles assigned to groups. A user has them while an identity provider or directory lists the user as a member. Every change bumps
 //! the revision.
 
 use std::collections::BTreeMap;

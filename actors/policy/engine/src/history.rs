@@ -1,4 +1,7 @@
-//! What a session did so far, as far as conditions can ask: which tools, of which classifications and tags, how often and when.
+//! Session history that conditions can query: the tools called, their classifications and tags, how often and when.
+//!
+//! The history is bounded, and a session keeps it only while an active policy reads it (`Snapshot::looks_back`). A call is authorised
+//! against one version of the history and starts only on that version; otherwise it is authorised again.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -167,7 +170,7 @@ impl Tally {
 
 /// The session has called as many different tools as can be remembered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the session has called {MAX_TOOLS} different tools, and policies look at what it did")]
+#[error("the session has called {MAX_TOOLS} different tools, and policies read its history")]
 pub struct Full;
 
 impl History {

@@ -1,8 +1,19 @@
-//! Who may do what: roles and Cedar policies of a tenant, decided through one [`authorize`] that denies by default.
+//! Authorisation: a tenant's roles and Cedar policies, evaluated by a single [`authorize`] function that denies by default.
 //!
-//! A [`Snapshot`] holds all rights of a tenant at one revision. Roles' grants become Cedar permits, policies stand beside
-//! them, and an index by scope gives the evaluator only those that can apply. The vocabulary of policies is [`SCHEMA`].
-//! Conditions are evaluated by engines: Cedar, CEL, or a remote decision point ([`Inquiries`]).
+//! A [`Snapshot`] holds all of a tenant's permissions at one revision. Roles' grants become Cedar permits alongside the policies, and an
+//! index by scope selects those that can apply. [`SCHEMA`] defines the vocabulary of policies. Conditions are evaluated by Cedar, CEL or
+//! a remote decision point ([`Inquiries`]).
+//!
+//! # Loading
+//! Active and trial policy texts and the platform's guard-rails have their own rows, so a snapshot loads no versions or tests. A policy
+//! with two versions in force is indexed twice, and the session selects one. Groups and attributes come from the identity snapshot of the
+//! same read version, so they also apply to session owners and to users on whose behalf a call is made. Roles' permits are built without
+//! the parser.
+//!
+//! # Evaluation
+//! Evaluation bypasses Cedar's `Authorizer`. The index lookup matches the scope, and Cedar's evaluator gets the rest: the condition, and
+//! the scope only where it asks more (`is`, some `==`). Only the entities and context that the candidate policies read are built
+//! (`needs.rs`), or all of them where that can't be determined. A condition must give the same result either way.
 
 mod arguments;
 mod assignments;

@@ -1,5 +1,5 @@
-//! What changes policies, inside a transaction of the caller's: new versions, which of them decides, and the way back. Only what
-//! changes decisions bumps the revision.
+//! Changes policies, in the caller's transaction: new versions, activation and rollback. Only changes that affect decisions bump the
+//! revision.
 
 use std::collections::BTreeMap;
 
@@ -231,7 +231,7 @@ async fn try_version(
 ) -> Result<(), Error> {
     if policy.guard_rail {
         return Err(Error::Invalid(
-            "a guard-rail holds for everybody or nobody; try it as a policy of one tenant".into(),
+            "a guard-rail can't be rolled out gradually; try it as a policy of one tenant".into(),
         ));
     }
     if canary.percent > 100

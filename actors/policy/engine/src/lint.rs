@@ -1,5 +1,4 @@
-//! What policies and roles say about themselves, before anybody asks: what can't matter as things are, and what gives more than is
-//! plain to see. Pure.
+//! Static lint of policies and roles: finds rules that currently have no effect, and those that grant more than is obvious. No I/O.
 
 use std::{
     collections::{BTreeSet, HashMap, HashSet},

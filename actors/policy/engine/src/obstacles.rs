@@ -1,4 +1,4 @@
-//! The conditions on which a denial hangs. They are found afterwards, so that decisions pay nothing for them.
+//! Finds the conditions that caused a denial. This runs after the decision, so it adds no cost to decisions.
 
 use aesp_proto::ErrorCode;
 use cedar_policy::Effect;

@@ -1,4 +1,4 @@
-//! Which resources of a grant can match anything.
+//! Checks that a grant's resource patterns can match something.
 
 use semver::Version;
 

@@ -1,4 +1,4 @@
-//! Changing a role while others have or inherit it.
+//! Edits a role while it is assigned or inherited.
 
 use std::collections::{BTreeSet, HashMap};
 

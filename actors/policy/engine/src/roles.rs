@@ -1,4 +1,4 @@
-//! What changes roles, inside a transaction of the caller's. Every change bumps the revision of the tenant's rights.
+//! Changes roles, in the caller's transaction. Every change bumps the revision of the tenant's permissions.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
-//! Separation of duty: roles that nobody may have together, however they come by them.
+//! Separation of duty: sets of roles of which no principal may hold two, however they are obtained.
 //!
-//! Who would get two of them is refused. Where another system says later that somebody is in a group that has the second, neither counts
-//! until that is over: a decision never rests on both.
+//! An assignment or login that would give a principal two of them is refused. If an external system later adds the principal to a group
+//! that has the second role, neither role applies until the conflict ends, so a decision never relies on both.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! How many roles and policies a tenant has, kept in a row, so that a change does not read them all to check the limits.
+//! Keeps a tenant's role and policy counts in one row, so that a change can check the limits without reading them all.
 
 use aesp_proto::TenantId;
 use aesp_storage::{Kind, Row, Transaction};

@@ -1,5 +1,5 @@
-//! Cedar's templates. Whom and what one is used for stands beside it, as `@link_NAME("role:clerk on tag:mail")`, so that links are
-//! versioned, tested, approved and taken back with the text.
+//! Cedar templates. A template's links are annotations in its text, such as `@link_NAME("role:clerk on tag:mail")`, so that they are
+//! versioned, tested, approved and rolled back with it.
 //!
 //! Source: <https://docs.cedarpolicy.com/policies/templates.html>.
 

@@ -1,4 +1,4 @@
-//! The outcome of a policy's tests, found before the transaction that needs it: calls' records wait for the same commit.
+//! Runs a policy's tests before the transaction that needs their outcome, because calls' records wait for the same commit.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! Requests for a tool or role, inside a transaction of the caller's. What is asked for is given in the transaction in which the last
-//! one agrees who must.
+//! Access requests for a tool or role, in the caller's transaction. Access is granted in the transaction of the last required approval.
+//! A tool is granted through a dedicated role, and the assignment names the request.
 
 use std::{collections::BTreeSet, time::Duration};
 

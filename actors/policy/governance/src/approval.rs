@@ -1,4 +1,4 @@
-//! A request for approval with the decisions on it. Pure.
+//! An approval request and the decisions on it. No I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,6 @@
-//! Approvals of single calls. A policy demands them; the request has the id of the call, so a caller that comes back with the same call
-//! finds it.
+//! Approvals of single calls, which a policy can require. The request has the call's id, so a caller that repeats the call finds it.
+//!
+//! An approval names the fingerprint of the policy that required it. So every recheck of the running call passes until that policy changes.
 
 use aesp_proto::{ApprovalId, PrincipalId, TenantId, Timestamp};
 use aesp_storage::Transaction;

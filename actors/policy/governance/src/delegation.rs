@@ -35,7 +35,7 @@ pub async fn delegate(
         return Ok(tx.delete::<DelegationRow>(tenant, &principal).await?);
     };
     if delegate == principal {
-        return Err(Error::Invalid("you decide in your own place already".into()));
+        return Err(Error::Invalid("you can't delegate to yourself".into()));
     }
     if until <= now || until > now.plus(LONGEST) {
         return Err(Error::Invalid("until_ms is within the next 90 days".into()));

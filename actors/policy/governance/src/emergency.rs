@@ -1,4 +1,4 @@
-//! Emergency overrides: a named holder does for some minutes what the rules refuse. Pure.
+//! Emergency overrides: a named holder may, for some minutes, do what roles and policies deny. No I/O.
 
 use std::{collections::BTreeSet, time::Duration};
 

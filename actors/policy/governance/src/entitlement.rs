@@ -1,4 +1,4 @@
-//! What somebody can have, ask for, and answer for. Pure.
+//! Entitlements: tools and roles that a principal can hold, request or own. No I/O.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -15,13 +15,13 @@ pub enum Error {
     #[error("the request is {} already", .0.as_str())]
     Settled(Status),
     /// Have somebody else decide.
-    #[error("nobody decides on what is their own")]
+    #[error("you can't approve or review your own request")]
     OwnRequest,
     /// Have somebody decide whom the workflow names.
     #[error("this stage of the request is decided by others")]
     NotApprover,
     /// Wait for the others.
-    #[error("you, or who had you decide, have decided in this stage already")]
+    #[error("you or your delegator already decided in this stage")]
     Heard,
     /// There is no such request or workflow.
     #[error("there is no such {0}")]
@@ -42,10 +42,10 @@ pub enum Error {
     #[error("your override {0} is not reviewed")]
     Unreviewed(OverrideId),
     /// Leave it: there is nothing to ask for.
-    #[error("the account has it already, without an end")]
+    #[error("the account has it already, with no expiry")]
     HasIt,
     /// Reject the request, and have it asked for anew: since it was made, something about the tool or role has changed.
-    #[error("by now others must agree to this than were asked, or to something else")]
+    #[error("the required approvers or the subject changed after the request was made")]
     Outdated,
     /// Begin another: nothing is decided in this review any more.
     #[error("the review is over")]
@@ -57,7 +57,7 @@ pub enum Error {
     #[error("that was decided already")]
     Decided,
     /// Have another reviewer confirm it.
-    #[error("nobody confirms an access of their own")]
+    #[error("you can't confirm your own access")]
     OwnAccess,
     /// Decide in another way: by this link it can't be done.
     #[error("{0}")]
@@ -126,8 +126,8 @@ impl From<Error> for aesp_proto::Error {
             Error::Store(error) => return error.into(),
             Error::NotApproved => "repeat the same request once it is approved",
             Error::Untested(_) => "run them: aesp tool check",
-            Error::Settled(_) => "ask for the approval anew",
-            Error::OwnRequest => "have somebody else decide",
+            Error::Settled(_) => "request the approval again",
+            Error::OwnRequest => "ask another approver to decide",
             Error::NotApprover => "aesp approval show names who may decide, and when others may",
             Error::Heard => "wait for the other approvers",
             Error::Unknown(_) => "list what there is: aesp approval list, aesp approval workflow list",
@@ -135,16 +135,14 @@ impl From<Error> for aesp_proto::Error {
             Error::OtherVersion(_) => "read the workflow again, and change what it says now",
             Error::TooMany(_) => "have some of them decided, or withdraw them: aesp approval reject",
             Error::HasIt => "aesp whoami shows what you have",
-            Error::Outdated => "reject it, and have it asked for anew",
+            Error::Outdated => "reject it, and have it requested again",
             Error::ReviewOver => "begin another: aesp access review begin",
             Error::NotReviewer => "aesp access review show names who decides",
-            Error::Decided => {
-                "aesp access review show tells what was decided; aesp role assign gives it again"
-            }
+            Error::Decided => "aesp access review show lists the decisions; aesp role assign gives it again",
             Error::OwnAccess => "have another reviewer confirm it",
             Error::Link(_) => "decide by the command line: aesp approval list",
             Error::Over => "aesp override list shows what is in force",
-            Error::Unreviewed(_) => "end it, and have somebody else close its review: aesp override review",
+            Error::Unreviewed(_) => "end it, and have another user close its review: aesp override review",
             Error::Invalid(_) => "docs/guides/governance.md describes workflows and requests",
         };
         Self::new(error.code(), error.to_string()).remedy(step)

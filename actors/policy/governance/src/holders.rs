@@ -1,4 +1,4 @@
-//! Who has a tool or role by assignment, inside a transaction of the caller's.
+//! Lists the principals that hold a tool or role by assignment, in the caller's transaction.
 
 use aesp_policy::Origin;
 use aesp_proto::{PrincipalId, TenantId, Timestamp};

@@ -1,13 +1,15 @@
-//! Who must agree before something holds.
+//! Approval workflows, access requests, access reviews and emergency overrides.
 //!
-//! A [`Workflow`] says for which [`Artifact`]s it is demanded, and who must agree in which stages. An [`Approval`] is a request with
-//! the decisions on it: pure, and bound to the digest of exactly what was asked for. [`require`] stands in the transaction that does
-//! the thing: it takes the approval there, once, so that neither a node's death nor a second try makes two of one.
+//! A [`Workflow`] defines which [`Artifact`]s need approval, and who must approve in which stages. An [`Approval`] is a request with its
+//! decisions: a pure value, bound to the digest of exactly what was requested. [`require`] consumes the approval in the transaction that
+//! performs the action, so neither a node crash nor a retry can use it twice. Without an approval the action fails with
+//! `APPROVAL_REQUIRED`, and the request is created in a separate transaction.
 //!
-//! What somebody can have, a tool or a role, is an [`Entitlement`]. It has owners, is asked for ([`AccessRequest`]) and given in the
-//! transaction that takes the last agreement, and an [`AccessReview`] asks of everybody who has it whether that is still right.
+//! An [`Entitlement`] is a tool or role that a principal can hold. It has owners, is requested with an [`AccessRequest`], and is granted in
+//! the transaction of the last approval. An [`AccessReview`] checks whether each holder should keep it.
 //!
-//! An [`Override`] is an exception for an emergency: one person, a few actions, minutes, and a review that must be closed.
+//! An [`Override`] is an emergency exception: one user, a few actions, minutes, and a review that must be closed. Overrides are consulted
+//! only after the authoriser has denied a request.
 
 mod access;
 mod approval;

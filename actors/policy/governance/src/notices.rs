@@ -1,5 +1,5 @@
-//! Which requests somebody is to be told of, inside a transaction of the caller's. They lie under the platform, where every home finds
-//! them, and have nothing but ids and a time.
+//! Pending notifications about requests, in the caller's transaction. They are stored at platform level, where every owner node finds them,
+//! and contain only ids and a time.
 
 use aesp_proto::{ApprovalId, PrincipalId, TenantId, Timestamp};
 use aesp_storage::{Kind, Row, Transaction};

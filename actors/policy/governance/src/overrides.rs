@@ -1,5 +1,5 @@
-//! Emergency overrides as they are stored, inside a transaction of the caller's. What begins or ends one bumps the revision, so that it
-//! holds everywhere when that returns.
+//! Stores emergency overrides, in the caller's transaction. Starting or ending one bumps the revision, so that the change applies on every
+//! node when the request returns.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Who answers for tools and roles, inside a transaction of the caller's.
+//! Owners of tools and roles, in the caller's transaction.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Requests for approval, inside a transaction of the caller's.
+//! Stores approval requests, in the caller's transaction.
 
 use std::collections::{BTreeMap, BTreeSet};
 

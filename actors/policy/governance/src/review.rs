@@ -1,4 +1,4 @@
-//! A review of who has a tool or role, with an answer for each of them. Pure.
+//! An access review of a tool or role, with a decision for each holder. No I/O.
 
 use std::{collections::BTreeSet, time::Duration};
 

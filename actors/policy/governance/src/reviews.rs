@@ -1,4 +1,4 @@
-//! Reviews of who has access as they are stored, inside a transaction of the caller's.
+//! Stores access reviews, in the caller's transaction.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Workflows and requests as they travel.
+//! Converts workflows and requests to and from their protobuf messages.
 
 use std::{collections::BTreeSet, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Who must agree, and to what. Pure.
+//! A workflow: which changes need approval, and from whom. No I/O.
 
 use std::{collections::BTreeSet, fmt, str::FromStr, time::Duration};
 
@@ -199,7 +199,7 @@ impl Workflow {
                 return invalid("a stage's quorum is more than the accounts that it names");
             }
             if stage.escalation.as_ref().is_some_and(|(_, others)| others.is_empty()) {
-                return invalid("escalate_to is empty: say who may decide when nobody has");
+                return invalid("escalate_to is empty: name who may decide after escalation");
             }
         }
         Ok(())

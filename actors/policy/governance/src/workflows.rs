@@ -1,4 +1,4 @@
-//! What changes workflows, and which of them are demanded, inside a transaction of the caller's.
+//! Changes workflows and finds those that apply, in the caller's transaction.
 
 use std::{collections::HashSet, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Finds private keys and credentials of a known format, and tells them from the placeholders of documentation.
+//! Finds private keys and credentials of known formats, and distinguishes them from placeholders in documentation.
 
 use std::sync::LazyLock;
 

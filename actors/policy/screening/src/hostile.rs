@@ -1,4 +1,4 @@
-//! Hostile arguments, made from usual ones.
+//! Generates hostile arguments from typical ones.
 
 use serde_json::Value;
 

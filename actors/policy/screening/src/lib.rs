@@ -1,7 +1,7 @@
-//! Tests of a tool before it is let in: what its contract says is scanned, then it is called with usual and with hostile arguments, and
-//! what comes back is scanned, too. Whoever runs the tests says how the tool is called ([`Tool`]); what looks at texts are
-//! [`Scanner`]s. Operators add programs of their own ([`Settings`]), which may also tell where the tool connected to.
-//! [`screen`] checks the results of live calls.
+//! Security tests of a tool before activation. They scan its contract, call it with typical and hostile arguments, and scan the results.
+//!
+//! The caller supplies the way to call the tool ([`Tool`]), and [`Scanner`]s inspect the text. Operators can add their own scanner programs
+//! ([`Settings`]), which may also report the tool's network destinations. [`screen`] checks the results of live calls.
 
 mod bait;
 mod contract;

@@ -1,4 +1,4 @@
-//! Asks a scanner that is a program. `docs/guides/governance.md` has what it reads and writes.
+//! Runs an external scanner program. `docs/guides/governance.md` describes its input and output.
 
 use std::{process::Stdio, time::Duration};
 

@@ -1,5 +1,5 @@
-//! Screens the results of live calls. Unlike a security test nobody reviews its findings first, so it withholds only what is nearly
-//! certain and reports only what ordinary text does not have.
+//! Screens the results of live calls. Unlike a security test's findings, these take effect without review, so screening withholds only
+//! near-certain matches and reports only patterns that ordinary text does not contain.
 
 use crate::{
     credentials::credentials,

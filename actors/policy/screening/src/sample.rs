@@ -1,4 +1,4 @@
-//! Usual arguments, made from a schema.
+//! Generates typical arguments from a schema.
 
 use regex::Regex;
 use serde_json::{Map, Value, json};

@@ -86,7 +86,7 @@ pub(crate) fn peer_up(shared: &Arc<Shared>, peer: Incarnation) {
 /// Takes what a peer told.
 pub(crate) fn told(shared: &Arc<Shared>, from: Incarnation, payload: Bytes) {
     let Ok(RuntimesTell { tell: Some(tell) }) = RuntimesTell::decode(payload) else {
-        return debug!(peer = %from, "a peer told something that this release does not know");
+        return debug!(peer = %from, "received an unknown announcement from a peer");
     };
     let cluster = &shared.cluster;
     match tell {
@@ -153,7 +153,7 @@ impl Cluster {
             peers.tell_all(encode(Tell::Connected(connected)));
         }
         if left_out && told {
-            warn!("this node's runtimes fulfil more contracts than its peers are told of");
+            warn!("this node's runtimes fulfil more contracts than it can announce");
         }
         told
     }

@@ -1,4 +1,4 @@
-//! What one peer fulfils, as far as it has told. No I/O, clock or randomness.
+//! The local copy of one peer's fulfilment table, built from its announcements. No I/O, clock or randomness.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! Whatever becomes of the tells, a peer ends up with the table that was announced, and never with one that never was.
+//! Tests that a peer converges on the announced table despite message faults, and never holds a table that was not announced.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What the Runtimes of one node fulfil, as its peers need to know it. No I/O, clock or randomness.
+//! One node's fulfilment table, as announced to its peers. No I/O, clock or randomness.
 
 use std::{collections::HashMap, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! Outcomes that Runtimes tell after the fact, at a node that does not own the session.
+//! Forwards late outcomes that a Runtime reports to a node that does not own the session.
 
 use std::sync::Arc;
 

@@ -64,7 +64,7 @@ fn is_of(link: &Link, word: &RuntimeConnected) -> bool {
 }
 
 fn send_away(link: &Link) {
-    info!(connection = %link.id, "the runtime has a newer connection, this one is told to leave");
+    info!(connection = %link.id, "runtime has a newer connection; draining this one");
     let reason = "the Runtime has connected again; the newer connection stays".to_owned();
     link.tell(Message::Drain(Farewell { reason, grace: GRACE, serve: false }));
 }

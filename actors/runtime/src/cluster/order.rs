@@ -1,4 +1,4 @@
-//! What operators want of the Runtimes of every node.
+//! Runs operator commands, such as list and drain, on the Runtimes of every node.
 
 use std::{sync::Arc, time::Duration};
 
@@ -69,7 +69,7 @@ impl Runtimes {
                 let part = timeout(ANSWER, async { answer.ok()?.next().await?.ok() }).await;
                 let done = part.ok().flatten().and_then(|part| RuntimesOrderDone::decode(part).ok());
                 if done.is_none() {
-                    warn!(%peer, "a peer did not say what it did with its runtimes");
+                    warn!(%peer, "peer did not answer a runtime command");
                 }
                 done
             }
@@ -84,7 +84,7 @@ fn count(done: &[RuntimesOrderDone]) -> usize {
 
 /// Does as another node's operator wants.
 pub(super) async fn asked(shared: Arc<Shared>, order: RuntimesOrder) -> Result<Bytes, Error> {
-    let unknown = || Error::invalid("this node does not know the order");
+    let unknown = || Error::invalid("unknown Runtime command");
     let mut done = RuntimesOrderDone::default();
     let connections = match order.order.ok_or_else(unknown)? {
         Order::Drain(order) => {

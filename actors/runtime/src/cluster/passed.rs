@@ -1,5 +1,5 @@
-//! Results that went to a peer which has not acknowledged them. A Runtime delivers again only over a new connection, so while
-//! it stays connected here, nobody else would bring them to the session's next owner.
+//! Keeps results that were forwarded to a peer but not acknowledged. A Runtime redelivers only over a new connection, so while it stays
+//! connected, only this node can deliver them to the session's next owner.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The owner's side of a call that runs at another node's Runtime.
+//! The owner node's side of a call that runs on a Runtime connected to another node.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What this node does at the request of another: the last hop of a call, and what belongs to it.
+//! Serves peer requests: the last hop of a call, and related requests.
 
 use std::sync::Arc;
 

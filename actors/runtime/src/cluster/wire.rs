@@ -1,4 +1,4 @@
-//! Dispatches and what comes of them, as they travel between nodes.
+//! Encodes dispatches and their results for peer links.
 
 use std::time::Duration;
 
@@ -47,7 +47,7 @@ pub(super) fn to_wire(dispatch: &Dispatch, now: Instant) -> RemoteDispatch {
 /// # Errors
 /// What is malformed in it; nothing was done then.
 pub(super) fn from_wire(message: RemoteDispatch, now: Instant) -> Result<Dispatch, Error> {
-    let malformed = |error| Error::invalid("a peer's dispatch names an id that is none").because(error);
+    let malformed = |error| Error::invalid("a peer's dispatch has an invalid id").because(error);
     let priority = match message.priority() {
         DispatchPriority::High => Priority::High,
         DispatchPriority::Normal => Priority::Normal,

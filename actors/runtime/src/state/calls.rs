@@ -383,7 +383,7 @@ impl<R> State<R> {
             .collect();
         for id in lost_ids {
             let update = |sent| lost(sent, LostReason::Revoked, None);
-            self.stop(id, "the right to it was revoked".to_owned(), update);
+            self.stop(id, "its permission was revoked".to_owned(), update);
         }
         self.pump(now);
     }

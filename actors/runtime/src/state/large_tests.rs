@@ -1,4 +1,4 @@
-//! What a large catalogue costs a connection, counted in lookups and bytes.
+//! Tests a connection's cost with a large catalogue, in lookups and bytes.
 
 use std::sync::{
     Arc, Mutex,

@@ -1,4 +1,4 @@
-//! Whatever happens, in whatever order: credits hold, every dispatch ends once, nothing is sent while draining.
+//! Model tests: for any order of events, credits are respected, every dispatch ends once, and nothing is sent while draining.
 
 use std::{
     collections::{HashMap, HashSet},

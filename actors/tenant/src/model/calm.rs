@@ -1,4 +1,4 @@
-//! When the faults are over: who waits is answered, and a limit is used to the last place.
+//! Checks liveness after the faults stop: every waiting request is answered, and every slot of a limit can be used.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What is on its way: letters, commits and counts.
+//! Delivers the model's in-flight messages, commits and counts.
 
 use aesp_proto::Incarnation;
 

@@ -1,6 +1,7 @@
-//! Several nodes, their homes and a network that loses, doubles and reorders, against invariant Q1 and against whoever waits.
+//! Model test of several nodes and their allocators on a network that drops, duplicates and reorders. Checks invariant Q1, and that waiting
+//! requests are answered.
 //!
-//! A failing run prints its seed; `AESP_SEED` runs that one alone.
+//! A failing run prints its seed; set `AESP_SEED` to run only that seed.
 
 mod calm;
 mod carry;

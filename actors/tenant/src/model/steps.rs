@@ -1,4 +1,4 @@
-//! What happens at random.
+//! The model's random steps.
 
 use std::time::Duration;
 

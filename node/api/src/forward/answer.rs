@@ -163,9 +163,9 @@ fn end(error: Error) -> HeaderMap {
 }
 
 fn lost() -> Error {
-    Error::new(ErrorCode::ServiceUnavailable, "the node of the session was lost during the call")
+    Error::new(ErrorCode::ServiceUnavailable, "the session's owner node was lost during the call")
         .retry_after(Duration::from_millis(500))
-        .remedy("call again with the same invocation_id: what was done is not done twice")
+        .remedy("call again with the same invocation_id: completed work is not repeated")
 }
 
 #[cfg(test)]

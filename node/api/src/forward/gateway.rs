@@ -83,7 +83,7 @@ impl Forward {
         let most = self.0.message_bytes;
         let body = to_bytes(body, most + PREFIX_BYTES).await.ok();
         let Some(body) = body.and_then(|body| plain(&parts.headers, body, most).ok()) else {
-            let error = Error::invalid("the message broke off, or is larger than this node takes");
+            let error = Error::invalid("the message is truncated or exceeds this node's size limit");
             return Ok(Status::from(error).into_http());
         };
         let about = about(method, &body);
@@ -190,7 +190,7 @@ where
         let mut parts = match peers.request(owner, Topic::Forward, payload) {
             Ok(parts) => parts,
             Err(PeerError::NotSent(NotSent::TooLarge)) => {
-                return Ok(self.refusal(Error::invalid("the message is larger than nodes pass on")));
+                return Ok(self.refusal(Error::invalid("the message is too large to forward")));
             }
             Err(_) => return Err(Again::because("not_sent")),
         };
@@ -270,8 +270,8 @@ where
         }
         self.count("lost");
         let error =
-            Error::new(ErrorCode::OutcomeUnknown, "the node of the session was lost; it may have been done");
-        Ok(self.refusal(error.remedy("look at the session or its calls before you ask again")))
+            Error::new(ErrorCode::OutcomeUnknown, "the session's owner was lost; the request may have run");
+        Ok(self.refusal(error.remedy("check the session or its calls before you retry")))
     }
 
     /// Returns the request as it travels. The owner authenticates it again.
@@ -354,7 +354,7 @@ impl Gateway {
 }
 
 fn unreachable() -> Error {
-    Error::new(ErrorCode::ServiceUnavailable, "the node of the session can't be reached at the moment")
+    Error::new(ErrorCode::ServiceUnavailable, "the session's owner node can't be reached at the moment")
         .retry_after(Duration::from_millis(500))
-        .remedy("ask again; the session is taken over within seconds")
+        .remedy("retry; the session is taken over within seconds")
 }

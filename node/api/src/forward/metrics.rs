@@ -22,13 +22,13 @@ impl Metrics {
         let by = |name: &str, help: &str, label: &str| IntCounterVec::new(Opts::new(name, help), &[label]);
         let added = HistogramOpts::new(
             "aesp_forward_added_seconds",
-            "What the way to another node and back added to a request.",
+            "Round-trip time added to a request by forwarding.",
         );
         let buckets = vec![0.000_1, 0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.05, 0.25, 1.0, 6.0];
         let metrics = Self {
             forwarded: by(
                 "aesp_forwarded_requests_total",
-                "Requests of clients for another node.",
+                "Client requests forwarded to another node.",
                 "outcome",
             )?,
             again: by("aesp_forward_retries_total", "Forwarded requests that were tried again.", "reason")?,

@@ -1,5 +1,8 @@
-//! Requests about sessions of other nodes: the gateway passes them on to the owner, once, and the owner authenticates the
-//! client again and serves them as if they had come to it.
+//! Forwards requests for sessions that another node owns. Forwarding runs after the guard and before the services.
+//!
+//! The gateway forwards a request once over the peer link, with the client's own token or, for a client certificate, a 60-second assertion
+//! issued by the gateway. The owner node authenticates the client again and runs the request through the same guard and services. The
+//! gateway rechecks permissions before it relays an answer, and reads the session's row before each part of a stream.
 
 mod about;
 mod answer;

@@ -103,7 +103,7 @@ impl Owner {
                 let answer = ClusterNode { jobs, ..ClusterNode::default() };
                 stream::iter([Ok(Bytes::from(answer.encode_to_vec()))]).boxed()
             }
-            Ok(None) | Err(_) => failed(Error::invalid("this release does not know what is asked")),
+            Ok(None) | Err(_) => failed(Error::invalid("this release does not support the request")),
         }
     }
 
@@ -155,7 +155,7 @@ impl Owner {
             (head, first, body)
         });
         let Ok((head, first, body)) = begun.await else {
-            return failed(Error::new(ErrorCode::DeadlineExceeded, "the client's time is over"));
+            return failed(Error::new(ErrorCode::DeadlineExceeded, "the client's deadline passed"));
         };
         let trailers = first.as_ref().and_then(|first| first.as_ref().ok()).and_then(Frame::trailers_ref);
         let unavailable = wire::unavailable(&head.headers) || trailers.is_some_and(wire::unavailable);
@@ -179,7 +179,7 @@ impl Owner {
     }
 
     async fn end_sessions(&self, ask: EndSessionsAsk) -> Result<usize, Error> {
-        let malformed = || Error::invalid("the ids of an ask are malformed");
+        let malformed = || Error::invalid("the request's ids are malformed");
         let tenant = ask.tenant_id.parse().map_err(|_| malformed())?;
         let scope = match ask.principal_id.as_str() {
             "" => Scope::Tenant(tenant),

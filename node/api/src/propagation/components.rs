@@ -1,4 +1,4 @@
-//! What governance and accounts need of the node.
+//! Implements the node interfaces that governance and account management depend on.
 
 use std::sync::Arc;
 

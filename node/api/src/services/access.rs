@@ -152,7 +152,7 @@ impl Access {
     fn beneficiary(&self, granted: &Granted, view: &View, named: &str) -> Result<PrincipalId, Error> {
         let caller = granted.caller();
         if caller.tenant() != granted.tenant() {
-            return Err(Error::invalid("access is asked for within one's own tenant"));
+            return Err(Error::invalid("you can request access only in your own tenant"));
         }
         // An agent that acts for a person asks for itself: who it is for decides on its own access alone.
         let asker = caller.principal_id();
@@ -161,14 +161,14 @@ impl Access {
         let owned = owned.ok_or_else(|| {
             Error::new(
                 ErrorCode::AuthorizationDenied,
-                "access is asked for oneself, or for accounts that one owns",
+                "you can request access only for yourself or for accounts that you own",
             )
             .remedy("have the account's owner ask")
         });
         let owned = owned?.id;
         // A request keeps two from agreeing; here it would be three: the agent, the person, and the account.
         if owned != asker && caller.on_behalf_of().is_some() {
-            let text = "who acts for a person asks for access for itself only";
+            let text = "an agent acting for a user can request only its own access";
             return Err(
                 Error::new(ErrorCode::AuthorizationDenied, text).remedy("ask with the agent's own token")
             );

@@ -1,4 +1,4 @@
-//! The Host as a decision point for others: what it would decide itself, asked in the terms of AuthZEN.
+//! The Host as a policy decision point for other systems: answers AuthZEN requests with the decision that it would make itself.
 //!
 //! Source: OpenID AuthZEN Authorization API 1.0, <https://openid.net/specs/authorization-api-1_0.html>.
 
@@ -204,7 +204,7 @@ fn candidates(
                     })
                     .collect()
             }
-            _ => return Err(Error::invalid("what is searched for among resources are tools")),
+            _ => return Err(Error::invalid("a resource search supports only tools")),
         },
         AccessSought::Action => {
             let operations = Operations::load();

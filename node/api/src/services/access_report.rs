@@ -179,8 +179,8 @@ impl AccessReports {
                 return Ok(());
             }
         }
-        Err(Error::invalid("there is more in the log than one report counts")
-            .remedy("ask for a shorter time: --since and --until"))
+        Err(Error::invalid("the range has too many events for one report")
+            .remedy("use a shorter time range: --since and --until"))
     }
 }
 
@@ -188,7 +188,7 @@ fn known(view: &View, named: &str) -> Result<PrincipalId, Error> {
     let found = view.identity.by_name(named).map(|one| one.id);
     found.ok_or_else(|| {
         Error::new(aesp_proto::ErrorCode::NotFound, "there is no such principal")
-            .remedy("name one that is gone by its id")
+            .remedy("give a deleted principal's id")
     })
 }
 

@@ -1,4 +1,4 @@
-//! Long computations of administrators, away from the threads that serve calls and renew the lease.
+//! Runs long computations for administrative requests off the threads that serve calls and renew the lease.
 
 use aesp_proto::Error;
 use tokio::sync::Semaphore;

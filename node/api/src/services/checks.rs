@@ -1,4 +1,4 @@
-//! Security tests of tools: the Host itself calls the tool, in a tenant where it can do no harm, through every check of a usual call.
+//! Runs security tests of tools. The Host calls the tool in a sandbox tenant, with all the checks of a normal call.
 
 use std::{
     collections::BTreeMap,
@@ -88,7 +88,7 @@ impl Catalog {
         let contract = self.base.checked(&granted, &resource, found.await).await?;
         let prepared = async {
             if asked.examples_json.len() > MAX_EXAMPLES {
-                return Err(Error::invalid("examples_json are at most 100"));
+                return Err(Error::invalid("examples_json allows at most 100"));
             }
             let examples: Vec<Value> = asked
                 .examples_json
@@ -104,7 +104,7 @@ impl Catalog {
             let tested = view.catalog.find(&asked.name, Some(&asked.version)).cloned();
             let tested = tested.filter(|tested| home != tenant && tested.contract().is_same_tool(&contract));
             let tested = tested.ok_or_else(|| {
-                Error::new(ErrorCode::NotFound, "the sandbox does not have this very contract in service")
+                Error::new(ErrorCode::NotFound, "this exact contract is not active in the sandbox tenant")
                     .remedy("activate the same contract in another tenant, whose Runtime can do no harm")
             })?;
             let session = self.base.access.permit_tenant(&caller, &actions::SESSION_CREATE, home).await?;

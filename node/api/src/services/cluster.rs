@@ -71,7 +71,7 @@ impl Nodes {
         if self.others.peers().is_some() {
             return Ok(());
         }
-        Err(Error::new(ErrorCode::StateConflict, "this node is alone: there is nobody to hand over to")
+        Err(Error::new(ErrorCode::StateConflict, "this node is alone: it has no peer to hand over to")
             .remedy(
                 "stop the node, or make it a member of a cluster: aesp config default explains [cluster]",
             ))

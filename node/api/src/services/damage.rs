@@ -1,4 +1,4 @@
-//! Damage that is found while a sealed log is read. The sealer looks at a log's end alone, so nobody else would tell.
+//! Reports corruption found while reading a sealed audit log. The sealer checks only the end of a log, so it would not detect this.
 
 use std::{
     collections::HashMap,
@@ -45,12 +45,12 @@ impl Base {
     pub(crate) async fn note_damage(&self, log: Option<TenantId>, failure: &Error) {
         let Some(what) = damage(failure).filter(|_| self.damage.is_news(log)) else { return };
         let resource = log.map_or_else(|| "platform-log".to_owned(), |tenant| format!("tenant:{tenant}"));
-        error!(resource, what, "what was read of a log is not what was signed");
+        error!(resource, what, "audit log data does not match what was signed");
         let (kind, outcome) = (EventType::SecurityAlert, Outcome::Failure);
         let mut event = Event::new(&self.entropy, TenantId::PLATFORM, kind, actions::LOG_DAMAGED, outcome);
         (event.details.resource, event.details.reason) = (resource, what);
         if let Err(error) = self.recorder.append(vec![event]).await {
-            warn!(%error, "a damaged log is not on record");
+            warn!(%error, "failed to record that a log is damaged");
             self.damage.told().remove(&log);
         }
     }

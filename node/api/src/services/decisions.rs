@@ -1,4 +1,4 @@
-//! Decisions on requests for approval, by whichever way somebody takes them.
+//! Applies decisions on approval requests, however the approver submits them.
 
 use aesp_audit::Event;
 use aesp_call::Granted;

@@ -257,7 +257,7 @@ impl Certificates {
         if self.cluster.lease().is_held() {
             return Ok(());
         }
-        let error = Error::new(ErrorCode::ServiceUnavailable, "this node has no place in its cluster");
+        let error = Error::new(ErrorCode::ServiceUnavailable, "this node does not hold a cluster lease");
         Err(because("no_lease")(error.remedy("ask another node")))
     }
 
@@ -297,14 +297,14 @@ impl Certificates {
         let issued = self.pki.issue_for_runtime(request, &registration.certificate_identity, now).await;
         let issued = issued.map_err(|failure| {
             // What an issuer says is for operators.
-            tracing::warn!(%failure, runtime_id = registration.runtime_id, "no certificate was made for a Runtime");
+            tracing::warn!(%failure, runtime_id = registration.runtime_id, "failed to issue a Runtime certificate");
             let away = failure.cause != Cause::Refused && failure.cause != Cause::Garbled;
             let (code, reason) = if away {
                 (ErrorCode::ServiceUnavailable, "issuer_away")
             } else {
                 (ErrorCode::ConfigurationError, "issuer_refused")
             };
-            let error = Error::new(code, "the issuer of certificates did not make one")
+            let error = Error::new(code, "the issuer did not issue a certificate")
                 .remedy("try again in a moment; if that does not help, the node's log says why")
                 .because(anyhow::anyhow!("{failure}"));
             because(reason)(error)

@@ -1,4 +1,4 @@
-//! What would have to change for a denial to end.
+//! Explains what would have to change for a denied request to be permitted.
 
 use aesp_policy::{Decision, Snapshot};
 use aesp_proto::{ErrorCode, TokenId, v1::AuthorizeActionRequest};
@@ -10,7 +10,7 @@ pub(super) fn changes(decision: &Decision, asked: &AuthorizeActionRequest) -> Ve
         denied.policies().iter().map(|policy| format!("the policy {policy} {what}")).collect()
     };
     match denied.code {
-        ErrorCode::PolicyViolation => each("must not apply: change it, or what it looks at"),
+        ErrorCode::PolicyViolation => each("must not apply: change it, or the data it reads"),
         ErrorCode::PolicyEvaluationFailed if !denied.policies().is_empty() => {
             each("must evaluate without an error")
         }
@@ -20,7 +20,7 @@ pub(super) fn changes(decision: &Decision, asked: &AuthorizeActionRequest) -> Ve
         }
         ErrorCode::RoleRequired => vec![format!("assign a role: {}", denied.reason)],
         ErrorCode::TenantAccessDenied => vec!["a principal of the tenant concerned must ask".to_owned()],
-        _ => vec![format!("put this right: {}", denied.reason)],
+        _ => vec![format!("resolve this: {}", denied.reason)],
     }
 }
 

@@ -57,7 +57,7 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         let asked = entry.message;
         let wish = (|| {
             if asked.artifact_type != Sort::Contract.as_str() {
-                return Err(Error::invalid("only contracts are asked for by name")
+                return Err(Error::invalid("only contracts can be requested by name")
                     .remedy("do what needs the approval: the refusal names the request"));
             }
             if !asked.requester.is_empty() && asked.requester != requester.to_string() {

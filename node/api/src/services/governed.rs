@@ -108,11 +108,11 @@ impl Base {
         });
         let missing = asked.await?;
         let Some(first) = missing.first() else {
-            let error = Error::new(ErrorCode::StateConflict, "somebody approved it at this moment");
+            let error = Error::new(ErrorCode::StateConflict, "the request has just been approved");
             return Ok(error.remedy("repeat the same request"));
         };
         let ids = missing.join(", ");
-        Ok(Error::new(ErrorCode::ApprovalRequired, format!("somebody must approve this first: {ids}"))
+        Ok(Error::new(ErrorCode::ApprovalRequired, format!("this needs approval first: {ids}"))
             .detail("approval_id", first)
             .remedy("repeat the same request once it is approved: aesp approval list shows who decides"))
     }

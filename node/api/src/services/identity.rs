@@ -195,7 +195,7 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         let allowed = if overlap <= LONGEST_OVERLAP {
             Ok(())
         } else {
-            Err(Error::invalid("two keys hold side by side for 30 days at most"))
+            Err(Error::invalid("the old and new key may overlap for 30 days at most"))
         };
         self.base.checked(&granted, &format!("principal:{named}"), allowed).await?;
         let (entropy, now) = (self.base.entropy.clone(), self.base.clock.now());

@@ -138,7 +138,7 @@ impl Nodes {
         let now = self.base.clock.now();
         self.joins.admit(source.ip).map_err(Refusal::because("rate_limited"))?;
         if !self.cluster.lease().is_held() {
-            let error = Error::new(ErrorCode::ServiceUnavailable, "this node has no place in its cluster");
+            let error = Error::new(ErrorCode::ServiceUnavailable, "this node does not hold a cluster lease");
             return Err(Refusal { reason: "no_lease", error: error.remedy("ask another node") });
         }
         let JoinClusterRequest { join_token, node, certificate_request } = request;
@@ -155,7 +155,7 @@ impl Nodes {
         })?;
         let nodes = self.cluster.status().await.map_err(|error| Refusal::because("store")(error.into()))?;
         if nodes.iter().any(|living| living.name == node) {
-            let error = Error::new(ErrorCode::StateConflict, "a node of this name lives")
+            let error = Error::new(ErrorCode::StateConflict, "a node of this name is live")
                 .remedy("choose another name, or stop that node first: aesp cluster status");
             return Err(Refusal { reason: "name_taken", error });
         }

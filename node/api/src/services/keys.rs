@@ -215,7 +215,7 @@ impl key_service_server::KeyService for Keys {
         let granted = self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
         if entry.message.tenant_id.is_empty() {
             let which =
-                Err::<(), _>(Error::invalid("tenant_id names no tenant").remedy("say whose data key"));
+                Err::<(), _>(Error::invalid("tenant_id names no tenant").remedy("specify the tenant"));
             self.base.checked(&granted, "tenant:unknown", which).await?;
         }
         let tenant = self.base.tenant(&entry.caller, &entry.message.tenant_id).await;

@@ -22,7 +22,7 @@ impl Base {
     /// Has somebody else answer for the accounts of an owner who has left. Where that fails it is tried again by itself.
     pub(super) async fn pass_on(&self, tenant: TenantId, left: PrincipalId) {
         if let Err(error) = self.accounts.hand_over(tenant, left, None).await {
-            warn!(%tenant, owner = %left, %error, "accounts whose owner has left were not handed over yet");
+            warn!(%tenant, owner = %left, %error, "failed to transfer a former owner's accounts; retrying");
         }
     }
 }
@@ -171,7 +171,7 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
         let read = found(&asked.principal_id).and_then(|from| {
             let to = if asked.to.is_empty() { None } else { Some(found(&asked.to)?) };
             if to.is_some_and(|to| to == from || view.identity.active(to).is_none()) {
-                return Err(Error::invalid("to is another account that is active"));
+                return Err(Error::invalid("`to` must be another active account"));
             }
             Ok((from, to))
         });

@@ -1,5 +1,5 @@
-//! The warning before a change that its author could not take back. It guards against mistakes and is no barrier: it looks at the
-//! node's view, before the transaction.
+//! Warns before a change that its author would lack permission to undo. It prevents mistakes and is not a security boundary: it checks the
+//! node's view before the transaction.
 
 use aesp_call::Granted;
 use aesp_policy::{OwnedAuthentication, OwnedResource, Question, Snapshot, Verdict};
@@ -64,7 +64,7 @@ pub(super) async fn check(
     if (change.is_removal() && !has_way_back(&view.policy)) || has_way_back(&leaves(&view.policy)?) {
         return Ok(());
     }
-    Err(Error::new(ErrorCode::StateConflict, "this change would keep you from taking it back")
+    Err(Error::new(ErrorCode::StateConflict, "this change would lock you out of undoing it")
         .remedy(change.remedy()))
 }
 

@@ -1,4 +1,4 @@
-//! Records why a login was refused, for the tenant's administrators. Whoever tried hears less.
+//! Records why a login was refused, for the tenant's administrators. The client gets a less detailed error.
 
 use std::error::Error as _;
 

@@ -1,4 +1,4 @@
-//! People and programs for whom an identity provider vouches: how they come in, who they are here, and how they leave.
+//! Federated users and workloads: login, mapping to principals, and logout.
 
 use std::{collections::HashSet, net::IpAddr, sync::Arc};
 
@@ -173,7 +173,7 @@ impl Authentication {
         let vouched = self.directories.log_in(tenant, &login.username, &login.password, source.ip).await;
         let vouched = vouched.map_err(|error| {
             // Why, is for those who look after the Host; whoever tries names out hears the same of all.
-            tracing::info!(%tenant, %error, correlation_id = source.correlation_id, "a login at a directory came to nothing");
+            tracing::info!(%tenant, %error, correlation_id = source.correlation_id, "directory login failed");
             Error::from(error)
         });
         let vouched = self.noting_cause(source, tenant, vouched)?;
@@ -352,7 +352,7 @@ impl Authentication {
         let (caller, tenant) = (&entry.caller, granted.tenant());
         let subject = match caller.on_behalf_of() {
             None => self.subject(caller, tenant, &entry.message).await,
-            Some(_) => Err(Error::invalid("who acts for somebody can't act for another through them")
+            Some(_) => Err(Error::invalid("a delegated token can't be used for further delegation")
                 .remedy("exchange the token with the agent's own token")),
         };
         let subject = self.base.settled(&granted, EventType::Authentication, "token", subject).await?;
@@ -409,8 +409,8 @@ pub(super) async fn myself<T>(
     request: &Request<T>,
 ) -> Result<Caller, Error> {
     if !lease.is_held() {
-        return Err(Error::new(ErrorCode::ServiceUnavailable, "this node has no place in its cluster")
-            .remedy("ask again, at another node"));
+        return Err(Error::new(ErrorCode::ServiceUnavailable, "this node does not hold a cluster lease")
+            .remedy("retry at another node"));
     }
     let source = source(request);
     let peer = request.extensions().get::<PeerInfo>().cloned().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The gRPC services: each RPC authenticates in the guard, asks for its grant, and does one thing under it.
+//! The gRPC services. The guard authenticates each RPC; the handler then obtains the required grant and performs one operation under it.
 
 mod access;
 mod access_evaluation;

@@ -1,4 +1,4 @@
-//! One-time codes, the second factor of accounts of the Host's own.
+//! One-time codes, the second factor for the Host's local accounts.
 
 use aesp_call::Source;
 use aesp_identity::{ApiKey, CodeLogin as Login, RefreshTerms};

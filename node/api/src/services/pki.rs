@@ -93,7 +93,7 @@ impl pki_service_server::PkiService for Certificates {
                         "there is no such node that renews its certificate",
                     )
                     .remedy(
-                        "see who renews which: aesp pki status; where files are brought, bring new ones",
+                        "see which nodes renew: aesp pki status; replace manually supplied files yourself",
                     ));
                 }
                 Ok(nodes)

@@ -35,7 +35,7 @@ impl PlatformLogs {
         let log = self.witnessing.log();
         let (note, status) = (log.checkpoint().await?, log.status().await?);
         let head = Checkpoint::glance(&note)
-            .ok_or_else(|| aesp_transparency::Error::Damaged("the last checkpoint is none".into()))?;
+            .ok_or_else(|| aesp_transparency::Error::Damaged("the last checkpoint is invalid".into()))?;
         let keys = proofs::public_keys(&self.base).await?;
         let key = keys.last().and_then(|key| aesp_merkle::Verifier::new(&*head.origin, key.0).ok());
         Ok(PlatformLog {

@@ -1,4 +1,4 @@
-//! Proofs of the audit log, as requests ask for them.
+//! Serves checkpoints, proofs and keys of the audit log.
 
 use aesp_audit::PublicKey;
 use aesp_call::Granted;
@@ -18,7 +18,7 @@ use super::Base;
 pub(super) async fn checkpoint(log: &Log) -> Result<LogCheckpoint, Error> {
     let note = log.checkpoint().await?;
     let head = Checkpoint::glance(&note)
-        .ok_or_else(|| aesp_transparency::Error::Damaged("the last checkpoint is none".into()))?;
+        .ok_or_else(|| aesp_transparency::Error::Damaged("the last checkpoint is invalid".into()))?;
     Ok(LogCheckpoint { note, origin: head.origin, size: head.size, root: head.root.to_vec() })
 }
 

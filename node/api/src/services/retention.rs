@@ -258,7 +258,7 @@ impl Retention {
         let found = view.identity.by_name(named).map(|principal| principal.id);
         found.ok_or_else(|| {
             Error::new(aesp_proto::ErrorCode::NotFound, "there is no such principal")
-                .remedy("name one that is gone by its id, as it stands in the audit log")
+                .remedy("for a deleted principal, give its id as shown in the audit log")
         })
     }
 }

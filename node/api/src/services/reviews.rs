@@ -175,7 +175,7 @@ fn time(ms: i64) -> String {
 impl Reviews {
     fn plan(asked: &BeginReviewRequest, view: &View, now: Timestamp) -> Result<Plan, Error> {
         if asked.due_at_ms <= now.0 {
-            return Err(Error::invalid("due_at_ms is over: say until when everybody is decided on"));
+            return Err(Error::invalid("due_at_ms has passed: give a future deadline for the review"));
         }
         Ok(Plan {
             entitlement: Entitlement::new(&asked.kind, &asked.name)?,

@@ -1,4 +1,4 @@
-//! Changing a role. That makes a role and gives it to all who had the old one, so what holds for either holds here.
+//! Updates a role. An update amounts to creating a role and assigning it to every holder of the old one, so the rules for both apply.
 
 use std::{collections::BTreeSet, sync::Arc};
 

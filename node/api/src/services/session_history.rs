@@ -1,4 +1,4 @@
-//! What policies know of the past of a session.
+//! The session history that policies can read.
 
 use aesp_policy::{History, Window};
 use aesp_proto::{

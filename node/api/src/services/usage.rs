@@ -1,4 +1,4 @@
-//! How tools are used, and how well they do: counted by the index of the audit log, and measured on the last calls.
+//! Tool usage and quality statistics. Counts come from the audit log's index; quality is measured on the most recent calls.
 
 mod quality;
 
@@ -138,8 +138,8 @@ impl Catalog {
                 return Ok(counts);
             }
         }
-        Err(Error::invalid("there is more in the log than one answer counts")
-            .remedy("ask for a shorter time"))
+        Err(Error::invalid("the range has too many events for one response")
+            .remedy("use a shorter time range"))
     }
 
     /// Looks at the last calls, each version of a tool for itself.

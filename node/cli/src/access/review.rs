@@ -22,71 +22,71 @@ const ITEMS: &[&str] = &[
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Review {
-    /// Ask of everybody who has a tool or role whether they still need it.
+    /// Start a review of whether each holder of a tool or role still needs it.
     Begin {
         #[command(flatten)]
         what: What,
         /// How long the reviewers have, such as 14d.
         #[arg(long = "for", default_value = "14d")]
         time: Wait,
-        /// Who decides: principal:NAME, role:NAME or group:SOURCE:GROUP; may be repeated [default: the owners].
+        /// A reviewer: principal:NAME, role:NAME or group:SOURCE:GROUP; may be repeated [default: the owners].
         #[arg(long = "reviewer")]
         reviewers: Vec<String>,
-        /// Leave what nobody confirmed, and report it, instead of taking it back.
+        /// Report unconfirmed access instead of revoking it.
         #[arg(long)]
         report_only: bool,
-        /// Begin the next one so many days after this one.
+        /// Start the next review this many days after this one.
         #[arg(long, default_value_t = 0, value_name = "DAYS")]
         repeat: u32,
         #[arg(long, default_value = "")]
         description: String,
     },
-    /// List reviews, the newest first.
+    /// List reviews, newest first.
     List {
-        /// Only those that wait for decisions.
+        /// Only open reviews.
         #[arg(long)]
         open: bool,
         #[command(flatten)]
         page: Page,
     },
-    /// List whom a review is about.
+    /// List the items of a review.
     Show {
-        /// As aesp access review list shows it.
+        /// The review id, from aesp access review list.
         review: String,
-        /// Only those that wait for a decision.
+        /// Only undecided items.
         #[arg(long)]
         open: bool,
         #[command(flatten)]
         page: Page,
     },
-    /// Say that somebody still needs it.
+    /// Confirm that a holder still needs the access.
     Confirm {
         review: String,
-        /// As aesp access review show numbers it.
+        /// The item number, from aesp access review show.
         item: String,
         #[arg(long)]
         reason: String,
     },
-    /// Take it back at once.
+    /// Revoke a holder's access immediately.
     Revoke {
         review: String,
-        /// As aesp access review show numbers it.
+        /// The item number, from aesp access review show.
         item: String,
         #[arg(long)]
         reason: String,
     },
-    /// End a review, and its repetitions; what nobody decided stays as it is.
+    /// Cancel a review and its repetitions. Undecided access stays unchanged.
     Cancel {
         review: String,
         #[arg(long)]
         reason: String,
     },
-    /// Write the whole review into a file, for an auditor.
+    /// Write the full review to a file for an auditor.
     Report {
         review: String,
         #[arg(long, value_enum, default_value_t)]
         format: Format,
-        /// Where to [default: a name of its own in this folder].
+        /// The output file [default: a generated name in the current directory].
         #[arg(long, short)]
         file: Option<PathBuf>,
     },

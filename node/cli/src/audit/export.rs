@@ -19,21 +19,21 @@ const PROGRESS: &str = ".progress";
 
 #[derive(Args, Debug)]
 pub(crate) struct Export {
-    /// `-` for standard output.
+    /// The output file; `-` for standard output.
     #[arg(long = "file", short = 'f', value_name = "FILE")]
     file: PathBuf,
-    /// Only json-lines has proofs: of the whole log, or with --start and --end that it is all of a time range. The others have a signed
-    /// manifest.
+    /// The output format. Only json-lines has proofs: for the whole log or, with --start and --end, that a time range is complete. The
+    /// other formats have a signed manifest.
     #[arg(long, value_enum, default_value_t)]
     format: Format,
     #[command(flatten)]
     filter: Filter,
     #[command(flatten)]
     times: Times,
-    /// Where the manifest goes [default: FILE.manifest].
+    /// Where to write the manifest [default: FILE.manifest].
     #[arg(long, value_name = "FILE")]
     manifest: Option<PathBuf>,
-    /// Go on with the export into this file that broke off; everything else is as it was asked for then.
+    /// Resume an interrupted export to this file, with its original options.
     #[arg(long)]
     resume: bool,
 }
@@ -125,7 +125,7 @@ pub(super) async fn with_proofs(
     let mut out = OpenOptions::new().append(true).create(true).open(&draft).map_err(failed)?;
     if out.metadata()?.len() < written {
         let text = format!("{} is shorter than it was", draft.display());
-        return Err(Failure::local(text, "begin the export anew, without --resume"));
+        return Err(Failure::local(text, "restart the export, without --resume"));
     }
     out.set_len(written).map_err(failed)?;
     let bar = progress::bytes("exported", None);
@@ -142,7 +142,7 @@ pub(super) async fn with_proofs(
     }
     bar.finish_and_clear();
     if !complete {
-        return Err(Failure::local("the export broke off", "run the same command with --resume"));
+        return Err(Failure::local("the export was interrupted", "run the same command with --resume"));
     }
     fs::rename(&draft, path).map_err(|error| unwritable(path, &error))?;
     if progress.exists() {
@@ -230,8 +230,8 @@ impl Parts {
         bar.finish_and_clear();
         if !complete {
             return Err(Failure::local(
-                "the export broke off",
-                "run the same command with --resume: it goes on where it broke off",
+                "the export was interrupted",
+                "run the same command with --resume: it continues where it stopped",
             ));
         }
         fs::remove_file(&self.progress).map_err(|error| unwritable(&self.progress, &error))?;
@@ -257,7 +257,7 @@ impl Parts {
             manifest.lines().take(whole).collect::<Result<_, _>>().map_err(|_| nothing())?;
         if size < bytes || lines.len() < whole {
             let text = format!("{} or its manifest is shorter than it was", self.file.display());
-            return Err(Failure::local(text, "begin the export anew, without --resume"));
+            return Err(Failure::local(text, "restart the export, without --resume"));
         }
         let kept: String = lines.iter().map(|line| format!("{line}\n")).collect();
         fs::write(&self.manifest, kept).map_err(|error| unwritable(&self.manifest, &error))?;
@@ -272,10 +272,10 @@ fn beside(file: &Path, ending: &str) -> PathBuf {
 }
 
 fn nothing_broke_off(file: &Path) -> Failure {
-    let text = format!("there is no export into {} that broke off", file.display());
+    let text = format!("there is no interrupted export into {}", file.display());
     Failure::usage(text, "begin it without --resume")
 }
 
 fn unwritable(path: &Path, error: &io::Error) -> Failure {
-    Failure::local(format!("can't write {}: {error}", path.display()), "name another place with --file")
+    Failure::local(format!("can't write {}: {error}", path.display()), "choose another path with --file")
 }

@@ -8,49 +8,49 @@ use crate::failure::Failure;
 /// Which events are wanted. Each flag may be repeated: then one of its values must fit; all flags must.
 #[derive(Args, Debug)]
 pub(crate) struct Filter {
-    /// For example TOOL_INVOCATION.
+    /// The event type, for example TOOL_INVOCATION.
     #[arg(long = "type", value_parser = event_type, value_name = "TYPE")]
     types: Vec<v1::EventType>,
-    /// Who did it, or on whose behalf; an id.
+    /// The id of the principal that acted, or on whose behalf it was done.
     #[arg(long, value_name = "ID")]
     principal: Vec<String>,
     #[arg(long, value_name = "ID")]
     session: Vec<String>,
-    /// The decision that allowed or refused it.
+    /// The id of the decision that allowed or denied the action.
     #[arg(long, value_name = "ID")]
     decision: Vec<String>,
     #[arg(long, value_enum)]
     outcome: Vec<Outcome>,
-    /// For example tenant.create.
+    /// The action, for example tenant.create.
     #[arg(long)]
     action: Vec<String>,
-    /// What it was done to, exactly as recorded.
+    /// The resource, exactly as recorded.
     #[arg(long)]
     resource: Vec<String>,
-    /// A tool's name, in any version.
+    /// A tool name; matches all versions.
     #[arg(long, value_name = "NAME")]
     tool: Vec<String>,
-    /// The client's address.
+    /// The client's IP address.
     #[arg(long, value_name = "ADDRESS")]
     source_ip: Vec<String>,
     #[arg(long, value_name = "ID")]
     correlation: Vec<String>,
-    /// The client's own name for the call.
+    /// The invocation id that the client gave the call.
     #[arg(long, value_name = "ID")]
     invocation: Vec<String>,
-    /// The trace (W3C Trace Context), 32 hexadecimal digits.
+    /// The trace id (W3C Trace Context), 32 hexadecimal digits.
     #[arg(long, value_name = "ID")]
     trace: Vec<String>,
-    /// A role or policy that permitted it, or a policy that it violated.
+    /// A role or policy that permitted the action, or a policy that it violated.
     #[arg(long)]
     policy: Vec<String>,
-    /// At least this risk, 0 to 1.
+    /// The minimum risk, from 0 to 1.
     #[arg(long, default_value_t = 0.0, hide_default_value = true)]
     min_risk: f64,
-    /// Words that stand in the resource, the reason or the metadata, all of them.
+    /// Words that must all appear in the resource, reason or metadata.
     #[arg(long, default_value = "", hide_default_value = true, value_name = "WORDS")]
     text: String,
-    /// Only what was reported from outside the Host (or not).
+    /// Only events reported from outside the Host; with `false`, only the Host's own.
     #[arg(long, num_args = 0..=1, default_missing_value = "true", value_name = "BOOL")]
     external: Option<bool>,
 }
@@ -58,10 +58,10 @@ pub(crate) struct Filter {
 /// From when to when.
 #[derive(Args, Debug)]
 pub(crate) struct Times {
-    /// From this time on: RFC 3339, or milliseconds since 1970.
+    /// The start of the time range, inclusive: RFC 3339, or milliseconds since 1970.
     #[arg(long, alias = "start-ms", value_parser = moment, value_name = "TIME")]
     pub(crate) start: Option<i64>,
-    /// Before this time.
+    /// The end of the time range, exclusive.
     #[arg(long, alias = "end-ms", value_parser = moment, value_name = "TIME")]
     pub(crate) end: Option<i64>,
 }
@@ -99,7 +99,7 @@ impl Times {
         let range =
             TimeRange { start: Timestamp(self.start.unwrap_or_default()), end: self.end.map(Timestamp) };
         if range.end.is_some_and(|end| end <= range.start) {
-            return Err(Failure::usage("the range ends before it begins", "give an --end behind --start"));
+            return Err(Failure::usage("the range ends before it begins", "give an --end after --start"));
         }
         Ok(Some(range))
     }

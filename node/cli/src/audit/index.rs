@@ -5,9 +5,9 @@ use crate::{context::Context, failure::Failure};
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Index {
-    /// Tell how far the index is; what it does not hold yet is read from the log.
+    /// Show the progress of the index. Events that are not indexed yet are read from the log.
     Status,
-    /// Have the index made anew from the log, for example after a repair of the store.
+    /// Rebuild the index from the log, for example after a repair of the store.
     Rebuild,
 }
 

@@ -34,13 +34,14 @@ pub(super) fn verify(ctx: &Context, file: &Path, manifest: &Path, keys: &[Public
         "trusted": report.trusted,
     }))?;
     if !report.complete {
-        ctx.console.note("The export broke off: the file holds only the beginning of what was asked for.")?;
+        ctx.console
+            .note("The export was interrupted: the file holds only the beginning of what was asked for.")?;
     }
     if report.trusted {
         return Ok(());
     }
     ctx.console.note(
-        "The signing keys were not compared with keys of yours: give --key to be sure whose log this is.",
+        "The signing keys were not checked against a trusted key: give --key to be sure whose log this is.",
     )
 }
 

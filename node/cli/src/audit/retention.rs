@@ -14,28 +14,28 @@ const ACCESS: &[&str] = &["tool", "principal_name", "principal_id", "could", "su
 /// How long events are kept.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Retention {
-    /// Show the rules, or those of an earlier version.
+    /// Show the current retention rules, or an earlier version.
     Show {
-        /// As the newest rules count it; 0 for the newest.
+        /// The version of the rules; 0 for the latest.
         #[arg(long, default_value_t = 0, hide_default_value = true)]
         version: u64,
     },
-    /// Replace the rules.
+    /// Replace the retention rules.
     Set(Set),
-    /// Show the stretches of time that have their keys, and when these will be destroyed.
+    /// List the time partitions that still have a key, and when each key will be destroyed.
     Partitions,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Set {
-    /// A rule; the first that fits an event decides: name=NAME,days=DAYS and any number of type=TYPE, action=PREFIX,
-    /// classification=NAME. 0 days are for ever.
+    /// A rule: name=NAME,days=DAYS and any number of type=TYPE, action=PREFIX, classification=NAME. The first rule that matches an event
+    /// applies. days=0 keeps events forever.
     #[arg(long = "rule", value_parser = rule, value_name = "RULE")]
     rules: Vec<v1::RetentionRule>,
-    /// Days of what no rule fits, 0 for ever [default: what the platform says].
+    /// Days to keep events that match no rule; 0 for forever [default: the platform's setting].
     #[arg(long, value_name = "DAYS")]
     standard_days: Option<u32>,
-    /// Refuse if the rules are at another version by now.
+    /// Fail unless this is the current version of the rules.
     #[arg(long, default_value_t = 0, hide_default_value = true, value_name = "VERSION")]
     expect: u64,
 }
@@ -85,33 +85,33 @@ impl Retention {
     }
 }
 
-/// Legal holds: what one covers is not erased, whatever rules and people say.
+/// Legal holds: the events they cover are never erased, by retention rules or on request.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Hold {
-    /// Place a hold on all of a tenant's events, or on those of a principal or a time.
+    /// Place a hold on all of a tenant's events, or on those of a principal or time range.
     Place {
-        /// Only what concerns this principal, by name or id.
+        /// Only events about this principal, by name or id.
         #[arg(long, default_value = "", hide_default_value = true, value_name = "NAME")]
         principal: String,
-        /// Only from this time on: RFC 3339, or milliseconds since 1970.
+        /// Only events at or after this time: RFC 3339, or milliseconds since 1970.
         #[arg(long, value_parser = moment, value_name = "TIME")]
         from: Option<i64>,
-        /// Only before this time.
+        /// Only events before this time.
         #[arg(long, value_parser = moment, value_name = "TIME")]
         to: Option<i64>,
-        /// Why; stays with the hold.
+        /// The reason, which is stored with the hold.
         #[arg(long)]
         reason: String,
     },
-    /// End a hold.
+    /// Release a hold.
     Release {
-        /// As aesp audit hold list shows it.
+        /// The hold id, from aesp audit hold list.
         hold_id: String,
-        /// Why.
+        /// The reason for the release.
         #[arg(long)]
         reason: String,
     },
-    /// List the holds, those that ended included.
+    /// List holds, including released ones.
     List,
 }
 
@@ -143,10 +143,10 @@ impl Hold {
 
 #[derive(Args, Debug)]
 pub(crate) struct Erase {
-    /// Whose events, by name or id; the id also of an account that is gone.
+    /// The principal whose data to erase, by name or id. The id also works for an account that has been removed.
     #[arg(long, value_name = "NAME")]
     principal: String,
-    /// Why; stays in the report.
+    /// The reason, which is stored in the report.
     #[arg(long)]
     reason: String,
 }
@@ -179,9 +179,9 @@ impl Destructions {
 /// Where the oldest events lie.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Archive {
-    /// Show what of the log lies on the object store.
+    /// Show which part of the log is in the cold archive.
     Status,
-    /// Move what is old enough now, for some seconds.
+    /// Archive events that are old enough now. Runs for a few seconds.
     Run,
 }
 

@@ -22,7 +22,7 @@ pub(crate) struct Search {
     /// Newest first.
     #[arg(long, conflicts_with = "follow")]
     newest_first: bool,
-    /// Show events as they happen, from now on or from --start or --cursor; with --output json a line each.
+    /// Stream events as they happen, starting now or at --start or --cursor. With --output json, prints one event per line.
     #[arg(long, conflicts_with = "end")]
     follow: bool,
     #[command(flatten)]

@@ -8,7 +8,7 @@ use crate::{context::Context, failure::Failure};
 
 #[derive(Args, Debug)]
 pub(crate) struct Stats {
-    /// What tells the lines apart; may be repeated.
+    /// The field to group by; may be repeated.
     #[arg(long, value_enum, value_delimiter = ',', default_values = ["type", "outcome"])]
     by: Vec<By>,
     #[command(flatten)]

@@ -15,10 +15,10 @@ use crate::{context::Context, failure::Failure, verify};
 
 #[derive(Args, Debug)]
 pub(crate) struct Tiles {
-    /// Where `checkpoint` and `tile/` go.
+    /// The directory in which to write `checkpoint` and `tile/`.
     #[arg(long, short = 'd', value_name = "DIR")]
     directory: PathBuf,
-    /// Make them offline, of this export of the whole log.
+    /// Build the tiles offline from this export of the whole log.
     #[arg(long, value_name = "FILE")]
     export: Option<PathBuf>,
     /// A public key that signs checkpoints, 64 hexadecimal digits; may be repeated.

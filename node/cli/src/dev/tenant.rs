@@ -1,4 +1,4 @@
-//! What `aesp dev` has ready: a tenant in DEVELOPMENT mode, an account that may everything in it, and the certificate of a Runtime.
+//! Creates what `aesp dev` provides: a tenant in DEVELOPMENT mode, an account with all permissions in it, and a Runtime certificate.
 
 use std::{io::Write, path::Path, time::Duration};
 

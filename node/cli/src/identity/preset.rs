@@ -1,4 +1,4 @@
-//! What well-known providers need beyond the usual settings. `docs/guides/identity.md` has the reasons.
+//! Settings that well-known identity providers need beyond the defaults. `docs/guides/identity.md` gives the reasons.
 
 use aesp_proto::v1::IdentityProvider;
 use clap::ValueEnum;

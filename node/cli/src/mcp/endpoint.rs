@@ -1,4 +1,4 @@
-//! The Host's MCP endpoint as an HTTP client reaches it.
+//! The HTTP client for the Host's MCP endpoint.
 
 use std::{
     path::Path,
@@ -142,7 +142,7 @@ impl Endpoint {
             Login::Connection => return Ok(request),
         };
         let value = credential("Bearer", token.expose_secret()).map_err(|_| {
-            Error::new(ErrorCode::InvalidCredentials, "AESP_API_KEY has characters that no key has")
+            Error::new(ErrorCode::InvalidCredentials, "AESP_API_KEY contains invalid characters")
         })?;
         Ok(request.header(AUTHORIZATION, value))
     }

@@ -1,4 +1,4 @@
-//! Passes the client's messages to the Host, concurrently, and makes sure that each request gets one answer.
+//! Forwards the client's messages to the Host concurrently, and ensures that each request gets one response.
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 

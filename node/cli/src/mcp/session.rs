@@ -1,4 +1,4 @@
-//! The client's session at the Host. To a stdio client it lasts as long as the process, so one that is lost is replaced.
+//! The client's MCP session at the Host. A stdio client expects it to last as long as the process, so a lost session is replaced.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -92,7 +92,7 @@ impl Session {
         let Some(ticket) = self.ticket().filter(|ticket| ticket != lost) else {
             let answer: Value = serde_json::from_slice(&answer).unwrap_or_default();
             let cause = answer["error"]["message"].as_str().unwrap_or_default();
-            let message = format!("the session has ended, and the Host begins no other: {cause}");
+            let message = format!("the session has ended, and the Host refused a new one: {cause}");
             return Err(Error::new(ErrorCode::SessionInvalid, message));
         };
         self.restore(&ticket).await

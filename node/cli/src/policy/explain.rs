@@ -18,10 +18,10 @@ const COLUMNS: &[&str] = &[
 
 #[derive(Args, Debug)]
 pub(crate) struct Explain {
-    /// The decision that a refusal names: what the record says of it. Without one, what would be decided now is told.
+    /// The decision id from a denial, to explain from the audit log. Omit it to see how a request would be decided now.
     #[arg(conflicts_with_all = ["principal", "action", "resource", "args", "circumstances"])]
     decision: Option<String>,
-    /// Whom it is about, by name or id [default: who asks].
+    /// The principal, by name or id [default: you].
     #[arg(long, default_value = "")]
     principal: String,
     #[arg(long, default_value = "tool.invoke")]
@@ -29,10 +29,10 @@ pub(crate) struct Explain {
     /// tool:NAME, session:ID or tenant:ID.
     #[arg(long, default_value = "")]
     resource: String,
-    /// The tool's arguments, JSON; policies may ask for some.
+    /// The tool's arguments as JSON, for policies that read them.
     #[arg(long, default_value = "")]
     args: String,
-    /// A circumstance: now, sourceIp, session or depth. May be repeated.
+    /// A context value: now, sourceIp, session or depth; may be repeated.
     #[arg(long = "context", value_name = "NAME=VALUE", value_parser = pair)]
     circumstances: Vec<(String, String)>,
 }
@@ -51,8 +51,8 @@ impl Explain {
             let answer = client.audit().query_events(request).await?;
             if answer.get_ref().events.is_empty() {
                 return Err(Failure::local(
-                    "nothing is on record under this decision",
-                    "name the tenant of whoever asked: --tenant",
+                    "no audit event has this decision id",
+                    "name the caller's tenant: --tenant",
                 ));
             }
             let hint = answer.get_ref().events.iter().find_map(|event| hint(&ctx.tenant(), event));
@@ -87,7 +87,7 @@ fn hint(tenant: &str, event: &v1::AuditEvent) -> Option<String> {
         ("--context session=", event.session_id.as_str()),
         ("--context depth=", event.metadata.get(aesp_audit::fields::DEPTH).map_or("", String::as_str)),
     ];
-    let mut text = "what would have to change, by the rights of now:\n  aesp policy explain".to_owned();
+    let mut text = "what would have to change, under current permissions:\n  aesp policy explain".to_owned();
     for (flag, value) in flags.into_iter().filter(|(_, value)| !value.is_empty()) {
         // Whoever was refused chose some of these, and the line is pasted into a shell.
         if !value.chars().all(|one| one.is_ascii_alphanumeric() || "_-.:@+/".contains(one)) {
@@ -101,7 +101,7 @@ fn hint(tenant: &str, event: &v1::AuditEvent) -> Option<String> {
         text.push_str("\nadd the call's --args if the policy reads them: the record doesn't have them");
     }
     if !event.on_behalf_of.is_empty() {
-        text.push_str("\nask also for the principal on whose behalf it was: both must be permitted");
+        text.push_str("\nalso check the principal on whose behalf it was made: both must be permitted");
     }
     Some(text)
 }

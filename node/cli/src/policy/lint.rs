@@ -9,7 +9,7 @@ const COLUMNS: &[&str] = &["finding", "policy_name", "role", "tool", "principal_
 pub(crate) struct Lint {
     #[command(flatten)]
     times: Times,
-    /// Calls that policies are tried on, the newest first; at most 100,000.
+    /// How many recorded calls to evaluate, newest first; at most 100,000.
     #[arg(long, default_value_t = 10_000)]
     limit: u32,
 }

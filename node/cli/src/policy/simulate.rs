@@ -10,14 +10,14 @@ const COLUMNS: &[&str] = &["principal_name", "tool", "now", "then", "count", "la
 
 #[derive(Args, Debug)]
 pub(crate) struct Simulate {
-    /// A file as for `apply`, or the name of a policy whose stored version is meant.
+    /// A policy file as for `apply`, or the name of a stored policy.
     policy: String,
-    /// Of a stored policy [default: the latest].
+    /// The version of the stored policy [default: the latest].
     #[arg(long, default_value = "")]
     version: String,
     #[command(flatten)]
     times: Times,
-    /// Calls, the newest first; at most 100,000.
+    /// How many recorded calls to evaluate, newest first; at most 100,000.
     #[arg(long, default_value_t = 10_000)]
     limit: u32,
 }
@@ -48,7 +48,7 @@ impl Simulate {
             told.next_cursor = page.next_cursor;
         }
         ctx.console.note(&format!(
-            "{} calls decided again, {} would be answered otherwise; {} can't be decided again{}",
+            "{} calls decided again, {} would be decided differently; {} can't be decided again{}",
             told.replayed,
             told.changed,
             told.not_replayable,

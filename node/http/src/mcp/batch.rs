@@ -1,4 +1,4 @@
-//! JSON-RPC batches, which revision 2025-03-26 has.
+//! JSON-RPC batches, which MCP revision 2025-03-26 allows.
 //!
 //! Source: MCP 2025-03-26, Transports, "Sending Messages to the Server"; JSON-RPC 2.0 §6.
 

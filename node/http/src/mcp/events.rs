@@ -1,4 +1,4 @@
-//! Answers as server-sent events.
+//! Encodes responses as server-sent events.
 
 use std::{convert::Infallible, time::Duration};
 

@@ -152,7 +152,7 @@ impl Flow {
         let answers: Option<Map<String, Value>> = join_all(answers).await.into_iter().collect();
         let answers = answers.ok_or_else(|| {
             Error::new(ErrorCode::Cancelled, "the tool asked something, and got no answer")
-                .remedy("call it again when somebody can answer")
+                .remedy("call it again when a user can answer")
         })?;
         self.rounds += 1;
         let inputs_json = asked.question.answered(answers);

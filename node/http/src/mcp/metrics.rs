@@ -20,12 +20,8 @@ impl Metrics {
                 "Requests of MCP clients, by method and revision.",
                 &["method", "revision"],
             )?,
-            refused: by(
-                "aesp_mcp_refused_total",
-                "Requests that came no further than the MCP door.",
-                &["reason"],
-            )?,
-            listening: IntGauge::new("aesp_mcp_listening", "MCP clients that are told of changes.")?,
+            refused: by("aesp_mcp_refused_total", "Requests rejected at the MCP endpoint.", &["reason"])?,
+            listening: IntGauge::new("aesp_mcp_listening", "MCP clients listening for changes.")?,
         };
         registry.register(Box::new(metrics.messages.clone()))?;
         registry.register(Box::new(metrics.refused.clone()))?;

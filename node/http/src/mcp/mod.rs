@@ -1,7 +1,10 @@
-//! The MCP front door: streamable HTTP at `/mcp`, on any node.
+//! The MCP endpoint: streamable HTTP at `/mcp`, on any node.
 //!
-//! What is said is read and written by `aesp-mcp`; what is asked goes to `AgentService`. Clients that send `initialize` get a session of
-//! their own, which is an AESP session and is found at any node; all others work in the standing session of their account.
+//! `aesp-mcp` parses and writes the messages; requests go to `AgentService`. A client that sends `initialize` gets its own AESP session,
+//! which it can reach through any node. All other clients use their account's default session. An account has only one at a time across the
+//! cluster, so a call repeated with the same idempotency key finds the original from any node.
+//!
+//! A session's MCP revision is stored in its metadata, and content is converted for older revisions.
 
 mod answers;
 mod batch;

@@ -45,7 +45,7 @@ impl McpRequest {
                 _ => {
                     let error = Error::new(
                         ErrorCode::InvalidRequest,
-                        "the tool asks something that this client can't be asked",
+                        "the tool requests input that this client does not support",
                     )
                     .remedy("use a client that declares what is asked, speaks a revision that has it, and takes text/event-stream");
                     (200, self.uncallable(target, &error))

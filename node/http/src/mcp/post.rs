@@ -1,4 +1,4 @@
-//! From a POST to the requests in it.
+//! Parses a POST into the JSON-RPC requests that it contains.
 
 use std::sync::Arc;
 

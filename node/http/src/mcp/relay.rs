@@ -1,7 +1,7 @@
-//! What the client of a session says reaches the node that needs it, wherever it was said.
+//! Relays a client's messages to the node that holds its stream, whichever node receives them.
 //!
-//! Calls go to the session's owner, but a stream stays at the node that its client is connected to: only that one can withhold a part at the
-//! last moment, and go on with another owner. So it is there that cancellations, answers, levels and subscriptions are needed.
+//! Calls go to the session's owner node, but a stream stays on the node that its client is connected to: only that node can withhold a part
+//! at the last moment, or continue with a new owner. Cancellations, answers, log levels and subscriptions must therefore reach it.
 
 use std::time::Duration;
 
@@ -105,7 +105,7 @@ impl Endpoint {
             match answer {
                 Some(known) if known.found => return Some(known),
                 Some(_) => {}
-                None => debug!("a node did not hear what the client of an mcp session said"),
+                None => debug!("failed to relay an mcp client message to a node"),
             }
         }
         None

@@ -86,7 +86,7 @@ impl Endpoint {
         let refuse = |why: &Refusal| refused(Some(&visit.id), why);
         let Some(session) = &visit.named else {
             return Err(refuse(&Refusal::invalid_params(
-                "changes are told in sessions: begin one with initialize",
+                "subscriptions need a session: begin one with initialize",
             )));
         };
         if uri.len() > RELAYED_BYTES {
@@ -100,7 +100,7 @@ impl Endpoint {
         self.recall(session).await;
         if wanted && self.front.conversations.subscribed.now(session).len() >= MOST {
             return Err(refuse(&Refusal::invalid_params(format!(
-                "a session hears of at most {MOST} resources"
+                "a session can subscribe to at most {MOST} resources"
             ))));
         }
         let said = if wanted { Said::Subscribe(uri) } else { Said::Unsubscribe(uri) };

@@ -70,11 +70,11 @@ fn reason(stranger: ForeignRequest) -> &'static str {
 fn refusal(stranger: ForeignRequest) -> Error {
     let (text, step) = match stranger {
         ForeignRequest::Host => (
-            "this is not a name of the MCP door",
+            "the MCP endpoint does not serve this host",
             "connect by a name in mcp.hosts, or have an administrator add this one",
         ),
         ForeignRequest::Origin => (
-            "pages of this origin may not use the MCP door",
+            "pages of this origin may not use the MCP endpoint",
             "have an administrator add the origin to mcp.origins",
         ),
     };

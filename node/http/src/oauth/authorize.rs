@@ -51,7 +51,7 @@ pub(super) async fn log_in(
     };
     let shown = cookie(&headers, PAGE);
     if shown.is_none() || shown != sent.get("page") {
-        return page::problem("the form is not of this browser; begin the login again in the program");
+        return page::problem("the form is from another browser; begin the login again in the program");
     }
     let query = sent.get("request").unwrap_or_default();
     let (request, seal) = match door.request(query).await {

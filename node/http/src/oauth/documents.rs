@@ -1,4 +1,4 @@
-//! Fetches client ID metadata documents, from the hosts that the operator allows and from no others.
+//! Fetches client ID metadata documents, only from hosts that the operator allows.
 
 use std::time::Duration;
 

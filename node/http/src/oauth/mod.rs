@@ -1,8 +1,8 @@
-//! The Host as an authorisation server, for clients that log in as the MCP specification says: `/.well-known/oauth-authorization-server`,
-//! `/oauth/register`, `/oauth/authorize`, `/oauth/callback`, `/oauth/token`, `/oauth/revoke`; and where identity providers tell of those who
-//! logged out there: `/identity/TENANT/PROVIDER/logout`. With [`saml`], where browsers bring what SAML providers say.
+//! The Host as an OAuth authorisation server, for clients that log in according to the MCP specification:
+//! `/.well-known/oauth-authorization-server`, `/oauth/register`, `/oauth/authorize`, `/oauth/callback`, `/oauth/token` and `/oauth/revoke`.
+//! Identity providers report logouts at `/identity/TENANT/PROVIDER/logout`. [`saml`] receives SAML messages through the browser.
 //!
-//! Who somebody is, the authentication service says; what is given away meanwhile, `aesp-oauth` seals.
+//! The authentication service identifies the user. `aesp-oauth` seals the values that are handed out during a login.
 
 mod authorize;
 mod documents;

@@ -1,4 +1,4 @@
-//! The pages that the Host shows to somebody who logs in or out.
+//! The login and logout pages.
 
 use std::collections::HashMap;
 
@@ -42,8 +42,8 @@ impl Page<'_> {
         );
         let body = format!(
             "<h1>{} wants to act as you</h1>\
-             <p>It calls tools through this Host with your rights, until you end it. You will be sent to <code>{}</code>. Go on only if you \
-             have just started this login yourself.</p>{problem}\
+             <p>It calls tools through this Host with your permissions, until you end it. You will be sent to <code>{}</code>. \
+             Go on only if you have just started this login yourself.</p>{problem}\
              <form method=\"post\" action=\"/oauth/authorize\">{hidden}<fieldset><legend>Your organisation</legend>\
              <label for=\"tenant\">Its name here</label><input id=\"tenant\" name=\"tenant\" autocomplete=\"organization\" required>\
              <label for=\"provider\">Identity provider, if it has several</label><input id=\"provider\" name=\"provider\">\

@@ -1,4 +1,5 @@
-//! Where browsers bring what SAML identity providers say: `/identity/TENANT/PROVIDER/saml`, with `/metadata` and `/logout` below it.
+//! The SAML service provider endpoints, to which browsers deliver an identity provider's messages: `/identity/TENANT/PROVIDER/saml`, with
+//! `/metadata` and `/logout` under it.
 
 use std::sync::Arc;
 
@@ -98,7 +99,7 @@ async fn log_out_by_query(
 ) -> Response {
     let query = query.unwrap_or_default();
     let Some([relay_state]) = once(&query, ["RelayState"]) else {
-        return page::problem("a parameter comes twice");
+        return page::problem("a parameter is repeated");
     };
     let request = TakeSamlLogoutRequest { tenant_id, provider, query, relay_state, ..Default::default() };
     log_out(&door, &headers, &peer, request).await

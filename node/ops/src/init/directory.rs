@@ -70,7 +70,7 @@ pub async fn make(wanted: &Wanted, clock: &dyn Clock, entropy: &Entropy) -> anyh
         }),
         Err(error) => {
             if let Err(left) = fs::remove_dir_all(&draft) {
-                tracing::warn!(folder = %draft.display(), error = %left, "an unfinished folder is left");
+                tracing::warn!(folder = %draft.display(), error = %left, "failed to remove partial folder");
             }
             Err(error)
         }

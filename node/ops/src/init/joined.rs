@@ -203,7 +203,7 @@ impl Drop for Draft {
         if let Err(left) = fs::remove_dir_all(&self.folder)
             && left.kind() != std::io::ErrorKind::NotFound
         {
-            tracing::warn!(folder = %self.folder.display(), error = %left, "an unfinished folder is left");
+            tracing::warn!(folder = %self.folder.display(), error = %left, "failed to remove partial folder");
         }
     }
 }
@@ -216,14 +216,14 @@ fn missing(settings: &SharedSettings) -> Vec<String> {
             "the store {path} is not on this machine: nodes on the embedded engine all run on one"
         )),
         Some((_, path)) if !Path::new(path).exists() => missing.push(format!(
-            "{path}, which leads to the store, is not on this machine: bring it, or name its place in store.path"
+            "{path}, which leads to the store, is not on this machine: copy it here, or set store.path"
         )),
         _ => {}
     }
     for (key, path) in keys(settings).map(|keys| keys.files()).unwrap_or_default() {
         if fs::File::open(&path).is_err() {
             missing.push(format!(
-                "what opens the master key is never sent: bring it to {} with mode 0600, or name its place in {key}",
+                "the master key's secret is never sent: copy it to {} with mode 0600, or set its path in {key}",
                 path.display()
             ));
         }

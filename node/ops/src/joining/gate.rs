@@ -54,7 +54,7 @@ impl JoinGate {
         entropy: Entropy,
     ) -> anyhow::Result<Self> {
         let attempts = IntCounterVec::new(
-            Opts::new("aesp_cluster_join_attempts_total", "Machines that wanted to join with a token."),
+            Opts::new("aesp_cluster_join_attempts_total", "Attempts to join the cluster with a token."),
             &["outcome"],
         )?;
         registry.register(Box::new(attempts.clone()))?;
@@ -180,7 +180,7 @@ fn shared(path: &Path) -> Result<SharedFile, Error> {
 fn read(path: &Path) -> Result<Vec<u8>, Error> {
     fs::read(path).map_err(|error| {
         Error::new(ErrorCode::ConfigurationError, "this node can't read a file that it shares with others")
-            .remedy("look at the node's log, correct the file, or ask another node")
+            .remedy("check the node's log, correct the file, or ask another node")
             .because(anyhow::anyhow!(error).context(path.display().to_string()))
     })
 }

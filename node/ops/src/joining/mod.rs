@@ -1,5 +1,5 @@
-//! What a node gives to a machine that joins its cluster: a certificate from the authority, if its key is here, and what all nodes
-//! share.
+//! Admits a machine to the cluster. In exchange for a single-use join token, the machine receives the settings and secrets that all nodes
+//! share and, if this node has the CA's key, a certificate for a key that the machine generated.
 
 mod fingerprint;
 mod gate;

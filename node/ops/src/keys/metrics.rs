@@ -20,11 +20,11 @@ impl Metrics {
         let counter = |name: &str, help: &str| IntCounter::with_opts(Opts::new(name, help));
         let metrics = Self {
             provider: aesp_keys::Metrics::register(registry)?,
-            up: gauge("aesp_keys_provider_up", "Whether the key provider gave its last answer.")?,
+            up: gauge("aesp_keys_provider_up", "Whether the key provider answered the last request.")?,
             cached: gauge("aesp_keys_cached_tenants", "Tenants whose keys are in memory.")?,
             oldest: Gauge::with_opts(Opts::new(
                 "aesp_keys_cache_oldest_seconds",
-                "The age of the oldest keys in memory; at the configured life they are dropped.",
+                "The age of the oldest keys in memory; they are dropped at the configured lifetime.",
             ))?,
             rotating: gauge(
                 "aesp_keys_rotating_tenants",

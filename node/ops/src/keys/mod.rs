@@ -1,4 +1,4 @@
-//! The master key's provider, its watch, and the duties that follow rotations.
+//! Opens and monitors the master key's provider, and runs the background jobs that complete key rotations.
 
 mod metrics;
 mod open;

@@ -107,7 +107,7 @@ impl Work {
             let (more, rewrapped) = step.await?;
             self.metrics.rewrapped(rewrapped);
             if rewrapped > 0 {
-                tracing::info!(tenants = rewrapped, version = %current, "tenants' keys were wrapped anew");
+                tracing::info!(tenants = rewrapped, version = %current, "rewrapped tenant keys");
             }
             if !more {
                 return Ok(());

@@ -46,9 +46,9 @@ fn state(health: &KeyHealth) -> Result<(), String> {
     let Some((error, since)) = &health.trouble else { return Ok(()) };
     let left = health.life.saturating_sub(health.oldest).as_secs();
     let cached =
-        if health.platform { format!("; keys in memory hold for {left} s or more") } else { String::new() };
+        if health.platform { format!("; cached keys are valid for {left} s or more") } else { String::new() };
     let what = match error {
-        Error::KeyProviderAway(_) => "the key provider is away",
+        Error::KeyProviderAway(_) => "the key provider is unavailable",
         Error::KeyProviderDenied(_) => "the key provider refuses this node",
         _ => "the key provider can't be used",
     };

@@ -1,4 +1,11 @@
-//! Where certificates come from: that of this node, those of Runtimes that enrol, and that of a client who asks for its own.
+//! Obtains certificates for this node, for Runtimes that enrol, and for clients that request their own.
+//!
+//! The TLS listeners only watch files, and don't know where they come from. This module requests a certificate for a new key and writes
+//! both to one file atomically; it fetches revocation lists into separate files. Renewal, reloading, closing revoked connections and
+//! starting without the issuer therefore share one mechanism.
+//!
+//! The issuer is not trusted: each certificate is compared with the request. Each node reports its certificates in its own row of the
+//! store.
 
 mod development;
 mod jobs;
@@ -80,9 +87,7 @@ impl Pki {
         let mut lists = Lists::new(&section, &folder, &config.tls.client_ca, metrics.clone())
             .map_err(|error| anyhow::anyhow!("pki.crls can't be used: {error}"))?;
         let fetched = patiently(async || lists.complete(clock.now()).await).await;
-        fetched.map_err(|failure| {
-            anyhow::anyhow!("{failure}; without it nobody's certificate can be checked")
-        })?;
+        fetched.map_err(|failure| anyhow::anyhow!("{failure}; without it no certificate can be checked"))?;
 
         let trust_domain = config.cluster.clone().unwrap_or_default().trust_domain;
         let own = match of_the_node {

@@ -1,4 +1,5 @@
-//! What is stored of a wrapped key: `wrapKey` takes no associated data and little text, so it wraps a key of one use, and that seals.
+//! The stored form of a wrapped key. `wrapKey` accepts no associated data and only short input, so it wraps a single-use key, which
+//! encrypts the actual key (envelope encryption).
 
 use aesp_storage::Error;
 use aws_lc_rs::{

@@ -77,7 +77,7 @@ fn token(answer: &Value, asked: Instant) -> Result<Token, Failure> {
     let seconds = &answer["expires_in"];
     let seconds = seconds.as_u64().or_else(|| seconds.as_str()?.parse().ok()).unwrap_or_default();
     let mut header = HeaderValue::from_str(&format!("Bearer {text}"))
-        .map_err(|_| Failure::Away("the token has characters that no token has".into()))?;
+        .map_err(|_| Failure::Away("the token contains invalid characters".into()))?;
     header.set_sensitive(true);
     // Replaced while a fifth of its life is left.
     Ok(Token { header, made: asked, until: asked + Duration::from_secs(seconds) * 4 / 5 })

@@ -28,7 +28,7 @@ impl SecretSource for AzureSecrets {
 
     async fn read(&self, reference: &SecretRef) -> Result<SecretText, Unresolved> {
         let SecretRef::Azure { name, version } = reference else {
-            return Err(reference.unresolved("it lies elsewhere".into()));
+            return Err(reference.unresolved("it is in another store".into()));
         };
         let path = match version {
             Some(version) => format!("secrets/{name}/{version}"),

@@ -30,7 +30,7 @@ impl SecretSource for VaultSecrets {
 
     async fn read(&self, reference: &SecretRef) -> Result<SecretText, Unresolved> {
         let SecretRef::Vault { mount, path, field } = reference else {
-            return Err(reference.unresolved("it lies elsewhere".into()));
+            return Err(reference.unresolved("it is in another store".into()));
         };
         let answer = self.client.ask(Method::GET, &format!("{mount}/data/{path}"), None).await;
         let answer = answer.map_err(|failure| {

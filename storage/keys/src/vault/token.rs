@@ -30,7 +30,7 @@ impl Token {
     ) -> Result<Self, Failure> {
         let header = HeaderValue::from_str(text);
         let mut header =
-            header.map_err(|_| Failure::Denied("the token has characters that no token has".into()))?;
+            header.map_err(|_| Failure::Denied("the token contains invalid characters".into()))?;
         header.set_sensitive(true);
         let lease = (lease_seconds > 0).then(|| (asked, Duration::from_secs(lease_seconds)));
         Ok(Self { header, made: asked, lease, renewable })

@@ -1,6 +1,6 @@
-//! The identity that a cloud gives to a pod or machine, for a target without a secret.
+//! Uses the cloud identity of a pod or machine for a target that has no secret.
 //!
-//! Only the variables named here are read: others of the same families could redirect the archive.
+//! Only the environment variables listed here are read, because related ones could redirect the archive.
 
 use object_store::{
     aws::{AmazonS3Builder, AmazonS3ConfigKey as Aws},

@@ -1,4 +1,4 @@
-//! The requests of S3 about versions and locks, which `object_store` does not make.
+//! S3 versioning and object lock requests, which `object_store` does not support.
 //!
 //! Source: Amazon S3 User Guide, on Object Lock and delete markers.
 
@@ -110,7 +110,7 @@ impl Bucket {
             }
             let next = (page.next_key_marker, page.next_version_id_marker);
             if (&next.0, &next.1) == (&all.next_key_marker, &all.next_version_id_marker) {
-                return Err(Error::unavailable(format!("{prefix}: the listing of versions does not go on")));
+                return Err(Error::unavailable(format!("{prefix}: the version listing makes no progress")));
             }
             (all.next_key_marker, all.next_version_id_marker) = next;
         }

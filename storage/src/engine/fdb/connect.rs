@@ -70,7 +70,7 @@ pub(super) async fn first_answer(
         )
     });
     Err(Error::unavailable(format!(
-        "the FoundationDB cluster {} (coordinators {}) did not answer within {} s: {why}; look at `fdbcli -C {} --exec status` \
+        "the FoundationDB cluster {} (coordinators {}) did not answer within {} s: {why}; check `fdbcli -C {} --exec status` \
          on this machine",
         cluster.name,
         cluster.coordinators.join(", "),
@@ -80,7 +80,7 @@ pub(super) async fn first_answer(
 }
 
 /// The library does not tell why a handshake failed.
-const REFUSED_TLS: &str = "TLS is refused (store.fdb.certificate must be from an authority that the servers believe, theirs from \
+const REFUSED_TLS: &str = "TLS is refused (store.fdb.certificate must be from an authority that the servers trust, theirs from \
                            store.fdb.ca, and meet store.fdb.verify_peers), ";
 
 const STATUS_TIME: Duration = Duration::from_secs(1);

@@ -64,9 +64,9 @@ fn before_commit(code: i32, message: impl Fn() -> &'static str) -> Error {
         Remedy::Unreadable => Error::Unreadable,
         Remedy::WriteLess => too_large(MAX_TRANSACTION_BYTES),
         Remedy::Wait => Error::unavailable(
-            "FoundationDB did not answer within 5 s: look at `fdbcli --exec status` and the network to its machines",
+            "FoundationDB did not answer within 5 s: check `fdbcli --exec status` and the network to its machines",
         ),
-        Remedy::BackOff => Error::unavailable(format!("FoundationDB has too much to do ({})", message())),
+        Remedy::BackOff => Error::unavailable(format!("FoundationDB is overloaded ({})", message())),
         Remedy::Unlock => Error::unavailable(
             "the FoundationDB database is locked, as during a restore; end that, or `fdbcli --exec unlock`",
         ),

@@ -218,7 +218,7 @@ pub(super) fn explain(error: heed::Error) -> Error {
         heed::Error::Mdb(
             MdbError::Corrupted | MdbError::PageNotFound | MdbError::PageFull | MdbError::CursorFull,
         ) => damaged("LMDB found broken pages"),
-        heed::Error::Decoding(_) => damaged("what the environment says of itself makes no sense"),
+        heed::Error::Decoding(_) => damaged("the LMDB environment's metadata is invalid"),
         heed::Error::Mdb(MdbError::MapResized) => Error::unavailable(
             "another process opened the store with a larger map; give all the same map size",
         ),

@@ -1,6 +1,6 @@
-//! The journal: what each commit changed, written in the same LMDB transaction as the change itself, so that it shares its sync
-//! and misses nothing, whichever process commits. Off until it is started. It never stops the store from serving: beyond its
-//! limit, or when the rows need its room, it ends, and says so in its state.
+//! The journal records each commit's changes in the same LMDB transaction, so it needs no extra sync and misses no commit of any process.
+//! It is off until started. It never blocks the store: when it exceeds its limit or rows need its space, it stops and records that in its
+//! state.
 
 pub(super) mod append;
 pub(crate) mod record;
@@ -218,5 +218,5 @@ fn read(place: &[u8], value: &[u8]) -> Result<JournalRecord, Error> {
 }
 
 fn misplaced() -> Error {
-    Error::damaged_row("a record of the journal has no place")
+    Error::damaged_row("a journal record has an invalid key")
 }

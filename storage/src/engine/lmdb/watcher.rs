@@ -61,7 +61,7 @@ impl WatchState {
         }
         let looked = environment.env.read_txn().and_then(|txn| self.look(environment, &txn, &keys));
         if let Err(error) = looked {
-            tracing::warn!(error = %explain(error), "could not look for watched changes");
+            tracing::warn!(error = %explain(error), "failed to poll for watched changes");
             // The watcher looks again.
             self.foreign.store(true, Ordering::SeqCst);
         }
@@ -158,7 +158,7 @@ fn watch_all(environment: &Environment, state: &WatchState) {
         if !state.watches.is_empty() {
             match state.poll(environment, seen) {
                 Ok(version) => seen = version,
-                Err(error) => tracing::warn!(error = %explain(error), "could not look for watched changes"),
+                Err(error) => tracing::warn!(error = %explain(error), "failed to poll for watched changes"),
             }
         }
     }

@@ -137,6 +137,6 @@ async fn a_receiver_that_hangs_is_waited_for_once_a_request() {
     let (mut world, _listener) = unheard(200).await;
     ok(world.agent.client(&world.host).unwrap().access().request_access(wanted("pay")).await);
     let process = world.host.process();
-    process.line("the round ends", |line| line.contains("approvers were told").then_some(())).await.unwrap();
-    assert_eq!(process.log().iter().filter(|line| line.contains("was not told yet")).count(), 1);
+    process.line("the round ends", |line| line.contains("notified approvers").then_some(())).await.unwrap();
+    assert_eq!(process.log().iter().filter(|line| line.contains("failed to notify an approver")).count(), 1);
 }

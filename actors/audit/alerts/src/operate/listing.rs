@@ -1,4 +1,4 @@
-//! Alerts and deliveries in pages.
+//! Paginated lists of alerts and deliveries.
 
 use std::collections::BTreeMap;
 

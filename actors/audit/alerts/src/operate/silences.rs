@@ -1,4 +1,4 @@
-//! Whom people tell to be quiet, and what they take care of.
+//! Creates and ends silences, and acknowledges alerts.
 
 use std::time::Duration;
 

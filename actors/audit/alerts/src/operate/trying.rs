@@ -1,4 +1,4 @@
-//! Trying rules and receivers before they count.
+//! Dry runs of rules and test notifications to receivers.
 
 use std::collections::BTreeMap;
 

@@ -58,7 +58,7 @@ impl Webhook {
         let seconds = self.clock.now().0.div_euclid(1_000);
         let headers = sign_webhook(self.secret.needed().await?.expose(), &id, seconds, &body)?;
         let url = url(&self.target)
-            .ok_or_else(|| Failure::new(Cause::Refused, "target is no address that may be used"))?;
+            .ok_or_else(|| Failure::new(Cause::Refused, "target is not a permitted address"))?;
         self.http.post(url, headers, body.into()).await?.success()?;
         Ok(())
     }

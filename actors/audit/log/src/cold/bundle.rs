@@ -44,7 +44,7 @@ impl Opened {
         let damaged =
             |what: &str| Error::ColdArchiveDamaged { object: bundle.object.clone(), what: what.to_owned() };
         if HEXLOWER.encode(&sha256(&[object])) != bundle.digest {
-            return Err(damaged("is not the one that was moved there: its digest is another"));
+            return Err(damaged("is not the one that was moved there: its digest differs"));
         }
         let packed = object.strip_prefix(MAGIC).ok_or_else(|| damaged("is no bundle"))?;
         let size = usize::try_from(bundle.body_bytes.min(BODY_BYTES)).map_err(|_| damaged("is too large"))?;

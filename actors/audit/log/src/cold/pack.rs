@@ -1,5 +1,5 @@
-//! Moving: the oldest commits that lie in the store are packed, then, once their bundle was read back from the object store, replaced by
-//! its row in one transaction.
+//! Archives the oldest commits in the store: packs them into a bundle and, once that has been read back from the object store, replaces
+//! them with the bundle's row in one transaction.
 
 use aesp_merkle::sha256;
 use aesp_proto::{TenantId, Timestamp, v1::AuditLeaf};

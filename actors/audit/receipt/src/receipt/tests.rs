@@ -70,7 +70,7 @@ fn every_part_must_belong_to_the_others() {
     type Change = fn(&mut AuditReceipt);
     let changes: [(Change, &str); 5] = [
         (|receipt| receipt.format = 2, "another format"),
-        (|receipt| receipt.leaf_index = 2, "another place"),
+        (|receipt| receipt.leaf_index = 2, "another position"),
         (|receipt| drop(receipt.path.pop()), "does not lead"),
         (|receipt| receipt.path[0] = vec![0; 31].into(), "32 bytes"),
         (|receipt| receipt.proof = vec![1].into(), "fixed form"),

@@ -92,13 +92,13 @@ impl Elasticsearch {
 /// Reads what became of each event: they are settled up to the first that may be taken later.
 fn receipt(parcels: &[Arc<Parcel>], answered: Answered) -> Result<Receipt, Failure> {
     if answered.items.len() != parcels.len() {
-        let why = format!("it was sent {} events and tells of {}", parcels.len(), answered.items.len());
+        let why = format!("it was sent {} events and reports {}", parcels.len(), answered.items.len());
         return Err(Failure::new(Cause::Garbled, why));
     }
     let mut receipt = Receipt::default();
     for (at, (parcel, Item { create })) in parcels.iter().zip(answered.items).enumerate() {
         if create.id.is_some_and(|id| id != parcel.event.to_string()) {
-            return Err(Failure::new(Cause::Garbled, "it tells of other events than it was sent"));
+            return Err(Failure::new(Cause::Garbled, "it reports other events than it was sent"));
         }
         let wrong = create.error.unwrap_or_default();
         let why = format!("status {}, {}: {}", create.status, wrong.kind, wrong.reason);

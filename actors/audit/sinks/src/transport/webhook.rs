@@ -39,7 +39,7 @@ impl Transport for Webhook {
         let url = self
             .config
             .url()
-            .ok_or_else(|| Failure::new(Cause::Refused, "target is no address that may be used"))?;
+            .ok_or_else(|| Failure::new(Cause::Refused, "target is not a permitted address"))?;
         self.http.post(url, headers, body.into()).await?.success()?;
         Ok(Receipt::all(parcels.len()))
     }

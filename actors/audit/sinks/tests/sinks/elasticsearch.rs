@@ -165,7 +165,7 @@ async fn an_answer_that_is_not_of_a_bulk_request_settles_nothing() {
     until_cause(&running, "garbled").await;
     raw.mend(Deed::status("200 OK", "", r#"{"took":1,"errors":false,"items":[]}"#));
     until("the answer is looked at again", async || {
-        running.sinks.own_report("soc").unwrap().why.contains("tells of 0")
+        running.sinks.own_report("soc").unwrap().why.contains("reports 0")
     })
     .await;
     assert_eq!(running.sinks.own_report("soc").unwrap().taken, 0);

@@ -1,10 +1,9 @@
-//! The platform log: a Merkle tree whose leaves are the heads of all logs of the store, as they grow. Whoever keeps one of its
-//! checkpoints, a witness or a locked bucket, keeps every tenant to its history, and learns no tenant's name: a head names its log by
-//! the random id alone.
+//! The platform log: a Merkle tree whose leaves are the successive heads of all logs in the store. A witness or locked bucket that keeps
+//! one of its checkpoints pins every tenant's history. It learns no tenant's name, because a head identifies its log by a random id.
 //!
-//! The sealers put each new head into a queue, in the transaction that signs it. The home of the platform's shard takes them out and
-//! appends them, in a transaction that reads and replaces the row of how far the log is: never two checkpoints of one size. A store
-//! that was restored begins a new platform log, whose first leaf is the last head of the one before.
+//! Sealers enqueue each new head in the transaction that signs it, under a versionstamped key so that they never conflict. The owner of
+//! the platform's shard dequeues and appends the heads in a fenced transaction that reads and replaces the log's state row, so two
+//! checkpoints of one size are never signed. A restored store starts a new platform log, whose first leaf is the previous one's last head.
 
 mod cosigned;
 mod grow;

@@ -1,9 +1,9 @@
-//! The rows of the platform log, all of the platform's tenant. Numbers are big-endian.
+//! The platform log's stored rows, all under the platform's tenant. Numbers are big-endian.
 //!
-//! - a head that waits: `PLATFORM_LOG_NEWS | log epoch (4) | versionstamp (10) | 0000` → `1 if it is of the platform's own log (1) | text`;
+//! - a queued head: `PLATFORM_LOG_NEWS | log epoch (4) | versionstamp (10) | 0000` → `1 if it is of the platform's own log (1) | text`;
 //! - a leaf: `PLATFORM_LOG_ENTRY | log epoch (4) | index (8)` → the text of the head;
-//! - where a head is: `PLATFORM_LOG_HEAD | log id (16) | size (8)` → `log epoch (4) | leaf (8)`;
-//! - its tiles as those of the tenants' logs.
+//! - a head's position: `PLATFORM_LOG_HEAD | log id (16) | size (8)` → `log epoch (4) | leaf (8)`;
+//! - tiles: the same layout as in the tenants' logs.
 
 use aesp_merkle::Checkpoint;
 use aesp_proto::{TenantId, Timestamp};

@@ -160,7 +160,7 @@ async fn a_checkpoint_of_an_export_that_was_changed_is_named() {
     let forged = export.replacen("\\n300\\n", "\\n290\\n", 1);
     assert_ne!(forged, export);
     let broken = sealed.world.verify(forged.as_bytes()).await.unwrap_err();
-    assert!(broken.contains("the checkpoint is not believed"), "{broken}");
+    assert!(broken.contains("the checkpoint is not trusted"), "{broken}");
 }
 
 /// The chains alone could not tell: the whole end of the log is gone, as if it had never been.

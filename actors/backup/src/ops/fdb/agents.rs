@@ -76,8 +76,8 @@ async fn keep(tools: Tools, cluster_file: PathBuf, number: u32, first: tokio::pr
     loop {
         if let Some(mut child) = running.take() {
             match child.wait().await {
-                Ok(status) => warn!(number, %status, "a backup agent ended; it is started again"),
-                Err(error) => warn!(number, %error, "a backup agent can't be waited for; another is started"),
+                Ok(status) => warn!(number, %status, "a backup agent exited; restarting it"),
+                Err(error) => warn!(number, %error, "failed to wait for a backup agent; starting another"),
             }
         }
         sleep(PAUSE).await;

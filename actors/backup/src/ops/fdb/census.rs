@@ -1,4 +1,4 @@
-//! FoundationDB's backup has no digests of its own, so every row that comes out of it is looked at.
+//! Checks every restored row, because FoundationDB's backup has no digests of its own.
 
 use aesp_storage::{Error, Range, Store, Transaction};
 

@@ -1,4 +1,4 @@
-//! A secret for FoundationDB's programs, which take theirs from a file only, and read it for each new connection.
+//! Passes a secret to FoundationDB's programs, which accept it only from a file and read that for each new connection.
 
 use std::{
     fmt,

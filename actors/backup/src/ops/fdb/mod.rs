@@ -1,4 +1,4 @@
-//! FoundationDB's own continuous backup, driven: `fdbbackup` and `fdbrestore` do it, agents carry it out.
+//! Drives FoundationDB's own continuous backup through `fdbbackup` and `fdbrestore`; backup agents do the work.
 
 mod agents;
 mod census;

@@ -1,4 +1,4 @@
-//! One run of `fdbrestore`. Its agents try a file that they can't read again for ever, with the cluster locked: so it is watched.
+//! Runs and monitors `fdbrestore`. Unmonitored, its agents would retry an unreadable file forever with the cluster locked.
 
 use std::{ffi::OsString, time::Duration};
 

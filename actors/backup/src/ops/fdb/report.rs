@@ -1,4 +1,4 @@
-//! What FoundationDB's programs tell, as JSON.
+//! Parses the JSON output of FoundationDB's programs.
 //!
 //! Source: FoundationDB 7.3, `fdbbackup status --json` and `fdbbackup describe --json`, schema 1.0.0.
 

@@ -92,7 +92,7 @@ pub async fn restore(
         Box::pin(make(settings, &place, wanted, to, &opened, (&provider, &clock, entropy), told)).await;
     let stays = matches!(made, Ok(_) | Err(Error::Log { .. } | Error::Altered { .. }));
     if !stays && let Err(error) = clear_all(&*opened.engine).await {
-        tracing::warn!(error = %chain(&error), "what a failed restore wrote is still there");
+        tracing::warn!(error = %chain(&error), "failed to remove the data of a failed restore");
     }
     made
 }
@@ -336,7 +336,7 @@ async fn times_of_source(
     let times = match opened {
         Ok(opened) => times::load(&opened.store).await.ok()?,
         Err(error) => {
-            tracing::info!(error = %chain(&error), "the store is away; its times are restored from the backup first");
+            tracing::info!(error = %chain(&error), "store unavailable; restoring its version times from the backup first");
             return None;
         }
     };

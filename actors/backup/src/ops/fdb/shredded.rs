@@ -1,5 +1,5 @@
-//! Keys that were destroyed stay destroyed. FoundationDB's log can't be read as lmdb's journal is: a later state of the store
-//! tells which they are.
+//! Keeps destroyed keys destroyed across a restore. FoundationDB's log can't be read like LMDB's journal, so a later state of the store
+//! is used to identify them.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! When which version of the cluster was. FoundationDB restores to versions; people think in times. The table is in the store,
-//! so that it comes back with it.
+//! Maps times to cluster versions, because FoundationDB restores to a version and operators ask for a time. The table is in the store,
+//! so it is restored with it.
 
 use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Engine, Error, Kind, Range, Row, Scan, Store, Transaction, encode, row_key};

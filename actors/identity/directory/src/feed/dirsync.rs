@@ -1,7 +1,7 @@
-//! Active Directory: a search that stays open says that something has changed, a control says what, and a third search how it is now.
+//! Active Directory feed: a persistent search signals a change, the DirSync control names the entries, and a third search reads them.
 //!
-//! DirSync reports only the attributes that it is asked for, never `memberOf`, and not what lies below a container that was moved. In those
-//! cases, and from time to time, the entries are read in full.
+//! DirSync reports only the requested attributes, never `memberOf`, and not the entries below a moved container. In those cases, and
+//! periodically, all entries are read again.
 //!
 //! Source: Microsoft, "Polling for Changes Using the DirSync Control".
 

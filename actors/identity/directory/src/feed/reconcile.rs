@@ -1,4 +1,4 @@
-//! When entries are read in full although the server reports changes, because it does not report all of them.
+//! Schedules full reads of a directory whose server reports some changes but not all.
 
 use std::time::Duration;
 

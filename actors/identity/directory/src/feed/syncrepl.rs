@@ -1,4 +1,4 @@
-//! RFC 4533: a search that stays open and tells of every change.
+//! RFC 4533 feed: a persistent search that reports every change.
 
 use std::{
     collections::HashSet,

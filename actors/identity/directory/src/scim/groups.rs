@@ -81,7 +81,7 @@ impl Change<'_> {
         };
         if concerned.len() > MOST {
             let why =
-                format!("a request changes the groups of at most {MOST} people; change members in parts");
+                format!("a request changes the groups of at most {MOST} users; change members in batches");
             return Err(Refusal::TooMany(why).into());
         }
         self.tx.put(self.tenant, &id.0, &row).await?;

@@ -1,4 +1,4 @@
-//! Principals become what the mirror says of them. Only those are looked at whose entry, groups or row have changed.
+//! Updates principals to match the mirror. Only those whose entry, groups or row changed are compared.
 
 use std::{
     collections::{BTreeSet, HashMap, HashSet},
@@ -163,12 +163,12 @@ impl Worker {
         });
         let (changed, turned_away) = provided.await?;
         self.work.wiring.metrics.people.inc_by(changed as u64);
-        info!(tenant = %self.tenant, directory = %self.directory.name, changed, "people follow their directory");
+        info!(tenant = %self.tenant, directory = %self.directory.name, changed, "updated principals from directory");
         if changed > 0
             && let Err(error) = self.settle.settle(tenant, turned_away).await
         {
             // The rights are taken all the same: every node applies them by itself, or serves no more.
-            warn!(%tenant, %error, "what a directory took does not hold everywhere yet");
+            warn!(%tenant, %error, "failed to apply directory changes on every node");
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! From what a provider has signed to somebody for whom it vouches.
+//! Turns a provider's signed claims into an authenticated user.
 
 use std::{sync::Arc, time::Duration};
 

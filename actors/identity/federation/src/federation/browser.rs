@@ -1,4 +1,4 @@
-//! Logins in a browser.
+//! Browser login flow.
 
 use aesp_identity::SourceName;
 use aesp_outbound::url;

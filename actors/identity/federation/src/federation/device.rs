@@ -1,4 +1,4 @@
-//! Logins on another device.
+//! Device login flow: the user logs in on another device.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Explains to an administrator what a login would make of a token. Every check is made, also after one has failed.
+//! Shows an administrator how a login would evaluate a token. Every check runs, even after one has failed.
 
 use aesp_identity::SourceName;
 use aesp_outbound::cut;

@@ -1,4 +1,4 @@
-//! Logouts that a provider tells of.
+//! Handles logouts that a provider reports.
 
 use aesp_identity::SourceName;
 use aesp_proto::{TenantId, Timestamp};

@@ -1,4 +1,4 @@
-//! An administrator's look at a provider.
+//! Tests a provider for an administrator, and reports what it supports.
 
 use aesp_identity::SourceName;
 use aesp_proto::TenantId;

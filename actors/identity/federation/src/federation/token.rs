@@ -1,4 +1,4 @@
-//! Logins by a provider's token that the client has already.
+//! Login with a provider token that the client already has.
 
 use std::sync::Arc;
 

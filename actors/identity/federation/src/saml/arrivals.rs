@@ -1,5 +1,5 @@
-//! What is kept of people whom a provider has sent, for minutes: who waits to end a login, and what was used already. Keys begin with the time
-//! when a row ends; whoever adds one removes those that have ended.
+//! Short-lived rows for SAML logins: those waiting to be completed, and what has already been used, to prevent replay. Rows last minutes.
+//! Keys begin with the expiry time, and each insert removes expired rows.
 
 use std::{fmt, str::FromStr, time::Duration};
 

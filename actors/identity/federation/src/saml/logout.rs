@@ -1,4 +1,4 @@
-//! Single logout: whoever logs out at the provider or here is logged out at both.
+//! Single logout: a logout at the provider or at the Host applies to both.
 //!
 //! Source: SAML Profiles §4.4.
 
@@ -114,7 +114,7 @@ impl Federation {
         relay_state: Option<&str>,
     ) -> Result<Left, Error> {
         if at.party.settings.id_attribute.is_some() {
-            return Err(Error::NotOffered("single logout where an attribute identifies people"));
+            return Err(Error::NotOffered("single logout where an attribute identifies users"));
         }
         self.check_sent(at, (&logout).into())?;
         let (provider, now, tenant) = (&at.client.provider, self.now(), at.tenant);

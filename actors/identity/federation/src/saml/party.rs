@@ -58,7 +58,7 @@ impl Party {
         let old = current.map(|(known, _)| known);
         match (self.newer(client, worker, old.as_ref()).await, old) {
             (Err(failure), Some(old)) => {
-                tracing::warn!(provider = %client.provider.name, %failure, "metadata of an identity provider stays as it was");
+                tracing::warn!(provider = %client.provider.name, %failure, "failed to refresh provider metadata; keeping old copy");
                 Ok(old)
             }
             (read, _) => read,

@@ -1,4 +1,4 @@
-//! How the Host's messages reach a provider: by a browser, in an address or in a form.
+//! Sends the Host's SAML messages to a provider through the browser, in a redirect URL or a form.
 
 use std::collections::HashMap;
 

@@ -1,7 +1,7 @@
-//! What the Host and its SAML worker say to each other: one [`Question`] on the worker's standard input, one [`Answer`] on its standard
-//! output, each a JSON document of at most [`MAX_BYTES`]. Then the worker ends.
+//! Protocol between the Host and its SAML worker: one [`Question`] on the worker's standard input, one [`Answer`] on its standard
+//! output, each a JSON document of at most [`MAX_BYTES`]. Then the worker exits.
 //!
-//! The worker says what a provider has signed; whether that lets anybody in, the Host decides. Times are milliseconds since 1970.
+//! The worker reports what a provider has signed; the Host decides whether to accept the login. Times are Unix milliseconds.
 
 mod answer;
 mod question;

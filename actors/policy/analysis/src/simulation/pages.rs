@@ -55,7 +55,7 @@ pub(super) fn page(
     if cursor.is_some_and(|cursor| cursor.digest != digest) {
         return Err(Error::new(
             ErrorCode::StateConflict,
-            "rights or records have changed since the first page",
+            "permissions or records have changed since the first page",
         )
         .remedy("simulate again, with a range that ends in the past"));
     }

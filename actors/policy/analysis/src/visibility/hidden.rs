@@ -1,4 +1,4 @@
-//! Arguments that policies read and contracts hide, each with what mends it.
+//! Lists arguments that policies read and contracts hide, each with a fix.
 
 use aesp_catalog::{CedarType, Contract, Declared};
 use aesp_governance::TenantView;

@@ -1,7 +1,8 @@
-//! How deeply a document may be nested for a schema, so that the validator's stack and time are bounded.
+//! Computes the maximum document depth for a schema, so that the validator's stack and time are bounded.
 //!
-//! The validator remembers its verdict on each array and object for each reference, so deciding takes at most the size of the schema times the
-//! size of the document. Finding the reasons remembers nothing, and may take exponential time: it is done only where that is known to be small.
+//! The validator memoises its result for each array or object and each reference, so validation takes at most the size of the schema times
+//! the size of the document. Collecting error details is not memoised and may take exponential time, so it runs only where the cost is
+//! known to be small.
 
 use crate::document::MAX_DEPTH;
 

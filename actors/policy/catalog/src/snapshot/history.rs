@@ -1,4 +1,4 @@
-//! The names that changed last, so that Runtime connections and MCP listeners look at these and not at the whole catalogue.
+//! The last 4,096 changed contract names, so that Runtime connections and MCP listeners need not scan the whole catalogue.
 
 use std::{
     collections::BTreeSet,

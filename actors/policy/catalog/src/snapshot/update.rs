@@ -1,4 +1,4 @@
-//! Brings a snapshot up to date, at the cost of the rows that changed.
+//! Updates a snapshot incrementally, at a cost proportional to the changed rows.
 
 use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! Compares what policies read with what contracts show, before anybody calls.
+//! Statically compares the arguments that policies read with those that contracts expose.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashSet},

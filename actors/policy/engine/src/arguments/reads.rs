@@ -1,4 +1,4 @@
-//! Which arguments a condition reads.
+//! Finds the arguments that a condition reads.
 
 use std::{collections::BTreeMap, ops::Not};
 

@@ -1,4 +1,4 @@
-//! Tests of tools that are in service: the contract says what the tool is, and what policies see of its arguments.
+//! Policy tests that name an active tool: its contract supplies the tool's attributes and the arguments that policies see.
 
 use serde_json::{Map, Value};
 

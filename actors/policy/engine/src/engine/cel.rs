@@ -1,7 +1,7 @@
 //! Conditions in the Common Expression Language.
 //!
-//! The interpreter bounds neither time nor memory. So a condition is short, builds nothing in a loop, and each round of a loop asks
-//! whether the time is over.
+//! The interpreter bounds neither time nor memory. So a condition must be short and must not build values in a loop, and each loop
+//! iteration checks the deadline.
 //!
 //! Source: <https://github.com/google/cel-spec/blob/master/doc/langdef.md>.
 

@@ -1,4 +1,4 @@
-//! A request as JSON, for CEL and for remote decision points: by the names of the Cedar schema, as far as JSON can.
+//! Converts a request to JSON for CEL and remote decision points, following the Cedar schema as far as JSON allows.
 
 use serde_json::{Map, Value, json};
 use time::OffsetDateTime;

@@ -1,5 +1,5 @@
-//! Remote policy decision points, without I/O: a decision that lacks an answer is a denial, and leaves its question with the caller,
-//! who asks and has it decided again.
+//! Remote policy decision points, without I/O. A decision that lacks a remote answer is a denial and hands the query to the caller, which
+//! sends it and authorises again. The recheck before dispatch catches changes made in the meantime.
 //!
 //! Source: OpenID AuthZEN Authorization API 1.0, Access Evaluation API.
 

@@ -1,4 +1,4 @@
-//! The circumstances of a request: `context` of policies.
+//! Builds the `context` record that policies read.
 
 use std::{
     collections::BTreeMap,

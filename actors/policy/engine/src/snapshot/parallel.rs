@@ -1,4 +1,4 @@
-//! Compiling on several cores, where there is enough of it.
+//! Compiles large batches on several cores.
 
 use std::{num::NonZero, panic::resume_unwind, thread};
 

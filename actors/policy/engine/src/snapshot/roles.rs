@@ -1,4 +1,4 @@
-//! Roles made ready to decide.
+//! Compiles roles for evaluation.
 
 use std::{
     collections::{BTreeSet, HashMap, HashSet},

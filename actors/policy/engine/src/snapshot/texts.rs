@@ -1,4 +1,4 @@
-//! Policy texts made ready to decide.
+//! Compiles policy texts for evaluation.
 
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! From one snapshot to the next, at the cost of what has changed. The first comes from the empty one in the same way.
+//! Updates a snapshot incrementally, at a cost proportional to the changes. The first snapshot is built the same way from an empty one.
 
 use std::{
     collections::HashMap,

@@ -1,4 +1,4 @@
-//! What ends by itself of approvals, emergency overrides and contracts. Any node may note it: whoever comes second finds nothing.
+//! Expires approvals, emergency overrides and contracts. Any node may record an expiry; a second node finds nothing left to do.
 
 use std::time::Duration;
 

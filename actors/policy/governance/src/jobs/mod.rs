@@ -1,4 +1,4 @@
-//! Background jobs: what expires, access reviews, and notifications to approvers and reviewers.
+//! Background jobs: expiry, access reviews, and notifications to approvers and reviewers.
 
 mod expiry;
 mod notifications;

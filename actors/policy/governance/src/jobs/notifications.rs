@@ -1,4 +1,6 @@
-//! Tells approvers that somebody waits for them, from the homes of their tenants: each by a letter of its own, with links to decide by.
+//! Notifies each approver of pending requests, with approve and reject links. Runs on the tenant's owner node.
+//!
+//! A link is a decision signed by the Host. It is single-use without a stored row, because an approver can decide only once per stage.
 
 use std::{collections::HashMap, time::Duration};
 
@@ -105,19 +107,19 @@ impl Notifier {
                 Ok(()) => notice.told.push(person.id),
                 // Nobody's mail is taken for want of one address.
                 Err(failure) if failure.cause == Cause::Content => {
-                    warn!(%tenant, approval = %id, approver = %person.id, %failure, "an approver can't be told");
+                    warn!(%tenant, approval = %id, approver = %person.id, %failure, "failed to notify approver; will not retry");
                     notice.told.push(person.id);
                 }
                 Err(failure) => {
                     left = true;
-                    warn!(%tenant, approval = %id, %failure, "an approver was not told yet; tried again later");
+                    warn!(%tenant, approval = %id, %failure, "failed to notify an approver; will retry");
                     if is_away(&failure) {
                         break;
                     }
                 }
             }
         }
-        info!(%tenant, approval = %id, people = notice.told.len(), "approvers were told of a request");
+        info!(%tenant, approval = %id, people = notice.told.len(), "notified approvers of a request");
         self.settle(tenant, fence, id, notice, !left).await
     }
 

@@ -1,4 +1,4 @@
-//! Who can be written to about something that waits for a decision.
+//! Finds the recipients of notifications about pending decisions.
 
 use aesp_identity::Principal;
 use aesp_policy::{Context as Circumstances, Request, Resource, authorize};

@@ -1,5 +1,7 @@
-//! Tells reviewers of access that they are waited for, ends reviews whose time is over, and begins the next ones: at the homes of their
-//! tenants.
+//! Reminds access reviewers, closes overdue reviews and starts the next ones. Runs on the tenant's owner node.
+//!
+//! Due dates are stored at platform level, so an owner node finds them without loading its tenants. Unconfirmed access is revoked in a
+//! fenced transaction, together with the review's row.
 
 use std::time::Duration;
 
@@ -86,7 +88,7 @@ async fn lapse(wiring: &Wiring, view: &TenantView, fence: Fence) -> Result<(), E
         });
         let step = step.await?;
         if !step.items.is_empty() {
-            info!(%tenant, accesses = step.items.len(), "accesses that nobody confirmed in time were decided on");
+            info!(%tenant, accesses = step.items.len(), "processed unconfirmed access of overdue reviews");
             // INVARIANT R1: from here on nothing begins on what was taken.
             wiring.views.apply(tenant).await?;
         }
@@ -148,7 +150,7 @@ async fn tell(
             Ok(()) => told += 1,
             Err(failure) => {
                 refused = true;
-                warn!(tenant = %view.id, review = %review.id, reviewer = %person.id, %failure, "a reviewer was not told");
+                warn!(tenant = %view.id, review = %review.id, reviewer = %person.id, %failure, "failed to notify reviewer");
                 // Only while nobody knows are all written to again soon.
                 if told == 0 && is_away(&failure) {
                     break;

@@ -1,4 +1,4 @@
-//! Rules, alerts, silences and deliveries as they go out.
+//! Converts alert rules, alerts, silences and deliveries to protobuf messages.
 
 use aesp_alerts::{Delivery, ListedAlert, RulesRow, Ruling, Silence};
 use aesp_proto::{

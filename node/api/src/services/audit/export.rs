@@ -1,4 +1,4 @@
-//! Exports in the forms that other programs read: part by part, each with its signed line of the manifest.
+//! Exports audit events in formats that other programs read. Each part comes with its signed manifest line.
 
 use std::sync::Arc;
 
@@ -32,7 +32,7 @@ pub(super) fn format(asked: &ExportAuditLogsRequest) -> Result<Option<Format>, E
         Ok(AuditFormat::Syslog) => Some(Format::Syslog),
     };
     if format.is_none() && asked.filter.is_some() {
-        let text = "JSON Lines prove that they are all events: a filter is for the other formats";
+        let text = "JSON Lines exports prove completeness: only other formats can be filtered";
         return Err(Error::invalid(text));
     }
     Ok(format)
@@ -41,7 +41,7 @@ pub(super) fn format(asked: &ExportAuditLogsRequest) -> Result<Option<Format>, E
 /// Returns the time range that is asked for; nothing for the whole log.
 pub(super) fn range(asked: &ExportAuditLogsRequest) -> Result<Option<TimeRange>, Error> {
     if asked.start_ms < 0 || asked.end_ms < 0 || (asked.end_ms != 0 && asked.end_ms <= asked.start_ms) {
-        return Err(Error::invalid("end_ms must be behind start_ms, and neither below 0"));
+        return Err(Error::invalid("end_ms must be after start_ms, and neither below 0"));
     }
     let end = (asked.end_ms != 0).then_some(Timestamp(asked.end_ms));
     let range = TimeRange { start: Timestamp(asked.start_ms), end };

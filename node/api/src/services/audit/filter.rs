@@ -1,4 +1,4 @@
-//! What clients ask for, as the search takes it.
+//! Converts a request's audit filter to a search query.
 
 use std::str::FromStr;
 

@@ -1,4 +1,4 @@
-//! Events as they are committed, for as long as the right to them holds.
+//! Streams audit events as they are committed, for as long as the caller has permission to read them.
 
 use std::{pin::Pin, time::Duration};
 
@@ -74,7 +74,7 @@ impl Following {
                 return Ok(FollowEventsResponse { events, cursor });
             }
             if !self.audit.ownership.holds_any() {
-                let text = "this node is leaving; go on at another from the last cursor";
+                let text = "this node is leaving; resume at another from the last cursor";
                 return Err(Error::new(ErrorCode::ServiceUnavailable, text).retry_after(RETRY_AFTER));
             }
             if at_end {

@@ -1,4 +1,4 @@
-//! Answers what the Host would decide for a principal, and why.
+//! Evaluates and explains what the Host would decide for a principal.
 
 use std::collections::HashMap;
 
@@ -158,7 +158,7 @@ fn circumstances(context: &HashMap<String, String>, now: Timestamp) -> Result<Ci
             // A circumstance that nobody looks at would make the answer a wrong one.
             _ => {
                 let name: String = name.chars().take(64).collect();
-                return Err(Error::invalid(format!("policies know no context {name:?}"))
+                return Err(Error::invalid(format!("unknown policy context key {name:?}"))
                     .remedy("give now, sourceIp, session or depth"));
             }
         }

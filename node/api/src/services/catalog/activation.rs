@@ -1,4 +1,4 @@
-//! Puts versions of contracts into service: one, or many.
+//! Activates contract versions, singly or in bulk.
 
 use aesp_call::Granted;
 use aesp_catalog::StoredContract;

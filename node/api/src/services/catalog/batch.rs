@@ -1,5 +1,5 @@
-//! Groups many changes of contracts into batches. The changes of a batch are submitted together, so the audit writer commits them in few
-//! transactions. Each is still a change of its own, with its own audit event, and fails alone.
+//! Groups contract changes into batches. The changes of a batch are submitted together, so the audit writer commits them in few
+//! transactions. Each change still has its own audit event and fails independently.
 
 use std::collections::HashSet;
 

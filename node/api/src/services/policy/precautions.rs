@@ -1,4 +1,4 @@
-//! What is looked at before a policy changes: that its author keeps the way back, and that no required stage is left out.
+//! Checks before a policy change: its author must still be able to undo it, and no required rollout stage may be skipped.
 
 use aesp_call::Granted;
 use aesp_policy::{Canary, Policy, PolicyVersion, Stage, StoredPolicy};

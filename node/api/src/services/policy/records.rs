@@ -1,4 +1,4 @@
-//! What the records of a policy's life say beside its name.
+//! The fields of audit events about a policy's life cycle: policy id, version and canary.
 
 use aesp_policy::{Canary, Version};
 use aesp_proto::TokenId;

@@ -1,4 +1,4 @@
-//! What the records of a tool's calls say of it. Pure.
+//! Computes a tool's quality statistics from the audit events of its calls. Does no I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -159,7 +159,7 @@ pub(crate) fn time(record: &[u8]) -> Result<Timestamp, Error> {
 }
 
 fn damaged() -> Error {
-    Error::damaged_row("a record of the journal makes no sense")
+    Error::damaged_row("a journal record is malformed")
 }
 
 fn write_length(out: &mut Vec<u8>, mut length: usize) {

@@ -1,4 +1,4 @@
-//! Which arguments a CEL condition reads, and which types its literals make it expect.
+//! Finds the arguments that a CEL condition reads, and infers their types from its literals.
 
 use cel::{
     IdedExpr,
