@@ -11,6 +11,7 @@ mod error;
 mod id;
 mod operation;
 mod position;
+mod text;
 mod unary;
 pub mod v1;
 
@@ -28,4 +29,5 @@ pub use id::{
 };
 pub use operation::{Access, Operation, Operations, descriptor_set, descriptors};
 pub use position::{Epoch, Incarnation, Revision, ShardId};
+pub use text::{is_unprintable, printable, printable_line, without_bom};
 pub use v1::ErrorCode;

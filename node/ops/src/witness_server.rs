@@ -60,10 +60,14 @@ impl Bound {
         certificate: &Path,
         key: &Path,
     ) -> anyhow::Result<Self> {
-        let chain: Vec<_> = CertificateDer::pem_file_iter(certificate)
-            .and_then(Iterator::collect)
+        let read = |path: &Path| {
+            let bytes = std::fs::read(path).with_context(|| format!("can't read {}", path.display()))?;
+            anyhow::Ok(aesp_proto::without_bom(&bytes).into_owned())
+        };
+        let chain = CertificateDer::pem_slice_iter(&read(certificate)?)
+            .collect::<Result<Vec<_>, _>>()
             .with_context(|| format!("{} is no certificate in PEM", certificate.display()))?;
-        let key = PrivateKeyDer::from_pem_file(key)
+        let key = PrivateKeyDer::from_pem_slice(&read(key)?)
             .with_context(|| format!("{} is no private key in PEM", key.display()))?;
         let mut tls = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
             .with_protocol_versions(&[&TLS13])?

@@ -79,7 +79,7 @@ impl Material {
         let (Some(certificate), Some(key)) = (&self.certificate, &self.key) else {
             return Ok(builder.with_no_client_auth());
         };
-        let key = PrivateKeyDer::from_pem_slice(key)
+        let key = PrivateKeyDer::from_pem_slice(&aesp_proto::without_bom(key))
             .map_err(|error| format!("certificate_key is no PEM key: {error}"))?;
         builder
             .with_client_auth_cert(chain(certificate, "certificate")?, key)
@@ -96,9 +96,7 @@ fn roots(pem: &[u8]) -> Result<RootCertStore, String> {
 }
 
 fn chain(pem: &[u8], what: &str) -> Result<Vec<CertificateDer<'static>>, String> {
-    // Editors on Windows put a byte order mark before the first certificate, which would hide it.
-    let pem = pem.strip_prefix("\u{feff}".as_bytes()).unwrap_or(pem);
-    let chain = CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>();
+    let chain = CertificateDer::pem_slice_iter(&aesp_proto::without_bom(pem)).collect::<Result<Vec<_>, _>>();
     let chain = chain.map_err(|error| format!("{what} is not PEM: {error}"))?;
     if chain.is_empty() { Err(format!("{what} holds no certificate")) } else { Ok(chain) }
 }

@@ -116,7 +116,7 @@ fn configure(ca: &[u8], identity: Option<(&[u8], &[u8])>) -> Result<Arc<ClientCo
     let mut config = match identity {
         None => builder.with_no_client_auth(),
         Some((certificate, key)) => {
-            let key = PrivateKeyDer::from_pem_slice(key)
+            let key = PrivateKeyDer::from_pem_slice(&aesp_proto::without_bom(key))
                 .map_err(|e| refused(format!("the client key is not a PEM private key: {e}")))?;
             builder
                 .with_client_auth_cert(chain(certificate, "the client certificate")?, key)
@@ -129,7 +129,7 @@ fn configure(ca: &[u8], identity: Option<(&[u8], &[u8])>) -> Result<Arc<ClientCo
 }
 
 fn chain(pem: &[u8], what: &str) -> Result<Vec<CertificateDer<'static>>, Error> {
-    let chain: Vec<_> = CertificateDer::pem_slice_iter(pem)
+    let chain: Vec<_> = CertificateDer::pem_slice_iter(&aesp_proto::without_bom(pem))
         .collect::<Result<_, _>>()
         .map_err(|e| refused(format!("{what} is not PEM: {e}")))?;
     if chain.is_empty() {

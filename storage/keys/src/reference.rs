@@ -170,9 +170,7 @@ impl SecretRef {
                 return Err(self.unresolved("it is remote; only file: and env: are allowed here".into()));
             }
         };
-        let text = SecretText::new(
-            text.strip_suffix('\n').map_or(text.as_str(), |t| t.trim_end_matches('\r')).into(),
-        );
+        let text = SecretText::new(text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']).into());
         if text.expose().is_empty() { Err(self.unresolved("it is empty".into())) } else { Ok(text) }
     }
 

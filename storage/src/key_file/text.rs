@@ -14,8 +14,9 @@ const HEAD: &str = "# AESP master keys, the newest first";
 /// # Errors
 /// What is wrong with it.
 pub(super) fn parse(bytes: &[u8]) -> Result<Versions, String> {
-    if let Ok(key) = <[u8; KEY_BYTES]>::try_from(bytes) {
-        return Ok(vec![(1, Zeroizing::new(key))]);
+    // Editors and `echo` add a line end.
+    if let Some((key, b"" | b"\n" | b"\r\n")) = bytes.split_first_chunk::<KEY_BYTES>() {
+        return Ok(vec![(1, Zeroizing::new(*key))]);
     }
     let wrong = || {
         format!(
@@ -23,7 +24,7 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Versions, String> {
             bytes.len()
         )
     };
-    let text = std::str::from_utf8(bytes).map_err(|_| wrong())?;
+    let text = std::str::from_utf8(bytes).map_err(|_| wrong())?.trim_start_matches('\u{feff}');
     let mut out = Versions::new();
     for line in text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
         let parts =
@@ -78,6 +79,8 @@ mod tests {
         assert!(text.contains(&format!("7 {}\n1 {}\n", "a5".repeat(32), "0f".repeat(32))), "{}", *text);
         assert_eq!(parse(text.as_bytes()).unwrap(), keys);
         assert_eq!(parse(&[9; 32]).unwrap(), vec![(1, Zeroizing::new([9; 32]))]);
+        assert_eq!(parse(&[&[9_u8; 32][..], b"\r\n"].concat()), parse(&[9; 32]));
+        assert_eq!(parse(format!("\u{feff}{}\r\n", text.replace('\n', "\r\n")).as_bytes()).unwrap(), keys);
     }
 
     #[test]

@@ -63,12 +63,25 @@ mod tests {
             ("5m", 300_000),
             ("2h", 7_200_000),
             ("30d", 2_592_000_000),
+            ("1h30m", 5_400_000),
+            ("2w 1d", 1_296_000_000),
         ] {
             assert_eq!(text.parse::<Wait>(), Ok(Wait(Duration::from_millis(ms))), "{text}");
         }
-        for text in
-            ["", "5", "m", "5 m", "-5m", "5w", "1.5h", "99999999999999999999d", "18446744073709551615d"]
-        {
+        for text in [
+            "",
+            "5",
+            "m",
+            "5 m",
+            "-5m",
+            "5M",
+            "1h30",
+            "30m1h",
+            "1h1h",
+            "1.5h",
+            "99999999999999999999d",
+            "18446744073709551615d",
+        ] {
             assert_eq!(text.parse::<Wait>(), Err(InvalidDuration), "{text}");
         }
         assert_eq!(Wait::seconds(7_200).to_string(), "2h");

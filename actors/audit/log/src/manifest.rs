@@ -206,6 +206,9 @@ pub fn verify_manifest(
         if line.is_empty() {
             break;
         }
+        if let Some(change) = crate::verify::editors_change(line.as_bytes()) {
+            return Err(format!("line {number} of the manifest: {change}"));
+        }
         let next = check(checked.take(), line.trim_end_matches('\n'), &mut file, trusted);
         checked = Some(next.map_err(|why| format!("line {number} of the manifest: {why}"))?);
     }

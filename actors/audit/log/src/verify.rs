@@ -165,6 +165,19 @@ pub(crate) fn read_line(export: &mut impl BufRead, line: &mut Vec<u8>, number: u
     read.map(drop).map_err(|error| Fault::from(format!("can't be read: {error}").as_str()).at(number))
 }
 
+/// Names what an editor or a transfer as text did to a line of a signed file, so that it is not taken for tampering.
+pub(crate) fn editors_change(line: &[u8]) -> Option<&'static str> {
+    match line {
+        [0xEF, 0xBB, 0xBF, ..] => Some("a byte order mark was added to the signed file; remove it"),
+        [0xFF, 0xFE, ..] => Some("the signed file was converted to UTF-16; convert it back to UTF-8"),
+        [.., b'\r', b'\n'] => {
+            Some("the signed file's line ends were changed to CRLF; convert them back to LF")
+        }
+        b"\n" => Some("a blank line was added to the signed file; remove it"),
+        _ => None,
+    }
+}
+
 /// Checks the first line of an export, and returns it with the keys that may have signed batches and are believed.
 pub(crate) fn header(line: &[u8], trust: &Trust) -> Result<(Header, Vec<PublicKey>), Broken> {
     let mut verifier = Verifier::default();
@@ -200,6 +213,9 @@ struct Verifier {
 
 impl Verifier {
     fn line(&mut self, bytes: &[u8], trust: &Trust) -> Result<(), Fault> {
+        if let Some(change) = editors_change(bytes) {
+            return Err(change.into());
+        }
         let Some(text) = bytes.strip_suffix(b"\n") else {
             return Err("the file is cut off within a line".into());
         };

@@ -63,7 +63,7 @@ fn target(url: &str, (file, ca): (Option<&Path>, Option<&Path>)) -> Result<Targe
     };
     if let Some(path) = ca {
         let pem = fs::read_to_string(path).map_err(|error| unusable(path, &error.to_string()))?;
-        credentials.roots_pem = Some(pem);
+        credentials.roots_pem = Some(pem.replace('\u{feff}', ""));
     }
     Ok(Target::parse(url, credentials)?)
 }
@@ -130,7 +130,7 @@ fn read(path: &Path) -> Result<Credentials, Error> {
     let failed = |error: std::io::Error| unusable(path, &error.to_string());
     check_private(path)?;
     let text = fs::read_to_string(path).map_err(failed)?;
-    parse(&text).map_err(|(line, what)| Error::Credentials {
+    parse(text.trim_start_matches('\u{feff}')).map_err(|(line, what)| Error::Credentials {
         path: path.to_owned(),
         line: Some(line),
         what: what.to_owned(),

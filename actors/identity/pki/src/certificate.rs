@@ -70,7 +70,7 @@ pub fn key_pin(key: &[u8]) -> String {
 /// Reads the certificates of a PEM text; nothing if one of them is damaged.
 #[must_use]
 pub fn chain(pem: &[u8]) -> Option<Vec<CertificateDer<'static>>> {
-    CertificateDer::pem_slice_iter(pem).collect::<Result<_, _>>().ok()
+    CertificateDer::pem_slice_iter(&aesp_proto::without_bom(pem)).collect::<Result<_, _>>().ok()
 }
 
 /// Returns a serial number as people write it: hexadecimal without leading zeros.

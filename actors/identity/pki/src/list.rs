@@ -119,7 +119,9 @@ impl List {
 
 /// Returns the one list that there is.
 fn only(bytes: &[u8]) -> Result<CertificateRevocationListDer<'_>, Unusable> {
-    if bytes.first() != Some(&0x30) && CertificateRevocationListDer::pem_slice_iter(bytes).nth(1).is_some() {
+    if bytes.first() != Some(&0x30)
+        && CertificateRevocationListDer::pem_slice_iter(&aesp_proto::without_bom(bytes)).nth(1).is_some()
+    {
         return Err(Unusable::Several);
     }
     der(bytes).ok_or(Unusable::Damaged)
@@ -129,5 +131,5 @@ fn der(bytes: &[u8]) -> Option<CertificateRevocationListDer<'_>> {
     if bytes.first() == Some(&0x30) {
         return Some(CertificateRevocationListDer::from(bytes));
     }
-    CertificateRevocationListDer::from_pem_slice(bytes).ok()
+    CertificateRevocationListDer::from_pem_slice(&aesp_proto::without_bom(bytes)).ok()
 }

@@ -18,9 +18,9 @@ impl Credential {
     /// # Errors
     /// What is wrong with it, without any of it.
     pub fn read(pem: &str) -> Result<Self, &'static str> {
-        let certificate =
-            CertificateDer::from_pem_slice(pem.as_bytes()).map_err(|_| "it has no certificate")?;
-        let key = PrivateKeyDer::from_pem_slice(pem.as_bytes()).map_err(|_| "it has no private key")?;
+        let pem = aesp_proto::without_bom(pem.as_bytes());
+        let certificate = CertificateDer::from_pem_slice(&pem).map_err(|_| "it has no certificate")?;
+        let key = PrivateKeyDer::from_pem_slice(&pem).map_err(|_| "it has no private key")?;
         let key = match &key {
             PrivateKeyDer::Pkcs8(der) => KeyPair::from_pkcs8(der.secret_pkcs8_der()),
             PrivateKeyDer::Pkcs1(der) => KeyPair::from_der(der.secret_pkcs1_der()),

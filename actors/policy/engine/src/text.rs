@@ -49,7 +49,7 @@ pub(crate) fn recompile(source: &Arc<str>, text: &str) -> Result<Vec<Entry>, Vec
     }
     complexity::check(text).map_err(|fault| vec![fault])?;
     let parsed = PolicySet::from_str(text)
-        .map_err(|errors| errors.iter().map(|error| error.to_string()).collect::<Vec<_>>())?;
+        .map_err(|errors| errors.iter().map(|error| located(error, text)).collect::<Vec<_>>())?;
     let linked = template::link(&parsed, text).map_err(|fault| vec![fault])?;
     let count = parsed.num_of_policies() + linked.len();
     if count == 0 || count > MAX_POLICIES {
@@ -63,6 +63,16 @@ pub(crate) fn recompile(source: &Arc<str>, text: &str) -> Result<Vec<Entry>, Vec
         Entry { names_groups, ..Entry::new(policy, source.clone()) }.with_reads()
     });
     Ok(named.collect())
+}
+
+/// Returns a parser's error with the line that it points to.
+fn located(error: &impl miette::Diagnostic, text: &str) -> String {
+    let before =
+        error.labels().and_then(|mut labels| labels.next()).and_then(|label| text.get(..label.offset()));
+    match before {
+        Some(before) => format!("{error} (line {})", before.matches('\n').count() + 1),
+        None => error.to_string(),
+    }
 }
 
 /// Validates strictly. Warnings count: a policy that can never apply protects nobody.

@@ -25,7 +25,7 @@ pub fn read_secrets(path: &Path) -> Result<Secrets, Error> {
     }
     let text = fs::read_to_string(path).map_err(unreadable)?;
     let mut secrets = Vec::new();
-    for (at, line) in text.lines().map(str::trim).enumerate() {
+    for (at, line) in text.trim_start_matches('\u{feff}').lines().map(str::trim).enumerate() {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }

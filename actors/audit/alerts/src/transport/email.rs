@@ -71,8 +71,8 @@ impl Email {
         let mut parameters = TlsParameters::builder(self.server.host.clone()).set_min_tls_version(least);
         if let Some(ca) = &self.receiver.ca {
             let pem = fs::read(ca).map_err(|error| format!("{} can't be read: {error}", ca.display()))?;
-            let authorities =
-                Certificate::from_pem(&pem).map_err(|error| format!("ca can't be used: {error}"))?;
+            let authorities = Certificate::from_pem(&aesp_proto::without_bom(&pem))
+                .map_err(|error| format!("ca can't be used: {error}"))?;
             parameters =
                 parameters.certificate_store(CertificateStore::None).add_root_certificate(authorities);
         }
