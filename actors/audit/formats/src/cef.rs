@@ -62,8 +62,8 @@ fn header(out: &mut String, text: &str) {
     for c in text.chars() {
         match c {
             '\\' | '|' => out.extend(['\\', c]),
-            // A header has no line ends.
-            '\r' | '\n' => out.push(' '),
+            // A header has no line ends or other control characters.
+            c if c == '\n' || aesp_proto::is_unprintable(c) => out.push(' '),
             c => out.push(c),
         }
     }
@@ -87,6 +87,10 @@ impl Pairs {
                 '\\' | '=' => self.out.extend(['\\', c]),
                 '\n' => self.out.push_str("\\n"),
                 '\r' => self.out.push_str("\\r"),
+                // CEF has no escape for these: the reader gets the text `\u001b`.
+                c if aesp_proto::is_unprintable(c) => {
+                    let _ = write!(self.out, "\\\\u{:04x}", u32::from(c));
+                }
                 c => self.out.push(c),
             }
         }
@@ -153,11 +157,12 @@ mod tests {
         fn every_text_comes_back(reason in "(?s).{1,20}|[\\\\|= \r\nab]{1,12}", action in "[a-z.|\\\\]{1,8}") {
             let recorded = AuditEvent { reason: reason.clone(), action: action.clone(), event_id: "evt_1".into(), ..AuditEvent::default() };
             let line = event(&recorded);
-            prop_assert!(!line.contains(['\r', '\n']));
+            prop_assert!(!line.contains(|c| c == '\n' || aesp_proto::is_unprintable(c)));
             let (head, pairs) = read(&line);
             prop_assert_eq!(&head[..3], ["CEF:0", "AESP", "AESP Host"]);
             prop_assert_eq!(&head[5], &format!("{action} UNSPECIFIED"));
-            prop_assert_eq!(&pairs["reason"], &reason);
+            let shown: Vec<_> = reason.split('\r').map(aesp_proto::printable).collect();
+            prop_assert_eq!(&pairs["reason"], &shown.join("\r"));
             prop_assert_eq!((pairs["act"].as_str(), pairs["externalId"].as_str()), (action.as_str(), "evt_1"));
         }
     }
