@@ -90,7 +90,7 @@ pub(crate) fn is_denial(code: ErrorCode) -> bool {
 /// The answer for a call that may have had its effect.
 pub(crate) fn outcome_unknown(what: &str) -> Error {
     Error::new(ErrorCode::OutcomeUnknown, format!("the call may or may not have had its effect: {what}")).remedy(
-        "ask again with the same invocation id (AgentService.GetInvocation); an operator settles it with: aesp call resolve",
+        "retry with the same invocation id, or check with aesp call outcome; an operator settles it with: aesp call resolve",
     )
 }
 

@@ -114,7 +114,7 @@ impl CallRequest {
 pub fn session_id(text: &str) -> Result<SessionId, Error> {
     text.parse().map_err(|_| {
         Error::new(v1::ErrorCode::SessionInvalid, "session_id is malformed")
-            .remedy("create a session first: AgentService.CreateSession")
+            .remedy("create a session first: aesp session create")
     })
 }
 

@@ -38,7 +38,7 @@ impl Admitted {
         let Some(contract) = found.map(Arc::clone) else {
             let error =
                 Error::new(ErrorCode::ToolNotFound, "there is no such tool, or it is not offered to you")
-                    .remedy("list the tools that you may call: AgentService.ListTools");
+                    .remedy("list the tools that you may call: aesp session tools");
             return Err(Box::new((self, error)));
         };
         self.validate_against(contract)

@@ -96,13 +96,13 @@ impl Error {
 
     fn remedy(&self) -> Option<&'static str> {
         Some(match self {
-            Self::Invalid => "create a new session: AgentService.CreateSession",
+            Self::Invalid => "create a new session: aesp session create",
             Self::OtherArguments => "choose a new invocation_id for every call",
             Self::CallsRunning { .. } => {
                 "wait for them, or destroy the session with force, which cancels them"
             }
-            Self::PastFull(_) => "go on in a new session: AgentService.CreateSession",
-            Self::NotOpen => "check the outcome first: AgentService.GetInvocation",
+            Self::PastFull(_) => "go on in a new session: aesp session create",
+            Self::NotOpen => "check the outcome first: aesp call outcome",
             _ => return None,
         })
     }

@@ -135,7 +135,7 @@ impl Error {
             Self::LimitUnknown { .. } => {
                 "retry at any node; if it persists, have an operator check the nodes: aesp cluster status"
             }
-            Self::UnknownKey(_) => "list the keys: aesp config list",
+            Self::UnknownKey(_) => "list the keys: aesp tenant config list",
             Self::VersionConflict { .. } => "read the current value, then retry",
             _ => return None,
         })

@@ -303,7 +303,7 @@ impl From<Denied> for aesp_proto::Error {
             ErrorCode::PolicyEvaluationFailed => "ask an administrator of the tenant to check its policies",
             ErrorCode::MfaRequired => "authenticate as the policy requires and try again",
             ErrorCode::TenantAccessDenied => "use a principal of the tenant concerned",
-            _ => "ask an administrator of the tenant for the right, naming the decision",
+            _ => "ask an administrator of the tenant for the permission, naming the decision id",
         };
         // Whoever records the refusal finds there what it rests on.
         Self::new(denied.code, denied.reason.clone())
