@@ -52,6 +52,7 @@ macro_rules! actions {
 actions! {
     ACCESS_GRANT = "access.grant",
     ACCESS_LIST = "access.list",
+    ADMIN_RECOVER = "admin.recover",
     ALERT_DELIVERED = "alert.delivered",
     ALERT_DELIVERY_FAILED = "alert.delivery_failed",
     ALERT_ESCALATED = "alert.escalated",

@@ -10,4 +10,4 @@ pub mod pki;
 mod store;
 pub mod witness_server;
 
-pub use store::open_store;
+pub use store::{ensure_store, open_store};

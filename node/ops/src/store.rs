@@ -1,13 +1,34 @@
 use std::sync::Arc;
 
 use aesp_node_config::{Config, Engine};
+use aesp_proto::{Error, ErrorCode};
 use aesp_storage::{KeyProvider, MemoryOptions, Store};
 
-/// Opens the configured store.
+/// Checks that `store.path` doesn't name an LMDB store that isn't there: opening it would create an empty one.
 ///
 /// # Errors
-/// If it can't be opened, or `store.path` names no engine.
+/// If the store is missing.
+pub fn ensure_store(config: &Config) -> Result<(), Error> {
+    match config.store.engine() {
+        Some(Engine::Lmdb(path)) if path.join("data.mdb").try_exists().is_ok_and(|exists| !exists) => {
+            Err(Error::new(ErrorCode::ConfigurationError, format!("there is no store at {}", path.display()))
+                .remedy("correct store.path, which aesp config show prints; aesp init and aesp restore create a store"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Opens the configured store, which must exist.
+///
+/// # Errors
+/// If it is missing or can't be opened, or `store.path` names no engine.
 pub async fn open_store(config: &Config, key: Arc<dyn KeyProvider>) -> anyhow::Result<Store> {
+    ensure_store(config)?;
+    create_store(config, key).await
+}
+
+/// Opens the configured store, and creates it if it is missing.
+pub(crate) async fn create_store(config: &Config, key: Arc<dyn KeyProvider>) -> anyhow::Result<Store> {
     match config.store.engine() {
         Some(Engine::Lmdb(path)) => Ok(Store::lmdb(&path, config.store.lmdb_options(), key).await?),
         Some(Engine::Fdb(path)) => Ok(Store::fdb(config.store.fdb.options(&path), key).await?),

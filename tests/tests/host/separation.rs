@@ -85,7 +85,7 @@ async fn who_replaces_their_own_roles_keeps_the_way_back() {
     };
     for named in ["ann", ann.principal.principal_id.as_str()] {
         let warning = refused(leave(named, "auditor").await, &[ErrorCode::StateConflict]);
-        assert!(warning.remediation().unwrap().contains("RevokeRole"), "{warning:?}");
+        assert!(warning.remediation().unwrap().contains("aesp role revoke"), "{warning:?}");
     }
     leave("bob", "auditor").await.expect("another's roles are not her way back");
     leave("ann", "tenant-admin").await.expect("she keeps it");

@@ -164,10 +164,15 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let named = entry.message.principal_id;
+        let author = granted.caller().principal_id();
         let revoked = self.base.commit(&granted, format!("principal:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move {
                 let id = aesp_identity::find(tx, tenant, &named).await?.id;
+                // A tenant can turn to the platform, and whoever revokes another remains.
+                if tenant == TenantId::PLATFORM && id == author {
+                    lock_out::check_last_administrator(tx, id).await?;
+                }
                 Ok(aesp_identity::revoke_principal(tx, tenant, id).await?)
             })
         });

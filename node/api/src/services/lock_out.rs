@@ -3,7 +3,8 @@
 
 use aesp_call::Granted;
 use aesp_policy::{OwnedAuthentication, OwnedResource, Question, Snapshot, Verdict};
-use aesp_proto::{Action, Error, ErrorCode, PrincipalId, actions};
+use aesp_proto::{Action, Error, ErrorCode, PrincipalId, TenantId, actions, v1::PrincipalStatus};
+use aesp_storage::Transaction;
 
 use super::Base;
 
@@ -39,8 +40,8 @@ impl Change {
             Self::RoleEdit => "keep role.update, role.create and role.assign, or say --even-if-locked-out",
             Self::Revocation => "keep role.assign by another assignment, or say --even-if-locked-out",
             Self::RoleList => {
-                "keep role.assign by a role that you have already (add a new one first, with AssignRole), \
-                 or use RevokeRole with even_if_locked_out"
+                "keep role.assign by a role that you have already (add a new one first, with aesp role assign), \
+                 or use aesp role revoke --even-if-locked-out"
             }
         }
     }
@@ -88,6 +89,35 @@ pub(super) async fn check_role_list(
         Ok(lost.iter().fold(now.clone(), |then, given| then.without_assignment(author, &given.role)))
     })
     .await
+}
+
+/// Refuses to revoke the platform's only administrator. It reads in the revoking transaction, so two can't leave at the same time.
+pub(super) async fn check_last_administrator(tx: &Transaction, leaving: PrincipalId) -> Result<(), Error> {
+    if !is_administrator(tx, leaving).await? {
+        return Ok(());
+    }
+    let mut cursor = String::new();
+    loop {
+        let page = aesp_identity::list(tx, TenantId::PLATFORM, None, &cursor, 1_000).await?;
+        for other in page.principals {
+            if other.id != leaving
+                && other.status == PrincipalStatus::PrincipalActive
+                && is_administrator(tx, other.id).await?
+            {
+                return Ok(());
+            }
+        }
+        if page.next_cursor.is_empty() {
+            return Err(Error::new(ErrorCode::StateConflict, "you are the platform's only administrator")
+                .remedy("create another first, with aesp account create NAME --role platform-admin"));
+        }
+        cursor = page.next_cursor;
+    }
+}
+
+async fn is_administrator(tx: &Transaction, principal: PrincipalId) -> Result<bool, Error> {
+    let held = aesp_policy::list_assignments(tx, TenantId::PLATFORM, principal).await?;
+    Ok(held.iter().any(|given| given.role == "platform-admin"))
 }
 
 /// Tells whether a name or id is that of the author of a change.

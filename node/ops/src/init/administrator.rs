@@ -1,18 +1,21 @@
-//! Creates the platform's first administrator.
+//! Creates the platform's first administrator, and another when the way in is lost.
 
+use std::time::Duration;
+
+use aesp_identity::PrincipalName;
 use aesp_node_config::Config;
 use aesp_policy::Terms;
-use aesp_proto::{Clock as _, Entropy, SystemClock, TenantId};
+use aesp_proto::{Clock as _, Entropy, SystemClock, TenantId, v1::PrincipalType};
 use aesp_storage::Store;
 
-use crate::{keys, open_store};
+use crate::{keys, store::create_store};
 
 /// Prepares a new store and makes the platform's first administrator; returns the API key's text, which is shown once.
 ///
 /// # Errors
 /// When the store can't be created or has an administrator already.
 pub(crate) async fn first_administrator(config: &Config) -> anyhow::Result<String> {
-    let store = open_store(config, keys::create(&config.keys).await?).await?;
+    let store = create_store(config, keys::create(&config.keys).await?).await?;
     store.initialise().await?;
     make_administrator(&store).await
 }
@@ -43,4 +46,27 @@ pub async fn make_administrator(store: &Store) -> anyhow::Result<String> {
         })
         .await?;
     Ok(key.reveal().to_string())
+}
+
+/// Creates a further platform administrator, and returns its API key. It is a new account, so nothing that locks an old one applies.
+///
+/// # Errors
+/// If the name is taken or not valid, or the master key is not the store's.
+pub async fn add_administrator(store: &Store, name: &str) -> Result<String, aesp_proto::Error> {
+    let name: PrincipalName = name.parse()?;
+    let (entropy, platform) = (Entropy::from_system(), TenantId::PLATFORM);
+    let created = store.run(move |tx| {
+        let (entropy, name) = (entropy.clone(), name.clone());
+        Box::pin(async move {
+            let now = SystemClock.now();
+            let admin =
+                aesp_identity::create_principal(tx, platform, PrincipalType::User, &name, &entropy, now)
+                    .await?;
+            let (_, key) =
+                aesp_identity::rotate_api_key(tx, platform, admin.id, Duration::ZERO, &entropy, now).await?;
+            aesp_policy::assign_role(tx, platform, admin.id, "platform-admin", Terms::default()).await?;
+            Ok::<_, aesp_proto::Error>(key)
+        })
+    });
+    Ok(created.await?.reveal().to_string())
 }
