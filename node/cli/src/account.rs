@@ -30,8 +30,8 @@ pub(crate) enum Account {
         /// The account's owner, by name or id [default: you].
         #[arg(long, default_value = "")]
         owner: String,
-        /// When the account expires, in milliseconds since 1970; 0 for never.
-        #[arg(long, default_value_t = 0)]
+        /// When the account expires: a date, a time, or a duration from now such as 90d; 0 for never.
+        #[arg(long, visible_alias = "expires-at", value_parser = crate::when::future, value_name = "TIME", default_value_t = 0)]
         expires_at_ms: i64,
     },
     /// List principals.
@@ -51,8 +51,8 @@ pub(crate) enum Account {
     /// Issue a new API key, shown once. The old key stops working immediately, or after --overlap.
     RotateKey {
         account: String,
-        /// How long the old key stays valid, in seconds, so that clients can switch to the new one.
-        #[arg(long, default_value_t = 0, value_name = "SECONDS")]
+        /// How long the old key stays valid, such as 1h, so that clients can switch to the new one.
+        #[arg(long, default_value_t = 0, value_parser = crate::when::seconds, value_name = "DURATION")]
         overlap: u32,
     },
     /// Change an account's owner or expiry.
@@ -61,8 +61,8 @@ pub(crate) enum Account {
         /// The new owner [default: unchanged].
         #[arg(long, default_value = "")]
         owner: String,
-        /// When the account expires, in milliseconds since 1970; 0 for never [default: unchanged].
-        #[arg(long)]
+        /// When the account expires: a date, a time, or a duration from now such as 90d; 0 for never [default: unchanged].
+        #[arg(long, visible_alias = "expires-at", value_parser = crate::when::future, value_name = "TIME")]
         expires_at_ms: Option<i64>,
     },
     /// List service accounts that have not been used recently.

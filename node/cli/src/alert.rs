@@ -4,7 +4,7 @@ use aesp_alerts::Wait;
 use aesp_proto::{Clock, SystemClock, v1};
 use clap::Subcommand;
 
-use super::{audit::moment, context::Context, failure::Failure, file, page::Page};
+use super::{context::Context, failure::Failure, file, page::Page};
 
 const ALERTS: &[&str] = &["alert_id", "status", "severity", "rule", "began_ms", "acknowledged_by", "labels"];
 const RULES: &[&str] = &["name", "severity", "kind", "built_in", "group_by", "receivers"];
@@ -21,8 +21,8 @@ pub(crate) enum Alert {
     Rules(Rules),
     /// List alerts, newest first.
     List {
-        /// firing, pending, resolved or all.
-        #[arg(long, default_value = "firing")]
+        /// Which alerts to list.
+        #[arg(long, default_value = "firing", value_parser = ["firing", "pending", "resolved", "all"])]
         status: String,
         #[command(flatten)]
         page: Page,
@@ -119,11 +119,11 @@ pub(crate) enum Rules {
         /// TOML or JSON; `-` for standard input [default: the active rules].
         #[arg(long, short)]
         file: Option<PathBuf>,
-        /// The start of the range: RFC 3339, or milliseconds since 1970.
-        #[arg(long, value_parser = moment)]
+        /// The start of the range: a date or time (UTC unless it has an offset), epoch time, or 90m for 90 minutes ago.
+        #[arg(long, value_parser = crate::when::past)]
         since: Option<i64>,
         /// The end of the range [default: now].
-        #[arg(long, value_parser = moment, requires = "since")]
+        #[arg(long, value_parser = crate::when::past, requires = "since")]
         until: Option<i64>,
     },
 }
@@ -147,7 +147,8 @@ impl Alert {
             Self::Rules(rules) => rules.run(ctx).await,
             Self::Receivers(receivers) => receivers.run(ctx).await,
             Self::List { status, page } => {
-                let request = v1::ListAlertsRequest { tenant_id, status, page: page.into() };
+                let request =
+                    v1::ListAlertsRequest { tenant_id, status: status.to_lowercase(), page: page.into() };
                 ctx.show_list("ListAlertsResponse", alerts.list_alerts(request).await?, "alerts", ALERTS)
             }
             Self::Ack { alert: alert_id, note, resolve } => {

@@ -9,10 +9,7 @@ mod tiles;
 
 use clap::Subcommand;
 
-pub(super) use self::{
-    filter::{Times, moment},
-    search::follow,
-};
+pub(super) use self::{filter::Times, search::follow};
 use super::{
     audit_sink::AuditSink,
     context::Context,

@@ -16,8 +16,8 @@ const LOOK: Duration = Duration::from_millis(500);
 pub(crate) enum Backup {
     /// Take a snapshot now. The journal is shipped continuously.
     Now {
-        /// Wait up to this many seconds for the snapshot to become restorable.
-        #[arg(long, value_name = "SECONDS")]
+        /// Wait up to this long, such as 5m, for the snapshot to become restorable.
+        #[arg(long, value_parser = |text: &str| crate::when::seconds(text).map(u64::from), value_name = "DURATION")]
         wait: Option<u64>,
     },
     /// Show the latest time to which the store can be restored, and any errors.

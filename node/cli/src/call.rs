@@ -16,7 +16,12 @@ use super::{context::Context, failure::Failure, receipt};
 const TRIAL: Duration = Duration::from_secs(600);
 
 #[derive(Args, Debug)]
-#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
+// A tool may be called `help`.
+#[command(
+    args_conflicts_with_subcommands = true,
+    subcommand_negates_reqs = true,
+    disable_help_subcommand = true
+)]
 pub(crate) struct Call {
     #[command(subcommand)]
     after: Option<After>,
@@ -32,7 +37,7 @@ struct Make {
     /// The session to call it in.
     #[arg(long, short)]
     session: String,
-    /// The arguments, as a JSON object.
+    /// The arguments, as a JSON object; @FILE reads a file, and - standard input.
     #[arg(long, default_value = "{}")]
     args: String,
     /// The contract version [default: the active version].
@@ -156,7 +161,7 @@ pub(super) async fn try_once(
 }
 
 fn arguments(text: &str) -> Result<Value, Failure> {
-    serde_json::from_str(text).map_err(|error| {
+    serde_json::from_str(&crate::file::arguments(text)?).map_err(|error| {
         Failure::usage(format!("--args is not JSON: {error}"), "quote it for the shell: --args '{\"a\": 1}'")
     })
 }

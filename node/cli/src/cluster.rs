@@ -1,6 +1,4 @@
-use std::time::Duration;
-
-use aesp_proto::{parse_duration, v1};
+use aesp_proto::v1;
 use clap::Subcommand;
 use serde_json::json;
 
@@ -27,10 +25,7 @@ const TOKEN_COLUMNS: &[&str] = &["token_id", "state", "node", "created_at_ms", "
 
 /// Reads a time such as 15m, in seconds.
 pub(super) fn seconds(text: &str) -> Result<u32, String> {
-    let time = text.parse().map(Duration::from_secs).or_else(|_| parse_duration(text));
-    let seconds =
-        time.ok().filter(|time| time.subsec_nanos() == 0).and_then(|time| u32::try_from(time.as_secs()).ok());
-    let seconds = seconds.filter(|seconds| (1..=86_400).contains(seconds));
+    let seconds = crate::when::seconds(text).ok().filter(|seconds| (1..=86_400).contains(seconds));
     seconds.ok_or_else(|| "use a time such as 90s, 15m or 2h, up to 24h".into())
 }
 

@@ -3,7 +3,7 @@ use std::path::PathBuf;
 use aesp_node_config::{self as config, DEFAULT_FILE, Sources};
 use aesp_node_ops::cluster::check_files;
 use aesp_node_tls::Material;
-use aesp_proto::SystemClock;
+use aesp_proto::{SystemClock, TenantId};
 use clap::Subcommand;
 use serde_json::json;
 
@@ -14,7 +14,7 @@ const USUAL_FILES: [&str; 2] = ["aesp.toml", "aesp-data/aesp.toml"];
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Config {
-    /// Validate the configuration and the files that it refers to.
+    /// Check that a node can start: the configuration, certificates, master key and store.
     Check,
     /// Show the effective configuration, from the file and environment variables.
     Show,
@@ -23,7 +23,7 @@ pub(crate) enum Config {
 }
 
 impl Config {
-    pub(crate) fn run(self, ctx: &Context) -> Result<(), Failure> {
+    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         match self {
             Self::Default => ctx.console.value(&DEFAULT_FILE.trim_end().into()),
             Self::Show => {
@@ -41,10 +41,28 @@ impl Config {
                 Material::load(&config.tls, &clock)?;
                 let cluster =
                     if check_files(&config, &clock)? { "usable" } else { "none: the node is alone" };
-                ctx.console.value(&json!({ "configuration": "valid", "tls": "usable", "cluster": cluster }))
+                let store = check_store(&config).await?;
+                ctx.console.value(&json!({
+                    "configuration": "valid",
+                    "tls": "usable",
+                    "cluster": cluster,
+                    "master_key": "usable",
+                    "store": store,
+                }))
             }
         }
     }
+}
+
+/// Opens the master key and, with LMDB, reads the store with it. Returns what was found of the store.
+async fn check_store(config: &config::Config) -> anyhow::Result<&'static str> {
+    let key = aesp_node_ops::keys::open(&config.keys).await?;
+    if !matches!(config.store.engine(), Some(config::Engine::Lmdb(_))) {
+        return Ok("not checked: the node opens it when it starts");
+    }
+    let store = aesp_node_ops::open_store(config, key).await?;
+    store.run(|tx| Box::pin(async move { tx.tenant_keys(TenantId::PLATFORM).await.map(drop) })).await?;
+    Ok("usable")
 }
 
 /// Loads the configuration of this machine's node: the named file or the usual one, variables, flags.

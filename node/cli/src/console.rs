@@ -1,11 +1,17 @@
-use std::io::{self, Write};
+use std::{
+    io::{self, Write},
+    time::Duration,
+};
 
-use aesp_proto::Timestamp;
+use aesp_proto::{Timestamp, format_duration, printable, printable_line};
 use clap::ValueEnum;
 use prost::Message;
 use serde_json::Value;
 
 use super::{failure::Failure, render::to_json};
+
+/// The fields that map names to texts.
+const PAIRS: [&str; 4] = ["annotations", "attributes", "labels", "metadata"];
 
 /// The form of the output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
@@ -90,10 +96,13 @@ impl Console {
                 columns.iter().map(|name| cell(name, &value[*name])).collect::<Vec<_>>().join("  ")
             }
         };
-        self.lines(&[line])
+        match writeln!(io::stdout().lock(), "{}", printable(line.trim_end())) {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Err(Failure::closed_pipe()),
+            other => Ok(other?),
+        }
     }
 
-    /// Shows a text as it is.
+    /// Shows a text, which may have several lines.
     pub(crate) fn line(self, text: &str) -> Result<(), Failure> {
         self.lines(&[text.to_owned()])
     }
@@ -101,7 +110,7 @@ impl Console {
     /// Tells people something that is not part of the answer.
     pub(crate) fn note(self, text: &str) -> Result<(), Failure> {
         if self.format == Format::Table {
-            writeln!(io::stderr().lock(), "{text}")?;
+            writeln!(io::stderr().lock(), "{}", printable(text))?;
         }
         Ok(())
     }
@@ -109,7 +118,7 @@ impl Console {
     fn lines(self, lines: &[String]) -> Result<(), Failure> {
         let mut out = io::stdout().lock();
         for line in lines {
-            match writeln!(out, "{}", line.trim_end()) {
+            match writeln!(out, "{}", printable(line.trim_end())) {
                 // `aesp … | head` is no failure.
                 Err(error) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(()),
                 other => other?,
@@ -143,14 +152,31 @@ fn cell(name: &str, value: &Value) -> String {
     match value {
         Value::Null => "-".into(),
         // What others wrote must not move the cursor or colour the terminal.
-        Value::String(text) => text.chars().map(|c| if c.is_control() { '\u{fffd}' } else { c }).collect(),
-        Value::Number(number) if is_time(name) => {
-            number.as_i64().and_then(moment).unwrap_or_else(|| "-".into())
+        Value::String(text) => printable_line(text),
+        Value::Number(number) => quantity(name, number).unwrap_or_else(|| number.to_string()),
+        Value::Object(fields) if PAIRS.contains(&name) => {
+            let pairs =
+                fields.iter().map(|(key, value)| format!("{}={}", printable_line(key), cell("", value)));
+            pairs.collect::<Vec<_>>().join(", ")
         }
         Value::Array(items) if items.iter().all(Value::is_string) => {
             items.iter().map(|item| cell("", item)).collect::<Vec<_>>().join(", ")
         }
         other => other.to_string(),
+    }
+}
+
+/// Writes a time, duration or size for people; the field's name says which it is.
+fn quantity(name: &str, number: &serde_json::Number) -> Option<String> {
+    // No duration is as long as the time from 1970 to 2001.
+    if is_time(name) || (name.ends_with("_ms") && number.as_i64()? >= 1_000_000_000_000) {
+        Some(number.as_i64().and_then(moment).unwrap_or_else(|| "-".into()))
+    } else if name.ends_with("_ms") {
+        number.as_u64().filter(|ms| *ms > 0).map(|ms| format_duration(Duration::from_millis(ms)))
+    } else if name == "bytes" || name.ends_with("_bytes") {
+        number.as_u64().map(|bytes| indicatif::HumanBytes(bytes).to_string())
+    } else {
+        None
     }
 }
 
@@ -177,8 +203,21 @@ mod tests {
             json!({"name": "longer\u{1b}[2J", "created_at_ms": 1_700_000_000_000_i64}),
         ];
         let lines = table(&rows, &["name", "created_at_ms"]);
-        assert_eq!(lines[0], "NAME        CREATED AT          ");
-        assert_eq!(lines[2], "longer\u{fffd}[2J  2023-11-14T22:13:20Z");
-        assert!(lines[1].starts_with("a           -"));
+        assert_eq!(lines[0], "NAME             CREATED AT          ");
+        assert_eq!(lines[2], "longer\\u001b[2J  2023-11-14T22:13:20Z");
+        assert!(lines[1].starts_with("a                -"));
+    }
+
+    #[test]
+    fn quantities_and_labels_are_readable() {
+        for (name, value, shown) in [
+            ("began_ms", json!(1_700_000_000_000_i64), "2023-11-14T22:13:20Z"),
+            ("timeout_ms", json!(300_000), "5m"),
+            ("stored_bytes", json!(3 << 20), "3.00 MiB"),
+            ("rows", json!(3 << 20), "3145728"),
+            ("labels", json!({"a": "1", "b": "x\ny"}), "a=1, b=x\\ny"),
+        ] {
+            assert_eq!(cell(name, &value), shown);
+        }
     }
 }

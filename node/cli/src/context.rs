@@ -87,7 +87,11 @@ impl Context {
         let profile = Profile {
             endpoint: global.endpoint.or(remembered.endpoint),
             ca: global.ca.or(remembered.ca),
-            token: global.token.or(remembered.token),
+            // `$(cat key.txt)` keeps a byte order mark and a carriage return.
+            token: global
+                .token
+                .map(|token| token.trim_start_matches('\u{feff}').trim().to_owned())
+                .or(remembered.token),
             client_cert: global.client_cert.or(remembered.client_cert),
             client_key: global.client_key.or(remembered.client_key),
             tenant: global.tenant.or(remembered.tenant),

@@ -22,8 +22,9 @@ pub(crate) struct ContractFile {
     /// JSON Schema of one part of a stream.
     #[serde(default)]
     chunk_schema: Option<Value>,
+    #[serde(deserialize_with = "any_case")]
     effects: Effects,
-    #[serde(alias = "risk_assessment")]
+    #[serde(alias = "risk_assessment", deserialize_with = "any_case")]
     risk: Risk,
     timeout_ms: u32,
     #[serde(default, alias = "security_classification")]
@@ -108,25 +109,25 @@ impl From<Traits> for v1::ContractTraits {
     }
 }
 
+/// Reads an enumerated value in any letter case, with hyphens or underscores.
+fn any_case<'de, D: serde::Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<T, D::Error> {
+    let name = String::deserialize(deserializer)?.to_lowercase().replace('-', "_");
+    T::deserialize(serde::de::value::StringDeserializer::new(name))
+}
+
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Effects {
-    #[serde(alias = "READ_ONLY")]
     ReadOnly,
-    #[serde(alias = "IDEMPOTENT")]
     Idempotent,
-    #[serde(alias = "NON_IDEMPOTENT")]
     NonIdempotent,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Risk {
-    #[serde(alias = "LOW")]
     Low,
-    #[serde(alias = "MEDIUM")]
     Medium,
-    #[serde(alias = "HIGH")]
     High,
 }
 
@@ -184,7 +185,7 @@ impl ContractFile {
             effects: effects.into(),
             risk: risk.into(),
             timeout_ms: self.timeout_ms,
-            security_classification: self.classification,
+            security_classification: self.classification.to_uppercase(),
             required_roles: self.required_roles,
             tags: self.tags,
             offered_to: self.offered_to,

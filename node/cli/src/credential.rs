@@ -17,8 +17,8 @@ pub(crate) enum Credential {
         /// The file that contains the secret; `-` for standard input. Surrounding whitespace is trimmed.
         #[arg(long, short, default_value = "-")]
         file: PathBuf,
-        /// When the credential expires, in milliseconds since 1970; 0 if unknown.
-        #[arg(long, default_value_t = 0)]
+        /// When the credential expires: a date, a time, or a duration from now such as 90d; 0 if unknown.
+        #[arg(long, visible_alias = "expires-at", value_parser = crate::when::future, value_name = "TIME", default_value_t = 0)]
         expires_at_ms: i64,
     },
     /// List your credentials.

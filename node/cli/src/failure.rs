@@ -1,6 +1,6 @@
 use std::io::{self, Write};
 
-use aesp_proto::{Error, chain};
+use aesp_proto::{Error, chain, printable};
 use serde_json::json;
 use tonic::{Code, Status};
 
@@ -18,18 +18,37 @@ pub(crate) struct Failure {
     message: String,
     code: String,
     next: Option<String>,
+    /// The id of the policy decision that refused.
+    decision: Option<String>,
     exit: u8,
 }
 
 impl Failure {
     /// The command was given something that can't be right.
     pub(crate) fn usage(message: impl Into<String>, next: impl Into<String>) -> Self {
-        Self { message: message.into(), code: "USAGE".into(), next: Some(next.into()), exit: USAGE }
+        Self {
+            message: message.into(),
+            code: "USAGE".into(),
+            next: Some(next.into()),
+            decision: None,
+            exit: USAGE,
+        }
     }
 
     /// Something on this machine went wrong.
     pub(crate) fn local(message: impl Into<String>, next: impl Into<String>) -> Self {
-        Self { message: message.into(), code: "FAILED".into(), next: Some(next.into()), exit: REFUSED }
+        Self {
+            message: message.into(),
+            code: "FAILED".into(),
+            next: Some(next.into()),
+            decision: None,
+            exit: REFUSED,
+        }
+    }
+
+    /// Ends a command that follows when its reader has left, as in `aesp … | head`. It is not reported.
+    pub(crate) fn closed_pipe() -> Self {
+        Self { exit: 0, ..io::Error::from(io::ErrorKind::BrokenPipe).into() }
     }
 
     pub(crate) fn exit_code(&self) -> u8 {
@@ -38,20 +57,24 @@ impl Failure {
 
     /// Tells standard error, in the form that the output has.
     pub(crate) fn report(&self, format: Format) {
-        let mut err = io::stderr().lock();
-        let told = match format {
+        let text = match format {
+            _ if self.exit == 0 => return,
             Format::Json => {
-                let error =
-                    json!({ "error": { "message": self.message, "code": self.code, "next": self.next } });
-                writeln!(err, "{error}")
+                let mut error = json!({ "message": self.message, "code": self.code, "next": self.next });
+                if let Some(decision) = &self.decision {
+                    error["decision_id"] = decision.as_str().into();
+                }
+                json!({ "error": error }).to_string()
             }
             Format::Table => {
+                let decision =
+                    self.decision.as_deref().map(|id| format!(", decision {id}")).unwrap_or_default();
                 let next = self.next.as_deref().map(|next| format!("\nnext:  {next}")).unwrap_or_default();
-                writeln!(err, "error: {}\ncode:  {}{next}", self.message, self.code)
+                format!("error: {}\ncode:  {}{decision}{next}", self.message, self.code)
             }
         };
-        // With standard error gone there is nobody left to tell.
-        drop(told);
+        // Without standard error there is nowhere left to report to.
+        drop(writeln!(io::stderr().lock(), "{}", printable(&text)));
     }
 }
 
@@ -59,6 +82,7 @@ impl From<Error> for Failure {
     fn from(error: Error) -> Self {
         let code = error.code().as_str_name().to_owned();
         let message = error.message().to_owned();
+        let decision = error.decision_id().map(str::to_owned);
         let wait = error.retry_delay().map(|delay| format!("try again in {} ms", delay.as_millis()));
         let next = error.remediation().map(str::to_owned).or(wait);
         let (exit, usual) = match Status::from(error).code() {
@@ -72,7 +96,7 @@ impl From<Error> for Failure {
             _ if code == "CONFIGURATION_ERROR" => (USAGE, None),
             _ => (REFUSED, None),
         };
-        Self { message, code, next: next.or_else(|| usual.map(str::to_owned)), exit }
+        Self { message, code, next: next.or_else(|| usual.map(str::to_owned)), decision, exit }
     }
 }
 
@@ -85,7 +109,13 @@ impl From<Status> for Failure {
 impl From<aesp_node_config::Error> for Failure {
     fn from(error: aesp_node_config::Error) -> Self {
         let next = "correct it, then: aesp config check".to_owned();
-        Self { message: chain(&error), code: "CONFIGURATION_ERROR".into(), next: Some(next), exit: USAGE }
+        Self {
+            message: chain(&error),
+            code: "CONFIGURATION_ERROR".into(),
+            next: Some(next),
+            decision: None,
+            exit: USAGE,
+        }
     }
 }
 
@@ -93,14 +123,26 @@ impl From<aesp_node_tls::Error> for Failure {
     fn from(error: aesp_node_tls::Error) -> Self {
         let next =
             "correct the [tls] section or the file; aesp init makes a development authority".to_owned();
-        Self { message: chain(&error), code: "CONFIGURATION_ERROR".into(), next: Some(next), exit: USAGE }
+        Self {
+            message: chain(&error),
+            code: "CONFIGURATION_ERROR".into(),
+            next: Some(next),
+            decision: None,
+            exit: USAGE,
+        }
     }
 }
 
 impl From<aesp_node_ops::cluster::Error> for Failure {
     fn from(error: aesp_node_ops::cluster::Error) -> Self {
         let next = "correct the [cluster] section or the file; aesp config default explains both".to_owned();
-        Self { message: chain(&error), code: "CONFIGURATION_ERROR".into(), next: Some(next), exit: USAGE }
+        Self {
+            message: chain(&error),
+            code: "CONFIGURATION_ERROR".into(),
+            next: Some(next),
+            decision: None,
+            exit: USAGE,
+        }
     }
 }
 
@@ -119,7 +161,7 @@ impl From<aesp_backup::ops::Error> for Failure {
             aesp_proto::ErrorCode::ServiceUnavailable => UNAVAILABLE,
             _ => REFUSED,
         };
-        Self { message: chain(&error), code: code.as_str_name().into(), next, exit }
+        Self { message: chain(&error), code: code.as_str_name().into(), next, decision: None, exit }
     }
 }
 
@@ -153,13 +195,19 @@ impl From<aesp_backup::logical::Error> for Failure {
         };
         let exit =
             if matches!(error.code(), aesp_proto::ErrorCode::ConfigurationError) { USAGE } else { REFUSED };
-        Self { message: chain(&error), code: error.code().as_str_name().into(), next: Some(next), exit }
+        Self {
+            message: chain(&error),
+            code: error.code().as_str_name().into(),
+            next: Some(next),
+            decision: None,
+            exit,
+        }
     }
 }
 
 impl From<io::Error> for Failure {
     fn from(error: io::Error) -> Self {
-        Self { message: error.to_string(), code: "FAILED".into(), next: None, exit: REFUSED }
+        Self { message: error.to_string(), code: "FAILED".into(), next: None, decision: None, exit: REFUSED }
     }
 }
 
@@ -213,6 +261,7 @@ impl From<anyhow::Error> for Failure {
                 message: format!("{error:#}"),
                 code: "STORE_UNUSABLE".into(),
                 next,
+                decision: None,
                 exit: REFUSED,
             };
         }
@@ -222,6 +271,7 @@ impl From<anyhow::Error> for Failure {
                 message: format!("{error:#}"),
                 code,
                 next: Some(join_remedy(join)),
+                decision: None,
                 exit: REFUSED,
             };
         }
@@ -235,9 +285,13 @@ impl From<anyhow::Error> for Failure {
         };
         match error.downcast::<Error>() {
             Ok(refusal) => refusal.into(),
-            Err(other) => {
-                Self { message: format!("{other:#}"), code: "FAILED".into(), next: None, exit: REFUSED }
-            }
+            Err(other) => Self {
+                message: format!("{other:#}"),
+                code: "FAILED".into(),
+                next: None,
+                decision: None,
+                exit: REFUSED,
+            },
         }
     }
 }

@@ -7,7 +7,7 @@ use std::{
 use super::failure::Failure;
 
 /// Reads a file, or standard input for `-`.
-pub(crate) fn bytes(path: &Path) -> Result<Vec<u8>, Failure> {
+fn bytes(path: &Path) -> Result<Vec<u8>, Failure> {
     let read = if path == Path::new("-") {
         let mut bytes = Vec::new();
         io::stdin().lock().read_to_end(&mut bytes).map(|_| bytes)
@@ -23,6 +23,15 @@ pub(crate) fn bytes(path: &Path) -> Result<Vec<u8>, Failure> {
 pub(crate) fn text(path: &Path) -> Result<String, Failure> {
     decoded(&bytes(path)?)
         .ok_or_else(|| Failure::usage(format!("{} is not UTF-8", path.display()), "convert it to UTF-8"))
+}
+
+/// Returns the value of `--args`: the text itself, the file for `@FILE`, or standard input for `-`. JSON begins with neither.
+pub(crate) fn arguments(given: &str) -> Result<String, Failure> {
+    match given.strip_prefix('@') {
+        Some(path) => text(Path::new(path)),
+        None if given == "-" => text(Path::new(given)),
+        None => Ok(given.to_owned()),
+    }
 }
 
 pub(crate) fn decoded(bytes: &[u8]) -> Option<String> {

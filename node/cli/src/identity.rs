@@ -152,7 +152,9 @@ fn saml_metadata(text: &str) -> Result<String, String> {
     if text.starts_with("http://") || text.starts_with("https://") {
         return Ok(text.to_owned());
     }
-    std::fs::read_to_string(text).map_err(|error| format!("it is neither a URL nor a readable file: {error}"))
+    let bytes =
+        std::fs::read(text).map_err(|error| format!("it is neither a URL nor a readable file: {error}"))?;
+    file::decoded(&bytes).ok_or_else(|| "the file is not UTF-8".into())
 }
 
 /// Takes a token as people have it: by itself, in a file or from a pipe, also with the scheme of its header.

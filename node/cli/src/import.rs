@@ -82,7 +82,7 @@ impl Import {
         let (tenant_id, client) = (ctx.tenant(), ctx.client()?);
         let (mut answer, activates) = match self {
             Self::Adm { file, drafts: Drafts { version, offered_to, activate } } => {
-                let manifest_json = file::bytes(&file)?;
+                let manifest_json = file::text(&file)?.into_bytes();
                 let request =
                     v1::ImportAdmRequest { tenant_id: tenant_id.clone(), manifest_json, version, offered_to };
                 (client.catalog().import_adm(request).await?.into_inner(), activate)

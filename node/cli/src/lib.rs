@@ -3,6 +3,7 @@
 mod access;
 mod account;
 mod activate;
+mod admin;
 mod alert;
 mod approval;
 mod audit;
@@ -13,6 +14,7 @@ mod call;
 mod client_file;
 mod cluster;
 mod config;
+mod confirm;
 mod console;
 mod context;
 mod contract;
@@ -34,6 +36,7 @@ mod key;
 mod listeners;
 mod login;
 mod logout;
+mod manual;
 mod mcp;
 mod node;
 mod page;
@@ -61,10 +64,11 @@ mod tool;
 mod tool_page;
 mod verify;
 mod version;
+mod when;
 mod whoami;
 mod witness;
 
-use std::process::ExitCode;
+use std::{path::PathBuf, process::ExitCode};
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 
@@ -78,10 +82,13 @@ const USAGE: u8 = 64;
 
 /// The AESP Host: a control plane that authorises and records the tool calls of AI agents.
 #[derive(Parser, Debug)]
-#[command(name = "aesp", version, disable_help_subcommand = true, arg_required_else_help = true)]
+#[command(name = "aesp", version, arg_required_else_help = true)]
 struct Cli {
     #[command(flatten)]
     global: Global,
+    /// Don't ask before a change that can't be undone.
+    #[arg(long, short, global = true)]
+    yes: bool,
     #[command(subcommand)]
     command: Command,
 }
@@ -162,6 +169,9 @@ enum Command {
     /// Export or import the store, offline.
     #[command(subcommand)]
     Store(store::Store),
+    /// Recover access when the administrator's key is lost.
+    #[command(subcommand)]
+    Admin(admin::Admin),
     /// Manage encryption keys.
     #[command(subcommand)]
     Key(key::Key),
@@ -182,14 +192,36 @@ enum Command {
     Whoami,
     /// Print the version of this build.
     Version,
+    /// Print a completion script for a shell.
+    Completions { shell: clap_complete::Shell },
+    /// Print the man page, or write the pages of all commands.
+    Man {
+        /// The folder for the pages, such as /usr/local/share/man/man1.
+        #[arg(long, short)]
+        dir: Option<PathBuf>,
+    },
+}
+
+/// Returns the definition of all commands.
+fn command() -> clap::Command {
+    any_case(Cli::command())
+}
+
+/// Accepts every enumerated value in any letter case, since tables print them in capitals.
+fn any_case(command: clap::Command) -> clap::Command {
+    let enumerated =
+        |arg: &clap::Arg| arg.get_action().takes_values() && !arg.get_possible_values().is_empty();
+    command
+        .mut_args(|arg| if enumerated(&arg) { arg.ignore_case(true) } else { arg })
+        .mut_subcommands(any_case)
 }
 
 /// Runs the command that the process was started with, as this build does.
 #[must_use]
 pub fn main(server: Box<dyn Server>) -> ExitCode {
-    let matches = Cli::command().version(server.version()).try_get_matches();
-    let cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
-        Ok(cli) => cli,
+    let matches = command().version(server.version()).try_get_matches();
+    let (cli, matches) = match matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches))) {
+        Ok(parsed) => parsed,
         Err(error) => {
             // With the terminal gone there is nobody left to tell.
             drop(error.print());
@@ -200,10 +232,9 @@ pub fn main(server: Box<dyn Server>) -> ExitCode {
     // Fails only when one is installed, which is then this one.
     drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
     let format = cli.global.output;
-    let outcome = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()
-        .map_err(Failure::from)
+    let confirmed = if cli.yes { Ok(()) } else { confirm::ask(&matches) };
+    let outcome = confirmed
+        .and_then(|()| Ok(tokio::runtime::Builder::new_multi_thread().enable_all().build()?))
         .and_then(|runtime| runtime.block_on(Box::pin(run(cli, server))));
     aesp_storage::FdbEngine::end();
     match outcome {
@@ -250,12 +281,15 @@ async fn run(mut cli: Cli, server: Box<dyn Server>) -> Result<(), Failure> {
         Command::Drill(command) => command.run(&ctx).await,
         Command::Store(command) => command.run(&ctx).await,
         Command::Key(command) => command.run(&ctx).await,
-        Command::Config(command) => command.run(&ctx),
+        Command::Config(command) => command.run(&ctx).await,
+        Command::Admin(command) => command.run(&ctx).await,
         Command::Pki(command) => command.run(&ctx).await,
         Command::Login(command) => command.run(&ctx).await,
         Command::Logout => logout::run(&ctx).await,
         Command::Whoami => whoami::run(&ctx).await,
         Command::Version => version::run(&ctx),
+        Command::Completions { shell } => manual::completions(&ctx, shell),
+        Command::Man { dir } => manual::pages(&ctx, dir.as_deref()),
     }
 }
 

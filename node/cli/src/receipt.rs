@@ -2,8 +2,8 @@
 
 use std::{
     collections::BTreeSet,
-    fs::{self, OpenOptions},
-    io::{BufReader, Read, Write, stdin},
+    fs::OpenOptions,
+    io::{BufReader, Write},
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -162,18 +162,7 @@ pub(super) fn keep(path: &Path, receipt: &Receipt) -> Result<(), Failure> {
 }
 
 fn read(path: &Path) -> Result<Vec<Receipt>, Failure> {
-    let text = if path == Path::new("-") {
-        let mut text = String::new();
-        stdin().lock().read_to_string(&mut text).map(|_| text)
-    } else {
-        fs::read_to_string(path)
-    };
-    let text = text.map_err(|error| {
-        Failure::usage(
-            format!("can't read {}: {error}", path.display()),
-            "name a file of receipts: aesp call --receipt FILE keeps them",
-        )
-    })?;
+    let text = crate::file::text(path)?;
     let receipts: Vec<Receipt> = (1..)
         .zip(text.lines())
         .map(|(number, line)| {

@@ -9,7 +9,6 @@ use aesp_proto::{Entropy, SystemClock, TenantId, Timestamp};
 use clap::Args;
 use data_encoding::HEXLOWER;
 use serde_json::json;
-use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use tokio::time::Instant;
 
 use super::{config, context::Context, failure::Failure, progress};
@@ -17,7 +16,7 @@ use super::{config, context::Context, failure::Failure, progress};
 /// Restore a backup into an empty store, offline. Which archive and which keys, the node's configuration says.
 #[derive(Args, Debug)]
 pub(crate) struct Restore {
-    /// The point to restore to: `latest`, a time such as 2026-11-26T14:03:05.250Z, or a version.
+    /// The point to restore to: `latest`, a time such as 2026-11-26T14:03:05.250Z or 90m (ago), or a version. A number is a version.
     #[arg(long, value_parser = point)]
     at: Point,
     /// The new store. For LMDB, a new or empty directory. For FoundationDB, a cluster file; that cluster is locked during the restore
@@ -36,10 +35,9 @@ fn point(text: &str) -> Result<Point, String> {
     if let Ok(version) = text.parse() {
         return Ok(Point::Version(Version(version)));
     }
-    let at = OffsetDateTime::parse(text, &Rfc3339)
-        .map_err(|_| "write latest, a time such as 2026-11-26T14:03:05Z, or a version")?;
-    let ms = at.unix_timestamp_nanos().div_euclid(1_000_000);
-    i64::try_from(ms).map(|ms| Point::Time(Timestamp(ms))).map_err(|_| "there is no such time".to_owned())
+    let at = crate::when::past(text)
+        .map_err(|forms| format!("for a time, {forms}; or write latest, or a version"))?;
+    Ok(Point::Time(Timestamp(at)))
 }
 
 impl Restore {
@@ -92,7 +90,7 @@ impl Restore {
             "took_ms": u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
             "bytes_per_second": per_second(restored.bytes, took),
         }))?;
-        let store = format!("store.path = \"lmdb:{}\"", into.display());
+        let store = format!("store.path = \"lmdb:{}\"", std::path::absolute(&into)?.display());
         advise(ctx, scope, &store, restored.unread_after.is_some())
     }
 
@@ -139,7 +137,7 @@ impl Restore {
         }))?;
         let store = format!(
             "store.path = \"fdb:{}\" and store.fdb.prefix = \"{}\"",
-            to.cluster_file.display(),
+            std::path::absolute(&to.cluster_file)?.display(),
             to.prefix
         );
         advise(ctx, scope, &store, outcome.unread_after.is_some())
@@ -185,7 +183,7 @@ mod tests {
         assert_eq!(point("4711"), Ok(Point::Version(Version(4_711))));
         assert_eq!(point("1970-01-01T00:00:01.250Z"), Ok(Point::Time(Timestamp(1_250))));
         assert_eq!(point("1970-01-01T02:00:01+02:00"), Ok(Point::Time(Timestamp(1_000))));
-        for wrong in ["", "yesterday", "2026-11-26", "2026-11-26 10:00", "-1"] {
+        for wrong in ["", "yesterday", "2026-11-31", "-1"] {
             assert!(point(wrong).is_err(), "{wrong}");
         }
     }

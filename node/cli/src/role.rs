@@ -34,8 +34,8 @@ pub(crate) enum Role {
         role: String,
         #[command(flatten)]
         to: Receiver,
-        /// When the assignment expires, in milliseconds since 1970; 0 for never.
-        #[arg(long, default_value_t = 0)]
+        /// When the assignment expires: a date, a time, or a duration from now such as 90d; 0 for never.
+        #[arg(long, visible_alias = "expires-at", value_parser = crate::when::future, value_name = "TIME", default_value_t = 0)]
         expires_at_ms: i64,
         /// A Cedar condition that must be true for the role to apply, for example
         /// `context has sourceIp && context.sourceIp.isInRange(ip("10.0.0.0/8"))`.

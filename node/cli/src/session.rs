@@ -12,7 +12,7 @@ pub(crate) enum Session {
     /// Open a session as the caller.
     Create {
         /// How long the session lasts unless it is renewed.
-        #[arg(long, default_value_t = 3_600)]
+        #[arg(long, visible_alias = "ttl", default_value_t = 3_600, value_parser = crate::when::seconds, value_name = "DURATION")]
         ttl_seconds: u32,
     },
     /// List your sessions or, with --tenant, all sessions of the tenant.

@@ -104,13 +104,7 @@ async fn export(ctx: &Context, config: &Config, file: &Path, for_key: Option<&Pa
     if file.exists() {
         return Err(Failure::usage(format!("{} is there already", file.display()), "name another --file"));
     }
-    let there = |path: &Path| path.join("data.mdb").exists();
-    if let Some(aesp_node_config::Engine::Lmdb(path)) = config.store.engine()
-        && !there(&path)
-    {
-        let next = "check store.path: aesp config show";
-        return Err(Failure::local(format!("there is no store at {}", path.display()), next));
-    }
+    aesp_node_ops::ensure_store(config)?;
     let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
     let target = match for_key {
         Some(path) => {
@@ -177,13 +171,25 @@ async fn tenant_source(store: &aesp_storage::Store, named: &str) -> Result<logic
 
 /// Puts on record what somebody took out of the store, or brought into it.
 async fn record(store: &aesp_storage::Store, action: &str, what: &str, file: &Path) -> Result<(), Failure> {
-    let (clock, entropy): (Arc<dyn Clock>, _) = (Arc::new(SystemClock), Entropy::from_system());
-    let options = aesp_audit::Options { writers: 1, ..aesp_audit::Options::default() };
-    let kind = EventType::DataAccess;
-    let mut event = aesp_audit::Event::new(&entropy, TenantId::PLATFORM, kind, action, Outcome::Success);
-    event.details.resource = what.into();
+    let mut event = event(EventType::DataAccess, action, what);
     event.details.fields = vec![("file".into(), file.display().to_string())];
-    let started = aesp_audit::Recorder::start(store.clone(), clock, entropy, options).await;
+    append(store, event).await
+}
+
+/// Returns the platform's audit event for an offline command that succeeded.
+pub(super) fn event(kind: EventType, action: &str, resource: &str) -> aesp_audit::Event {
+    let mut event =
+        aesp_audit::Event::new(&Entropy::from_system(), TenantId::PLATFORM, kind, action, Outcome::Success);
+    event.details.resource = resource.into();
+    event
+}
+
+/// Records an event without a node.
+pub(super) async fn append(store: &aesp_storage::Store, event: aesp_audit::Event) -> Result<(), Failure> {
+    let options = aesp_audit::Options { writers: 1, ..aesp_audit::Options::default() };
+    let started =
+        aesp_audit::Recorder::start(store.clone(), Arc::new(SystemClock), Entropy::from_system(), options)
+            .await;
     let (recorder, writers) = started.map_err(aesp_proto::Error::from)?;
     recorder.append(vec![event]).await.map_err(aesp_proto::Error::from)?;
     drop(recorder);

@@ -5,8 +5,8 @@ use clap::{Subcommand, ValueEnum};
 use serde_json::{Value, json};
 
 use super::{
-    activate::Activate, audit::moment, call, context::Context, contract::ContractFile, failure::Failure,
-    file, import::Import, page::Page, tool_page::markdown,
+    activate::Activate, call, context::Context, contract::ContractFile, failure::Failure, file,
+    import::Import, page::Page, tool_page::markdown,
 };
 
 pub(super) const COLUMNS: &[&str] =
@@ -35,7 +35,7 @@ pub(crate) enum Tool {
         #[arg(long, default_value = "")]
         tag: String,
         /// PUBLIC, INTERNAL, CONFIDENTIAL or RESTRICTED.
-        #[arg(long, default_value = "")]
+        #[arg(long, default_value = "", value_parser = classification)]
         classification: String,
         /// Only contracts with this owner: an account, role:NAME or group:SOURCE:GROUP.
         #[arg(long, default_value = "")]
@@ -54,11 +54,11 @@ pub(crate) enum Tool {
         /// Only this tool.
         #[arg(default_value = "", hide_default_value = true)]
         tool: String,
-        /// The start of the time range, inclusive: RFC 3339, or milliseconds since 1970.
-        #[arg(long, value_parser = moment)]
+        /// The start of the time range, inclusive: a date or time (UTC unless it has an offset), epoch time, or 90m for 90 minutes ago.
+        #[arg(long, value_parser = crate::when::past)]
         since: Option<i64>,
         /// The end of the time range, exclusive.
-        #[arg(long, value_parser = moment)]
+        #[arg(long, value_parser = crate::when::past)]
         until: Option<i64>,
     },
     /// Show a contract's active version, or else its highest draft. `-o json` prints the format that `tool create` reads.
@@ -98,8 +98,8 @@ pub(crate) enum Tool {
         /// The version to use instead.
         #[arg(long, default_value = "")]
         successor: String,
-        /// When to retire the version automatically: RFC 3339, or milliseconds since 1970.
-        #[arg(long, value_parser = moment)]
+        /// When to retire the version automatically: a date, a time, or a duration from now such as 30d.
+        #[arg(long, value_parser = crate::when::future)]
         retire_at: Option<i64>,
         #[arg(long)]
         reason: String,
@@ -114,7 +114,7 @@ pub(crate) enum Tool {
     /// Call a tool once, in a temporary session.
     Try {
         name: String,
-        /// The arguments, as a JSON object.
+        /// The arguments, as a JSON object; @FILE reads a file, and - standard input.
         #[arg(long, default_value = "{}")]
         args: String,
         /// The contract version [default: the active version].
@@ -144,6 +144,13 @@ impl From<Status> for v1::ContractStatus {
             Status::Retired => Self::Retired,
         }
     }
+}
+
+/// Reads a classification in any letter case. An empty one selects all.
+fn classification(text: &str) -> Result<String, &'static str> {
+    let name = text.to_uppercase();
+    let known = ["", "PUBLIC", "INTERNAL", "CONFIDENTIAL", "RESTRICTED"].contains(&name.as_str());
+    known.then_some(name).ok_or("use PUBLIC, INTERNAL, CONFIDENTIAL or RESTRICTED")
 }
 
 impl Tool {

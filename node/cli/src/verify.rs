@@ -112,7 +112,7 @@ pub(super) fn open(file: &Path) -> Result<File, Failure> {
 pub(super) fn unverified(file: &Path, broken: &Broken) -> Failure {
     Failure::local(
         format!("{} does not verify: {broken}", file.display()),
-        "export again and compare; if that breaks at the same event, the stored log was tampered with",
+        "export again, and verify the file as it was written; if that breaks at the same event, the stored log was tampered with",
     )
 }
 

@@ -118,6 +118,41 @@ fn init_makes_everything_once() {
 }
 
 #[test]
+fn the_check_passes_only_what_can_start() {
+    let folder = tempfile::tempdir().unwrap();
+    assert_eq!(texts(aesp(folder.path()).arg("init")).0, Some(0));
+    let with = |name: &str, value: &str, line: &str| {
+        texts(aesp(folder.path()).env(name, value).args(line.split(' ')))
+    };
+    for line in ["config check", "node"] {
+        let (code, _, error) = with("AESP_STORE__PATH", "lmdb:stoer", line);
+        assert!(code == Some(64) && error.contains("stoer") && error.contains("store.path"), "{error}");
+    }
+    assert!(!folder.path().join("stoer").exists());
+
+    let (key, saved) =
+        (fs::read(folder.path().join("aesp-data/master.key")).unwrap(), folder.path().join("saved.key"));
+    let check = || with("AESP_KEYS__MASTER_KEY_FILE", "saved.key", "config check");
+    assert!(check().2.contains("can't be opened"));
+    for (content, code) in [(vec![7; 32], 1), ([&key[..], b"\n"].concat(), 0)] {
+        fs::write(&saved, content).unwrap();
+        fs::set_permissions(&saved, fs::Permissions::from_mode(0o600)).unwrap();
+        assert_eq!(check().0, Some(code));
+    }
+}
+
+#[test]
+fn help_completions_and_man_pages_cover_subcommands() {
+    let folder = tempfile::tempdir().unwrap();
+    for line in ["help audit search", "completions bash", "completions zsh", "completions fish"] {
+        let (code, shown, error) = texts(aesp(folder.path()).args(line.split(' ')));
+        assert!(code == Some(0) && shown.contains("newest-first"), "{line}: {error}");
+    }
+    assert_eq!(texts(aesp(folder.path()).args(["man", "--dir", "man1"])).0, Some(0));
+    assert!(fs::read_to_string(folder.path().join("man1/aesp-audit-search.1")).unwrap().contains("newest"));
+}
+
+#[test]
 fn an_absent_node_exits_69() {
     let folder = tempfile::tempdir().unwrap();
     let certificate = rcgen::generate_simple_self_signed(vec!["localhost".into()]).unwrap();

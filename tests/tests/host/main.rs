@@ -58,6 +58,7 @@ mod mcp_upstreams;
 mod nested;
 mod oauth;
 mod operations;
+mod operator;
 mod outbound;
 mod own_credentials;
 mod owner;

@@ -62,7 +62,7 @@ impl Format {
 
 impl Export {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let filter = v1::AuditFilter::from(self.filter);
+        let filter = self.filter.resolve(ctx).await?;
         let filter = Some(filter).filter(|filter| *filter != v1::AuditFilter::default());
         let request = v1::ExportAuditLogsRequest {
             tenant_id: ctx.tenant(),

@@ -1,9 +1,8 @@
 use aesp_audit::TimeRange;
-use aesp_proto::{Timestamp, v1};
+use aesp_proto::{PrincipalId, Timestamp, v1};
 use clap::{Args, ValueEnum};
-use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
-use crate::failure::Failure;
+use crate::{context::Context, failure::Failure, when};
 
 /// Which events are wanted. Each flag may be repeated: then one of its values must fit; all flags must.
 #[derive(Args, Debug)]
@@ -11,8 +10,8 @@ pub(crate) struct Filter {
     /// The event type, for example TOOL_INVOCATION.
     #[arg(long = "type", value_parser = event_type, value_name = "TYPE")]
     types: Vec<v1::EventType>,
-    /// The id of the principal that acted, or on whose behalf it was done.
-    #[arg(long, value_name = "ID")]
+    /// The principal that acted, or on whose behalf it was done, by name or id.
+    #[arg(long)]
     principal: Vec<String>,
     #[arg(long, value_name = "ID")]
     session: Vec<String>,
@@ -58,11 +57,11 @@ pub(crate) struct Filter {
 /// From when to when.
 #[derive(Args, Debug)]
 pub(crate) struct Times {
-    /// The start of the time range, inclusive: RFC 3339, or milliseconds since 1970.
-    #[arg(long, alias = "start-ms", value_parser = moment, value_name = "TIME")]
+    /// The start of the time range, inclusive: a date or time (UTC unless it has an offset), epoch time, or 90m for 90 minutes ago.
+    #[arg(long, alias = "start-ms", visible_alias = "since", value_parser = when::past, value_name = "TIME")]
     pub(crate) start: Option<i64>,
     /// The end of the time range, exclusive.
-    #[arg(long, alias = "end-ms", value_parser = moment, value_name = "TIME")]
+    #[arg(long, alias = "end-ms", visible_alias = "until", value_parser = when::past, value_name = "TIME")]
     pub(crate) end: Option<i64>,
 }
 
@@ -77,17 +76,25 @@ pub(super) fn event_type(text: &str) -> Result<v1::EventType, String> {
     let name = text.to_uppercase().replace('-', "_");
     let found = v1::EventType::from_str_name(&name)
         .or_else(|| v1::EventType::from_str_name(&format!("EVENT_{name}")));
-    found.ok_or_else(|| "no such type; TOOL_INVOCATION is one".into())
+    found.ok_or_else(|| {
+        let known: Vec<_> = (1..)
+            .map_while(|number: i32| v1::EventType::try_from(number).ok())
+            .map(|kind| kind.as_str_name())
+            .collect();
+        format!("use one of {}", known.join(", "))
+    })
 }
 
-/// Reads a time.
-pub(crate) fn moment(text: &str) -> Result<i64, String> {
-    if let Ok(milliseconds) = text.parse() {
-        return Ok(milliseconds);
+impl Filter {
+    /// Returns the filter for a request, with ids in place of principals' names.
+    pub(super) async fn resolve(mut self, ctx: &Context) -> Result<v1::AuditFilter, Failure> {
+        for named in self.principal.iter_mut().filter(|named| named.parse::<PrincipalId>().is_err()) {
+            let request =
+                v1::GetPrincipalDetailsRequest { tenant_id: ctx.tenant(), principal_id: named.clone() };
+            *named = ctx.client()?.identity().get_principal_details(request).await?.into_inner().principal_id;
+        }
+        Ok(self.into())
     }
-    let at = OffsetDateTime::parse(text, &Rfc3339)
-        .map_err(|_| "neither RFC 3339, like 2026-11-27T05:30:00Z, nor milliseconds since 1970")?;
-    i64::try_from(at.unix_timestamp_nanos() / 1_000_000).map_err(|_| "too far away".into())
 }
 
 impl Times {
@@ -138,10 +145,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_have_two_forms() {
-        assert_eq!(moment("1700000000007"), Ok(1_700_000_000_007));
-        assert_eq!(moment("2023-11-14T22:13:20.007Z"), Ok(1_700_000_000_007));
-        assert!(moment("yesterday").is_err());
+    fn an_unknown_type_lists_the_known_ones() {
+        assert!(event_type("nothing").unwrap_err().contains("SECURITY_ALERT"));
         assert_eq!(event_type("policy-violation"), Ok(v1::EventType::EventPolicyViolation));
     }
 }

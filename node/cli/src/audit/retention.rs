@@ -1,7 +1,7 @@
 use aesp_proto::v1;
 use clap::{Args, Subcommand};
 
-use super::filter::{Times, event_type, moment};
+use super::filter::{Times, event_type};
 use crate::{context::Context, failure::Failure, page::Page};
 
 const RULES: &[&str] = &["name", "retain_days", "event_types", "action_prefix", "classifications"];
@@ -93,11 +93,11 @@ pub(crate) enum Hold {
         /// Only events about this principal, by name or id.
         #[arg(long, default_value = "", hide_default_value = true, value_name = "NAME")]
         principal: String,
-        /// Only events at or after this time: RFC 3339, or milliseconds since 1970.
-        #[arg(long, value_parser = moment, value_name = "TIME")]
+        /// Only events at or after this time: a date or time (UTC unless it has an offset), epoch time, or 90m for 90 minutes ago.
+        #[arg(long, visible_alias = "since", value_parser = crate::when::past, value_name = "TIME")]
         from: Option<i64>,
         /// Only events before this time.
-        #[arg(long, value_parser = moment, value_name = "TIME")]
+        #[arg(long, visible_alias = "until", value_parser = crate::when::past, value_name = "TIME")]
         to: Option<i64>,
         /// The reason, which is stored with the hold.
         #[arg(long)]

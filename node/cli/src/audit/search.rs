@@ -40,7 +40,7 @@ impl Search {
             end_ms: self.times.end.unwrap_or_default(),
             page: self.page.into(),
             newest_first: self.newest_first,
-            filter: Some(self.filter.into()),
+            filter: Some(self.filter.resolve(ctx).await?),
             ..v1::QueryEventsRequest::default()
         };
         let answer = ctx.client()?.audit().query_events(request).await?;
@@ -51,7 +51,7 @@ impl Search {
         let page: Option<v1::Page> = self.page.into();
         let request = v1::FollowEventsRequest {
             tenant_id: ctx.tenant(),
-            filter: Some(self.filter.into()),
+            filter: Some(self.filter.resolve(ctx).await?),
             cursor: page.unwrap_or_default().cursor,
             start_ms: self.times.start.unwrap_or_default(),
         };

@@ -62,7 +62,7 @@ impl Stats {
             tenant_id: ctx.tenant(),
             start_ms: self.times.start.unwrap_or_default(),
             end_ms: self.times.end.unwrap_or_default(),
-            filter: Some(self.filter.into()),
+            filter: Some(self.filter.resolve(ctx).await?),
             group_by: self.by.iter().map(|by| by.group().into()).collect(),
             cursor: String::new(),
         };

@@ -29,7 +29,7 @@ pub(crate) struct Explain {
     /// tool:NAME, session:ID or tenant:ID.
     #[arg(long, default_value = "")]
     resource: String,
-    /// The tool's arguments as JSON, for policies that read them.
+    /// The tool's arguments as JSON, for policies that read them; @FILE reads a file, and - standard input.
     #[arg(long, default_value = "")]
     args: String,
     /// A context value: now, sourceIp, session or depth; may be repeated.
@@ -65,7 +65,7 @@ impl Explain {
             action: self.action,
             resource: self.resource,
             context: self.circumstances.into_iter().collect::<HashMap<_, _>>(),
-            args_json: self.args.into_bytes(),
+            args_json: crate::file::arguments(&self.args)?.into_bytes(),
         };
         ctx.show("AuthorizeActionResponse", client.authorization().authorize_action(request).await?)
     }

@@ -1,0 +1,41 @@
+//! Asks before a command that can't be undone.
+
+use std::io::{self, IsTerminal, Write};
+
+use clap::ArgMatches;
+
+use super::failure::Failure;
+
+/// The commands, and what each does for good.
+pub(crate) const FINAL: &[(&str, &str)] = &[
+    ("account revoke", "revokes the account; its name can't be used again"),
+    ("approval workflow delete", "deletes the workflow, so that what it covers needs no approval"),
+    ("audit erase", "erases the principal's data from the audit log"),
+    ("audit hold release", "lets the events under the hold be erased"),
+    ("cluster remove", "removes the node from the cluster"),
+    ("directory remove", "removes the directory, through which its users log in"),
+    ("identity provider remove", "removes the provider, through which its users log in"),
+    ("key destroy", "destroys the keys; what they encrypt can never be read again"),
+    ("pki revoke", "revokes the certificate"),
+    ("policy delete", "deletes the policy"),
+    ("role delete", "deletes the role"),
+    ("tenant delete", "deletes the tenant and destroys its keys"),
+    ("tool retire", "retires the version, which can't be called again"),
+];
+
+/// Asks on a terminal. A script, which has none, is never asked.
+pub(crate) fn ask(matches: &ArgMatches) -> Result<(), Failure> {
+    let path = std::iter::successors(matches.subcommand(), |(_, inner)| inner.subcommand());
+    let command = path.map(|(name, _)| name).collect::<Vec<_>>().join(" ");
+    let Some((_, effect)) = FINAL.iter().find(|(name, _)| *name == command) else { return Ok(()) };
+    if !io::stdin().is_terminal() || !io::stdout().is_terminal() || !io::stderr().is_terminal() {
+        return Ok(());
+    }
+    write!(io::stderr().lock(), "This {effect}. Continue? [y/N] ")?;
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer)?;
+    if matches!(answer.trim().to_lowercase().as_str(), "y" | "yes") {
+        return Ok(());
+    }
+    Err(Failure::local("nothing was changed", "answer y, or give --yes"))
+}
