@@ -1,0 +1,127 @@
+//! Finds private keys and credentials of known formats, and distinguishes them from placeholders in documentation.
+
+use std::sync::LazyLock;
+
+use memchr::memmem;
+use regex::bytes::{Match, Regex};
+
+use crate::{
+    hit::Basis,
+    masks::is_masked,
+    rule::{Rule, ascii},
+    text::Scan,
+    words::{is_letter_at, run_end},
+};
+
+/// What documentation writes in place of the random part.
+const PLACEHOLDER_WORDS: [&str; 9] =
+    ["example", "sample", "placeholder", "redacted", "dummy", "token", "secret", "your", "fake"];
+/// So many equal or consecutive characters (`xxxxxx`, `123456`) were typed by someone.
+const TYPED_RUN: usize = 6;
+/// Presigned URLs name the id of their key in these parameters. They are made to be passed on, and the id opens nothing.
+const PRESIGNED: [&[u8]; 4] = [b"credential=", b"credential%3d", b"accesskeyid=", b"accesskeyid%3d"];
+/// A match with so much base64 beside it is part of an encoded file.
+const ENCODED_BYTES: usize = 100;
+
+/// The base64 of the shortest private key, Ed25519 in PKCS #8.
+const KEY_CHARACTERS: usize = 64;
+/// An example that ends in an ellipsis often shows the first lines, which are the key's type and public half.
+const ELIDED_KEY_CHARACTERS: usize = 256;
+/// How far after its label a key's body begins at most, behind PEM headers.
+pub(crate) const BODY_OFFSET: usize = 200;
+/// How long a line of a key's body is at least, but for the last.
+pub(crate) const KEY_LINE_BYTES: usize = 40;
+
+static KEY_LINE: LazyLock<Regex> = LazyLock::new(|| ascii(&format!("[A-Za-z0-9+/]{{{KEY_LINE_BYTES},}}=*")));
+static KEY_END: LazyLock<Regex> = LazyLock::new(|| ascii("^-----END [A-Z0-9 ]{0,40}-----"));
+static LAST_LINE: LazyLock<Regex> = LazyLock::new(|| ascii(r"^(?:\r?\n|\\n)[A-Za-z0-9+/=]+"));
+
+pub(crate) fn is_base64(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'/')
+}
+
+impl<'d> Scan<'d, '_> {
+    /// Tries a rule whose prefix lies between `start` and `after`. Returns the end of what was read.
+    ///
+    /// The pattern's group `v` is the finding and `r` its random part. They default to the match, and to what follows the prefix.
+    pub(crate) fn credential(&mut self, rule: &'d Rule, start: usize, after: usize) -> usize {
+        let (bytes, rest) = (self.bytes, &self.bytes[start..]);
+        let Some(found) = rule.alone().find(rest) else {
+            return run_end(bytes, after, |byte| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-'));
+        };
+        let groups = (rule.alone().captures_len() > 1).then(|| rule.alone().captures(rest)).flatten();
+        let group = |name| groups.as_ref()?.name(name);
+        let value = group("v").unwrap_or(found);
+        let random =
+            group("r").or(group("v")).map_or(&found.as_bytes()[after - start..], |part| part.as_bytes());
+        let (from, to) = (start + value.start(), start + value.end());
+        let end = match rule.row.name {
+            "PRIVATE_KEY" => key_length(&bytes[to..]).map(|length| to + length),
+            "AWS_ACCESS_KEY" if !is_aws_key(bytes, from, to) => None,
+            _ if is_letter_at(bytes, to) || is_placeholder(random) || is_in_encoded_file(bytes, from, to) => {
+                None
+            }
+            _ => self
+                .text
+                .get(from..to)
+                .filter(|value| (rule.row.check)(value) && !is_masked(value))
+                .map(|_| to),
+        };
+        if let Some(end) = end {
+            let basis = if from > start { Basis::Surroundings } else { Basis::Form };
+            self.push(from, end, rule, rule.row.confidence, basis);
+        }
+        start + found.end()
+    }
+}
+
+/// Returns the length of a PEM block after its label. Anything may stand between its lines: quotes, line numbers, the signs of a diff.
+fn key_length(rest: &[u8]) -> Option<usize> {
+    let body = &rest[..memmem::find(rest, b"-----").unwrap_or(rest.len())];
+    let classes = [u8::is_ascii_uppercase, u8::is_ascii_lowercase, u8::is_ascii_digit];
+    let is_mixed = |line: &Match<'_>| classes.iter().all(|class| line.as_bytes().iter().any(class));
+    let (mut end, mut characters) = (0, 0);
+    for line in KEY_LINE.find_iter(body) {
+        if line.start() > end + BODY_OFFSET {
+            break;
+        }
+        end = line.end();
+        characters += if is_mixed(&line) { line.len() } else { 0 };
+    }
+    let shown = &body[..body.len().min(end + BODY_OFFSET)];
+    let is_elided = ["...", "…"].iter().any(|ellipsis| memmem::find(shown, ellipsis.as_bytes()).is_some());
+    if characters < if is_elided { ELIDED_KEY_CHARACTERS } else { KEY_CHARACTERS } {
+        return None;
+    }
+    Some(match KEY_END.find(&rest[shown.len()..]) {
+        Some(label) => shown.len() + label.end(),
+        None => end + LAST_LINE.find(&body[end..]).map_or(0, |line| line.end()),
+    })
+}
+
+fn is_placeholder(random: &[u8]) -> bool {
+    let lower = random.to_ascii_lowercase();
+    let steps_by = |run: &[u8], step: u8| run.windows(2).all(|pair| pair[1].wrapping_sub(pair[0]) == step);
+    // A word in mixed case is there by chance.
+    let is_typed =
+        |word: &[u8]| word[1..].iter().all(u8::is_ascii_lowercase) || word.iter().all(u8::is_ascii_uppercase);
+    let has = |word: &&str| memmem::find_iter(&lower, word).any(|at| is_typed(&random[at..at + word.len()]));
+    PLACEHOLDER_WORDS.iter().any(has)
+        || lower.windows(TYPED_RUN).any(|run| steps_by(run, 0) || steps_by(run, 1))
+}
+
+fn is_in_encoded_file(text: &[u8], start: usize, end: usize) -> bool {
+    let sides = [text.get(start.wrapping_sub(ENCODED_BYTES)..start), text.get(end..end + ENCODED_BYTES)];
+    let is_encoded = |part: &[u8]| part.iter().copied().all(is_base64);
+    is_encoded(&text[start..end]) && sides.into_iter().flatten().any(is_encoded)
+}
+
+/// An AWS key id is only capitals and digits, so it also takes its surroundings to tell one.
+fn is_aws_key(text: &[u8], start: usize, end: usize) -> bool {
+    let before = text[start.saturating_sub(16)..start].to_ascii_lowercase();
+    // ASIAPACIFICSALES2024 is a word. Real ids are base32, which has neither 0, 1, 8 nor 9.
+    let mut digits = text[start..end].iter().filter(|byte| byte.is_ascii_digit()).peekable();
+    let is_word = text[start..].starts_with(b"ASIA")
+        && (digits.peek().is_none() || digits.any(|digit| b"0189".contains(digit)));
+    !is_word && !PRESIGNED.iter().any(|parameter| before.ends_with(parameter))
+}

@@ -1,0 +1,224 @@
+//! The compiled types, and the scans of a whole document or text.
+
+use std::{
+    fmt,
+    sync::{Arc, LazyLock, OnceLock},
+};
+
+use aho_corasick::{AhoCorasick, AhoCorasickKind};
+use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
+use serde_json::Value;
+
+use crate::{
+    BINARY, DataType, Error, Finding, Hints, TOKEN,
+    evidence::{Evidence, Running},
+    json::{Leaf, Visitor, walk},
+    keys::Keys,
+    locate::{self, Known, Locate},
+    rule::{Rule, ascii, list},
+    tables,
+    tenant::Tenant,
+    text::Scan,
+};
+
+/// The confidence from which a credential's format leaves no doubt.
+pub(crate) const CERTAIN: f32 = 0.95;
+
+/// What a literal in the text calls for.
+pub(crate) enum Trigger {
+    Prefix(Arc<Rule>),
+    Context(Arc<Rule>),
+}
+
+/// The built-in types, which all detectors share.
+pub(crate) struct Builtin {
+    types: Vec<Arc<DataType>>,
+    keys: Arc<Keys>,
+    pub(crate) literals: AhoCorasick,
+    /// By the index of the literal.
+    pub(crate) triggers: Vec<Trigger>,
+    /// The rules that are tried at words with a digit.
+    pub(crate) alone: Vec<Arc<Rule>>,
+    any_alone: OnceLock<Regex>,
+    each_alone: OnceLock<RegexSet>,
+    pub(crate) token: Arc<DataType>,
+    pub(crate) binary: Arc<DataType>,
+    pub(crate) mail: Arc<DataType>,
+    pub(crate) person: Arc<DataType>,
+    pub(crate) ip: Arc<DataType>,
+    pub(crate) mac: Arc<DataType>,
+    pub(crate) password: Arc<DataType>,
+}
+
+static BUILTIN: LazyLock<Builtin> = LazyLock::new(Builtin::new);
+
+impl Builtin {
+    fn new() -> Self {
+        let (mut types, mut keys) = (Vec::<Arc<DataType>>::new(), Keys::new());
+        let (mut literals, mut triggers, mut alone) = (Vec::new(), Vec::new(), Vec::new());
+        for row in tables::rows() {
+            if types.last().is_none_or(|last| last.name != row.name) {
+                let (labels, classification, identifies) = row.kind;
+                let labels = labels.iter().map(|label| (*label).into()).collect();
+                let (name, description) = (row.name.into(), row.description.into());
+                types.push(Arc::new(DataType { name, description, labels, classification, identifies }));
+            }
+            let rule = Arc::new(Rule::new(row, Arc::clone(&types[types.len() - 1])));
+            list(row.fields).for_each(|name| keys.field(name).rules.push(Arc::clone(&rule)));
+            list(row.weak_fields).for_each(|name| keys.field(name).weak = Some(Arc::clone(&rule)));
+            literals.extend(list(row.prefixes).chain(list(row.context)));
+            triggers.extend(list(row.prefixes).map(|_| Trigger::Prefix(Arc::clone(&rule))));
+            triggers.extend(list(row.context).map(|_| Trigger::Context(Arc::clone(&rule))));
+            if row.prefixes.is_empty() && !row.alone.is_empty() {
+                alone.push(rule);
+            }
+        }
+        for (role, words) in tables::ROLES {
+            list(words).for_each(|word| keys.field(word).role = role);
+        }
+        let mut builder = AhoCorasick::builder();
+        builder.ascii_case_insensitive(true).prefilter(false).kind(Some(AhoCorasickKind::DFA));
+        let named = |name| Arc::clone(types.iter().find(|one| one.name == name).expect("in the tables"));
+        Self {
+            keys: Arc::new(keys),
+            literals: builder.build(literals).expect("a few hundred short literals"),
+            triggers,
+            alone,
+            any_alone: OnceLock::new(),
+            each_alone: OnceLock::new(),
+            token: named(TOKEN),
+            binary: named(BINARY),
+            mail: named("EMAIL_ADDRESS"),
+            person: named("PERSON"),
+            ip: named("IP_ADDRESS"),
+            mac: named("MAC_ADDRESS"),
+            password: named("PASSWORD"),
+            types,
+        }
+    }
+
+    /// Returns one pattern for all of `alone`, which refuses most words faster than the set does.
+    pub(crate) fn any_alone(&self) -> &Regex {
+        self.any_alone.get_or_init(|| {
+            let patterns: Vec<_> = self.alone.iter().map(|rule| rule.row.alone).collect();
+            ascii(&format!(r"^(?:{})\b", patterns.join("|")))
+        })
+    }
+
+    pub(crate) fn each_alone(&self) -> &RegexSet {
+        self.each_alone.get_or_init(|| {
+            let patterns = self.alone.iter().map(|rule| format!(r"^(?:{})\b", rule.row.alone));
+            RegexSetBuilder::new(patterns).unicode(false).build().expect("literals, which a test compiles")
+        })
+    }
+}
+
+/// Finds the built-in types, and a tenant's own.
+pub struct Detector {
+    pub(crate) builtin: &'static Builtin,
+    pub(crate) keys: Arc<Keys>,
+    pub(crate) tenant: Option<Tenant>,
+}
+
+impl fmt::Debug for Detector {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Detector").field("types", &self.types().count()).finish()
+    }
+}
+
+impl Detector {
+    /// Returns the detector of the built-in types.
+    #[must_use]
+    pub fn builtin() -> Arc<Self> {
+        static DETECTOR: LazyLock<Arc<Detector>> = LazyLock::new(|| {
+            Arc::new(Detector { builtin: &BUILTIN, keys: Arc::clone(&BUILTIN.keys), tenant: None })
+        });
+        Arc::clone(&DETECTOR)
+    }
+
+    /// Returns a detector of the built-in types and a tenant's, which are a JSON array as in `docs/reference/data-types.md`.
+    ///
+    /// # Errors
+    /// [`Error::InvalidTypes`], which names the type and the cause.
+    pub fn with_types(json: &str) -> Result<Arc<Self>, Error> {
+        let builtin = Self::builtin();
+        let mut keys = Arc::clone(&builtin.keys);
+        let tenant = Tenant::read(json, &builtin, &mut keys).map_err(Error::InvalidTypes)?;
+        Ok(if tenant.types().next().is_none() {
+            builtin
+        } else {
+            Arc::new(Self { builtin: &BUILTIN, keys, tenant: Some(tenant) })
+        })
+    }
+
+    /// Returns the built-in types, then the tenant's.
+    pub fn types(&self) -> impl Iterator<Item = &Arc<DataType>> {
+        self.builtin.types.iter().chain(self.tenant.iter().flat_map(Tenant::types))
+    }
+
+    /// Returns the type of a name.
+    #[must_use]
+    pub fn data_type(&self, name: &str) -> Option<&Arc<DataType>> {
+        self.types().find(|data_type| data_type.name == name)
+    }
+
+    /// Returns the findings of a JSON document, sorted by span and without overlaps. Empty input has none.
+    ///
+    /// # Errors
+    /// If the JSON is malformed or exceeds a limit.
+    pub fn scan(&self, json: &[u8], hints: &Hints<'_>) -> Result<Vec<Finding>, Error> {
+        Ok(self.document(json, hints.schema, &Known::new(hints.known), false)?.0)
+    }
+
+    /// Returns the findings of plain text. Spans are bytes of `text`, and pointers are empty.
+    ///
+    /// # Errors
+    /// If the text exceeds a limit.
+    pub fn scan_text(&self, text: &str, hints: &Hints<'_>) -> Result<Vec<Finding>, Error> {
+        self.plain(text, hints.schema, &Known::new(hints.known))
+    }
+
+    /// Returns the types of the credentials in a text whose format leaves no doubt, each once. It has no limits, and is faster than a scan.
+    #[must_use]
+    pub fn certain_credentials(&self, text: &str) -> Vec<&Arc<DataType>> {
+        let mut hits = Vec::new();
+        Scan::new(self, text, &mut hits).literals(false);
+        hits.retain(|hit| hit.confidence >= CERTAIN);
+        let is_found =
+            |data_type: &&Arc<DataType>| hits.iter().any(|hit| Arc::ptr_eq(hit.data_type, data_type));
+        self.types().filter(is_found).collect()
+    }
+
+    /// Scans a document. The running text of a stream's chunk is returned instead of being scanned.
+    pub(crate) fn document(
+        &self,
+        json: &[u8],
+        schema: Option<&Value>,
+        known: &Known,
+        is_chunk: bool,
+    ) -> Result<(Vec<Finding>, Vec<Running>), Error> {
+        let (mut evidence, mut root) = Evidence::new(self, schema, json.len());
+        evidence.running = is_chunk.then(Vec::new);
+        walk(json, &mut evidence, &mut root)?;
+        evidence.finish(&root);
+        let mut locate = Locate::new(self, &evidence, known);
+        if !evidence.hits.is_empty() || !known.lexicon.is_empty() {
+            walk(json, &mut locate, &mut locate::Scope::default())?;
+        }
+        Ok((locate.findings, evidence.running.unwrap_or_default()))
+    }
+
+    pub(crate) fn plain(
+        &self,
+        text: &str,
+        schema: Option<&Value>,
+        known: &Known,
+    ) -> Result<Vec<Finding>, Error> {
+        let (mut evidence, mut root) = Evidence::new(self, schema, text.len());
+        evidence.leaf(&mut root, &Leaf::plain(text))?;
+        evidence.finish(&root);
+        let mut locate = Locate::new(self, &evidence, known);
+        locate.leaf(&mut locate::Scope::default(), &Leaf::plain(text))?;
+        Ok(locate.findings)
+    }
+}

@@ -1,0 +1,52 @@
+//! Why a scan can't be finished, and the limits that it keeps.
+
+use std::cell::Cell;
+
+/// How deep arrays and objects nest in one document at most.
+pub const MAX_NESTING: usize = 64;
+/// How many JSON strings enclose a value at most.
+pub const MAX_DEPTH: u8 = 8;
+/// How many findings a document has at most.
+pub const MAX_FINDINGS: usize = 250_000;
+/// How many bytes a stream holds back at most.
+pub const MAX_HELD_BYTES: usize = 8 << 20;
+
+/// Why input was not scanned. The caller refuses the input; a retry ends the same way. The text never quotes the input.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    /// The input is not JSON in UTF-8.
+    #[error("malformed JSON at byte {at}")]
+    Malformed {
+        /// The offset in the input.
+        at: usize,
+    },
+    /// The input exceeds [`MAX_NESTING`] or [`MAX_DEPTH`].
+    #[error("JSON is nested more than {MAX_NESTING} levels deep, or inside more than {MAX_DEPTH} strings")]
+    TooDeep,
+    /// The input exceeds [`MAX_FINDINGS`].
+    #[error("more than {MAX_FINDINGS} findings")]
+    TooManyFindings,
+    /// The work is out of proportion to the input's length.
+    #[error("the scan takes too much work for the size of the input")]
+    TooMuchWork,
+    /// A stream exceeds [`MAX_HELD_BYTES`].
+    #[error("more than {MAX_HELD_BYTES} bytes of a stream wait for the end of a line")]
+    TooMuchHeld,
+    /// A tenant's types are invalid; the administrator corrects them.
+    #[error("invalid data types: {0}")]
+    InvalidTypes(String),
+}
+
+/// Bounds the kinds of work that input could make quadratic. A unit is about the work of reading one byte.
+pub(crate) struct Budget(Cell<usize>);
+
+impl Budget {
+    pub(crate) fn for_bytes(length: usize) -> Self {
+        Self(Cell::new(length.saturating_mul(128).saturating_add(1 << 20)))
+    }
+
+    pub(crate) fn spend(&self, units: usize) -> Result<(), Error> {
+        self.0.set(self.0.get().checked_sub(units).ok_or(Error::TooMuchWork)?);
+        Ok(())
+    }
+}

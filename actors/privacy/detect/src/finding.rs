@@ -1,0 +1,116 @@
+//! What a scan takes and returns.
+
+use std::{ops::Range, sync::Arc};
+
+use serde::{Deserialize, Serialize};
+
+/// The type of the Host's own tokens, such as `<EMAIL_ADDRESS_0123456789abcdef>`.
+pub const TOKEN: &str = "TOKEN";
+/// The type of binary content, which isn't scanned.
+pub const BINARY: &str = "BINARY";
+
+/// A kind of sensitive data.
+#[derive(Debug, PartialEq, Eq)]
+pub struct DataType {
+    /// `[A-Z][A-Z0-9_]*`, at most 48 bytes; as Presidio names it where it has the type.
+    pub name: String,
+    /// A noun with its article, such as "an AWS access key".
+    pub description: String,
+    /// `pii`, `pci`, `phi`, `secret`, `binary` or a tenant's own.
+    pub labels: Vec<String>,
+    /// The least classification of data that contains such a value.
+    pub classification: Classification,
+    /// Whether one value names one person.
+    pub identifies: bool,
+}
+
+impl DataType {
+    /// Tells whether the type has the label `secret`.
+    #[must_use]
+    pub fn is_secret(&self) -> bool {
+        self.labels.iter().any(|label| label == "secret")
+    }
+}
+
+pub(crate) const MAX_NAME_BYTES: usize = 48;
+
+pub(crate) fn is_type_name(name: &[u8]) -> bool {
+    name.len() <= MAX_NAME_BYTES
+        && name.first().is_some_and(u8::is_ascii_uppercase)
+        && name.iter().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'_'))
+}
+
+/// How sensitive data is, in ascending order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum Classification {
+    /// Anyone may see it.
+    Public,
+    /// It stays in the organisation.
+    Internal,
+    /// Only those who need it see it.
+    Confidential,
+    /// Its disclosure does serious harm.
+    Restricted,
+}
+
+impl Classification {
+    /// Returns the name as it is serialised.
+    #[must_use]
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Public => "PUBLIC",
+            Self::Internal => "INTERNAL",
+            Self::Confidential => "CONFIDENTIAL",
+            Self::Restricted => "RESTRICTED",
+        }
+    }
+}
+
+/// What a finding is part of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Place {
+    /// A string, or plain text.
+    Text,
+    /// A JSON number, all of which is the finding.
+    Number,
+    /// A member's name.
+    Name,
+    /// In a stream, the rest of a value that began in an earlier chunk.
+    Continuation,
+}
+
+/// A sensitive value and where it is.
+#[derive(Clone, Debug)]
+pub struct Finding {
+    /// What the value is.
+    pub data_type: Arc<DataType>,
+    /// The value, decoded through all levels of escapes; whole also where a stream cut it; empty for [`BINARY`].
+    pub value: String,
+    /// Bytes of the raw input. Replacing them by printable ASCII without quote or backslash (by `0` for [`Place::Number`]) leaves valid
+    /// JSON at every level.
+    pub span: Range<usize>,
+    /// How many JSON strings enclose it: 0 for a number of the document or plain text, 1 for an ordinary string.
+    pub depth: u8,
+    /// What it is part of.
+    pub place: Place,
+    /// The JSON pointer in the outermost document: of the enclosing string for JSON inside one, of the member for a name.
+    pub pointer: String,
+    /// The first code point in the decoded string, name or number at `pointer`.
+    pub start: usize,
+    /// The code point after the last.
+    pub end: usize,
+    /// From 0 to 1. It ranks the evidence, and is not a measured probability.
+    pub confidence: f32,
+    /// Equal for the findings of one record, which probably belong to one person.
+    pub record: u32,
+}
+
+/// What the caller knows about the input.
+#[derive(Clone, Copy, Default)]
+pub struct Hints<'a> {
+    /// The document's JSON Schema, whose annotations are evidence.
+    pub schema: Option<&'a serde_json::Value>,
+    /// Values that are findings wherever they occur at word boundaries.
+    pub known: &'a [(Arc<DataType>, String)],
+}

@@ -1,0 +1,119 @@
+//! Candidates for findings in one text, and which of two that overlap is kept.
+
+use std::sync::Arc;
+
+use crate::{BINARY, DataType};
+
+/// The confidence of a value that its key names.
+pub(crate) const BY_KEY: f32 = 0.9;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Basis {
+    /// Its form, which is the same wherever it stands.
+    Form,
+    /// Its form, after percent-decoding.
+    Encoded,
+    /// Its key, schema or context: the same value elsewhere in the document is a finding too.
+    Surroundings,
+    /// A key that counts only in a person's record.
+    Weak,
+    /// One of the Host's tokens.
+    Token,
+    /// One of the Host's keyed hashes, which isn't reported.
+    Mask,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Hit<'d> {
+    pub(crate) start: usize,
+    pub(crate) end: usize,
+    pub(crate) data_type: &'d Arc<DataType>,
+    pub(crate) confidence: f32,
+    pub(crate) basis: Basis,
+}
+
+impl<'d> Hit<'d> {
+    pub(crate) fn new(
+        start: usize,
+        end: usize,
+        data_type: &'d Arc<DataType>,
+        confidence: f32,
+        basis: Basis,
+    ) -> Self {
+        Self { start, end, data_type, confidence, basis }
+    }
+
+    fn is_shield(&self) -> bool {
+        matches!(self.basis, Basis::Token | Basis::Mask)
+    }
+
+    pub(crate) fn is_binary(&self) -> bool {
+        self.data_type.name == BINARY
+    }
+
+    /// Tells whether the value makes its record a person's.
+    pub(crate) fn is_personal(&self, text: &str) -> bool {
+        let is_about_person = |name: &str| matches!(name, "PERSON" | "DATE_OF_BIRTH");
+        match self.basis {
+            Basis::Weak => false,
+            Basis::Token | Basis::Mask => ["EMAIL_ADDRESS", "PHONE_NUMBER", "PERSON"]
+                .iter()
+                .any(|name| text[self.start + 1..].starts_with(name)),
+            _ => self.data_type.identifies || is_about_person(&self.data_type.name),
+        }
+    }
+
+    pub(crate) fn is_location(&self) -> bool {
+        self.data_type.name == "LOCATION"
+    }
+}
+
+/// Sorts hits and removes their overlaps. Nothing overlaps a token. Otherwise the longer hit wins, then the more confident one, and hits
+/// that overlap in part are joined, so that nothing of either is left out.
+pub(crate) fn resolve(text: &str, hits: &mut Vec<Hit<'_>>) {
+    if hits.len() < 2 {
+        return;
+    }
+    // A card number is valid base64.
+    let rank = |hit: &Hit<'_>| if hit.is_binary() { 0.0 } else { hit.confidence };
+    hits.sort_by(|a, b| {
+        a.start.cmp(&b.start).then(b.end.cmp(&a.end)).then_with(|| rank(b).total_cmp(&rank(a)))
+    });
+    let shields: Vec<_> = hits.iter().filter(|hit| hit.is_shield()).map(|hit| (hit.start, hit.end)).collect();
+    let mut kept: Vec<Hit<'_>> = Vec::with_capacity(hits.len());
+    for hit in hits.drain(..) {
+        let next_shield = shields.get(shields.partition_point(|shield| shield.1 <= hit.start));
+        if !hit.is_shield() && next_shield.is_some_and(|shield| shield.0 < hit.end) {
+            continue;
+        }
+        let Some(last) = kept.last_mut().filter(|last| hit.start < last.end) else {
+            kept.push(hit);
+            continue;
+        };
+        let is_graver = hit.data_type.identifies || hit.data_type.is_secret();
+        if last.is_location()
+            && is_graver
+            && hit.start >= last.start
+            && hit.end - hit.start < last.end - last.start
+        {
+            // A policy that lets addresses pass must still see a card number inside one.
+            let address = *last;
+            kept.pop();
+            let part = |start: usize, end: usize| {
+                let has_words = text.get(start..end).is_some_and(|part| part.contains(char::is_alphanumeric));
+                has_words.then_some(Hit { start, end, basis: Basis::Form, ..address })
+            };
+            kept.extend(
+                [part(address.start, hit.start), Some(hit), part(hit.end, address.end)].iter().flatten(),
+            );
+        } else if hit.end > last.end {
+            let surer = if hit.confidence > last.confidence { hit } else { *last };
+            *last = Hit { start: last.start, end: hit.end, ..surer };
+        } else if (hit.start, hit.end, hit.basis) == (last.start, last.end, Basis::Surroundings)
+            && last.basis == Basis::Form
+        {
+            last.basis = hit.basis;
+        }
+    }
+    *hits = kept;
+}

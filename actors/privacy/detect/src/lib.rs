@@ -1,0 +1,41 @@
+//! Finds personal data and credentials in JSON and text. No I/O and no clock; time is linear in the input.
+//!
+//! A [`Detector`] reads a document twice. The first pass (`evidence`) scans each string, number and name with what its key, its neighbours
+//! and the schema say. The second (`locate`) adds other occurrences of the values found, and maps each to bytes of the input. A
+//! [`StreamScanner`] does the same for chunks whose text runs on. The types are rows in `tables`; `docs/reference/data-types.md` has the rules.
+
+mod addresses;
+mod checksums;
+mod credentials;
+mod detector;
+mod error;
+mod evidence;
+mod finding;
+#[cfg(any(test, fuzzing))]
+pub mod fuzzing;
+mod groups;
+mod hit;
+mod json;
+mod keys;
+mod lexicon;
+mod locate;
+mod masks;
+mod pairs;
+mod plausible;
+mod rule;
+mod schema;
+mod stream;
+mod tables;
+mod tenant;
+#[cfg(test)]
+mod tests;
+mod text;
+mod texts;
+mod units;
+mod words;
+
+pub use detector::Detector;
+pub use error::{Error, MAX_DEPTH, MAX_FINDINGS, MAX_HELD_BYTES, MAX_NESTING};
+pub use finding::{BINARY, Classification, DataType, Finding, Hints, Place, TOKEN};
+pub use stream::{Scanned, StreamScanner};
+pub use texts::texts;

@@ -1,0 +1,223 @@
+//! Tells whether a value without a checksum can be what its key or form suggests.
+
+use std::net::Ipv4Addr;
+
+use crate::{checksums::digits, rule::is_among};
+
+/// What stands in a field that has no value.
+#[rustfmt::skip]
+const ABSENT: [&str; 22] = [
+    "none", "null", "nil", "n/a", "na", "nan", "unknown", "undefined", "true", "false", "yes", "string", "str", "required", "optional",
+    "redacted", "hidden", "empty", "not set", "not provided", "anonymous", "tbd",
+];
+#[rustfmt::skip]
+const NOT_IN_NAMES: [&str; 27] = [
+    "inc", "llc", "ltd", "gmbh", "corp", "corporation", "company", "plc", "team", "support", "bot", "admin", "administrator", "service",
+    "services", "system", "github", "group", "university", "department", "sales", "user", "account", "name", "the", "and", "for",
+];
+const PARTICLES: [&str; 14] =
+    ["van", "von", "der", "den", "de", "del", "della", "di", "da", "dos", "la", "le", "bin", "al"];
+/// Names and passwords that are also everyday words.
+#[rustfmt::skip]
+const COMMON: [&str; 16] = [
+    "test", "admin", "root", "password", "secret", "default", "postgres", "guest", "demo", "example", "will", "may", "main", "home", "new", "text",
+];
+/// The longest value that is sought in the rest of its document.
+const MAX_REPEATED_BYTES: usize = 1_024;
+
+pub(crate) fn present(value: &str) -> bool {
+    value.contains(char::is_alphanumeric) && !is_among(&ABSENT, value)
+}
+
+pub(crate) fn has_digit(value: &str) -> bool {
+    value.bytes().any(|byte| byte.is_ascii_digit())
+}
+
+/// Tells whether another occurrence of a value is likely to mean the same.
+pub(crate) fn is_distinctive(value: &str) -> bool {
+    let least = if value.contains(char::is_alphabetic) { 3 } else { 5 };
+    (least..=MAX_REPEATED_BYTES).contains(&value.len()) && !is_among(&COMMON, value)
+}
+
+pub(crate) fn name(value: &str) -> bool {
+    let is_in_name =
+        |sign: char| sign.is_ascii_alphabetic() || !sign.is_ascii() || " .,'-()\"".contains(sign);
+    let words = value.split([' ', ',', '.']).filter(|word| !word.is_empty());
+    value.len() <= 128
+        && value.chars().all(is_in_name)
+        && present(value)
+        && words.enumerate().all(|(at, word)| at < 8 && !is_among(&NOT_IN_NAMES, word))
+}
+
+/// For keys such as `author`, whose value may as well be a login or a role.
+pub(crate) fn full_name(value: &str) -> bool {
+    value.contains(' ')
+        && name(value)
+        && leading_name(value) == value
+        && value.starts_with(char::is_uppercase)
+}
+
+/// Returns the capitalised words that a text begins with, or its only word.
+pub(crate) fn leading_name(text: &str) -> &str {
+    let (mut at, mut end) = (0, 0);
+    for word in text.split(' ').take(8) {
+        if word.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase()) {
+            end = at + word.len();
+            if word.len() > 5 && word.ends_with('.') {
+                break;
+            }
+        } else if !PARTICLES.contains(&word) {
+            break;
+        }
+        at += word.len() + 1;
+    }
+    if end == 0 && !text.trim_end().contains(' ') { text } else { &text[..end] }
+}
+
+pub(crate) fn place(value: &str) -> bool {
+    value.len() <= 512 && present(value) && !value.contains("://")
+}
+
+/// For the key `address`, which also names hosts, wallets and memory.
+pub(crate) fn street(value: &str) -> bool {
+    place(value)
+        && value.contains(char::is_alphabetic)
+        && (value.contains(' ') || !value.is_ascii())
+        && !value.contains('<')
+}
+
+pub(crate) fn postcode(value: &str) -> bool {
+    (3..=10).contains(&value.len())
+        && has_digit(value)
+        && value.bytes().all(|byte| byte.is_ascii_alphanumeric() || b" -".contains(&byte))
+}
+
+pub(crate) fn date(value: &str) -> bool {
+    value.len() <= 40 && value.bytes().filter(u8::is_ascii_digit).count() >= 4 && !value.starts_with("0000")
+}
+
+pub(crate) fn ipv4(value: &str) -> bool {
+    value
+        .parse::<Ipv4Addr>()
+        .is_ok_and(|address| !address.is_loopback() && !matches!(address.octets()[0], 0 | 255))
+}
+
+/// Returns a phone number without its extension.
+fn subscriber(value: &str) -> &str {
+    value.split(char::is_alphabetic).next().unwrap_or_default().trim_end_matches([' ', ','])
+}
+
+pub(crate) fn is_date(value: &str) -> bool {
+    let groups: Vec<_> = value.split(' ').next().unwrap_or_default().split(['-', '.', '/']).collect();
+    let is_year = |group: &str| group.len() == 4 && (group.starts_with("19") || group.starts_with("20"));
+    matches!(groups[..], [a, b, c] if b.len() <= 2 && ((is_year(a) && c.len() <= 2) || (is_year(c) && a.len() <= 2)))
+}
+
+/// Refuses dates, decimal fractions and IP addresses.
+pub(crate) fn phone(value: &str) -> bool {
+    let number = subscriber(value);
+    let is_fraction = number
+        .split_once('.')
+        .is_some_and(|(whole, part)| whole.parse::<u64>().is_ok() && part.parse::<u64>().is_ok());
+    let is_fraction = is_fraction && !number.starts_with('+');
+    let digits = digits(number);
+    (7..=15 + 2 * usize::from(number.starts_with("00"))).contains(&digits.len())
+        && digits.iter().any(|digit| *digit != digits[0])
+        && !is_date(number)
+        && !is_fraction
+        && number.parse::<Ipv4Addr>().is_err()
+}
+
+/// Checks the country code, and the length where the country has one.
+///
+/// Source: ITU-T E.164 and its list of assigned country codes.
+pub(crate) fn international_phone(value: &str) -> bool {
+    let number = subscriber(value);
+    let digits = digits(number.strip_prefix("00").unwrap_or(number));
+    let [a, b, c, ..] = digits[..] else { return false };
+    let lengths = match a * 100 + b * 10 + c {
+        120..=199 => 11..=11,
+        700..=799 => 11..=15,
+        247 | 290 | 500 | 682 | 683 | 685..=690 | 676..=678 => 7..=13,
+        ..=199 | 210 | 214 | 215 | 217 | 219 | 259 | 280..=289 | 292..=296 | 384 | 388 | 422 | 424..=429 => {
+            return false;
+        }
+        693..=699
+        | 801..=807
+        | 809
+        | 830..=839
+        | 851
+        | 854
+        | 857..=859
+        | 890..=899
+        | 969
+        | 978
+        | 990
+        | 997
+        | 999 => return false,
+        _ => 8..=17,
+    };
+    // `+12.3456789` is a coordinate, and `+44.2079460958` how registrars write phone numbers.
+    let is_fraction = number.split_once('.').is_some_and(|(_, rest)| rest.len() < 9 && !rest.contains('.'));
+    lengths.contains(&digits.len()) && !is_fraction
+}
+
+/// A national number in groups, with a trunk prefix or an area code in brackets.
+pub(crate) fn national_phone(value: &str) -> bool {
+    let count = digits(subscriber(value)).len();
+    let is_other = matches!(
+        value.as_bytes(),
+        [_, _, _, b'-', _, _, b'-', _, _, _, _] | [_, _, _, _, _, b'-', _, _, _, _] | [_, b'-', ..]
+    );
+    let is_citation = matches!(value.as_bytes(), [b'(', b'1' | b'2', _, _, _, b')', ..]);
+    (if value.starts_with('(') { 8 } else { 9 }..=12).contains(&count)
+        && !is_citation
+        && !is_other
+        && phone(value)
+}
+
+/// Refuses references to a secret, and what documentation writes in its place.
+pub(crate) fn password(value: &str) -> bool {
+    let lower = value.to_ascii_lowercase();
+    let is_variable = |name: &str| name.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_');
+    let is_reference = matches!(
+        value.as_bytes(),
+        [b'<', .., b'>'] | [b'{', .., b'}'] | [b'$', b'{' | b'(', ..] | [b'%', .., b'%' | b's']
+    ) || value.strip_prefix('$').is_some_and(is_variable);
+    let is_placeholder = ["your_", "your-", "your ", "placeholder", "redacted", "xxxx", "..."]
+        .iter()
+        .any(|part| lower.contains(part));
+    value.len() >= 3 && present(value) && !is_reference && !is_placeholder && lower != "password"
+}
+
+/// For `pwd`, which is also the working directory.
+pub(crate) fn password_not_path(value: &str) -> bool {
+    password(value) && !value.starts_with('/') && !value.contains(":\\")
+}
+
+/// For prose, where the next word may be any word.
+pub(crate) fn password_not_word(value: &str) -> bool {
+    password(value) && value.contains(|sign: char| sign.is_ascii_digit() || "!@#$%^&*_".contains(sign))
+}
+
+pub(crate) fn secret(value: &str) -> bool {
+    value.len() >= 6
+        && password(value)
+        && !value.contains(' ')
+        && !value.contains("://")
+        && !value.starts_with("arn:")
+}
+
+/// For keys such as `token`, which have other meanings too.
+pub(crate) fn random_secret(value: &str) -> bool {
+    value.len() >= 12 && secret(value) && has_digit(value) && value.contains(char::is_alphabetic)
+}
+
+/// Tells whether a value without quotes is an expression: `os.environ["KEY"]`, `read_key()`, `self.password`.
+pub(crate) fn is_code(value: &str) -> bool {
+    let value = value.trim_start_matches('&');
+    let rest = value.trim_start_matches(|sign: char| sign.is_ascii_alphabetic() || matches!(sign, '_' | '.'));
+    rest.starts_with(['(', '[', '<'])
+        || (rest.is_empty() && value.contains('.'))
+        || is_among(&ABSENT, value.trim_end_matches(')'))
+}

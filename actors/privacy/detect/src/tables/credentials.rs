@@ -1,0 +1,152 @@
+//! Credentials. In examples `{a20}` stands for 20 random letters and digits, `{h…}` for hex, `{d…}` for digits, `{l…}` for small letters
+//! and digits, and `{B…}` for base32, so that this file has nothing for a secret scanner to find.
+//! Vendors' formats were checked against the rules of Gitleaks, TruffleHog and Kingfisher, and some against the vendor's documentation.
+
+use super::SECRET;
+use crate::{
+    detector::CERTAIN,
+    plausible,
+    rule::{Row, row},
+};
+
+const LIKELY: f32 = 0.92;
+
+/// A credential whose prefix and length leave no doubt.
+const fn sure(
+    name: &'static str,
+    description: &'static str,
+    prefixes: &'static str,
+    pattern: &'static str,
+) -> Row {
+    row(name, description, SECRET).at(prefixes).alone(CERTAIN, pattern)
+}
+
+/// A credential that other text resembles now and then, or that is often meant to be passed on.
+const fn likely(
+    name: &'static str,
+    description: &'static str,
+    prefixes: &'static str,
+    pattern: &'static str,
+) -> Row {
+    row(name, description, SECRET).at(prefixes).alone(LIKELY, pattern).check(plausible::has_digit)
+}
+
+/// A credential that only its key tells from other random text.
+const fn keyed(
+    name: &'static str,
+    description: &'static str,
+    fields: &'static str,
+    shape: &'static str,
+) -> Row {
+    row(name, description, SECRET).fields(fields).shape(shape).check(plausible::secret)
+}
+
+const PASSWORD: Row = row("PASSWORD", "a password in the open", SECRET);
+const GENERIC: Row = row("SECRET", "a secret", SECRET);
+
+#[rustfmt::skip]
+pub(super) static ROWS: &[Row] = &[
+    sure("PRIVATE_KEY", "a private key", "-----BEGIN ", "-----BEGIN [A-Z0-9 ]{0,20}PRIVATE KEY(?: BLOCK)?-----")
+        .examples(&["«-----BEGIN {}PRIVATE KEY-----\n{a64}\n{a20}==\n-----END PRIVATE KEY-----»\n", "-----BEGIN {}PRIVATE KEY-----\n<key>\n-----END PRIVATE KEY-----"]),
+    sure("AWS_ACCESS_KEY", "an AWS access key", "AKIA|ASIA", "A[KS]IA[0-9A-Z]{16}").examples(&["«AKIA{B16}»", "AKIA{B9}EXAMPLE", "?X-Amz-Credential=AKIA{B16}"]),
+    keyed("AWS_SECRET_KEY", "an AWS secret key", "secret access key|aws secret key", "^[A-Za-z0-9/+]{40}").examples(&["aws_secret_access_key = «{a40}»", "{a40}"]),
+    sure("GITHUB_TOKEN", "a GitHub token", "ghp_|gho_|ghu_|ghs_|ghr_|github_pat_", "(?:gh[pousr]_|github_pat_[A-Za-z0-9]{22}_)(?<r>[A-Za-z0-9]{36,})")
+        .examples(&["«ghp_{a36}»", "«github_pat_{a22}_{a59}»"]),
+    sure("GITHUB_TOKEN", "", "ghs_", r"ghs_[A-Za-z0-9]+_eyJ[\w-]+\.[\w-]+\.(?<r>[\w-]{20,})").examples(&["«ghs_{d7}_eyJ{a33}.eyJ{a380}.{a86}»"]),
+    sure("GITLAB_TOKEN", "a GitLab token", "glpat-|gldt-|glrt-|glptt-|glcbt-|gloas-|glsoat-|glagent-|glimt-|glft-|glffct-", r"gl[a-z]+-[\w-]{20,}(?:(?:\.[0-9a-z]{2})?\.[0-9a-z]{9}\b)?")
+        .examples(&["«glpat-{a20}»", "«glpat-{a27}.{l9}»", "«glpat-{a40}.01.{l9}»", "«gloas-{h64}»"]),
+    sure("NPM_TOKEN", "an npm token", "npm_", "npm_[A-Za-z0-9]{36}").examples(&["«npm_{a36}»"]),
+    sure("SLACK_TOKEN", "a Slack token", "xox", r"(?:xoxe\.)?xox[abeoprs]-(?:[0-9]+-){1,4}(?<r>[A-Za-z0-9]{20,})")
+        .examples(&["«xoxb-{d10}-{d13}-{a24}»", "«xoxe-1-{a146}»", "«xoxe.xoxp-1-{a164}»"]),
+    sure("STRIPE_KEY", "a Stripe key", "sk_live_|rk_live_", "[rs]k_live_[A-Za-z0-9]{24,}").examples(&["«sk_live_{a24}»", "pk_live_{a24}"]),
+    sure("ANTHROPIC_API_KEY", "an Anthropic API key", "sk-ant-", r"sk-ant-[a-z]+[0-9]{2}-(?<r>[\w-]{80,})").examples(&["«sk-ant-api03-{a95}»"]),
+    sure("OPENAI_API_KEY", "an OpenAI API key", "sk-", r"sk-[\w-]{20,}T3BlbkFJ(?<r>[\w-]{20,})").examples(&["«sk-proj-{a74}T3Blbk{}FJ{a74}»"]),
+    likely("OPENAI_API_KEY", "", "sk-", r"sk-(?:(?:proj|svcacct|admin)-[\w-]{40,}|[A-Za-z0-9]{48})").examples(&["«sk-{a48}»"]),
+    // The first 52 characters are ids, and the platform's is not random.
+    sure("AESP_API_KEY", "an API key of the Host", "aesp_|aespr_|aespj_|aespe_", "aesp[rje]?_[0-9a-v]{52}(?<r>[0-9a-v]{57})").examples(&["«aesp_{h109}»"]),
+    likely("JWT", "a JSON Web Token", "eyJ", r"(?<r>eyJ)[\w-]{10,}\.eyJ[\w-]{10,}\.[\w-]{10,}").check(|_| true).examples(&["«eyJ{a20}.eyJ{a40}.{a43}»"]),
+    likely("SLACK_APP_TOKEN", "a Slack app token", "xapp-", r"xapp-\d-[A-Z0-9]+-\d+-(?<r>[a-f0-9]{64})").examples(&["«xapp-1-{B11}-{d13}-{h64}»"]),
+    likely("SLACK_WEBHOOK", "the secret of a Slack webhook", "hooks.slack.com/", r"hooks\.slack\.com/(?:services|workflows|triggers)/(?:\w+/){2,3}(?<v>[A-Za-z0-9]{24,})").check(|_| true)
+        .examples(&["https://hooks.slack.com/services/T{B8}/B{B8}/«{a24}»", "https://hooks.slack.com/triggers/T{B8}/{d13}/«{h32}»"]),
+    likely("DISCORD_WEBHOOK", "the secret of a Discord webhook", "/api/webhooks/", r"/api/webhooks/\d{17,20}/(?<v>[\w-]{60,})")
+        .examples(&["https://discord.com/api/webhooks/{d18}/«{a68}»"]),
+    likely("STRIPE_TEST_KEY", "a Stripe test key", "sk_test_|rk_test_", "[rs]k_test_[A-Za-z0-9]{24,}").examples(&["«sk_test_{a24}»"]),
+    likely("WEBHOOK_SIGNING_SECRET", "a webhook signing secret", "whsec_", "whsec_[A-Za-z0-9+/]{32,}=*").examples(&["«whsec_{a32}»"]),
+    likely("GOOGLE_API_KEY", "a Google API key", "AIza", r"AIza[\w-]{35}").check(|_| true).examples(&["?key=«AIza{a35}»&q=1"]),
+    likely("GOOGLE_OAUTH_SECRET", "a Google OAuth client secret", "GOCSPX-", r"GOCSPX-[\w-]{28}").check(|_| true).examples(&["«GOCSPX-{a28}»"]),
+    likely("GOOGLE_ACCESS_TOKEN", "a Google access token", "ya29.", r"ya29\.(?:[a-z]\.)?[\w-]{50,}").examples(&["«ya29.{a120}»"]),
+    likely("AZURE_STORAGE_KEY", "an Azure storage key", "AccountKey=|SharedAccessKey=", "[A-Za-z]+=(?<v>[A-Za-z0-9+/]{43,86}={1,2})")
+        .examples(&["AccountName=a;AccountKey=«{a86}==»;"]),
+    likely("URL_SIGNATURE", "the signature of an Azure shared access URL", "&sig=", "&sig=(?<v>[A-Za-z0-9%+/]{43,}=?)").examples(&["?sv=2024&sig=«{a43}%3D»&sp=r"]),
+    likely("ALIBABA_ACCESS_KEY", "an Alibaba Cloud access key", "LTAI", "LTAI[A-Za-z0-9]{17,21}").examples(&["«LTAI5{a19}»", "«LTAI5{a16}»"]),
+    likely("DIGITALOCEAN_TOKEN", "a DigitalOcean token", "dop_v1_|doo_v1_|dor_v1_", "do[por]_v1_[a-f0-9]{64}").examples(&["«dop_v1_{h64}»"]),
+    likely("HEROKU_API_KEY", "a Heroku API key", "HRKU-", r"HRKU-[\w-]{36,}").examples(&["«HRKU-{a60}»"]),
+    likely("NETLIFY_TOKEN", "a Netlify token", "nfp_|nfc_|nfo_|nfu_|nfb_", "nf[pcoub]_[A-Za-z0-9]{36}").examples(&["«nfp_{a36}»", "«nfc_{a36}»"]),
+    likely("FLY_TOKEN", "a Fly.io token", "fm1a_|fm1r_|fm2_|fo1_", r"(?:fm1[ar]|fm2|fo1)_[\w+/-]{43,}=*").examples(&["«fo1_{a43}»", "«fm1r_{a120}»"]),
+    likely("TAILSCALE_KEY", "a Tailscale key", "tskey-", r"tskey-[a-z]+-\w+-(?<r>\w{20,})").examples(&["«tskey-auth-{a12}-{a32}»"]),
+    likely("VAULT_TOKEN", "a Vault token", "hvs.|hvb.|hvr.", r"hv[sbr]\.[\w-]{24,}").examples(&["«hvs.{a90}»"]),
+    likely("DOPPLER_TOKEN", "a Doppler token", "dp.pt.|dp.st.|dp.sa.|dp.ct.|dp.said.|dp.scim.|dp.audit.", r"dp\.[a-z]{2,5}\.(?:[\w-]{2,35}\.)?[A-Za-z0-9]{40,44}")
+        .examples(&["«dp.pt.{a43}»", "«dp.audit.{a43}»"]),
+    likely("ONEPASSWORD_TOKEN", "a 1Password service account token", "ops_eyJ", r"ops_eyJ[\w+/-]{100,}=*").examples(&["«ops_eyJ{a200}»"]),
+    likely("AGE_SECRET_KEY", "an age secret key", "AGE-SECRET-KEY-1", "AGE-SECRET-KEY-1[0-9A-Z]{58}").examples(&["«AGE-SECRET-KEY-1{B58}»"]),
+    likely("PULUMI_TOKEN", "a Pulumi token", "pul-", "pul-[a-f0-9]{40}").examples(&["«pul-{h40}»"]),
+    likely("DOCKER_TOKEN", "a Docker Hub token", "dckr_pat_|dckr_oat_", r"dckr_[po]at_[\w-]{27,}").examples(&["«dckr_pat_{a27}»"]),
+    likely("PYPI_TOKEN", "a PyPI token", "pypi-AgE", r"pypi-AgE[\w-]{60,}").examples(&["«pypi-AgE{a150}»"]),
+    likely("RUBYGEMS_KEY", "a RubyGems key", "rubygems_", "rubygems_[a-f0-9]{48}").examples(&["«rubygems_{h48}»"]),
+    likely("NUGET_KEY", "a NuGet key", "oy2", "oy2[a-z0-9]{43}").examples(&["«oy2{l43}»"]),
+    likely("ARTIFACTORY_KEY", "an Artifactory key", "AKCp", "AKCp[A-Za-z0-9]{69}").examples(&["«AKCp{a69}»"]),
+    likely("CIRCLECI_TOKEN", "a CircleCI token", "CCIPAT_|CCIPRJ_", "CCIP(?:AT|RJ)_[A-Za-z0-9]{20,24}_[a-f0-9]{40}").examples(&["«CCIPAT_{a22}_{h40}»"]),
+    likely("BUILDKITE_TOKEN", "a Buildkite token", "bkua_|bkaa_|bkaj_", r"bk[a-z]{2}_[\w.-]{39,}[\w-]").examples(&["«bkua_{h40}»", "«bkaa_{a75}»."]),
+    likely("SONAR_TOKEN", "a SonarQube token", "squ_|sqp_|sqa_", "sq[upa]_[a-f0-9]{40}").examples(&["«squ_{h40}»"]),
+    likely("ATLASSIAN_TOKEN", "an Atlassian token", "ATATT3|ATCTT3", r"AT[AC]TT3[\w=-]{100,}").examples(&["«ATATT3{a177}={B8}»"]),
+    likely("LINEAR_KEY", "a Linear key", "lin_api_", "lin_api_[A-Za-z0-9]{40}").examples(&["«lin_api_{a40}»"]),
+    likely("NOTION_TOKEN", "a Notion token", "ntn_|secret_", "ntn_[A-Za-z0-9]{46}|secret_[A-Za-z0-9]{43}").examples(&["«ntn_{a46}»"]),
+    likely("FIGMA_TOKEN", "a Figma token", "figd_|figp_", r"fig[dp]_[\w-]{40,}").examples(&["«figd_{a40}»", "«figp_{a40}»"]),
+    likely("POSTMAN_KEY", "a Postman key", "PMAK-", "PMAK-[a-f0-9]{24}-(?<r>[a-f0-9]{34})").examples(&["«PMAK-{h24}-{h34}»"]),
+    likely("HUBSPOT_TOKEN", "a HubSpot token", "pat-na|pat-eu", r"pat-(?:na|eu)\d-[a-f0-9]{8}(?:-[a-f0-9]{4}){3}-[a-f0-9]{12}").examples(&["«pat-na1-{h8}-{h4}-{h4}-{h4}-{h12}»"]),
+    likely("DROPBOX_TOKEN", "a Dropbox token", "sl.", r"sl\.(?:u\.)?[\w-]{130,}").examples(&["«sl.{a136}»"]),
+    likely("SHOPIFY_TOKEN", "a Shopify token", "shpat_|shpca_|shppa_|shpss_", "shp[a-z]{2}_[a-fA-F0-9]{32}").examples(&["«shpat_{h32}»"]),
+    likely("SQUARE_TOKEN", "a Square token", "sq0atp-|sq0csp-|EAAA", r"sq0(?:atp|csp)-[\w-]{22,}|EAAA[\w-]{60}").examples(&["«sq0csp-{a43}»", "«EAAA{a60}»"]),
+    likely("BRAINTREE_TOKEN", "a Braintree token", "access_token$", r"access_token\$production\$[a-z0-9]{16}\$(?<r>[a-f0-9]{32})").examples(&["«access_token$production${l16}${h32}»"]),
+    likely("SENDGRID_KEY", "a SendGrid key", "SG.", r"SG\.[\w-]{22}\.[\w-]{43}").examples(&["«SG.{a22}.{a43}»"]),
+    likely("MAILGUN_KEY", "a Mailgun key", "key-", "key-[a-f0-9]{32}").examples(&["«key-{h32}»"]),
+    likely("BREVO_KEY", "a Brevo key", "xkeysib-", "xkeysib-[a-f0-9]{64}-[A-Za-z0-9]{16}").examples(&["«xkeysib-{h64}-{a16}»"]),
+    likely("TELEGRAM_BOT_TOKEN", "a Telegram bot token", "telegram.org/bot", r"telegram\.org/bot(?<v>\d{8,10}:(?<r>[\w-]{35}))").examples(&["https://api.telegram.org/bot«{d10}:{a35}»/getMe"]),
+    row("TELEGRAM_BOT_TOKEN", "", SECRET).alone(LIKELY, r"\d{8,10}:AA[\w-]{33}").examples(&["«{d10}:AA{a33}»", "{d10}:{a35}"]),
+    row("MAILCHIMP_KEY", "a Mailchimp key", SECRET).alone(LIKELY, r"[a-f0-9]{32}-us\d\d?").examples(&["«{h32}-us21»", "{h32}"]),
+    row("TWILIO_KEY", "a Twilio API key", SECRET).alone(LIKELY, "SK[a-f0-9]{32}").examples(&["«SK{h32}»", "SM{h32}"]),
+    likely("MAPBOX_TOKEN", "a Mapbox secret token", "sk.eyJ", r"sk\.eyJ[\w-]{20,}\.(?<r>[\w-]{22})").examples(&["«sk.eyJ{a60}.{a22}»"]),
+    likely("GRAFANA_TOKEN", "a Grafana token", "glsa_|glc_", "glsa_[A-Za-z0-9]{32}_[a-f0-9]{8}|glc_[A-Za-z0-9+/]{32,}=*").examples(&["«glsa_{a32}_{h8}»"]),
+    likely("SENTRY_TOKEN", "a Sentry token", "sntryu_|sntrys_", r"sntry[us]_[\w+/=]{64,}").examples(&["«sntryu_{h64}»"]),
+    likely("NEW_RELIC_KEY", "a New Relic key", "NRAK-", "NRAK-[A-Z0-9]{27}").examples(&["«NRAK-{B27}»"]),
+    likely("DYNATRACE_TOKEN", "a Dynatrace token", "dt0c01.", r"dt0c01\.[A-Z0-9]{24}\.[A-Z0-9]{64}").examples(&["«dt0c01.{B24}.{B64}»"]),
+    keyed("DATADOG_KEY", "a Datadog key", "dd api key|dd app key|datadog api key", "^[a-f0-9]{32,40}").examples(&["DD_API_KEY=«{h32}»", "{h32}"]),
+    likely("DATABRICKS_TOKEN", "a Databricks token", "dapi", r"dapi[a-f0-9]{32}(?:-\d)?").examples(&["«dapi{h32}»"]),
+    likely("PLANETSCALE_TOKEN", "a PlanetScale token", "pscale_", r"pscale_(?:tkn|pw|oauth)_[\w-]{32,}").examples(&["«pscale_tkn_{a43}»"]),
+    likely("SUPABASE_KEY", "a Supabase key", "sbp_|sb_secret_", r"sbp_[a-f0-9]{40}|sb_secret_[\w-]{31,}").examples(&["«sbp_{h40}»"]),
+    likely("HUGGING_FACE_TOKEN", "a Hugging Face token", "hf_|api_org_", "(?:hf|api_org)_[A-Za-z0-9]{34}").check(|_| true).examples(&["«hf_{a34}»", "«api_org_{a34}»"]),
+    likely("GROQ_API_KEY", "a Groq API key", "gsk_", "gsk_[A-Za-z0-9]{52}").examples(&["«gsk_{a52}»"]),
+    likely("XAI_API_KEY", "an xAI API key", "xai-", r"xai-\w{80}").examples(&["«xai-{a80}»"]),
+    likely("OPENROUTER_API_KEY", "an OpenRouter API key", "sk-or-v1-", "sk-or-v1-[a-f0-9]{64}").examples(&["«sk-or-v1-{h64}»"]),
+    likely("PERPLEXITY_API_KEY", "a Perplexity API key", "pplx-", "pplx-[A-Za-z0-9]{48}").examples(&["«pplx-{a48}»"]),
+    likely("REPLICATE_TOKEN", "a Replicate token", "r8_", r"r8_[\w-]{37}").examples(&["«r8_{a37}»"]),
+    likely("LANGSMITH_KEY", "a LangSmith key", "lsv2_", "lsv2_(?:pt|sk)_[a-f0-9]{32}_[a-f0-9]{10}").examples(&["«lsv2_pt_{h32}_{h10}»"]),
+    likely("PINECONE_KEY", "a Pinecone key", "pcsk_", r"pcsk_\w{60,}").examples(&["«pcsk_{a6}_{a63}»"]),
+    likely("PASSWORD_HASH", "a password's hash", "$2a$|$2b$|$2y$|$argon2|$6$", r"\$2[aby]\$\d\d\$[A-Za-z0-9./]{53}|\$argon2i?d?\$v=\d+\$[a-z\d=,]+\$[A-Za-z0-9+/]+\$[A-Za-z0-9+/]+|\$6\$(?:rounds=\d+\$)?[\w./]{1,16}\$[\w./]{86}")
+        .examples(&["«$2b$12${a53}»", "«$6$rounds=5000${a16}${a86}»"]),
+    row("HTTP_AUTHORIZATION", "the credential of an HTTP request", SECRET).at("bearer ").alone(0.8, r"(?i:bearer) (?<v>[\w.~+/-]{16,}=*)").check(plausible::has_digit)
+        .examples(&["Authorization: Bearer «{a40}»", "bearer authentication-schemes"]),
+    row("HTTP_AUTHORIZATION", "", SECRET).at("Basic ").alone(0.8, "Basic (?<v>(?:[A-Za-z0-9+/]{4}){2,}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)")
+        .check(|value| value.bytes().filter(u8::is_ascii_uppercase).count() >= 4 && (value.ends_with('=') || plausible::has_digit(value)))
+        .examples(&["Basic «{a27}=»", "Basic Configuration"]),
+    // Passwords in URLs are found in `addresses`.
+    PASSWORD.check(plausible::password).fields("password|passwd|passphrase|passcode|db pass|password hash|pgpassword|passwort|pin|security answer")
+        .examples(&["DB_PASSWORD=«hunter22»", "postgres://app:«s3cr@t»@db.example/app", "password = read_password()", "password: ${PASSWORD}", "password: must be long"]),
+    PASSWORD.check(plausible::password_not_path).fields("pwd").examples(&["Uid=sa;Pwd=«hunter22»;Db=a", "PWD=/home/ada"]),
+    PASSWORD.at("password is|--password ").alone(0.7, r#"(?i:password is:?|--password) ["']?(?<v>[^\s"']{5,}[^\s"'.,])(?<r>)"#).check(plausible::password_not_word)
+        .examples(&["My password is «hunter22».", "The password is incorrect."]),
+    GENERIC.check(plausible::secret).fields("secret|secret key|api key|access key|private key|signing key|encryption key|master key|account key|license key|\
+            access token|refresh token|auth token|api token|session token|id token|bearer token|bot token")
+        .examples(&["client_secret: «{a20}»", "?api_key=«{h32}»&page=2", "api_key: YOUR_API_KEY"]),
+    GENERIC.check(plausible::random_secret).fields("token|auth|authorization|credential").examples(&["token=«{h24}»", "token: hello", "next_page_token={h24}"]),
+];

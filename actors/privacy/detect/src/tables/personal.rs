@@ -1,0 +1,113 @@
+//! Contact, payment, device and health data.
+//! Names were checked against Presidio's entities, where it has the type.
+
+use super::{CARD, CARD_DETAIL, CONTACT, HEALTH, IDENTIFIER, PERSONAL, PERSONS};
+use crate::{
+    checksums, plausible,
+    rule::{Row, row},
+};
+
+const PHONE: Row = row("PHONE_NUMBER", "a phone number", CONTACT);
+const PERSON: Row = row("PERSON", "a person's name", PERSONAL);
+const LOCATION: Row = row("LOCATION", "a postal address", PERSONAL);
+const BIRTH: Row = row("DATE_OF_BIRTH", "a date of birth", PERSONAL);
+const CRYPTO: Row = row("CRYPTO", "the address of a cryptocurrency wallet", PERSONAL);
+/// Letters and digits in no fixed form.
+pub(super) const ANY_NUMBER: &str =
+    r"\b(?:[A-Z]{1,4}[ -]?)?[A-Z]*\d[A-Z0-9]*(?:[-.][A-Z0-9]+)*(?: \d{2,}[A-Z]?\b)*";
+
+pub(super) fn is_long(value: &str) -> bool {
+    value.len() <= 32 && checksums::digits(value).len() >= 3 && value.len() >= 5 && !plausible::is_date(value)
+}
+
+#[rustfmt::skip]
+pub(super) static ROWS: &[Row] = &[
+    // Found at its `@` in `addresses`. The field also takes addresses without a top-level domain.
+    row("EMAIL_ADDRESS", "a mail address", CONTACT).shape(r"^[\w.+-]+@[\w.-]+").fields("email|email address|mail")
+        .examples(&["Write to «ada.b+x@mail.example.org».", "?to=«ada%40example.org»&x=1", "email: «ada@intranet»", "«josé@müller.example»",
+            "a@b", "icon@2x.png", "left-pad@1.3.0", "git@git.example:team/repo.git", "a***@example.org"]),
+    PHONE.alone(0.8, r"(?:\+1[ .-]?\(?\d{3}\)?[ .-]?\d{3}[ .-]?\d{4}|\(?\+[1-9]\d{0,16}\)?(?:[ .-]?\(\d{1,5}\) ?\d{1,10})?(?:[ .-]\d{1,12}){0,7}|00[1-9]\d{0,2}(?:[ -]\d{2,8}){2,5})(?: ?(?:x|ext\.? ?)\d{1,6})?")
+        .check(plausible::international_phone)
+        .examples(&["«+44 (0)20 7946 0958»", "«+14155550132»", "«+1 415 555 0132» 24 hours", "«0049 30 901820»", "+0200", "+999 1234 5678", "+48.856613"]),
+    PHONE.alone(0.6, r"(?:1[ .-])?(?:\(\d{3}\) ?\d{3}[ .-]?\d{4}|\d{3}-\d{3}-\d{4}|[2-9]\d\d [2-9]\d\d \d{4}|\d{3}\.\d{3}\.\d{4})(?: ?(?:x|ext\.? ?)\d{1,6})?").check(plausible::phone)
+        .examples(&["«(415) 555-0132»", "«415.555.0132 ext. 12»", "000-000-0000", "415-555-0132-77"]),
+    PHONE.alone(0.45, r"\(\d{2,5}\) ?-?\d{2,5}(?:[ -]\d{2,4}){1,3}|0[1-9]\d{0,3}(?:[ -]\d{2,8}){1,4}|0[1-9](?:\.\d\d){4}").check(plausible::national_phone)
+        .examples(&["«020 7946 0958»", "«06 39 98 12 34»", "«(02) 5550 1234»", "01-02-2024 10", "02134-1234", "(2019) 12-34"]),
+    PHONE.shape(r"\+?(?:\(\+?\d{1,5}\)[ .-]?)?\d{1,15}(?:[ ./-]?\(\d{1,5}\) ?\d{1,10})?(?:[ ./-]\d{1,10}){0,6}(?: ?(?:x|ext\.? ?)\d{1,6})?").check(plausible::phone)
+        .context("phone|phones|telephone|tel|mobile|cell|cellphone|fax|call me|call us|call him|call her|call them|call on|call at|calling|dial|text me|reach me|\
+            my number|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono")
+        .fields("mobile|cell|tel|fax|msisdn|whatsapp|contact number|caller id")
+        .examples(&["Call me on «5550 1234».", "«555 0132» (mobile)", "cell=«4155550132»", "phone bought 2024-01-15", "'phone': None, 'order': 12345678"]),
+    // After these words only a number of the usual length counts.
+    PHONE.shape(r"[2-9]\d{9}|0[1-9]\d{8,9}").check(plausible::phone).context("call|ring|contact").examples(&["Please call «4155550132».", "call 1705314600"]),
+    PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|telefon|telefono|telefone")
+        .examples(&["home_phone: «62889»", "phone: 12"]),
+    PERSON.check(plausible::name).weak_fields("name|display name|first|last|middle|given|family")
+        .fields("first name|last name|middle name|given name|family name|full name|surname|forename|maiden name|legal name|real name|preferred name|\
+            fname|lname|name on card|vorname|nachname|prenom|apellido|sobrenome|cognome")
+        .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
+    PERSON.check(plausible::full_name).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
+    LOCATION.check(plausible::place).weak_fields("city|town|locality|suburb|line1|line2|line3|line|house number|apartment")
+        .fields("street|street address|street name|address line|address1|address2|address3|addr1|addr2|strasse")
+        .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
+    LOCATION.check(plausible::street).fields("address|addr|adresse|direccion|endereco").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
+    LOCATION.check(plausible::postcode).fields("zip|zip code|postal code|postcode|plz|cep|pincode").examples(&["zip=«78750»", "zip: true"]),
+    BIRTH.shape(r"(?i)\b(?:\d{4}[-/.]\d\d?[-/.]\d\d?|\d\d?[-/.]\d\d?[-/.](?:\d{4}|\d\d)|\d\d?(?:st|nd|rd|th|\.)?(?: of)?[ -](?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[.,]?[ -]\d{4}|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.? \d\d?(?:st|nd|rd|th)?,? \d{4})")
+        .context("born|dob|d.o.b|date of birth|birth date|birthdate|birthday|geboren")
+        .examples(&["born on «10 December 1815», died 1852-11-27", "Her birthday is «March 3rd, 1990»", "paid on 1990-04-05"]),
+    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|born|born on|geburtsdatum|date de naissance|fecha de nacimiento")
+        .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
+
+    row("CREDIT_CARD", "the number of a payment card", CARD).check(checksums::card)
+        .alone(0.9, r"\d{13,19}|\d{4}(?: \d{4}){3}(?: \d{3}\b)?|\d{4}(?:-\d{4}){3}(?:-\d{3})?|\d{4}[ -]\d{6}[ -]\d{4,5}")
+        .examples(&["«4111 1111 1111 1111» 123", "«378282246310005»", "4111 1111 1111 1112", "0000000000000000", "0.4111111111111111", "order_id=4111111111111111"]),
+    row("CREDIT_CARD", "", CARD).shape(r"\d{12,19}|\d{4}(?:[ .-]\d{4}){2,3}(?:[ .-]\d{1,3}\b)?|\d{4}[ -]\d{6}[ -]\d{4,5}").check(checksums::luhn)
+        .named("card|cc|ccn|pan|maestro|visa|mastercard|amex").fields("card|creditcard|cc|ccn|pan|card id")
+        .examples(&["my card is «501800000009»", "card_number=«4111111111111112»", "my card is 501800000008"]),
+    row("CARD_SECURITY_CODE", "a card's security code", CARD_DETAIL).shape(r"\b\d{3,4}").named("cvv|cvc|cvv2|cvc2|card security code")
+        .examples(&["CVV «123»", "cvc_check: 123"]),
+    row("CARD_EXPIRY", "a card's expiry date", CARD_DETAIL).shape(r"\b[01]\d ?[/-] ?(?:20)?\d\d")
+        .fields("card expiry|card expiration|card exp|cc exp|card expiry date|card expiration date").examples(&["card_expiry: «12/28»", "expiry: 12/28"]),
+    row("IBAN_CODE", "an IBAN", IDENTIFIER).check(checksums::iban).fields("iban")
+        .alone(0.95, r"[A-Za-z]{2}\d\d(?:[A-Za-z0-9]{11,29}|(?:[ -][A-Za-z0-9]{4}){2,7}(?:[ -][A-Za-z0-9]{1,4})?)").shape(r"[A-Za-z]{2}\d\d(?: ?[A-Za-z0-9]){11,29}")
+        .examples(&["«DE89370400440532013000»", "«BE68 5390 0754 7034» from May", "DE89370400440532013001"]),
+    row("US_BANK_NUMBER", "a bank account number", IDENTIFIER).shape(r"\d{6,17}").context("bank account|checking account|savings account|account number|acct")
+        .fields("bank account|account number|account no|acct no").examples(&["bank account «000123456789»", "account 123456789"]),
+    row("ABA_ROUTING_NUMBER", "a US bank routing number", PERSONAL).shape(r"\d{9}").check(checksums::us_routing).named("routing|aba")
+        .examples(&["routing number «110000000»", "routing 110000001"]),
+    CRYPTO.alone(0.9, "bc1[02-9ac-hj-np-z]{39,59}").check(checksums::bech32)
+        .examples(&["«bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4»", "bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t5"]),
+    CRYPTO.alone(0.9, "[13][1-9A-HJ-NP-Za-km-z]{25,33}").check(checksums::base58)
+        .examples(&["«1A1zP1eP5QGefi2DMPTfTL5SLmv7DivfNa»", "1A1zP1eP5QGefi2DMPTfTL5SLmv7DivfNb"]),
+    CRYPTO.alone(0.6, "0x[0-9a-fA-F]{40}").examples(&["«0x{h40}»", "0x{h64}"]),
+
+    // IPv6, and MAC addresses with colons, are found in `addresses`.
+    row("IP_ADDRESS", "an IP address", PERSONAL).alone(0.8, r"\d{1,3}(?:\.\d{1,3}){3}").check(plausible::ipv4)
+        .examples(&["«203.0.113.7»:443", "[«2001:db8::8a2e:370:7334»]", "«10.0.0.1»-«10.0.0.9»", "127.0.0.1", "1.2.3.4.5", "300.1.1.1", "version: 1.2.3.4", "Chrome/120.0.0.0", "12:30:45", "a[1::2]"]),
+    row("MAC_ADDRESS", "a MAC address", PERSONAL).alone(0.7, "[0-9A-F]{2}(?:-[0-9A-F]{2}){5}").check(|value| value.contains(char::is_alphabetic))
+        .examples(&["«00:00:5e:00:53:af»", "«00-00-5E-00-53-AF»", "00:00:5e:00:53", "24-01-15-10-30-00"]),
+    row("IMEI", "a mobile device's IMEI", PERSONAL).shape(r"\d\d[ -]?\d{6}[ -]?\d{6}[ -]?\d").check(checksums::luhn).named("imei")
+        .examples(&["IMEI «490154203237518»", "IMEI 490154203237519"]),
+    row("VIN", "a vehicle identification number", PERSONAL).shape("[A-HJ-NPR-Z0-9]{17}").named("vin|chassis")
+        .check(|value| !value.starts_with(['1', '2', '3', '4', '5']) || checksums::vin(value))
+        .examples(&["VIN «1M8GDM9AXKP042788»", "VIN 1M8GDM9A1KP042788"]),
+
+    row("MEDICAL_RECORD_NUMBER", "a medical record number", HEALTH).shape(ANY_NUMBER).check(is_long).named("mrn|medical record|patient id|patient number")
+        .examples(&["MRN «A-0048213»", "patient_id: 7"]),
+    row("HEALTH_INSURANCE_ID", "a health insurance number", HEALTH).shape(ANY_NUMBER).check(is_long)
+        .named("health insurance|health plan id|health plan number|insurance id|insurance member id|medicaid|medicaid id|health card|ehic|versichertennummer")
+        .examples(&["insurance_id=«XYZ123456789»", "health insurance for 2025"]),
+    row("US_MBI", "a Medicare beneficiary identifier", HEALTH)
+        .alone(0.6, r"[1-9][AC-HJKMNP-RT-Y][AC-HJKMNP-RT-Y\d]\d-?[AC-HJKMNP-RT-Y][AC-HJKMNP-RT-Y\d]\d-?[AC-HJKMNP-RT-Y]{2}\d\d")
+        .examples(&["«1EG4-TE5-MK73»", "1SG4-TE5-MK73"]),
+    row("US_NPI", "a US national provider identifier", HEALTH).shape(r"[12]\d{9}").check(checksums::us_npi).named("npi|national provider")
+        .examples(&["NPI «1234567893»", "NPI 1234567894"]),
+    row("MEDICAL_LICENSE", "a DEA registration number", HEALTH).shape(r"[A-Z][A-Z9]\d{7}").check(checksums::us_dea).named("dea|medical license")
+        .examples(&["DEA «AB1234563»", "DEA AB1234564"]),
+    row("UK_NHS", "an NHS number", HEALTH).shape(r"\d{3}[ -]?\d{3}[ -]?\d{4}").check(checksums::uk_nhs).named("nhs")
+        .examples(&["NHS number «943 476 5919»", "NHS 943 476 5918"]),
+    row("AU_MEDICARE", "an Australian Medicare number", HEALTH).shape(r"[2-6]\d{3} ?\d{5} ?\d").check(checksums::au_medicare).named("medicare")
+        .examples(&["Medicare «2123 45670 1»", "Medicare 2123 45671 1"]),
+    row("BR_CNS", "a Brazilian health card number", HEALTH).shape(r"[12789]\d\d ?\d{4} ?\d{4} ?\d{4}").check(checksums::br_cns).named("cns|cartao sus")
+        .examples(&["CNS «700 0000 0000 0005»", "CNS 700 0000 0000 0006"]),
+];

@@ -1,0 +1,50 @@
+//! What callers of the detector see.
+
+mod documents;
+mod free_text;
+mod streams;
+mod tables;
+mod tenants;
+
+use proptest::prelude::*;
+use regex::{Captures, Regex};
+use sha2::{Digest, Sha256};
+
+use crate::{Detector, Hints, fuzzing::masked};
+
+/// Replaces `{a20}` and the like by random characters, so that the repository has nothing for a secret scanner to find.
+fn drawn(template: &str) -> String {
+    let draw = |found: &Captures<'_>| -> String {
+        let alphabet: &[u8] = match found.get(1).map(|letter| letter.as_str()) {
+            Some("a") => b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789",
+            Some("l") => b"abcdefghijklmnopqrstuvwxyz0123456789",
+            Some("h") => b"0123456789abcdef",
+            Some("d") => b"123456789",
+            Some(_) => b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567",
+            None => return String::new(),
+        };
+        let random = |at| usize::from(Sha256::digest(format!("{} {at}", &found[0]))[0]);
+        (0..found[2].parse().unwrap())
+            .map(|at: usize| char::from(alphabet[random(at) % alphabet.len()]))
+            .collect()
+    };
+    Regex::new(r"\{(?:([alhdB])([0-9]+))?\}").unwrap().replace_all(template, draw).into()
+}
+
+fn mask_with(detector: &Detector, json: &str, hints: &Hints<'_>) -> String {
+    masked(json.as_bytes(), &detector.scan(json.as_bytes(), hints).unwrap())
+}
+
+fn mask(json: &str) -> String {
+    mask_with(&Detector::builtin(), json, &Hints::default())
+}
+
+/// Text made of values, keys and the signs that the scan stops at.
+fn tricky_text() -> impl Strategy<Value = String> {
+    let pieces = "ada@example.org|4111 1111 1111 1111|+44 20 7946 0958|536-90-4399|<PERSON_0123456789abcdef>|Zoë Quill|Quill. Zoë\n|name|email|\
+        first_name|password|address|phone|ssn|card|dob|id|badge|B-12|Blue Heron|http://|%40|%2|\\n|\\u00|fe80::1|::|: |=|'|\"|{|}|[|]|,|\n|\r\n| |. |@|\
+        \\|é|密|😀|***|-----BEGIN PRIVATE KEY-----|-----END PRIVATE KEY-----|Bearer |password is |(|-|+|\t|.org";
+    let pieces: Vec<_> = pieces.split('|').map(String::from).collect();
+    let piece = prop_oneof![12 => prop::sample::select(pieces), 2 => "[0-9]{1,11}", 1 => "[A-Za-z0-9]{1,70}", 1 => "\\PC{1,3}"];
+    prop::collection::vec(piece, 0..40).prop_map(|pieces| pieces.concat())
+}

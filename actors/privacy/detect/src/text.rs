@@ -1,0 +1,314 @@
+//! Scans one text: a pass for literals (prefixes of credentials, context words), and one for digits and signs.
+
+use std::sync::Arc;
+
+use crate::{
+    Detector, Error,
+    detector::Trigger,
+    error::Budget,
+    hit::{BY_KEY, Basis, Hit, resolve},
+    keys::{Key, Role},
+    masks::{hashed_length, is_masked},
+    rule::Rule,
+    words::{begins_word, escape_rest, is_letter_at, run_end, run_start, stands_apart},
+};
+
+/// Nothing shorter is found by its form: `a@b.cc`.
+const MIN_BYTES: usize = 6;
+/// How long an identifier is at most.
+const IDENTIFIER_BYTES: usize = 96;
+/// How far after its context word a value begins at most.
+const CONTEXT_BYTES: usize = 40;
+/// How much of a field's value is searched for the field's shape.
+const FIELD_BYTES: usize = 256;
+const BY_CONTEXT: f32 = 0.65;
+/// The confidence of a value that has its key's shape, but a wrong checksum: a mistyped card number is still sensitive.
+const MISTYPED: f32 = 0.5;
+
+const SIGNS: [bool; 256] = {
+    let (mut table, signs, mut at) = ([false; 256], b"0123456789@%:=<[\n", 0);
+    while at < signs.len() {
+        table[signs[at] as usize] = true;
+        at += 1;
+    }
+    table
+};
+
+/// The scan of one text.
+pub(crate) struct Scan<'d, 't> {
+    pub(crate) detector: &'d Detector,
+    pub(crate) text: &'t str,
+    pub(crate) bytes: &'t [u8],
+    pub(crate) hits: &'t mut Vec<Hit<'d>>,
+    /// Values whose keys say that their digits are no identifiers.
+    pub(crate) serials: Vec<(usize, usize, Role)>,
+}
+
+impl<'d, 't> Scan<'d, 't> {
+    pub(crate) fn new(detector: &'d Detector, text: &'t str, hits: &'t mut Vec<Hit<'d>>) -> Self {
+        Self { detector, text, bytes: text.as_bytes(), hits, serials: Vec::new() }
+    }
+
+    /// Leaves the hits of a text in order and without overlaps. `key` and `name` are its member's.
+    pub(crate) fn run(&mut self, key: Key<'d>, name: &str, budget: &Budget) -> Result<(), Error> {
+        if self.bytes.len() >= MIN_BYTES {
+            if may_have_literal(self.bytes) {
+                self.literals(true);
+            }
+            self.signs();
+            if !self.hits.is_empty() {
+                self.drop_serials(key.role);
+                self.settle_weak();
+            }
+        }
+        self.field(key.rules, 0, self.bytes.len());
+        if let Some(tenant) = &self.detector.tenant {
+            tenant.find(self.text, name, budget, self.hits)?;
+        }
+        resolve(self.text, self.hits);
+        Ok(())
+    }
+
+    pub(crate) fn push(&mut self, start: usize, end: usize, rule: &'d Rule, confidence: f32, basis: Basis) {
+        self.hits.push(Hit::new(start, end, &rule.data_type, confidence, basis));
+    }
+
+    pub(crate) fn literals(&mut self, with_context: bool) {
+        let builtin = self.detector.builtin;
+        // How far each rule has read, so that no run of characters is read again for each prefix in it.
+        let mut read: Vec<(&Rule, usize)> = Vec::new();
+        for found in builtin.literals.find_overlapping_iter(self.bytes) {
+            let (start, end) = (found.start(), found.end());
+            match &builtin.triggers[found.pattern()] {
+                Trigger::Context(rule) => {
+                    if with_context && begins_word(self.bytes, start) && !is_letter_at(self.bytes, end) {
+                        self.near(rule, start, end);
+                    }
+                }
+                Trigger::Prefix(rule) => {
+                    if begins_word(self.bytes, start) || !self.bytes[start].is_ascii_alphanumeric() {
+                        read.retain(|(_, until)| *until > start);
+                        if !read.iter().any(|(other, _)| std::ptr::eq(*other, &**rule)) {
+                            read.push((rule, self.credential(rule, start, end)));
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    fn signs(&mut self) {
+        let bytes = self.bytes;
+        // Each kind of search skips what it has read.
+        let (mut at, mut no_mail, mut no_colons, mut no_key, mut has_lines) = (0, 0, 0, 0, false);
+        while let Some(skipped) = bytes[at..].iter().position(|byte| SIGNS[usize::from(*byte)]) {
+            let sign = at + skipped;
+            at = sign + 1;
+            match bytes[sign] {
+                b'0'..=b'9' => at = self.identifier(sign),
+                b'@' if sign >= no_mail => self.mail(sign, 1),
+                b'%' if bytes[at..].starts_with(b"40") => self.mail(sign, 3),
+                b':' if bytes[at..].starts_with(b"//") => no_mail = self.authority(at + 2),
+                b':' | b'=' => {
+                    if bytes[sign] == b':' && sign >= no_colons {
+                        no_colons = self.colons(sign);
+                    }
+                    if sign >= no_key {
+                        no_key = self.pair(sign);
+                    }
+                }
+                b'<' | b'[' => match self.shield(sign) {
+                    Some(end) => at = end,
+                    None if bytes[sign] == b'<' => self.element(sign),
+                    None => {}
+                },
+                b'\n' => has_lines = true,
+                _ => {}
+            }
+        }
+        if has_lines {
+            self.tables();
+        }
+    }
+
+    /// Notes a token or a keyed hash, and returns its end.
+    pub(crate) fn shield(&mut self, start: usize) -> Option<usize> {
+        let end = start + hashed_length(&self.bytes[start..])?;
+        let basis = if self.bytes[start] == b'<' { Basis::Token } else { Basis::Mask };
+        self.hits.push(Hit::new(start, end, &self.detector.builtin.token, 1.0, basis));
+        Some(end)
+    }
+
+    /// Tries the patterns that need no other evidence at the word around a digit. Returns where to go on.
+    fn identifier(&mut self, digit: usize) -> usize {
+        let (bytes, builtin) = (self.bytes, self.detector.builtin);
+        let mut next = run_end(bytes, digit, |byte| byte.is_ascii_alphanumeric());
+        let mut start = run_start(bytes, digit, IDENTIFIER_BYTES, |byte| byte.is_ascii_alphanumeric());
+        start += escape_rest(bytes, start);
+        let is_joined = match bytes[..start] {
+            [.., b'0'..=b'9', b'.'] => true,
+            _ if next - digit <= 3 && bytes.get(next) == Some(&b'.') => false,
+            [.., b'_'] => true,
+            [.., before, b'-'] => before.is_ascii_alphanumeric(),
+            _ => false,
+        };
+        if is_joined
+            || bytes.len() - start < MIN_BYTES
+            || !may_identify(&bytes[start..], next.saturating_sub(start))
+        {
+            return next;
+        }
+        let signs = run_start(bytes, start, 2, |byte| matches!(byte, b'+' | b'('));
+        for start in signs..=start {
+            let window = &bytes[start..bytes.len().min(start + IDENTIFIER_BYTES)];
+            if !builtin.any_alone().is_match(window) {
+                continue;
+            }
+            for index in &builtin.each_alone().matches(window) {
+                let rule = &*builtin.alone[index];
+                let end = rule.alone().find(window).map(|found| start + found.end());
+                if let Some(end) = end.and_then(|end| self.checked(rule, rule.alone(), start, end)) {
+                    self.push(start, end, rule, rule.row.confidence, Basis::Form);
+                    next = next.max(end);
+                }
+            }
+        }
+        next
+    }
+
+    /// Returns the end of a match that passes the rule's check, dropping groups at its end that may belong to what follows.
+    fn checked(
+        &self,
+        rule: &Rule,
+        pattern: &regex::bytes::Regex,
+        start: usize,
+        mut end: usize,
+    ) -> Option<usize> {
+        loop {
+            let value = self.text.get(start..end)?;
+            if stands_apart(self.bytes, start, end) && (rule.row.check)(value) {
+                return Some(end);
+            }
+            let shorter = pattern.find(&value.as_bytes()[..value.rfind(' ')?]);
+            end = start + shorter.filter(|found| found.start() == 0)?.end();
+        }
+    }
+
+    /// Looks for a rule's shape as the first number after a context word, or right before it: `555 0132 (mobile)`.
+    fn near(&mut self, rule: &'d Rule, start: usize, end: usize) {
+        let bytes = self.bytes;
+        let after = &bytes[end..bytes.len().min(end + CONTEXT_BYTES)];
+        let digit = after.iter().position(u8::is_ascii_digit);
+        if let Some(gap) = digit.map(|digit| &after[..digit]).filter(|gap| !leaves_phrase(gap)) {
+            let window = &bytes[end..bytes.len().min(end + gap.len() + IDENTIFIER_BYTES)];
+            let found = rule.shape().find_iter(window).find(|found| found.end() > gap.len());
+            if let Some(found) = found.filter(|found| found.start() <= gap.len())
+                && let Some(to) = self.checked(rule, rule.shape(), end + found.start(), end + found.end())
+            {
+                return self.push(end + found.start(), to, rule, BY_CONTEXT, Basis::Surroundings);
+            }
+        }
+        let to = run_start(bytes, start, 2, |byte| matches!(byte, b' ' | b'(' | b'-'));
+        let is_label =
+            matches!(after.first(), None | Some(b')' | b',' | b'.' | b';' | b'\n' | b'\r' | b'\\'));
+        if is_label && bytes[..to].last().is_some_and(u8::is_ascii_digit) {
+            let from = to.saturating_sub(CONTEXT_BYTES);
+            if let Some(found) = rule.shape().find_iter(&bytes[from..to]).last()
+                && self.checked(rule, rule.shape(), from + found.start(), from + found.end()) == Some(to)
+            {
+                self.push(from + found.start(), to, rule, BY_CONTEXT, Basis::Surroundings);
+            }
+        }
+    }
+
+    /// Looks at the value of a field that has these rules.
+    pub(crate) fn field(&mut self, rules: &'d [Arc<Rule>], start: usize, end: usize) {
+        for rule in rules {
+            self.value(rule, start, end, Basis::Surroundings);
+        }
+    }
+
+    pub(crate) fn value(&mut self, rule: &'d Rule, start: usize, end: usize, basis: Basis) {
+        let value = self.text[start..end].trim_ascii_start();
+        let (start, value) = (end - value.len(), value.trim_ascii_end());
+        if value.is_empty() || is_masked(value) {
+            return;
+        }
+        if rule.row.shape.is_empty() {
+            if (rule.row.check)(value) {
+                self.push(start, start + value.len(), rule, BY_KEY - 0.05, basis);
+            }
+            return;
+        }
+        let is_settled = |hit: &Hit<'_>| hit.end - hit.start == self.bytes.len() && hit.confidence > BY_KEY;
+        if self.hits.last().is_some_and(|hit| is_settled(hit) && Arc::ptr_eq(hit.data_type, &rule.data_type))
+        {
+            return;
+        }
+        for found in rule.shape().find_iter(&value.as_bytes()[..value.len().min(FIELD_BYTES)]) {
+            let (from, to) = (start + found.start(), start + found.end());
+            if let Some(to) = self.checked(rule, rule.shape(), from, to) {
+                self.push(from, to, rule, BY_KEY, basis);
+            } else if found.len() == value.len() && value.len() >= MIN_BYTES && rule.data_type.identifies {
+                self.push(from, to, rule, MISTYPED, basis);
+            }
+        }
+    }
+
+    /// Drops what only looks like an identifier: the digits of an order number, the dots of a version.
+    fn drop_serials(&mut self, role: Role) {
+        let (bytes, serials) = (self.bytes, &self.serials);
+        self.hits.retain(|hit| {
+            let pair = serials[..serials.partition_point(|serial| serial.0 <= hit.start)].last();
+            let role = match pair {
+                _ if hit.basis != Basis::Form => return true,
+                Some((start, end, role)) if (*start, *end) == (hit.start, hit.end) => *role,
+                _ if hit.end - hit.start == bytes.len() => role,
+                _ => Role::None,
+            };
+            let (before, value) = (&bytes[..hit.start], &bytes[hit.start..hit.end]);
+            if value.iter().all(u8::is_ascii_digit) {
+                role != Role::Serial && !before.ends_with(b"/")
+            } else if value.iter().all(|byte| matches!(byte, b'0'..=b'9' | b'.')) {
+                let is_product =
+                    matches!(before, [.., b'a'..=b'z' | b'A'..=b'Z', b'/']) && value.ends_with(b".0.0");
+                let is_version =
+                    [&b"ersion "[..], b"==", b"ection "].iter().any(|word| before.ends_with(word));
+                role != Role::Version && !is_product && !is_version
+            } else {
+                role != Role::Serial || hit.confidence > BY_CONTEXT
+            }
+        });
+    }
+}
+
+/// Tells quickly whether a text can hold a credential or a number. Most URLs and names of things cannot.
+fn may_have_literal(text: &[u8]) -> bool {
+    let weight = |byte: &u8| {
+        3 * u32::from(byte.is_ascii_digit() | (*byte == b' ')) + u32::from(byte.is_ascii_uppercase())
+    };
+    text.len() > FIELD_BYTES || text.iter().map(weight).sum::<u32>() >= 3
+}
+
+/// Tells quickly whether an identifier can begin with a word of this length: a short word must have more groups behind it.
+fn may_identify(rest: &[u8], word: usize) -> bool {
+    match &rest[word..] {
+        _ if word >= 8 => true,
+        [b'-', b'0' | b'1', _, b'-', _, _, b'T' | b' ', ..] | [b'-', b'0' | b'1', _, b'-', _, _]
+            if word == 4 =>
+        {
+            false
+        }
+        [b' ' | b'-' | b'.' | b'/' | b'+', b'0'..=b'9' | b'A'..=b'Z' | b'(', ..] | [b')' | b'(', ..] => true,
+        _ => false,
+    }
+}
+
+/// Tells whether the text between a context word and a number ends the word's phrase: `'phone': None, 'order': `.
+fn leaves_phrase(gap: &[u8]) -> bool {
+    let has = |bytes: &[u8], signs: &[u8]| bytes.iter().any(|byte| signs.contains(byte));
+    let last_sign = gap.iter().rposition(|byte| b":=\n".contains(byte));
+    let before_sign = gap[..last_sign.unwrap_or(0)].trim_ascii_end();
+    let before_sign = before_sign.strip_suffix(b":").unwrap_or(before_sign);
+    has(before_sign, b":=,;&\n") || has(gap, b"|/{}[]<>$_\t") || gap.ends_with(b",")
+}

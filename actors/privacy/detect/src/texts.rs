@@ -1,0 +1,43 @@
+//! Collects a document's text for a model.
+
+use crate::{
+    Detector, Error, Place,
+    evidence::Evidence,
+    json::{Leaf, Step, Visitor, walk},
+};
+
+struct Texts {
+    /// The numbers of the binary leaves, ascending.
+    binary: Vec<usize>,
+    leaves: usize,
+    found: Vec<String>,
+}
+
+impl Visitor for Texts {
+    type Scope = ();
+
+    fn enter(&mut self, (): &mut (), _: Step<'_>, _: &[u8]) {}
+
+    fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
+        self.leaves += 1;
+        if leaf.place == Place::Text && self.binary.binary_search(&self.leaves).is_err() {
+            self.found.push(leaf.text.into());
+        }
+        Ok(())
+    }
+}
+
+/// Returns the decoded string values of a document, with JSON inside strings opened and binary content left out.
+///
+/// # Errors
+/// As [`Detector::scan`].
+pub fn texts(json: &[u8]) -> Result<Vec<String>, Error> {
+    let detector = Detector::builtin();
+    let (mut evidence, mut root) = Evidence::new(&detector, None, json.len());
+    walk(json, &mut evidence, &mut root)?;
+    evidence.finish(&root);
+    let binary = evidence.hits.iter().filter(|(_, hit)| hit.is_binary()).map(|(leaf, _)| *leaf).collect();
+    let mut texts = Texts { binary, leaves: 0, found: Vec::new() };
+    walk(json, &mut texts, &mut ())?;
+    Ok(texts.found)
+}

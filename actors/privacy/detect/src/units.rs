@@ -1,0 +1,163 @@
+//! Divides a stream's running text into units, and scans each.
+//!
+//! INVARIANT: where a unit ends and what it is scanned with depend on the text alone, never on how much of it has arrived.
+
+use crate::{
+    Detector, Error, Finding,
+    credentials::{BODY_OFFSET, KEY_LINE_BYTES, is_base64},
+    error::Budget,
+    locate::Known,
+};
+
+/// Text without a boundary is scanned in windows of this size, of which the first half is a unit.
+const WINDOW_BYTES: usize = 16 << 10;
+/// A finding that ends so near the end of a window may go on beyond it.
+const MARGIN_BYTES: usize = 256;
+/// A unit is scanned with so many units before it, of at most so many bytes.
+const CONTEXT_UNITS: usize = 3;
+const CONTEXT_BYTES: usize = 256;
+
+/// What a stream's texts are scanned with.
+pub(crate) struct Tools<'a> {
+    pub(crate) detector: &'a Detector,
+    pub(crate) known: &'a Known,
+    /// The length of the longest known value that has a unit's boundary in it.
+    pub(crate) known_bytes: usize,
+}
+
+/// One running text. Offsets count from its beginning.
+#[derive(Default)]
+pub(crate) struct Units {
+    /// The text from `base` on.
+    text: String,
+    base: usize,
+    /// The starts of the last units.
+    starts: [usize; CONTEXT_UNITS],
+    /// The start of the next unit.
+    pub(crate) scanned: usize,
+    /// How far boundaries were sought.
+    read: usize,
+    /// How often the window was doubled.
+    doublings: u32,
+    /// Inside a PEM block, where its label or last line ended.
+    pem: Option<usize>,
+    base64_run: usize,
+    /// Whether the line has keys or cells, whose values may have full stops in them.
+    is_structured: bool,
+}
+
+impl Units {
+    pub(crate) fn end(&self) -> usize {
+        self.base + self.text.len()
+    }
+
+    /// Returns how much scanned text is kept.
+    pub(crate) fn context_bytes(&self) -> usize {
+        self.scanned - self.base
+    }
+
+    fn context(&self) -> usize {
+        let start = self.starts[0].max(self.scanned.saturating_sub(CONTEXT_BYTES)).max(self.base);
+        self.base + self.text.ceil_char_boundary(start - self.base)
+    }
+
+    fn slice(&self, start: usize, end: usize) -> &str {
+        &self.text[start - self.base..end - self.base]
+    }
+
+    /// Adds text. Returns the findings of each unit that it completes.
+    pub(crate) fn push(&mut self, text: &str, tools: &Tools<'_>) -> Result<Vec<Vec<Finding>>, Error> {
+        self.text.push_str(text);
+        let mut units = Vec::new();
+        for character in text.chars() {
+            self.read += character.len_utf8();
+            if self.is_boundary(character) && !self.is_in_known(tools)? {
+                units.push(self.flush(tools)?);
+            } else if self.read - self.scanned >= WINDOW_BYTES << self.doublings {
+                units.extend(self.cut(tools)?);
+            }
+        }
+        let context = self.context();
+        self.text.drain(..context - self.base);
+        self.base = context;
+        Ok(units)
+    }
+
+    /// Tells whether a line or sentence ends with the character that was just read.
+    fn is_boundary(&mut self, character: char) -> bool {
+        self.base64_run = if u8::try_from(character).is_ok_and(is_base64) { self.base64_run + 1 } else { 0 };
+        self.is_structured =
+            character != '\n' && (self.is_structured || matches!(character, ':' | '=' | '{' | '|' | '\t'));
+        if self.base64_run >= KEY_LINE_BYTES {
+            self.pem = self.pem.map(|_| self.read);
+        }
+        let unit = self.slice(self.scanned, self.read);
+        if character == '-'
+            && (unit.ends_with("PRIVATE KEY-----") || unit.ends_with("PRIVATE KEY BLOCK-----"))
+        {
+            let label = unit.trim_end_matches('-').rsplit('-').next().unwrap_or_default();
+            self.pem = label.starts_with("BEGIN").then_some(self.read);
+            return false;
+        }
+        let ends = match (character, unit.as_bytes()) {
+            ('\n', _) => true,
+            _ if self.is_structured => false,
+            ('。' | '！' | '？', _) | (' ', [.., b'!' | b'?', _]) => true,
+            // A short word before a full stop may be an abbreviation: `Dr.`, `ext.`
+            (' ', [.., a, b, c, d, b'.', _]) => {
+                [a, b, c, d].iter().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit())
+            }
+            _ => false,
+        };
+        self.pem = self.pem.filter(|last| self.read - last <= BODY_OFFSET + KEY_LINE_BYTES);
+        ends && self.pem.is_none()
+    }
+
+    fn is_in_known(&self, tools: &Tools<'_>) -> Result<bool, Error> {
+        let unit = self.slice(self.scanned, self.read);
+        let tail = &unit[unit.floor_char_boundary(unit.len().saturating_sub(tools.known_bytes))..];
+        tools.known.lexicon.find(tail, &Budget::for_bytes(tail.len()), |_, _, _| {})
+    }
+
+    /// Returns the findings from the unit's start to what was read.
+    fn scan(&self, tools: &Tools<'_>) -> Result<Vec<Finding>, Error> {
+        let context = self.context();
+        let mut findings = tools.detector.plain(self.slice(context, self.read), None, tools.known)?;
+        findings.retain_mut(|finding| {
+            let (start, end) = (context + finding.span.start, context + finding.span.end);
+            finding.span = start.max(self.scanned)..end;
+            if start < self.scanned && end > self.scanned {
+                finding.value = self.slice(self.scanned, end).into();
+            }
+            end > self.scanned
+        });
+        Ok(findings)
+    }
+
+    fn advance(&mut self, end: usize) {
+        self.starts.rotate_left(1);
+        self.starts[CONTEXT_UNITS - 1] = self.scanned;
+        (self.scanned, self.doublings) = (end, 0);
+    }
+
+    /// Ends the unit with what was read.
+    pub(crate) fn flush(&mut self, tools: &Tools<'_>) -> Result<Vec<Finding>, Error> {
+        let findings = self.scan(tools)?;
+        self.advance(self.read);
+        Ok(findings)
+    }
+
+    /// Ends the unit in the middle of a full window or after the finding there, or else doubles the window.
+    fn cut(&mut self, tools: &Tools<'_>) -> Result<Option<Vec<Finding>>, Error> {
+        let middle = self.base + self.text.ceil_char_boundary(self.scanned.midpoint(self.read) - self.base);
+        let mut findings = self.scan(tools)?;
+        findings.retain(|finding| finding.span.start < middle);
+        let end = findings.last().map_or(middle, |last| last.span.end.max(middle));
+        if end + MARGIN_BYTES > self.read {
+            self.doublings += 1;
+            return Ok(None);
+        }
+        self.advance(end);
+        Ok(Some(findings))
+    }
+}

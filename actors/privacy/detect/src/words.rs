@@ -1,0 +1,47 @@
+//! Where words begin and end in text.
+
+/// Tells whether a byte belongs to a word of an alphabet that is written with spaces: ASCII, or two bytes of UTF-8 from U+00C0 on.
+pub(crate) fn is_letter_at(text: &[u8], at: usize) -> bool {
+    match text.get(at) {
+        Some(0x80..=0xbf) => matches!(text[..at].last(), Some(0xc3..=0xdf)),
+        Some(byte) => byte.is_ascii_alphanumeric() || (0xc3..=0xdf).contains(byte),
+        None => false,
+    }
+}
+
+/// Returns how many bytes at an offset are the rest of an escape that text carries undecoded, such as `\n` or `%20`.
+pub(crate) fn escape_rest(text: &[u8], at: usize) -> usize {
+    match (text[..at].last(), &text[at..]) {
+        (Some(b'\\'), [b'n' | b'r' | b't', ..]) => 1,
+        (Some(b'\\'), [b'u', b'0', b'0', _, b'0'..=b'9' | b'a'..=b'f' | b'A'..=b'F', ..]) => 5,
+        (Some(b'%'), [b'0' | b'2' | b'3' | b'5' | b'7', low, ..]) if low.is_ascii_hexdigit() => 2,
+        _ => 0,
+    }
+}
+
+/// Tells whether no word continues from before an offset.
+pub(crate) fn begins_word(text: &[u8], at: usize) -> bool {
+    at == 0
+        || !is_letter_at(text, at - 1)
+        || [1, 2, 5].iter().any(|length| at > *length && escape_rest(text, at - length) == *length)
+}
+
+/// Tells whether an identifier is not a part of a longer word, number, date or UUID.
+pub(crate) fn stands_apart(text: &[u8], start: usize, end: usize) -> bool {
+    // Between dotted numbers a hyphen makes a range.
+    let joins = |sign: u8| sign == b'.' || (sign == b'-' && !text[start..end].contains(&b'.'));
+    begins_word(text, start)
+        && !matches!(text[..start], [.., b'0'..=b'9', sign] if joins(sign))
+        && !is_letter_at(text, end)
+        && !matches!(text[end..], [sign, b'0'..=b'9', ..] if joins(sign))
+}
+
+/// Returns where the bytes that satisfy a test end, from an offset on.
+pub(crate) fn run_end(text: &[u8], from: usize, test: impl Fn(u8) -> bool) -> usize {
+    from + text[from..].iter().take_while(|byte| test(**byte)).count()
+}
+
+/// Returns where the bytes that satisfy a test begin, of at most `limit` before an offset.
+pub(crate) fn run_start(text: &[u8], to: usize, limit: usize, test: impl Fn(u8) -> bool) -> usize {
+    to - text[..to].iter().rev().take(limit).take_while(|byte| test(**byte)).count()
+}

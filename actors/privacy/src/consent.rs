@@ -1,0 +1,285 @@
+//! Consent records, by subject and purpose, sealed under the subject's key. Calls read them from the store, so no node has an old copy.
+
+use std::collections::BTreeMap;
+
+use aesp_proto::{
+    Error, PrincipalId, TenantId, Timestamp,
+    v1::{Consent, LegalBasis, PutConsentsResponse},
+};
+use aesp_storage::{Blind, Kind, Row, Scan, Transaction, encode};
+use futures::future::try_join_all;
+use serde::{Deserialize, Serialize};
+
+use crate::{pseudonym, sealed::Sealed, subject::check_identifier};
+
+/// The most records in one request.
+pub const MAX_CONSENTS: usize = 200;
+const MAX_PURPOSE_BYTES: usize = 48;
+const MAX_SOURCE_BYTES: usize = 500;
+/// How far a client's clock or time zone may run ahead.
+const AHEAD: std::time::Duration = std::time::Duration::from_secs(24 * 3_600);
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ConsentRow(Sealed);
+
+impl Row for ConsentRow {
+    const KIND: Kind = Kind::CONSENT;
+    /// The subject and the purpose.
+    type Key = (PrincipalId, Blind);
+}
+
+/// Times are in milliseconds, and 0 for none.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Record {
+    subject: String,
+    purpose: String,
+    legal_basis: i32,
+    source: String,
+    granted_at: i64,
+    expires_at: i64,
+    withdrawn_at: i64,
+}
+
+impl Record {
+    fn read(consent: &Consent, now: Timestamp) -> Result<Self, Error> {
+        let basis = LegalBasis::try_from(consent.legal_basis)
+            .map_err(|_| Error::invalid("legal_basis is unknown"))?;
+        if consent.source.len() > MAX_SOURCE_BYTES {
+            return Err(Error::invalid(format!("source has at most {MAX_SOURCE_BYTES} bytes")));
+        }
+        let past = 0..=now.plus(AHEAD).0;
+        if !past.contains(&consent.granted_at_ms)
+            || !past.contains(&consent.withdrawn_at_ms)
+            || consent.expires_at_ms < 0
+        {
+            return Err(Error::invalid("a grant or withdrawal lies in the future, or a time before 1970"));
+        }
+        Ok(Self {
+            subject: consent.subject.trim().to_owned(),
+            purpose: purpose(&consent.purpose)?,
+            legal_basis: basis.max(LegalBasis::Consent).into(),
+            source: consent.source.clone(),
+            granted_at: consent.granted_at_ms,
+            expires_at: consent.expires_at_ms,
+            withdrawn_at: consent.withdrawn_at_ms,
+        })
+    }
+
+    /// Returns until when it permits calls.
+    fn valid_until(&self) -> i64 {
+        match (self.withdrawn_at, self.expires_at) {
+            (0, 0) => i64::MAX,
+            (0, expires_at) => expires_at,
+            _ => 0,
+        }
+    }
+
+    fn into_wire(self, now: Timestamp) -> Consent {
+        Consent {
+            valid: self.valid_until() > now.0,
+            subject: self.subject,
+            purpose: self.purpose,
+            legal_basis: self.legal_basis,
+            source: self.source,
+            granted_at_ms: self.granted_at,
+            expires_at_ms: self.expires_at,
+            withdrawn_at_ms: self.withdrawn_at,
+        }
+    }
+}
+
+/// Checks a record as [`put_consents`] does.
+///
+/// # Errors
+/// `INVALID_REQUEST`.
+pub fn check_consent(consent: &Consent, now: Timestamp) -> Result<(), Error> {
+    check_identifier(&consent.subject).and(Record::read(consent, now).map(drop))
+}
+
+/// Returns a purpose in the form in which it is compared.
+///
+/// # Errors
+/// `INVALID_REQUEST`.
+pub fn purpose(text: &str) -> Result<String, Error> {
+    let text = text.trim();
+    let is_allowed = |letter: char| letter.is_alphanumeric() || " -_.".contains(letter);
+    if !(1..=MAX_PURPOSE_BYTES).contains(&text.len()) || !text.chars().all(is_allowed) {
+        return Err(Error::invalid(format!(
+            "a purpose has 1 to {MAX_PURPOSE_BYTES} letters, digits, spaces, -, _ or ."
+        )));
+    }
+    Ok(text.to_lowercase())
+}
+
+async fn get(
+    tx: &Transaction,
+    tenant: TenantId,
+    subject: PrincipalId,
+    purpose: &str,
+) -> Result<Option<Record>, Error> {
+    let key = (subject, tx.blind(tenant, Kind::CONSENT, purpose).await?);
+    match tx.get::<ConsentRow>(tenant, &key).await? {
+        Some(ConsentRow(sealed)) => sealed.open(tx, tenant, &encode(&key)).await,
+        None => Ok(None),
+    }
+}
+
+async fn put(tx: &Transaction, tenant: TenantId, subject: PrincipalId, record: &Record) -> Result<(), Error> {
+    let key = (subject, tx.blind(tenant, Kind::CONSENT, &record.purpose).await?);
+    let sealed = Sealed::new(&[tx.subject_sealer(tenant, subject).await?], &encode(&key), record)?;
+    Ok(tx.put_over_whole(tenant, &key, &ConsentRow(sealed)).await?)
+}
+
+async fn all(tx: &Transaction, tenant: TenantId, subject: PrincipalId) -> Result<Vec<Record>, Error> {
+    let mut records = Vec::<Record>::new();
+    for (key, ConsentRow(sealed)) in
+        tx.scan(tenant, Scan { prefix: encode(&subject), ..Scan::default() }).await?
+    {
+        records.extend(sealed.open::<Record>(tx, tenant, &encode(&key)).await?);
+    }
+    records.sort_by(|one, other| one.purpose.cmp(&other.purpose));
+    Ok(records)
+}
+
+/// Returns a purpose for which one of the subjects has no legal basis.
+///
+/// # Errors
+/// The store's.
+pub async fn missing_basis<'a>(
+    tx: &Transaction,
+    tenant: TenantId,
+    subjects: &[PrincipalId],
+    purposes: &[&'a str],
+    now: Timestamp,
+) -> Result<Option<&'a str>, Error> {
+    let mut each = Vec::new();
+    for purpose in purposes {
+        each.extend(subjects.iter().map(|subject| has_basis(tx, tenant, *subject, purpose, now)));
+    }
+    Ok(try_join_all(each)
+        .await?
+        .iter()
+        .position(|has_basis| !has_basis)
+        .map(|at| purposes[at / subjects.len()]))
+}
+
+/// Tells whether a subject's data may be processed for a purpose now.
+pub(crate) async fn has_basis(
+    tx: &Transaction,
+    tenant: TenantId,
+    subject: PrincipalId,
+    wanted: &str,
+    now: Timestamp,
+) -> Result<bool, Error> {
+    Ok(get(tx, tenant, subject, &purpose(wanted)?).await?.is_some_and(|record| record.valid_until() > now.0))
+}
+
+/// Returns a subject's records, by purpose.
+///
+/// # Errors
+/// The store's.
+pub async fn consents(
+    tx: &Transaction,
+    tenant: TenantId,
+    subject: PrincipalId,
+    now: Timestamp,
+) -> Result<Vec<Consent>, Error> {
+    Ok(all(tx, tenant, subject).await?.into_iter().map(|record| record.into_wire(now)).collect())
+}
+
+/// Stores records, and returns those that were stored with their subjects. An old file that is imported again ends no withdrawal.
+///
+/// # Errors
+/// `INVALID_REQUEST`, with the record's number in the detail `record`; the store's.
+pub async fn put_consents(
+    tx: &Transaction,
+    tenant: TenantId,
+    (consents, reinstate): (&[Consent], bool),
+    now: Timestamp,
+) -> Result<(PutConsentsResponse, Vec<(PrincipalId, Consent)>), Error> {
+    if consents.len() > MAX_CONSENTS {
+        return Err(Error::invalid(format!("a request has at most {MAX_CONSENTS} consent records")));
+    }
+    let keys = tx.tenant_keys(tenant).await?;
+    let mut by_subject = BTreeMap::<PrincipalId, Vec<Record>>::new();
+    for (number, consent) in (1..).zip(consents) {
+        let read =
+            pseudonym(&keys, &consent.subject).and_then(|subject| Ok((subject, Record::read(consent, now)?)));
+        let (subject, record) = read.map_err(|error| error.detail("record", number))?;
+        by_subject.entry(subject).or_default().push(record);
+    }
+    // One subject's records in turn, so that its key is drawn once.
+    let each = by_subject.into_iter().map(|(subject, records)| async move {
+        let (mut stored, mut weakened) = (Vec::new(), false);
+        for record in records {
+            let before = match get(tx, tenant, subject, &record.purpose).await? {
+                Some(before) => before,
+                // An erasure counts as a withdrawal.
+                None => {
+                    let erased = tx.destroyed_subjects(tenant, subject).await?;
+                    let withdrawn_at = erased.iter().map(|(_, row)| row.at.0).max().unwrap_or_default();
+                    Record { withdrawn_at, ..Record::default() }
+                }
+            };
+            if before.withdrawn_at == 0
+                || reinstate
+                || record.granted_at.max(record.withdrawn_at) > before.withdrawn_at
+            {
+                weakened |= !before.purpose.is_empty() && record.valid_until() < before.valid_until();
+                put(tx, tenant, subject, &record).await?;
+                stored.push((subject, record.into_wire(now)));
+            }
+        }
+        Ok::<_, Error>((stored, weakened))
+    });
+    let (stored, weakened): (Vec<_>, Vec<_>) = try_join_all(each).await?.into_iter().unzip();
+    if weakened.contains(&true) {
+        tx.bump_revision(tenant).await?;
+    }
+    let stored = stored.concat();
+    let count = |records: usize| u32::try_from(records).unwrap_or(u32::MAX);
+    Ok((
+        PutConsentsResponse {
+            stored: count(stored.len()),
+            still_withdrawn: count(consents.len() - stored.len()),
+        },
+        stored,
+    ))
+}
+
+/// Withdraws consent to one purpose, also before there is a record, or to all that have one. Running calls check again.
+///
+/// # Errors
+/// `INVALID_REQUEST`; `NOT_FOUND` without a purpose and a record; the store's.
+pub async fn withdraw(
+    tx: &Transaction,
+    tenant: TenantId,
+    (subject, identifier): (PrincipalId, &str),
+    only: &str,
+    now: Timestamp,
+) -> Result<(), Error> {
+    tx.use_reserve();
+    let records = if only.is_empty() {
+        all(tx, tenant, subject).await?
+    } else {
+        let purpose = purpose(only)?;
+        let found = get(tx, tenant, subject, &purpose).await?;
+        let legal_basis = LegalBasis::Consent.into();
+        vec![found.unwrap_or(Record {
+            subject: identifier.to_owned(),
+            purpose,
+            legal_basis,
+            ..Record::default()
+        })]
+    };
+    if records.is_empty() {
+        return Err(Error::new(aesp_proto::ErrorCode::NotFound, "the subject has no consent record")
+            .remedy("check the spelling of the subject, or name the purpose to withdraw from"));
+    }
+    // Also one that was withdrawn before: the subject may have agreed again elsewhere since.
+    for record in records {
+        put(tx, tenant, subject, &Record { withdrawn_at: now.0, ..record }).await?;
+    }
+    tx.bump_revision(tenant).await?;
+    Ok(())
+}

@@ -1,0 +1,47 @@
+//! Data protection: masks what `aesp-detect` finds in a call, keeps the values behind tokens, and serves data subjects.
+//!
+//! The crate decides nothing about permissions. The stages of a call ask the policy engine for an [`Action`] for each type of data, and
+//! [`CallData`] applies it.
+//!
+//! # Erasure
+//!
+//! A data subject is a pseudonym, the keyed hash of an identifier. It has a key among the audit log's subject keys, so legal holds,
+//! restores and the list of destructions treat customers as they treat accounts. Tokens and outcomes are sealed under a key that is derived
+//! from the keys of the caller, of every subject whom they concern, and of the call's retention partition. Destroying any one of these
+//! makes them unreadable, in one commit.
+
+mod call_data;
+mod consent;
+mod erasure;
+mod inventory;
+mod jobs;
+mod mask;
+mod names;
+mod privacy;
+mod report;
+mod requests;
+mod rules;
+mod schema;
+mod sealed;
+mod subject;
+#[cfg(test)]
+mod tests;
+mod tokens;
+
+pub use aesp_detect::{
+    BINARY, Classification, DataType, Detector, Finding, Hints, Scanned, StreamScanner, TOKEN, texts,
+};
+pub use call_data::{CallData, Plan, Scope};
+pub use consent::{MAX_CONSENTS, check_consent, consents, missing_basis, purpose, put_consents, withdraw};
+pub use erasure::{CERTIFICATE, certificate, forget, is_certificate_of};
+pub use inventory::flows;
+pub use mask::{partial, redacted};
+pub use names::NameModel;
+pub use privacy::{Privacy, Wiring, unscanned};
+pub use report::{Report, is_plain_name};
+pub use requests::{close_request, close_requests_of, open_request, reminders, requests};
+pub use rules::{Action, Direction, Mode, Rules, Settings};
+pub use schema::{relax_parameters, relax_result};
+pub use sealed::open;
+pub use subject::{for_subject, next_session, pseudonym, values_of};
+pub use tokens::{Restored, tokens_of};

@@ -1,0 +1,68 @@
+//! The texts that replace values. They are printable ASCII without quotes or backslashes, so JSON stays valid at any depth.
+
+use aesp_detect::{BINARY, Finding, Place, TOKEN};
+
+/// A value shows a part of itself only if it has so many letters and digits.
+const PARTIAL_FROM: usize = 9;
+const SHOWN: usize = 4;
+
+/// Returns `raw` with the span of each finding replaced, where `replace` gives a text. Findings are in order and don't overlap.
+pub(crate) fn splice(
+    raw: &[u8],
+    findings: &[Finding],
+    mut replace: impl FnMut(&Finding) -> Option<String>,
+) -> Vec<u8> {
+    let (mut out, mut copied) = (Vec::with_capacity(raw.len()), 0);
+    for finding in findings {
+        if let Some(text) = replace(finding) {
+            out.extend_from_slice(&raw[copied..finding.span.start]);
+            out.extend_from_slice(text.as_bytes());
+            copied = finding.span.end;
+        }
+    }
+    out.extend_from_slice(&raw[copied..]);
+    out
+}
+
+/// Returns the replacement that the place of a finding dictates, whatever the action.
+pub(crate) fn dictated(finding: &Finding) -> Option<&'static str> {
+    match finding.place {
+        Place::Number => Some("0"),
+        Place::Continuation => Some(""),
+        Place::Text | Place::Name => (finding.data_type.name == BINARY).then_some(""),
+    }
+}
+
+/// Returns a document with every value replaced by its type, for the audit log. Tokens stay.
+#[must_use]
+pub fn redacted(raw: &[u8], findings: &[Finding]) -> Vec<u8> {
+    splice(raw, findings, |finding| {
+        let name = &finding.data_type.name;
+        (name != TOKEN).then(|| dictated(finding).map_or_else(|| format!("[{name}]"), str::to_owned))
+    })
+}
+
+/// Returns an e-mail address with its first letter and domain, and of another value the last four letters or digits, if it is long.
+#[must_use]
+pub fn partial(type_name: &str, value: &str) -> String {
+    let safe =
+        |letter: char| if letter.is_ascii_alphanumeric() || ".-".contains(letter) { letter } else { '*' };
+    if let ("EMAIL_ADDRESS", Some((local, domain))) = (type_name, value.rsplit_once('@')) {
+        let [first, domain] = [local.get(..1).unwrap_or_default(), domain].map(|part| part.chars().map(safe));
+        return first.chain("***@".chars()).chain(domain).collect();
+    }
+    let letters: Vec<char> = value.chars().filter(|letter| letter.is_alphanumeric()).collect();
+    let shown = if letters.len() >= PARTIAL_FROM { SHOWN } else { 0 };
+    let hidden = letters.len() - shown;
+    std::iter::repeat_n('*', hidden.clamp(SHOWN, 12))
+        .chain(letters[hidden..].iter().copied().map(safe))
+        .collect()
+}
+
+/// Returns a value as it is written inside `depth` JSON strings.
+pub(crate) fn escaped(value: &str, depth: u8) -> String {
+    (0..depth).fold(value.to_owned(), |text, _| {
+        let quoted = serde_json::Value::from(text).to_string();
+        quoted[1..quoted.len() - 1].to_owned()
+    })
+}

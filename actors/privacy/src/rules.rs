@@ -1,0 +1,285 @@
+//! A tenant's settings: whether calls are masked, and which data how.
+
+use std::sync::{Arc, LazyLock};
+
+use aesp_detect::{BINARY, DataType, Detector, TOKEN};
+use aesp_proto::{Error, ErrorCode};
+use quick_cache::sync::Cache;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+const MAX_TEXT_BYTES: usize = 1 << 20;
+const MAX_RULES: usize = 500;
+
+/// Settings are read again with each of a tenant's views, and its patterns take long to compile.
+static COMPILED: LazyLock<Cache<String, Arc<Rules>>> = LazyLock::new(|| Cache::new(1_024));
+
+/// What happens to a value. The order is that of strictness.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Action {
+    /// It passes, and only its labels are recorded.
+    Allow,
+    /// It passes, and its type and place are recorded.
+    Record,
+    /// A part stays readable.
+    Partial,
+    /// It becomes a keyed hash, which is the same throughout the tenant.
+    Hash,
+    /// It becomes a token, for which an entitled tool gets the value.
+    #[serde(alias = "tokenise")]
+    Tokenize,
+    /// Only its type is left.
+    Redact,
+    /// The call is refused, or its result withheld.
+    Refuse,
+}
+
+/// Where in a call data are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Direction {
+    /// On their way to the tool.
+    Arguments,
+    /// On their way to the caller.
+    #[serde(alias = "result")]
+    Results,
+}
+
+/// Whether a tenant's calls are scanned and masked.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Mode {
+    /// Only where a policy or a contract needs that.
+    #[default]
+    Off,
+    /// What would happen is recorded.
+    Shadow,
+    /// It happens.
+    Enforce,
+}
+
+/// A tenant's mode and rules.
+#[derive(Clone, Debug, Default)]
+pub struct Settings {
+    /// The mode.
+    pub mode: Mode,
+    rules: Option<Result<Arc<Rules>, String>>,
+}
+
+/// Which data get which action, and the detector with the tenant's own types.
+#[derive(Debug)]
+pub struct Rules {
+    presets: Vec<Preset>,
+    rules: Vec<Rule>,
+    name_tools: Vec<String>,
+    detector: Arc<Detector>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Written {
+    presets: Vec<Preset>,
+    #[serde(alias = "rule")]
+    rules: Vec<Rule>,
+    #[serde(alias = "type")]
+    types: Vec<Value>,
+    name_tools: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Preset {
+    #[serde(alias = "GDPR")]
+    Gdpr,
+    #[serde(alias = "HIPAA")]
+    Hipaa,
+    #[serde(alias = "PCI", alias = "pci-dss")]
+    Pci,
+}
+
+/// An empty list matches everything.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Rule {
+    #[serde(default)]
+    types: Vec<String>,
+    #[serde(default)]
+    labels: Vec<String>,
+    #[serde(default)]
+    tools: Vec<String>,
+    direction: Option<Direction>,
+    action: Action,
+}
+
+impl Action {
+    /// Returns the name in rules and records.
+    #[must_use]
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Allow => "allow",
+            Self::Record => "record",
+            Self::Partial => "partial",
+            Self::Hash => "hash",
+            Self::Tokenize => "tokenize",
+            Self::Redact => "redact",
+            Self::Refuse => "refuse",
+        }
+    }
+
+    /// Reads a policy's obligation: `mask:ACTION`, or the action alone. A `mask:` that names no action refuses.
+    #[must_use]
+    pub fn of_obligation(text: &str) -> Option<Self> {
+        let named = |name: &str| serde_json::from_value(name.trim().to_lowercase().into()).ok();
+        match text.strip_prefix("mask:") {
+            Some(name) => named(name).or(Some(Self::Refuse)),
+            None => named(text),
+        }
+    }
+
+    /// Tells whether the value passes unchanged.
+    #[must_use]
+    pub fn passes(self) -> bool {
+        self <= Self::Record
+    }
+}
+
+impl Direction {
+    /// Returns the name in rules, policies and records.
+    #[must_use]
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Arguments => "arguments",
+            Self::Results => "results",
+        }
+    }
+}
+
+impl Settings {
+    /// Reads the tenant's values of `privacy.mode` and `privacy.rules`.
+    #[must_use]
+    pub fn new(mode: Option<&str>, rules: Option<&str>) -> Self {
+        let mode = match mode {
+            Some("SHADOW") => Mode::Shadow,
+            Some("ENFORCE") => Mode::Enforce,
+            _ => Mode::Off,
+        };
+        Self { mode, rules: rules.map(Rules::read) }
+    }
+
+    /// Returns the rules.
+    ///
+    /// # Errors
+    /// `CONFIGURATION_ERROR` if another release has stored rules that this one can't read.
+    pub fn rules(&self) -> Result<Arc<Rules>, Error> {
+        self.rules.clone().unwrap_or_else(|| Rules::read("{}")).map_err(|why| {
+            Error::new(
+                ErrorCode::ConfigurationError,
+                format!("the tenant's privacy.rules can't be read: {why}"),
+            )
+            .remedy("ask an administrator of the tenant to set them again")
+        })
+    }
+}
+
+impl Rules {
+    /// Reads rules from JSON. The same text gives the same `Arc` for as long as it is cached.
+    ///
+    /// # Errors
+    /// What is wrong, and in which rule or type.
+    pub fn read(text: &str) -> Result<Arc<Self>, String> {
+        COMPILED.get_or_insert_with(text, || Self::compile(text).map(Arc::new))
+    }
+
+    fn compile(text: &str) -> Result<Self, String> {
+        if text.len() > MAX_TEXT_BYTES {
+            return Err("it is longer than 1 MiB".into());
+        }
+        let Written { presets, rules, types, name_tools } =
+            serde_json::from_str(text).map_err(|error| error.to_string())?;
+        if rules.len() > MAX_RULES {
+            return Err(format!("it has more than {MAX_RULES} rules"));
+        }
+        let detector =
+            Detector::with_types(&Value::from(types).to_string()).map_err(|error| error.to_string())?;
+        for (number, rule) in (1..).zip(&rules) {
+            rule.check(&detector).map_err(|why| format!("rule {number}: {why}"))?;
+        }
+        check_tools(&name_tools).map_err(|why| format!("name_tools: {why}"))?;
+        Ok(Self { presets, rules, name_tools, detector })
+    }
+
+    /// Returns the detector.
+    #[must_use]
+    pub fn detector(&self) -> &Arc<Detector> {
+        &self.detector
+    }
+
+    /// Returns the action of the first rule that matches, or else the strictest of the presets, or else [`Action::Record`].
+    #[must_use]
+    pub fn action(&self, data: &DataType, direction: Direction, tool: &str) -> Action {
+        let matches = |rule: &&Rule| {
+            rule.covers(data)
+                && rule.direction.is_none_or(|only| only == direction)
+                && (rule.tools.is_empty() || names(&rule.tools, tool))
+        };
+        let presets = self.presets.iter().filter(|_| direction == Direction::Results);
+        let preset =
+            presets.flat_map(|preset| data.labels.iter().filter_map(|label| preset.action(label))).max();
+        self.rules.iter().find(matches).map(|rule| rule.action).or(preset).unwrap_or(Action::Record)
+    }
+
+    /// Tells whether a model looks for names in this tool's calls.
+    #[must_use]
+    pub fn finds_names(&self, tool: &str) -> bool {
+        names(&self.name_tools, tool)
+    }
+}
+
+impl Preset {
+    fn action(self, label: &str) -> Option<Action> {
+        match (self, label) {
+            (_, "secret") => Some(Action::Redact),
+            (Self::Gdpr, "pii") | (Self::Hipaa, "pii" | "phi") | (Self::Pci, "pci") => Some(Action::Tokenize),
+            (Self::Hipaa, "binary") => Some(Action::Refuse),
+            _ => None,
+        }
+    }
+}
+
+impl Rule {
+    /// A rule that names neither types nor labels is about text: binary content has to be named.
+    fn covers(&self, data: &DataType) -> bool {
+        if self.types.is_empty() && self.labels.is_empty() {
+            return data.name != BINARY;
+        }
+        self.types.contains(&data.name) || data.labels.iter().any(|label| self.labels.contains(label))
+    }
+
+    fn check(&self, detector: &Detector) -> Result<(), String> {
+        if let Some(name) =
+            self.types.iter().find(|name| *name == TOKEN || detector.data_type(name).is_none())
+        {
+            return Err(format!("there is no type {name:?}; aesp privacy types lists them"));
+        }
+        let is_known = |label: &String| detector.types().any(|data| data.labels.contains(label));
+        if let Some(label) = self.labels.iter().find(|label| !is_known(label)) {
+            return Err(format!("no type has the label {label:?}"));
+        }
+        check_tools(&self.tools)
+    }
+}
+
+fn names(patterns: &[String], tool: &str) -> bool {
+    patterns.iter().any(|one| one.strip_suffix('*').map_or(one == tool, |prefix| tool.starts_with(prefix)))
+}
+
+fn check_tools(patterns: &[String]) -> Result<(), String> {
+    let is_name = |pattern: &str| {
+        let name = pattern.strip_suffix('*').unwrap_or(pattern);
+        !pattern.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte))
+    };
+    match patterns.iter().find(|pattern| !is_name(pattern)) {
+        Some(pattern) => Err(format!("{pattern:?} is neither a tool's name nor a prefix that ends in *")),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,96 @@
+//! Data under several erasable keys at once: the number of keys (4 bytes), each key's name behind its length (1 byte), and the ciphertext.
+
+use std::sync::Arc;
+
+use aesp_proto::{Error, PrincipalId, TenantId};
+use aesp_storage::{AuditKey, AuditKeyName, Transaction};
+use data_encoding::BASE64_NOPAD;
+use futures::future::try_join_all;
+use serde::{Deserialize, Serialize};
+
+/// Keys that are read at the same time.
+pub(crate) const KEYS_AT_ONCE: usize = 500;
+
+/// Seals data so that it is lost with any one of the keys. `place` says what and where it is.
+pub(crate) fn seal(keys: &[Arc<AuditKey>], place: &[u8], plaintext: &[u8]) -> Result<Vec<u8>, Error> {
+    let mut out = u32::try_from(keys.len()).map_err(Error::internal)?.to_be_bytes().to_vec();
+    for key in keys {
+        out.push(u8::try_from(key.id().len()).map_err(Error::internal)?);
+        out.extend_from_slice(key.id());
+    }
+    out.extend(AuditKey::joint(keys)?.seal(place, plaintext)?);
+    Ok(out)
+}
+
+/// Returns the names of the keys, and the ciphertext.
+fn parts(sealed: &[u8]) -> Result<(Vec<&[u8]>, &[u8]), Error> {
+    let damaged = || Error::internal("sealed data ends too early");
+    let (count, mut rest) = sealed.split_first_chunk().ok_or_else(damaged)?;
+    let mut names = Vec::new();
+    for _ in 0..u32::from_be_bytes(*count) {
+        let (length, more) = rest.split_first().ok_or_else(damaged)?;
+        let name;
+        (name, rest) = more.split_at_checked(usize::from(*length)).ok_or_else(damaged)?;
+        names.push(name);
+    }
+    Ok((names, rest))
+}
+
+/// Returns sealed data, or nothing if one of its keys was destroyed.
+///
+/// # Errors
+/// The store's, also for data that was changed or moved.
+pub async fn open(
+    tx: &Transaction,
+    tenant: TenantId,
+    place: &[u8],
+    sealed: &[u8],
+) -> Result<Option<Vec<u8>>, Error> {
+    let (names, ciphertext) = parts(sealed)?;
+    let mut keys = Vec::with_capacity(names.len());
+    for some in names.chunks(KEYS_AT_ONCE) {
+        let found = try_join_all(some.iter().map(|name| tx.erasable_key(tenant, name))).await?;
+        keys.extend(found.into_iter().flatten());
+    }
+    if keys.len() < names.len() {
+        return Ok(None);
+    }
+    Ok(Some(AuditKey::joint(&keys)?.open(place, ciphertext)?))
+}
+
+/// A sealed value in a row.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct Sealed(String);
+
+impl Sealed {
+    pub(crate) fn new(keys: &[Arc<AuditKey>], place: &[u8], value: &impl Serialize) -> Result<Self, Error> {
+        let json = serde_json::to_vec(value).map_err(Error::internal)?;
+        Ok(Self(BASE64_NOPAD.encode(&seal(keys, place, &json)?)))
+    }
+
+    pub(crate) async fn open<T: for<'de> Deserialize<'de>>(
+        &self,
+        tx: &Transaction,
+        tenant: TenantId,
+        place: &[u8],
+    ) -> Result<Option<T>, Error> {
+        let json = open(tx, tenant, place, &self.bytes()?).await?;
+        // Not with the parser's error, which may quote the value.
+        json.map(|json| {
+            serde_json::from_slice(&json).map_err(|_| Error::internal("a sealed value is damaged"))
+        })
+        .transpose()
+    }
+
+    /// Returns the accounts and subjects whose keys seal it.
+    pub(crate) fn owners(&self) -> Result<Vec<PrincipalId>, Error> {
+        let bytes = self.bytes()?;
+        let owner = |name: &[u8]| Some(AuditKeyName::of_event(name)?.1?.principal);
+        Ok(parts(&bytes)?.0.into_iter().filter_map(owner).collect())
+    }
+
+    fn bytes(&self) -> Result<Vec<u8>, Error> {
+        BASE64_NOPAD.decode(self.0.as_bytes()).map_err(Error::internal)
+    }
+}

@@ -1,0 +1,105 @@
+//! Tokens, and the rows that hold their values. A token is the keyed hash of its session, type and value, so any node makes the same one.
+
+use aesp_proto::{Error, PrincipalId, SessionId, TenantId, v1::SubjectValue};
+use aesp_storage::{Kind, Row, Scan, TenantKeys, Transaction, encode};
+use data_encoding::HEXLOWER;
+use serde::{Deserialize, Serialize};
+
+use crate::sealed::Sealed;
+
+const PAGE: usize = 500;
+
+/// The 16 hexadecimal digits of a token.
+pub(crate) type TokenId = [u8; 8];
+
+/// One owner's copy of a token's value: two customers with the same surname share a token, and each is erased alone.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct TokenRow {
+    pub(crate) data_type: String,
+    pub(crate) value: Sealed,
+}
+
+impl Row for TokenRow {
+    const KIND: Kind = Kind::DATA_TOKEN;
+    /// The last part is a digest of the names of the keys.
+    type Key = (SessionId, TokenId, [u8; 8]);
+}
+
+/// The value behind a token.
+#[derive(Clone)]
+pub struct Restored {
+    /// The name of its type.
+    pub data_type: String,
+    /// The value.
+    pub value: String,
+    pub(crate) owners: Vec<PrincipalId>,
+}
+
+/// Returns the first bytes of a keyed hash. No part but the last has a zero byte, or all before it have a fixed length.
+pub(crate) fn short_digest(keys: &TenantKeys, parts: &[&[u8]]) -> [u8; 8] {
+    *keys.digest(&parts.join(&0)).first_chunk().expect("a digest has 32 bytes")
+}
+
+pub(crate) fn token_id(keys: &TenantKeys, session: SessionId, data_type: &str, value: &str) -> TokenId {
+    short_digest(keys, &[b"token", session.as_bytes(), data_type.as_bytes(), value.as_bytes()])
+}
+
+pub(crate) fn text(data_type: &str, id: TokenId) -> String {
+    format!("<{data_type}_{}>", HEXLOWER.encode(&id))
+}
+
+/// Returns the type and the id in a token's text.
+pub(crate) fn parse(token: &str) -> Option<(&str, TokenId)> {
+    let (data_type, id) = token.strip_prefix('<')?.strip_suffix('>')?.rsplit_once('_')?;
+    Some((data_type, HEXLOWER.decode(id.as_bytes()).ok()?.try_into().ok()?))
+}
+
+/// Returns the value behind a token of this session, unless it was erased.
+pub(crate) async fn restore(
+    tx: &Transaction,
+    tenant: TenantId,
+    session: SessionId,
+    token: &str,
+) -> Result<Option<Restored>, Error> {
+    let Some((data_type, id)) = parse(token) else { return Ok(None) };
+    let (prefix, mut after) = (encode(&(session, id)), None);
+    loop {
+        let scan = Scan { prefix: prefix.clone(), after, limit: 8, reverse: false };
+        let rows = tx.scan::<TokenRow>(tenant, scan).await?;
+        // The type in the text is what the policy was asked about.
+        for (key, row) in rows.iter().filter(|(_, row)| row.data_type == data_type) {
+            if let Some(value) = row.value.open(tx, tenant, &encode(key)).await? {
+                return Ok(Some(Restored {
+                    data_type: data_type.to_owned(),
+                    value,
+                    owners: row.value.owners()?,
+                }));
+            }
+        }
+        let Some((last, _)) = rows.last() else { return Ok(None) };
+        after = Some(encode(last));
+    }
+}
+
+/// Returns the subject's values among one page of a session's tokens, and the key after which the next page begins.
+///
+/// # Errors
+/// The store's.
+pub async fn tokens_of(
+    tx: &Transaction,
+    tenant: TenantId,
+    (session, subject): (SessionId, PrincipalId),
+    after: Option<Vec<u8>>,
+) -> Result<(Vec<SubjectValue>, Option<Vec<u8>>), Error> {
+    let scan = Scan { prefix: encode(&session), after, limit: PAGE, reverse: false };
+    let (rows, mut values) = (tx.scan::<TokenRow>(tenant, scan).await?, Vec::new());
+    for (key, row) in &rows {
+        if row.value.owners()?.contains(&subject)
+            && let Some(value) = row.value.open(tx, tenant, &encode(key)).await?
+        {
+            let (data_type, session_id) = (row.data_type.clone(), session.to_string());
+            values.push(SubjectValue { data_type, value, session_id, tool: String::new() });
+        }
+    }
+    Ok((values, rows.last().filter(|_| rows.len() == PAGE).map(|(key, _)| encode(key))))
+}
