@@ -1,0 +1,381 @@
+//! Rate cards: versions of a tenant's prices, each from its start until the next one's.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use aesp_proto::{Error, ErrorCode, TenantId, Timestamp, v1};
+use aesp_storage::{Kind, Row, Transaction};
+use serde::{Deserialize, Serialize};
+
+use crate::{Ended, Micros, Settings, calendar, label, money::bounded};
+
+const MAX_RATES: usize = 10_000;
+const MAX_CARDS: usize = 1_000;
+const MAX_TIERS: usize = 16;
+/// So that a charge fits one field of its audit event.
+const MAX_UNITS: usize = 16;
+pub(crate) const CALL: &str = "call";
+pub(crate) const BYTE: &str = "byte";
+/// Priced in seconds, and measured in milliseconds.
+pub(crate) const SECOND: &str = "second";
+pub(crate) const MILLISECOND: &str = "millisecond";
+
+/// The price of one unit.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Rate {
+    pub(crate) unit: String,
+    pub(crate) price: i64,
+    pub(crate) per: i64,
+    /// Ascending quantities, each with the price above it.
+    pub(crate) tiers: Vec<(i64, i64)>,
+    pub(crate) monthly_tiers: Vec<(i64, i64)>,
+    /// The ends that are charged beside success.
+    pub(crate) charge: BTreeSet<Ended>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Card {
+    pub(crate) version: u32,
+    pub(crate) starts_at: Timestamp,
+    pub(crate) ends_at: Option<Timestamp>,
+    /// By tool, or by a prefix and `*`.
+    rates: BTreeMap<String, Vec<Arc<Rate>>>,
+}
+
+impl Row for Card {
+    const KIND: Kind = Kind::RATE_CARD;
+    const TRACKED: bool = true;
+    type Key = u32;
+}
+
+/// Returns a unit's name as rates have it.
+pub(crate) fn unit(text: &str) -> Result<String, Error> {
+    let unit = text.trim().to_lowercase().replace([' ', '-'], "_");
+    let is_plain = unit.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+    if !is_plain || !(1..=32).contains(&unit.len()) {
+        return Err(Error::invalid(format!("the unit {text:?} is not 1 to 32 letters, digits or `_`")));
+    }
+    Ok(match unit.as_str() {
+        "calls" | "seconds" | "bytes" => unit.trim_end_matches('s').to_owned(),
+        _ => unit,
+    })
+}
+
+impl Rate {
+    /// Returns the unit that charges count in, and how many of those one priced unit has.
+    pub(crate) fn measured(&self) -> (&str, i64) {
+        if self.unit == SECOND { (MILLISECOND, 1_000) } else { (&self.unit, 1) }
+    }
+
+    /// Prices a measured quantity by graduated tiers, to the nearest micro-unit.
+    pub(crate) fn cost(&self, tiers: &[(i64, i64)], quantity: i128) -> Micros {
+        let scale = i128::from(self.measured().1);
+        let (mut sum, mut left) = (0, quantity);
+        for (above, price) in tiers.iter().rev().chain([&(0, self.price)]) {
+            let within = (left - i128::from(*above) * scale).max(0);
+            sum += within * i128::from(*price);
+            left -= within;
+        }
+        let per = i128::from(self.per) * scale;
+        (sum + per / 2) / per
+    }
+
+    fn from_wire(wire: &v1::Rate) -> Result<Self, Error> {
+        let tiers = |tiers: &[v1::RateTier]| {
+            let tier = |tier: &v1::RateTier| {
+                Ok((bounded("a tier", tier.above)?, bounded("a price", tier.price_micros)?))
+            };
+            let tiers = tiers.iter().map(tier).collect::<Result<Vec<_>, Error>>()?;
+            if tiers.len() > MAX_TIERS
+                || !tiers.is_sorted_by(|a, b| a.0 < b.0)
+                || tiers.iter().any(|tier| tier.0 == 0)
+            {
+                return Err(Error::invalid(format!(
+                    "give at most {MAX_TIERS} tiers, by ascending quantity above 0"
+                )));
+            }
+            Ok(tiers)
+        };
+        let ended = |name: &String| {
+            [Ended::Failed, Ended::Refused, Ended::Replayed]
+                .into_iter()
+                .find(|ended| ended.name().eq_ignore_ascii_case(name.trim()))
+                .ok_or_else(|| {
+                    Error::invalid(format!("charge has {name:?}, and takes failed, refused or replayed"))
+                })
+        };
+        let rate = Self {
+            unit: unit(&wire.unit)?,
+            price: bounded("the price", wire.price_micros)?,
+            per: bounded("per", wire.per)?.max(1),
+            tiers: tiers(&wire.tiers)?,
+            monthly_tiers: tiers(&wire.monthly_tiers)?,
+            charge: wire.charge.iter().map(ended).collect::<Result<_, _>>()?,
+        };
+        let why = if rate.unit == MILLISECOND {
+            "time is priced by the second"
+        } else if rate.unit == CALL && !rate.tiers.is_empty() {
+            "tiers count the units of one call; for calls use monthly_tiers"
+        } else if !rate.tiers.is_empty() && !rate.monthly_tiers.is_empty() {
+            "give tiers or monthly_tiers, not both"
+        } else if rate.monthly_tiers.iter().any(|(_, price)| *price > rate.price) {
+            "a monthly tier is a discount, so its price can't be above the rate's"
+        } else if rate.unit != CALL && rate.charge.iter().any(|ended| *ended != Ended::Failed) {
+            "a refused or replayed call uses no units, so only the unit `call` can charge it"
+        } else {
+            return Ok(rate);
+        };
+        Err(Error::invalid(why))
+    }
+
+    fn to_wire(&self, tool: &str) -> v1::Rate {
+        let tier = |(above, price): &(i64, i64)| v1::RateTier { above: *above, price_micros: *price };
+        v1::Rate {
+            tool: tool.to_owned(),
+            unit: self.unit.clone(),
+            price_micros: self.price,
+            per: self.per,
+            tiers: self.tiers.iter().map(tier).collect(),
+            monthly_tiers: self.monthly_tiers.iter().map(tier).collect(),
+            charge: self.charge.iter().map(|ended| ended.name().to_owned()).collect(),
+        }
+    }
+}
+
+impl Card {
+    pub(crate) fn from_wire(wire: &v1::RateCard, version: u32, now: Timestamp) -> Result<Self, Error> {
+        if wire.rates.len() > MAX_RATES {
+            return Err(Error::invalid(format!("a rate card has at most {MAX_RATES} rates")));
+        }
+        let mut rates = BTreeMap::<String, Vec<Arc<Rate>>>::new();
+        for given in &wire.rates {
+            let tool = label("a tool", &given.tool)?;
+            let about =
+                |why: &str| Error::invalid(format!("the rate for {tool:?} by {:?}: {why}", given.unit));
+            if tool.is_empty() || tool.strip_suffix('*').unwrap_or(&tool).contains('*') {
+                return Err(about("its tool is a name, a prefix and `*`, or `*`"));
+            }
+            let rate = Rate::from_wire(given).map_err(|error| about(error.message()))?;
+            let same_tool = rates.entry(tool.clone()).or_default();
+            if same_tool.iter().any(|other| other.unit == rate.unit) {
+                return Err(about("the card has it twice"));
+            }
+            same_tool.push(Arc::new(rate));
+        }
+        let starts_at = calendar::given("starts_at_ms", wire.starts_at_ms)?.unwrap_or(now);
+        let card =
+            Self { version, starts_at, ends_at: calendar::given("ends_at_ms", wire.ends_at_ms)?, rates };
+        if card.ends_at.is_some_and(|end| end <= starts_at.max(now)) {
+            return Err(Error::invalid("the rate card ends before it starts, or has ended"));
+        }
+        match card.rates.keys().find(|tool| card.rates_of(tool.trim_end_matches('*')).len() > MAX_UNITS) {
+            Some(tool) => Err(Error::invalid(format!("{tool:?} is priced by more than {MAX_UNITS} units"))),
+            None => Ok(card),
+        }
+    }
+
+    /// Returns a tool's rate for each unit: that of its name, or of the longest prefix.
+    pub(crate) fn rates_of(&self, tool: &str) -> Vec<Arc<Rate>> {
+        let mut found = self.rates.get(tool).cloned().unwrap_or_default();
+        let mut pattern = tool.to_owned();
+        loop {
+            pattern.push('*');
+            for rate in self.rates.get(&pattern).into_iter().flatten() {
+                if found.iter().all(|closer| closer.unit != rate.unit) {
+                    found.push(Arc::clone(rate));
+                }
+            }
+            pattern.pop();
+            if pattern.pop().is_none() {
+                return found;
+            }
+        }
+    }
+
+    fn to_wire(&self, currency: &str, with_rates: bool) -> v1::RateCard {
+        let rates = self.rates.iter().filter(|_| with_rates);
+        v1::RateCard {
+            version: self.version,
+            starts_at_ms: self.starts_at.0,
+            ends_at_ms: self.ends_at.map_or(0, |end| end.0),
+            currency: currency.to_owned(),
+            rates: rates.flat_map(|(tool, rates)| rates.iter().map(|rate| rate.to_wire(tool))).collect(),
+        }
+    }
+
+    fn overlaps(&self, other: &Self) -> bool {
+        let (first, second) = if self.starts_at <= other.starts_at { (self, other) } else { (other, self) };
+        first.starts_at == second.starts_at || first.ends_at.is_some_and(|end| end > second.starts_at)
+    }
+}
+
+/// Adds a rate card.
+///
+/// # Errors
+/// `STATE_CONFLICT` if it overlaps another; `INVALID_REQUEST`.
+pub async fn add_card(
+    tx: &Transaction,
+    tenant: TenantId,
+    wire: &v1::RateCard,
+    now: Timestamp,
+) -> Result<v1::RateCard, Error> {
+    let settings = Settings::load(tx, tenant).await?;
+    settings.check_currency(&wire.currency)?;
+    let others = tx.scan_all::<Card>(tenant, Vec::new()).await?;
+    if others.len() >= MAX_CARDS {
+        return Err(Error::invalid(format!("a tenant has at most {MAX_CARDS} rate cards")));
+    }
+    let card = Card::from_wire(wire, others.last().map_or(1, |last| last.version + 1), now)?;
+    if let Some(other) = others.iter().find(|other| other.overlaps(&card)) {
+        let message = format!(
+            "the rate card overlaps version {}, which starts at {}",
+            other.version,
+            other.starts_at.rfc3339().unwrap_or_default()
+        );
+        return Err(Error::new(ErrorCode::StateConflict, message)
+            .remedy("give it another start or end; aesp cost card list shows the others"));
+    }
+    if let Some(newer) =
+        others.iter().find(|other| card.starts_at < other.starts_at && other.starts_at <= now)
+    {
+        let message = format!(
+            "the rate card would price no call: version {} starts after it, and has started",
+            newer.version
+        );
+        return Err(Error::new(ErrorCode::StateConflict, message)
+            .remedy("leave out the start, so that it starts now"));
+    }
+    tx.put(tenant, &card.version, &card).await?;
+    tx.bump_revision(tenant).await?;
+    Ok(card.to_wire(settings.currency(), true))
+}
+
+/// Refuses a rate that would charge nothing, because its tool's contract has no cap on the unit.
+///
+/// # Errors
+/// `INVALID_REQUEST`.
+pub fn check_caps(card: &v1::RateCard, catalog: &aesp_catalog::Snapshot) -> Result<(), Error> {
+    for rate in &card.rates {
+        let (tool, unit) = (rate.tool.trim(), unit(&rate.unit)?);
+        let is_uncapped =
+            catalog.find(tool, None).is_some_and(|found| found.contract().max_units(&unit).is_none());
+        if is_uncapped && ![CALL, SECOND, BYTE, MILLISECOND].contains(&unit.as_str()) {
+            return Err(Error::invalid(format!(
+                "the contract of {tool} has no cap on {unit}, so the rate would charge nothing"
+            ))
+            .remedy(format!("give the contract a tag such as max-units:{unit}=1000")));
+        }
+    }
+    Ok(())
+}
+
+/// Deletes a rate card that has not started.
+///
+/// # Errors
+/// `NOT_FOUND`; `STATE_CONFLICT` if it has.
+pub async fn delete_card(
+    tx: &Transaction,
+    tenant: TenantId,
+    version: u32,
+    now: Timestamp,
+) -> Result<v1::RateCard, Error> {
+    let card = tx.get::<Card>(tenant, &version).await?.ok_or_else(no_card)?;
+    if card.starts_at <= now {
+        return Err(Error::new(ErrorCode::StateConflict, "the rate card has started, so it is kept")
+            .remedy("add a newer one with the right prices"));
+    }
+    tx.delete::<Card>(tenant, &version).await?;
+    tx.bump_revision(tenant).await?;
+    Ok(card.to_wire(Settings::load(tx, tenant).await?.currency(), true))
+}
+
+/// Lists the rate cards, or returns one version with its rates.
+///
+/// # Errors
+/// `NOT_FOUND`.
+pub fn cards(
+    costs: &crate::Snapshot,
+    version: u32,
+    now: Timestamp,
+) -> Result<v1::ListRateCardsResponse, Error> {
+    let wanted = costs.cards.iter().filter(|card| version == 0 || card.version == version);
+    let cards = Vec::from_iter(wanted.map(|card| card.to_wire(costs.settings().currency(), version != 0)));
+    if version != 0 && cards.is_empty() {
+        return Err(no_card());
+    }
+    Ok(v1::ListRateCardsResponse {
+        cards,
+        current_version: costs.card_at(now).map_or(0, |card| card.version),
+    })
+}
+
+fn no_card() -> Error {
+    Error::new(ErrorCode::NotFound, "there is no such rate card")
+        .remedy("list the versions: aesp cost card list")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn rate(tool: &str, unit: &str, price_micros: i64) -> v1::Rate {
+        v1::Rate { tool: tool.into(), unit: unit.into(), price_micros, ..v1::Rate::default() }
+    }
+
+    fn card(rates: Vec<v1::Rate>) -> Result<Card, Error> {
+        Card::from_wire(&v1::RateCard { rates, ..v1::RateCard::default() }, 1, Timestamp(1))
+    }
+
+    #[test]
+    fn the_longest_match_prices_each_unit() {
+        let card = card(vec![
+            rate("*", "calls", 1),
+            rate("db_*", "call", 2),
+            rate("db_read", "Row", 3),
+            rate("db*", "row", 4),
+        ])
+        .unwrap();
+        let prices = |tool| Vec::from_iter(card.rates_of(tool).iter().map(|rate| rate.price));
+        assert_eq!(
+            [prices("db_read"), prices("db_write"), prices("mail")],
+            [vec![3, 2], vec![2, 4], vec![1]]
+        );
+    }
+
+    #[test]
+    fn tiers_are_graduated_and_the_sum_is_rounded_once() {
+        let tokens = Rate {
+            unit: "token".into(),
+            price: 3_000,
+            per: 1_000,
+            tiers: vec![(100, 1_500), (200, 0)],
+            ..Rate::default()
+        };
+        assert_eq!(
+            [0, 100, 101, 200, 10_000].map(|quantity| tokens.cost(&tokens.tiers, quantity)),
+            [0, 300, 302, 450, 450]
+        );
+        let time =
+            Rate { unit: SECOND.into(), price: 1_000, per: 1, tiers: vec![(2, 100)], ..Rate::default() };
+        assert_eq!([1, 2_500].map(|ms| time.cost(&time.tiers, ms)), [1, 2_050]);
+    }
+
+    #[test]
+    fn a_rate_that_is_wrong_or_would_do_nothing_is_refused() {
+        let tiers = vec![v1::RateTier { above: 5, price_micros: 9 }];
+        for (rates, cause) in [
+            (vec![rate("a", "call", -1)], "from 0"),
+            (vec![rate("a", "call", i64::MAX)], "from 0"),
+            (vec![rate("a*b", "call", 1)], "prefix"),
+            (vec![rate("a", "call", 1), rate("a", "Calls", 2)], "twice"),
+            (vec![v1::Rate { tiers: tiers.clone(), ..rate("a", "call", 1) }], "monthly_tiers"),
+            (vec![v1::Rate { monthly_tiers: tiers, ..rate("a", "call", 1) }], "discount"),
+            (vec![v1::Rate { charge: vec!["refused".into()], ..rate("a", "row", 1) }], "only the unit"),
+        ] {
+            let error = card(rates).unwrap_err();
+            assert!(error.message().contains(cause), "{error}");
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! Costs as other systems read them: FOCUS 1.2, an hledger journal, and CSV.
+
+use aesp_audit_formats::csv;
+use aesp_proto::{Error, Timestamp, v1};
+use serde_json::{Value, json};
+
+use crate::{Micros, Period, Zone, decimal, money};
+
+/// What a report must be grouped by to be exported.
+pub const GROUP_BY: [&str; 6] = ["day", "cost_center", "project", "tool", "unit", "adjusts"];
+
+/// Source: FinOps Open Cost and Usage Specification 1.2.
+const FOCUS: &str = "BilledCost BillingAccountId BillingAccountName BillingAccountType BillingCurrency BillingPeriodEnd BillingPeriodStart \
+    ChargeCategory ChargeClass ChargeDescription ChargeFrequency ChargePeriodEnd ChargePeriodStart CommitmentDiscountStatus \
+    ConsumedQuantity ConsumedUnit ContractedCost ContractedUnitPrice EffectiveCost InvoiceId InvoiceIssuerName ListCost ListUnitPrice \
+    PricingCategory PricingCurrency PricingCurrencyContractedUnitPrice PricingCurrencyEffectiveCost PricingCurrencyListUnitPrice \
+    PricingQuantity PricingUnit ProviderName PublisherName ResourceId ResourceName ResourceType ServiceCategory ServiceName \
+    ServiceSubcategory SkuId SkuMeter SkuPriceId SubAccountId SubAccountName SubAccountType Tags";
+const PROVIDER: &str = "AESP Host";
+
+/// Whose costs are exported.
+pub struct Account {
+    /// The tenant's id.
+    pub id: String,
+    /// Its name.
+    pub name: String,
+    /// Its currency.
+    pub currency: String,
+    /// Its time zone.
+    pub zone: Zone,
+    /// Its closed months.
+    pub closed: Vec<String>,
+}
+
+/// Returns a statement's volume discounts as rows of its month's last day, with negative costs.
+///
+/// # Errors
+/// `INVALID_REQUEST` if it is no statement.
+pub fn discounts(account: &Account, invoice: &v1::Invoice) -> Result<Vec<v1::UsageRow>, Error> {
+    let signed: Value = serde_json::from_slice(&invoice.statement_json).map_err(Error::internal)?;
+    let time = account.zone.format("%Y-%m-%d", Timestamp(account.zone.month(&invoice.period)?.end.0 - 1));
+    let row = |discount: &Value| {
+        let [tool, unit, cost_center, amount] = ["tool", "unit", "cost_center", "amount"]
+            .map(|name| discount[name].as_str().unwrap_or_default().to_owned());
+        let cost_micros = -money::number(amount.trim_start_matches('-'), 6, false).map_err(Error::invalid)?;
+        Ok(v1::UsageRow { time: time.clone(), tool, unit, cost_center, cost_micros, ..Default::default() })
+    };
+    signed["statement"]["discounts"].as_array().into_iter().flatten().map(row).collect()
+}
+
+/// Appends a line of CSV in which no text can become a formula. An empty cell has no quotes, so that it reads as null.
+pub fn csv_line<'a>(out: &mut Vec<u8>, cells: impl IntoIterator<Item = &'a str>) {
+    for (at, cell) in cells.into_iter().enumerate() {
+        out.extend((at > 0).then_some(b','));
+        if cell.strip_prefix('-').unwrap_or(cell).bytes().all(|byte| byte.is_ascii_digit() || byte == b'.') {
+            out.extend_from_slice(cell.as_bytes());
+        } else {
+            csv::line(out, [cell].into_iter());
+            out.truncate(out.len() - 2);
+        }
+    }
+    out.extend_from_slice(b"\r\n");
+}
+
+/// Appends the names of the FOCUS columns.
+pub fn focus_head(out: &mut Vec<u8>) {
+    out.extend_from_slice(format!("{}\r\n", Vec::from_iter(FOCUS.split_whitespace()).join(",")).as_bytes());
+}
+
+/// Appends a row in FOCUS. Its unit price is the average, since a day's calls may have had several.
+pub fn focus(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
+    let (zone, is_usage) = (&account.zone, row.cost_micros >= 0);
+    let start = zone.day(&row.time).unwrap_or_default();
+    let (day, month, period) =
+        (zone.period(Period::Day, start), zone.period(Period::Month, start), zone.format("%Y-%m", start));
+    let if_usage = |text: &str| if is_usage { text.to_owned() } else { String::new() };
+    let price =
+        (Micros::from(row.cost_micros) * 1_000_000_000).checked_div(row.quantity.into()).unwrap_or_default();
+    let price = format!("{}.{:015}", price / 10_i128.pow(15), price % 10_i128.pow(15));
+    let unit = match row.unit.as_str() {
+        "call" => "Requests".to_owned(),
+        "byte" => "B".to_owned(),
+        other => format!("{}{}s", other[..1].to_uppercase(), other[1..].trim_end_matches('s')),
+    };
+    let tags = [("cost_center", &row.cost_center), ("project", &row.project)]
+        .into_iter()
+        .filter(|(_, label)| !label.is_empty());
+    let tags = serde_json::Map::from_iter(tags.map(|(name, label)| (name.to_owned(), json!(label))));
+    let cell = |column: &str| match column {
+        "BillingAccountId" => account.id.clone(),
+        "BillingAccountName" => account.name.clone(),
+        "BillingAccountType" => "Tenant".into(),
+        "BillingCurrency" | "PricingCurrency" => account.currency.clone(),
+        "BillingPeriodStart" => month.start.rfc3339().unwrap_or_default(),
+        "BillingPeriodEnd" => month.end.rfc3339().unwrap_or_default(),
+        "ChargePeriodStart" => day.start.rfc3339().unwrap_or_default(),
+        "ChargePeriodEnd" => day.end.rfc3339().unwrap_or_default(),
+        "ChargeCategory" => if is_usage { "Usage" } else { "Credit" }.into(),
+        "ChargeFrequency" => if is_usage { "Usage-Based" } else { "One-Time" }.into(),
+        "ChargeClass" if !row.adjusts.is_empty() => "Correction".into(),
+        "ChargeDescription" => description(row),
+        "ConsumedQuantity" | "PricingQuantity" => if_usage(&format!("{}.0", row.quantity)),
+        "ConsumedUnit" | "PricingUnit" => if_usage(&unit),
+        "InvoiceId" if account.closed.contains(&period) => format!("{}/{period}", account.id),
+        "InvoiceIssuerName" | "ProviderName" | "PublisherName" => PROVIDER.into(),
+        "PricingCategory" => if_usage("Standard"),
+        "ResourceId" | "ResourceName" => row.tool.clone(),
+        "ResourceType" => "Tool".into(),
+        "ServiceCategory" => "AI and Machine Learning".into(),
+        "ServiceSubcategory" => "Other (AI and Machine Learning)".into(),
+        "ServiceName" => "Tool calls".into(),
+        "SkuId" | "SkuPriceId" => if_usage(&format!("{}/{}", row.tool, row.unit)),
+        "SkuMeter" => if_usage(&row.unit),
+        "SubAccountId" | "SubAccountName" => row.cost_center.clone(),
+        "SubAccountType" if !row.cost_center.is_empty() => "Cost Center".into(),
+        "Tags" if !tags.is_empty() => Value::Object(tags.clone()).to_string(),
+        _ if column.ends_with("Cost") => decimal(row.cost_micros.into()),
+        _ if column.ends_with("UnitPrice") => if_usage(&price),
+        _ => String::new(),
+    };
+    csv_line(out, Vec::from_iter(FOCUS.split_whitespace().map(cell)).iter().map(String::as_str));
+}
+
+fn description(row: &v1::UsageRow) -> String {
+    match (row.cost_micros < 0, row.adjusts.as_str()) {
+        (true, _) => format!("Volume discount on {} by {}", row.tool, row.unit),
+        (false, "") => format!("Usage of {} by {}", row.tool, row.unit),
+        (false, month) => format!("Late usage of {} by {} in {month}", row.tool, row.unit),
+    }
+}
+
+/// Appends a row as a balanced transaction of a journal, which books it to its cost centre's expenses.
+pub fn journal(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
+    // In a journal these would begin a comment, a subaccount, a tag or the amount.
+    let plain = |text: &str| {
+        Vec::from_iter(text.split_whitespace()).join(" ").replace([';', ':', ',', '|', '[', ']'], "_")
+    };
+    let cost_center =
+        if row.cost_center.is_empty() { "unassigned".to_owned() } else { plain(&row.cost_center) };
+    let project =
+        if row.project.is_empty() { String::new() } else { format!("  ; project:{}", plain(&row.project)) };
+    let (cost, currency) = (Micros::from(row.cost_micros), &account.currency);
+    let entry = format!(
+        "{} {}{project}\n    expenses:tools:{cost_center}:{}  {} {currency}\n    liabilities:tools  {} {currency}\n\n",
+        row.time,
+        plain(&description(row)),
+        plain(&row.tool),
+        decimal(cost),
+        decimal(-cost),
+    );
+    out.extend_from_slice(entry.as_bytes());
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_stay_text() {
+        let account = Account {
+            id: "t".into(),
+            name: "acme".into(),
+            currency: "EUR".into(),
+            zone: Zone::default(),
+            closed: Vec::new(),
+        };
+        let row = v1::UsageRow {
+            time: "2026-11-02".into(),
+            tool: "-1+1".into(),
+            unit: "call".into(),
+            cost_center: "=cmd()  5 EUR ; a:b".into(),
+            cost_micros: -1_500_000,
+            ..Default::default()
+        };
+        let [focus, journal] = [focus, journal].map(|write| {
+            let mut out = Vec::new();
+            write(&mut out, &account, &row);
+            String::from_utf8(out).unwrap()
+        });
+        assert!(
+            focus.starts_with("-1.50,") && focus.contains(",\"'-1+1\",") && focus.contains(",\"'=cmd()"),
+            "{focus}"
+        );
+        assert!(journal.contains("    expenses:tools:=cmd() 5 EUR _ a_b:-1+1  -1.50 EUR\n"), "{journal}");
+    }
+}

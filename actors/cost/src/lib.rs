@@ -1,0 +1,61 @@
+//! Prices calls, keeps them within budgets, and reports what they cost. Money is in whole millionths of the tenant's currency.
+//!
+//! # Metering
+//!
+//! A [`Quote`] holds a call's prices and the most that it can cost. Its [`Charge`] is a field of the call's own audit event, so it is
+//! recorded exactly once and needs no commit of its own. The ledger is derived from the log: a follower rolls the charges up.
+//!
+//! # Budgets
+//!
+//! An **account** is one budget in one period, for one target. Nodes take **leases** on it in the store, and reserve from their lease in
+//! memory. A call's commit adds its cost to its node's lease.
+//!
+//! **Invariant B1**: spend never passes a hard budget. Two checks in transactions uphold it, so it depends on no clock and no message:
+//! a lease grows only while all leases together stay within the amount, and a charge commits only if its lease covers it.
+//!
+//! Before a node refuses, it recalls the unused part of the other nodes' leases, and takes back that of dead nodes. A dead node's spend is
+//! in its lease, so nothing is lost. The reservation of a call with an intent is stored with the intent, because its result may come late.
+
+mod account;
+mod allocation;
+mod budget;
+mod calendar;
+mod card;
+mod charge;
+mod costs;
+pub mod export;
+mod forecast;
+mod jobs;
+mod lease;
+mod ledger;
+mod money;
+mod outlook;
+mod quote;
+mod recommend;
+mod report;
+mod reservation;
+mod rollup;
+mod settings;
+pub mod sheet;
+mod snapshot;
+mod statement;
+#[cfg(test)]
+mod tests;
+mod usage;
+
+pub use budget::{Budget, budgets, delete_budget, put_budget};
+pub use calendar::{Period, Span, Zone};
+pub use card::{add_card, cards, check_caps, delete_card};
+pub use charge::{Attribution, Charge, Ended};
+pub use costs::{Costs, Recall, Wiring};
+pub use forecast::{Estimate, Forecast};
+pub use lease::Posting;
+pub use ledger::{caught_up, rebuild};
+pub use money::{Micros, decimal, parse_amount};
+pub use quote::{Quote, Used};
+pub use recommend::Inventory;
+pub use report::dimension;
+pub use reservation::{Covered, Held, Reservation, Shortfall};
+pub use settings::{Settings, TAGS, assign, label, set_settings};
+pub use snapshot::{Snapshot, Update};
+pub use statement::{STATEMENT, Verified, statements, verify};

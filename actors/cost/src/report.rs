@@ -1,0 +1,239 @@
+//! Reports: sums of the roll-ups over a time range, by any of their dimensions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use aesp_proto::{Error, PrincipalId, TenantId, Timestamp, v1};
+
+use crate::{
+    Budget, Costs, Micros, Period, Snapshot, Span, Zone, allocation,
+    budget::Scope,
+    calendar::{self, QUARTER_HOUR_MS, floor},
+    caught_up,
+    money::wire,
+    rollup::{self, Line, Sum},
+    snapshot::targets,
+};
+
+const MAX_ROWS: usize = 20_000;
+/// In the order of a row's key.
+const DIMENSIONS: [&str; 8] =
+    ["principal", "user", "tool", "session", "cost_center", "project", "adjusts", "unit"];
+const TIMES: [(&str, Option<Period>, &str); 3] = [
+    ("hour", None, "%Y-%m-%dT%H:%M%:z"),
+    ("day", Some(Period::Day), "%Y-%m-%d"),
+    ("month", Some(Period::Month), "%Y-%m"),
+];
+
+fn too_many_rows() -> Error {
+    Error::invalid(format!("the report has more than {MAX_ROWS} rows"))
+        .remedy("group by less, or ask for a shorter time range")
+}
+
+/// Widens a span to quarters of an hour.
+pub(crate) fn rounded(start: Timestamp, end: Timestamp) -> Span {
+    Span {
+        start: floor(start, QUARTER_HOUR_MS),
+        end: floor(Timestamp(end.0 + QUARTER_HOUR_MS - 1), QUARTER_HOUR_MS),
+    }
+}
+
+fn range(zone: &Zone, (start_ms, end_ms): (i64, i64), now: Timestamp) -> Result<Span, Error> {
+    let end = calendar::given("end_ms", end_ms)?.unwrap_or(Timestamp(now.0 + 1));
+    let start = calendar::given("start_ms", start_ms)?
+        .unwrap_or(zone.period(Period::Month, Timestamp(end.0 - 1)).start);
+    if start >= end {
+        return Err(Error::invalid("the time range ends before it starts"));
+    }
+    Ok(rounded(start, end))
+}
+
+/// Cuts a span at the ends of periods, or of hours.
+pub(crate) fn cut(span: Span, zone: &Zone, period: Option<Period>) -> Result<Vec<Span>, Error> {
+    let (mut parts, mut start) = (Vec::new(), span.start);
+    while start < span.end {
+        let whole = period.map_or_else(|| zone.hour(start), |period| zone.period(period, start));
+        // Before 1980 some zones were not a whole number of quarters of an hour from UTC.
+        let end = rounded(start, whole.end.min(span.end)).end;
+        parts.push(Span { start, end });
+        start = end;
+        if parts.len() > 10 * MAX_ROWS {
+            return Err(too_many_rows());
+        }
+    }
+    Ok(parts)
+}
+
+fn values(Line { to, adjusts }: Line) -> [String; 8] {
+    let (user, session) = (to.user.map(|id| id.to_string()), to.session.map(|id| id.to_string()));
+    let (user, session) = (user.unwrap_or_default(), session.unwrap_or_default());
+    [to.principal.to_string(), user, to.tool, session, to.cost_center, to.project, adjusts, String::new()]
+}
+
+impl Costs {
+    /// Sums the charges. `name_of` gives a principal's name, which is left out if the principal was erased.
+    ///
+    /// # Errors
+    /// `INVALID_REQUEST`; those of [`caught_up`].
+    pub async fn report(
+        &self,
+        costs: &Snapshot,
+        asked: &v1::GetUsageReportRequest,
+        name_of: impl Fn(PrincipalId) -> Option<String> + Send,
+    ) -> Result<v1::UsageReport, Error> {
+        let (tenant, zone) = (costs.tenant, &costs.settings().zone);
+        let by = BTreeSet::from_iter(asked.group_by.iter().map(|name| dimension(name)));
+        let mut times = TIMES.iter().filter(|(name, ..)| by.contains(*name));
+        let (time, is_by) = (times.next(), DIMENSIONS.map(|name| by.contains(name)));
+        if by.len() != is_by.iter().filter(|is| **is).count() + usize::from(time.is_some()) {
+            return Err(Error::invalid(format!(
+                "a report can't be grouped by {}",
+                asked.group_by.join(", ")
+            ))
+            .remedy(format!("use any of {}, and one of hour, day and month", DIMENSIONS.join(", "))));
+        }
+        let span = range(zone, (asked.start_ms, asked.end_ms), self.0.clock.now())?;
+        let spans = time.map_or(Ok(vec![span]), |(_, period, _)| cut(span, zone, *period))?;
+        caught_up(&self.0.store, tenant).await?;
+        let mut sums = BTreeMap::<(usize, [String; 8]), Sum>::new();
+        let summed = rollup::visit(&self.0.store, tenant, (&spans, by.contains("session")), |at, row| {
+            let whole = Sum { charges: row.charges, quantity: 0, cost: row.cost() };
+            let mut key = values(row.line);
+            key.iter_mut().zip(is_by).filter(|(_, is)| !is).for_each(|(value, _)| value.clear());
+            let parts =
+                if by.contains("unit") { Vec::from_iter(row.units) } else { vec![(String::new(), whole)] };
+            for (unit, sum) in parts {
+                key[7] = unit;
+                *sums.entry((at, key.clone())).or_default() += sum;
+            }
+            if sums.len() > MAX_ROWS { Err(too_many_rows()) } else { Ok(()) }
+        });
+        summed.await?;
+        let ids = sums.keys().flat_map(|(_, key)| &key[..2]).filter_map(|id| id.parse().ok());
+        let names =
+            Vec::from_iter(BTreeSet::from_iter(ids).into_iter().filter_map(|id| Some((id, name_of(id)?))));
+        let names = self.unerased(tenant, &names).await?;
+        let mut sums = Vec::from_iter(sums);
+        sums.sort_by_key(|((at, _), sum)| (*at, -sum.cost));
+        let total_micros = wire(sums.iter().map(|(_, sum)| sum.cost).sum())?;
+        let row = |((at, key), sum): ((usize, [String; 8]), Sum)| {
+            let [principal_id, user_id, tool, session_id, cost_center, project, adjusts, unit] = key;
+            let [principal, user] =
+                [&principal_id, &user_id].map(|id| names.get(id).cloned().unwrap_or_default());
+            Ok(v1::UsageRow {
+                time: time.map(|(.., pattern)| zone.format(pattern, spans[at].start)).unwrap_or_default(),
+                charges: sum.charges,
+                quantity: wire(sum.quantity)?,
+                cost_micros: wire(sum.cost)?,
+                principal_id,
+                principal,
+                user_id,
+                user,
+                tool,
+                session_id,
+                cost_center,
+                project,
+                unit,
+                adjusts,
+            })
+        };
+        let (currency, rows) = (
+            costs.settings().currency().to_owned(),
+            sums.into_iter().map(row).collect::<Result<_, Error>>()?,
+        );
+        Ok(v1::UsageReport { currency, start_ms: span.start.0, end_ms: span.end.0, total_micros, rows })
+    }
+
+    async fn unerased(
+        &self,
+        tenant: TenantId,
+        names: &[(PrincipalId, String)],
+    ) -> Result<BTreeMap<String, String>, Error> {
+        let mut kept = BTreeMap::new();
+        for some in names.chunks(rollup::PAGE) {
+            let erased = self.0.store.run_borrowing(|tx| {
+                Box::pin(futures::future::try_join_all(
+                    some.iter().map(|(id, _)| tx.destroyed_subjects(tenant, *id)),
+                ))
+            });
+            let unerased = some.iter().zip(erased.await?).filter(|(_, keys)| keys.is_empty());
+            kept.extend(unerased.map(|((id, name), _)| (id.to_string(), name.clone())));
+        }
+        Ok(kept)
+    }
+
+    /// Returns each cost centre's costs, before and after the shared ones are split.
+    ///
+    /// # Errors
+    /// As [`Costs::report`].
+    pub async fn chargeback(
+        &self,
+        costs: &Snapshot,
+        (start_ms, end_ms): (i64, i64),
+    ) -> Result<v1::TenantCosts, Error> {
+        let asked = v1::GetUsageReportRequest {
+            start_ms,
+            end_ms,
+            group_by: vec!["cost_center".into()],
+            ..Default::default()
+        };
+        let v1::UsageReport { currency, start_ms, end_ms, total_micros, rows } =
+            self.report(costs, &asked, |_| None).await?;
+        let direct = rows.into_iter().map(|row| (row.cost_center, row.cost_micros.into())).collect();
+        let row = |(cost_center, [own, part]): (String, [Micros; 2])| {
+            Ok(v1::CostCenterCost {
+                cost_center,
+                direct_micros: wire(own)?,
+                shared_micros: wire(part)?,
+                total_micros: wire(own + part)?,
+            })
+        };
+        let cost_centers = allocation::chargeback(&direct, &costs.settings().shared)
+            .into_iter()
+            .map(row)
+            .collect::<Result<_, Error>>()?;
+        Ok(v1::TenantCosts { currency, start_ms, end_ms, total_micros, cost_centers })
+    }
+
+    /// Returns what each target of a new budget has spent in its period so far.
+    ///
+    /// # Errors
+    /// `INVALID_REQUEST` if there are too many targets for one transaction; those of [`caught_up`].
+    pub async fn opening(
+        &self,
+        tenant: TenantId,
+        budget: &Budget,
+        now: Timestamp,
+    ) -> Result<Vec<(String, Micros)>, Error> {
+        // A budget for each session would have to list them all.
+        let by_session = budget.scope == Scope::Session;
+        let Some(span) =
+            budget.span(now).filter(|span| span.start < now && !(by_session && budget.has_many_accounts()))
+        else {
+            return Ok(Vec::new());
+        };
+        caught_up(&self.0.store, tenant).await?;
+        let mut spent = BTreeMap::<String, Micros>::new();
+        let spans = [rounded(span.start, Timestamp(now.0 + 1))];
+        let summed = rollup::visit(&self.0.store, tenant, (&spans, by_session), |_, row| {
+            let own = targets(budget.scope, &row.line.to).into_iter().filter(|_| row.line.adjusts.is_empty());
+            for target in own.filter(|target| budget.target.is_empty() || *target == budget.target) {
+                *spent.entry(target).or_default() += row.cost();
+            }
+            Ok(())
+        });
+        summed.await?;
+        if spent.len() > MAX_ROWS {
+            return Err(Error::invalid(format!(
+                "more than {MAX_ROWS} of the budget's targets have spent in this period"
+            ))
+            .remedy("let it start with the next period"));
+        }
+        Ok(Vec::from_iter(spent))
+    }
+}
+
+/// Returns a dimension's name as the wire has it.
+#[must_use]
+pub fn dimension(name: &str) -> String {
+    name.trim().to_lowercase().replace(['-', ' '], "_").replace("centre", "center")
+}

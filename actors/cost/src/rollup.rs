@@ -1,0 +1,191 @@
+//! Sums of like charges by day, hour and quarter of an hour, so that a report costs what it shows and not what was called.
+
+use std::collections::BTreeMap;
+
+use aesp_proto::{Error, TenantId, Timestamp};
+use aesp_storage::{Blind, Kind, Row, Scan, Store, Transaction, encode};
+use futures::future::try_join_all;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Attribution, Charge, Micros, Span,
+    calendar::{DAY_MS, HOUR_MS, QUARTER_HOUR_MS, floor},
+};
+
+/// The width of each level. Every time zone's days begin on a quarter of an hour.
+const WIDTHS_MS: [i64; 4] = [QUARTER_HOUR_MS, QUARTER_HOUR_MS, HOUR_MS, DAY_MS];
+/// The only level that tells sessions apart. It is the first, so that one range holds its old rows.
+pub(crate) const SESSIONS: u8 = 0;
+pub(crate) const PAGE: usize = 1_000;
+
+/// What the charges of a row have in common. It names nobody, so it outlives an erasure.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Line {
+    pub(crate) to: Attribution,
+    /// The closed month in which they happened, if they came late.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) adjusts: String,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Sum {
+    pub(crate) charges: i64,
+    pub(crate) quantity: i128,
+    pub(crate) cost: Micros,
+}
+
+impl std::ops::AddAssign for Sum {
+    fn add_assign(&mut self, other: Self) {
+        self.charges += other.charges;
+        self.quantity += other.quantity;
+        self.cost += other.cost;
+    }
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct RollUp {
+    pub(crate) line: Line,
+    pub(crate) charges: i64,
+    pub(crate) units: BTreeMap<String, Sum>,
+}
+
+/// The level, the start of its span, and the line.
+pub(crate) type Key = (u8, Timestamp, Blind);
+
+impl Row for RollUp {
+    const KIND: Kind = Kind::COST_ROLLUP;
+    type Key = Key;
+}
+
+impl RollUp {
+    pub(crate) fn of(charge: Charge, adjusts: String) -> Self {
+        let sum = |item: crate::charge::Item| {
+            (item.unit, Sum { charges: 1, quantity: item.quantity.into(), cost: item.cost_micros.into() })
+        };
+        Self {
+            line: Line { to: charge.to, adjusts },
+            charges: 1,
+            units: charge.items.into_iter().map(sum).collect(),
+        }
+    }
+
+    pub(crate) fn cost(&self) -> Micros {
+        self.units.values().map(|sum| sum.cost).sum()
+    }
+
+    fn add(&mut self, other: &Self) {
+        self.charges += other.charges;
+        for (unit, sum) in &other.units {
+            *self.units.entry(unit.clone()).or_default() += *sum;
+        }
+    }
+}
+
+/// Adds charges to their rows, each at the time at which it is booked.
+pub(crate) async fn add(
+    tx: &Transaction,
+    tenant: TenantId,
+    charges: Vec<(Timestamp, RollUp)>,
+) -> Result<(), aesp_storage::Error> {
+    let (mut finer, mut writes) = (charges, Vec::new());
+    for (level, width_ms) in (0..).zip(WIDTHS_MS) {
+        let mut sums = BTreeMap::<_, RollUp>::new();
+        for (at, mut row) in finer {
+            row.line.to.session = row.line.to.session.filter(|_| level == SESSIONS);
+            sums.entry((floor(at, width_ms), row.line.clone()))
+                .and_modify(|sum| sum.add(&row))
+                .or_insert(row);
+        }
+        finer = sums.into_iter().map(|((at, _), row)| (at, row)).collect();
+        writes.extend(finer.iter().map(|(at, row)| add_row(tx, tenant, level, *at, row.clone())));
+    }
+    try_join_all(writes).await.map(drop)
+}
+
+async fn add_row(
+    tx: &Transaction,
+    tenant: TenantId,
+    level: u8,
+    at: Timestamp,
+    mut row: RollUp,
+) -> Result<(), aesp_storage::Error> {
+    let line = serde_json::to_string(&row.line).expect("texts serialise");
+    let key = (level, at, tx.blind(tenant, Kind::COST_ROLLUP, &line).await?);
+    if let Some(before) = tx.get::<RollUp>(tenant, &key).await? {
+        row.add(&before);
+    }
+    tx.put(tenant, &key, &row).await
+}
+
+/// Covers spans, which begin and end on quarters of an hour, with the fewest rows of which none crosses from one to another.
+fn plan(spans: &[Span], by_session: bool) -> Vec<(u8, Span)> {
+    let mut plan = Vec::<(u8, Span)>::new();
+    for span in spans {
+        let mut at = span.start;
+        while at < span.end {
+            let fits = |level: &u8| {
+                let width_ms = WIDTHS_MS[usize::from(*level)];
+                floor(at, width_ms) == at && at.0 + width_ms <= span.end.0
+            };
+            let level = if by_session { SESSIONS } else { [3, 2].into_iter().find(fits).unwrap_or(1) };
+            let end = if by_session { span.end } else { Timestamp(at.0 + WIDTHS_MS[usize::from(level)]) };
+            match plan.last_mut() {
+                Some((last, before)) if *last == level && before.end == at => before.end = end,
+                _ => plan.push((level, Span { start: at, end })),
+            }
+            at = end;
+        }
+    }
+    plan
+}
+
+/// Visits the rows of ascending spans, each with the index of its span.
+pub(crate) async fn visit(
+    store: &Store,
+    tenant: TenantId,
+    (spans, by_session): (&[Span], bool),
+    mut visit: impl FnMut(usize, RollUp) -> Result<(), Error> + Send,
+) -> Result<(), Error> {
+    // For each level, a time before which no unread row lies, so that empty spans cost no read.
+    let mut next = [Timestamp(i64::MIN); WIDTHS_MS.len()];
+    for (level, span) in plan(spans, by_session) {
+        let next = &mut next[usize::from(level)];
+        if *next >= span.end {
+            continue;
+        }
+        let mut after = encode(&(level, span.start));
+        // Most parts of a plan are short.
+        let mut limit = 64;
+        loop {
+            let scan = Scan { prefix: encode(&level), after: Some(after), limit, reverse: false };
+            let mut page = store.run(move |tx| Box::pin(tx.scan::<RollUp>(tenant, scan.clone()))).await?;
+            // A full page without a later row is followed by another.
+            let later = page.iter().map(|((_, at, _), _)| *at).find(|at| *at >= span.end);
+            *next = later.unwrap_or(Timestamp(i64::MAX));
+            page.retain(|((_, at, _), _)| *at < span.end);
+            let last = page.get(limit - 1).map(|(key, _)| encode(key));
+            for ((_, at, _), row) in page {
+                visit(spans.partition_point(|span| span.end <= at), row)?;
+            }
+            let Some(last) = last else { break };
+            (after, limit) = (last, PAGE.min(limit * 4));
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Zone, calendar::at};
+
+    #[test]
+    fn a_month_is_read_from_its_days_and_a_few_rows_at_its_ends() {
+        let month = Zone::named("Asia/Kolkata").unwrap().month("2026-11").unwrap();
+        let plan = plan(&[month], false);
+        assert_eq!(Vec::from_iter(plan.iter().map(|(level, _)| *level)), [1, 2, 3, 2, 1]);
+        assert_eq!(plan[2].1, Span { start: at("2026-11-01T00:00Z"), end: at("2026-11-30T00:00Z") });
+        assert!(plan.is_sorted_by(|a, b| a.1.end == b.1.start));
+        assert_eq!((plan[0].1.start, plan[4].1.end), (month.start, month.end));
+    }
+}

@@ -1,0 +1,199 @@
+//! A tenant's prices, budgets and cost centres, as part of its view. An update costs what has changed.
+
+use std::{collections::BTreeMap, ops::Bound, sync::Arc};
+
+use aesp_proto::{Error, PrincipalId, TenantId, Timestamp};
+use aesp_storage::{Blind, Changes, Transaction};
+use rpds::{HashTrieMapSync, RedBlackTreeMapSync};
+
+use crate::{
+    Attribution, Budget, Settings,
+    budget::{Applied, Scope, no_budget},
+    card::Card,
+    settings::{Assignment, LABEL_CHARS},
+};
+
+/// The rows that changed.
+pub struct Update {
+    is_everything: bool,
+    settings: Vec<((), Option<Settings>)>,
+    cards: Vec<(u32, Option<Card>)>,
+    budgets: Vec<(Blind, Option<Budget>)>,
+    assignments: Vec<(PrincipalId, Option<Assignment>)>,
+}
+
+impl Update {
+    /// Reads the changed rows.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn read(tx: &Transaction, changes: &Changes) -> Result<Self, aesp_storage::Error> {
+        let (settings, cards, budgets, assignments) = futures::try_join!(
+            tx.changed(changes),
+            tx.changed(changes),
+            tx.changed(changes),
+            tx.changed(changes)
+        )?;
+        Ok(Self { is_everything: changes.is_everything(), settings, cards, budgets, assignments })
+    }
+}
+
+/// Immutable, and cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Snapshot {
+    pub(crate) tenant: TenantId,
+    settings: Arc<Settings>,
+    /// By their start.
+    pub(crate) cards: Arc<Vec<Arc<Card>>>,
+    by_key: HashTrieMapSync<Blind, Arc<Budget>>,
+    by_name: RedBlackTreeMapSync<String, Arc<Budget>>,
+    /// For each scope, by target.
+    by_target: [HashTrieMapSync<String, Vec<Arc<Budget>>>; 5],
+    assignments: HashTrieMapSync<PrincipalId, Assignment>,
+}
+
+impl Snapshot {
+    /// Returns that of a tenant with no such rows.
+    #[must_use]
+    pub fn empty(tenant: TenantId) -> Self {
+        Self {
+            tenant,
+            settings: Arc::default(),
+            cards: Arc::default(),
+            by_key: HashTrieMapSync::default(),
+            by_name: RedBlackTreeMapSync::default(),
+            by_target: Default::default(),
+            assignments: HashTrieMapSync::default(),
+        }
+    }
+
+    /// Applies the changes.
+    #[must_use]
+    pub fn updated(mut self, update: Update) -> Self {
+        if update.is_everything {
+            self = Self::empty(self.tenant);
+        }
+        for ((), settings) in update.settings {
+            self.settings = Arc::new(settings.unwrap_or_default());
+        }
+        for (version, card) in update.cards {
+            let cards = Arc::make_mut(&mut self.cards);
+            cards.retain(|card| card.version != version);
+            cards.extend(card.map(Arc::new));
+            cards.sort_by_key(|card| card.starts_at);
+        }
+        for (key, budget) in update.budgets {
+            if let Some(before) = self.by_key.get(&key).cloned() {
+                self.by_key.remove_mut(&key);
+                self.by_name.remove_mut(&before.name);
+                self.retarget(&before, |all| all.retain(|other| other.name != before.name));
+            }
+            if let Some(budget) = budget.map(Arc::new) {
+                self.by_key.insert_mut(key, Arc::clone(&budget));
+                self.by_name.insert_mut(budget.name.clone(), Arc::clone(&budget));
+                self.retarget(&budget, |all| all.push(Arc::clone(&budget)));
+            }
+        }
+        for (principal, assignment) in update.assignments {
+            self.assignments.remove_mut(&principal);
+            assignment.into_iter().for_each(|assignment| self.assignments.insert_mut(principal, assignment));
+        }
+        self
+    }
+
+    fn retarget(&mut self, budget: &Budget, change: impl FnOnce(&mut Vec<Arc<Budget>>)) {
+        let targets = &mut self.by_target[budget.scope as usize];
+        let mut all = targets.get(&budget.target).cloned().unwrap_or_default();
+        change(&mut all);
+        targets.remove_mut(&budget.target);
+        if !all.is_empty() {
+            targets.insert_mut(budget.target.clone(), all);
+        }
+    }
+
+    /// Returns the tenant's settings.
+    #[must_use]
+    pub fn settings(&self) -> &Settings {
+        &self.settings
+    }
+
+    /// Tells whether the tenant has a rate card or a budget.
+    #[must_use]
+    pub fn is_used(&self) -> bool {
+        !self.cards.is_empty() || !self.by_name.is_empty()
+    }
+
+    pub(crate) fn card_at(&self, at: Timestamp) -> Option<&Card> {
+        let card = self.cards[..self.cards.partition_point(|card| card.starts_at <= at)].last()?;
+        card.ends_at.is_none_or(|end| at < end).then_some(card)
+    }
+
+    /// Finds a budget by its name.
+    ///
+    /// # Errors
+    /// `NOT_FOUND`.
+    pub fn budget(&self, name: &str) -> Result<&Arc<Budget>, Error> {
+        self.by_name.get(name).ok_or_else(no_budget)
+    }
+
+    pub(crate) fn budgets_after(&self, name: &str) -> impl Iterator<Item = &Arc<Budget>> {
+        self.by_name
+            .range::<String, _>((Bound::Excluded(name.to_owned()), Bound::Unbounded))
+            .map(|(_, budget)| budget)
+    }
+
+    /// Returns the budgets that a charge counts towards, in the order of their accounts.
+    pub(crate) fn applying(&self, to: &Attribution, at: Timestamp) -> Vec<Applied> {
+        let mut applied = Vec::new();
+        for scope in [Scope::Tenant, Scope::CostCenter, Scope::Principal, Scope::Tool, Scope::Session] {
+            let budgets = &self.by_target[scope as usize];
+            if budgets.is_empty() {
+                continue;
+            }
+            for target in targets(scope, to) {
+                let own = budgets.get(&target).filter(|_| !target.is_empty());
+                let all = own.into_iter().chain(budgets.get("")).flatten();
+                applied.extend(all.filter_map(|budget| budget.applied(&target, at)));
+            }
+        }
+        applied.sort_by_key(|applied| applied.key);
+        applied
+    }
+
+    /// Returns a principal's cost centre and project: what was assigned, or else what the systems that know it say. Either may be empty.
+    pub fn labels_of<'a>(
+        &self,
+        principal: PrincipalId,
+        attributes: impl Iterator<Item = &'a BTreeMap<String, String>> + Clone,
+    ) -> [String; 2] {
+        let assigned = self.assignments.get(&principal);
+        [(0, &["costcenter", "costcentre"][..]), (1, &["project", "projectid"])].map(|(at, names)| {
+            let is_named =
+                |name: &str| names.contains(&name.replace(['_', '-', ' '], "").to_lowercase().as_str());
+            let attribute =
+                || attributes.clone().flatten().find(|(name, _)| is_named(name)).map(|(_, value)| value);
+            let label =
+                assigned.map(|assigned| &assigned.0[at]).filter(|label| !label.is_empty()).or_else(attribute);
+            label
+                .map_or("", |label| label.trim())
+                .chars()
+                .filter(|c| !c.is_control())
+                .take(LABEL_CHARS)
+                .collect()
+        })
+    }
+}
+
+/// Returns the targets of a scope that a charge belongs to.
+pub(crate) fn targets(scope: Scope, to: &Attribution) -> Vec<String> {
+    match scope {
+        Scope::Tenant => vec![String::new()],
+        Scope::CostCenter => Vec::from_iter(Some(to.cost_center.clone()).filter(|name| !name.is_empty())),
+        Scope::Principal => {
+            let user = to.user.filter(|user| *user != to.principal);
+            [to.principal].into_iter().chain(user).map(|id| id.to_string()).collect()
+        }
+        Scope::Tool => vec![to.tool.clone()],
+        Scope::Session => Vec::from_iter(to.session.map(|id| id.to_string())),
+    }
+}
