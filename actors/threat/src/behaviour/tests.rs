@@ -1,0 +1,5 @@
+mod following;
+mod places;
+mod rules;
+mod simulation;
+mod traffic;

@@ -1,0 +1,118 @@
+//! The configuration of one feed.
+
+use std::{path::PathBuf, time::Duration};
+
+use aesp_keys::SecretRef;
+use aesp_outbound::Endpoint;
+use serde::{Deserialize, Serialize};
+
+/// For a whole document, or one page of a collection.
+const TIMEOUT: Duration = Duration::from_secs(120);
+
+/// A source of indicators. The same on every node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct FeedConfig {
+    /// Its format.
+    pub kind: FeedKind,
+    /// Where it is fetched. TAXII: the address of the collection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub url: Option<String>,
+    /// Where it is read, instead of `url`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file: Option<PathBuf>,
+    /// A reference to a bearer token, or to the password of `user`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub secret: Option<SecretRef>,
+    /// The user, for HTTP Basic authentication.
+    pub user: String,
+    /// The authorities that the server's certificate must come from, PEM; absent for those of the system.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ca: Option<PathBuf>,
+    /// This node's client certificate, PEM, with the chain.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub certificate: Option<PathBuf>,
+    /// Its private key, PEM.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub certificate_key: Option<PathBuf>,
+    /// Whether the server may speak TLS 1.2 as well as 1.3.
+    pub tls12: bool,
+    /// The time between refreshes.
+    pub interval_seconds: u32,
+}
+
+/// The format of a feed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum FeedKind {
+    /// Text with one indicator a line.
+    #[default]
+    List,
+    /// A STIX 2.0 or 2.1 bundle.
+    Stix,
+    /// A TAXII 2.1 collection.
+    Taxii,
+}
+
+impl Default for FeedConfig {
+    fn default() -> Self {
+        Self {
+            kind: FeedKind::List,
+            url: None,
+            file: None,
+            secret: None,
+            user: String::new(),
+            ca: None,
+            certificate: None,
+            certificate_key: None,
+            tls12: false,
+            interval_seconds: 3_600,
+        }
+    }
+}
+
+impl FeedConfig {
+    /// Checks what can be checked without fetching.
+    ///
+    /// # Errors
+    /// The key that is wrong, and what would be right there.
+    pub fn check(&self) -> Result<(), (&'static str, &'static str)> {
+        let is_file = self.file.is_some();
+        let faults = [
+            (self.url.is_some() == is_file, "url", "given, or else `file`, but not both"),
+            (
+                self.url.as_ref().is_some_and(|url| aesp_outbound::url(url).is_none()),
+                "url",
+                "an `https://` address without user; `http://` on this machine alone",
+            ),
+            (is_file && self.kind == FeedKind::Taxii, "file", "left out: a TAXII collection needs `url`"),
+            (is_file && self.secret.is_some(), "secret", "left out: a file needs none"),
+            (
+                !self.user.is_empty() && self.secret.is_none(),
+                "secret",
+                "a reference to the password of `user`",
+            ),
+            (
+                self.certificate.is_some() != self.certificate_key.is_some(),
+                "certificate",
+                "given together with `certificate_key`, or both left out",
+            ),
+            (!(1..=604_800).contains(&self.interval_seconds), "interval_seconds", "from 1 to 604800"),
+        ];
+        faults.into_iter().find(|fault| fault.0).map_or(Ok(()), |(_, key, expected)| Err((key, expected)))
+    }
+
+    pub(super) fn interval(&self) -> Duration {
+        Duration::from_secs(self.interval_seconds.into())
+    }
+
+    pub(super) fn endpoint(&self, name: &str) -> Option<Endpoint> {
+        Some(Endpoint {
+            ca: self.ca.clone(),
+            certificate: self.certificate.clone(),
+            certificate_key: self.certificate_key.clone(),
+            tls12: self.tls12,
+            ..Endpoint::new(name, self.url.as_ref()?, TIMEOUT)
+        })
+    }
+}

@@ -1,0 +1,131 @@
+//! Gets a feed's document from a file, a URL or the pages of a TAXII collection.
+
+use std::{error::Error, path::Path};
+
+use aesp_keys::Secrets;
+use aesp_outbound::{Answer, Http, LateSecret, credential};
+use bytes::Bytes;
+use data_encoding::BASE64;
+use http::{
+    Request, Response,
+    header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE},
+};
+use tokio::{fs::File, io::AsyncReadExt, task::spawn_blocking};
+use url::Url;
+use zeroize::Zeroizing;
+
+use super::{FeedConfig, stix::Objects};
+
+/// Of a file, a download or one page.
+const DOCUMENT_BYTES: usize = 256 << 20;
+/// Of all pages of one refresh.
+const COLLECTION_BYTES: usize = 2 << 30;
+const PAGES: usize = 100_000;
+const PAGE_OBJECTS: &str = "1000";
+const TAXII: &str = "application/taxii+json";
+
+/// Why a refresh failed, for the operator.
+pub(super) type Failure = Box<dyn Error + Send + Sync>;
+
+pub(super) async fn file(path: &Path) -> Result<Bytes, Failure> {
+    let mut document = Vec::new();
+    let read =
+        async { File::open(path).await?.take(DOCUMENT_BYTES as u64 + 1).read_to_end(&mut document).await };
+    if read.await.map_err(|error| format!("{}: {error}", path.display()))? > DOCUMENT_BYTES {
+        return Err(format!("it has more than {DOCUMENT_BYTES} bytes").into());
+    }
+    Ok(document.into())
+}
+
+pub(super) struct Server {
+    url: Url,
+    http: Http,
+    user: String,
+    secret: LateSecret,
+}
+
+impl Server {
+    /// Returns nothing for a feed without a URL.
+    pub(super) fn new(name: &str, config: &FeedConfig, secrets: &Secrets) -> Result<Option<Self>, String> {
+        let Some(endpoint) = config.endpoint(name) else { return Ok(None) };
+        Ok(Some(Self {
+            url: aesp_outbound::url(&endpoint.target).ok_or("its url is not permitted")?,
+            http: Http::new(&endpoint)?.bounded(DOCUMENT_BYTES),
+            user: config.user.clone(),
+            secret: LateSecret::new(secrets.clone(), config.secret.clone()),
+        }))
+    }
+
+    pub(super) async fn document(&self) -> Result<Bytes, Failure> {
+        Ok(self.get(&self.url, "*/*").await?.into_body())
+    }
+
+    /// Returns the indicators that were added after a time of the server's, or all, and the time at which the last was added.
+    ///
+    /// Source: TAXII 2.1 §3.5 and §5.4.
+    pub(super) async fn collection(
+        &self,
+        mut after: Option<String>,
+    ) -> Result<(Objects, Option<String>), Failure> {
+        let mut first = self.url.clone();
+        first.set_path(&format!(
+            "{}/objects/",
+            self.url.path().trim_end_matches('/').trim_end_matches("/objects")
+        ));
+        first.query_pairs_mut().append_pair("match[type]", "indicator").append_pair("limit", PAGE_OBJECTS);
+        let (mut objects, mut last, mut next, mut bytes) = (Objects::default(), after.clone(), None, 0);
+        for _ in 0..PAGES {
+            let mut url = first.clone();
+            let paging = [("added_after", after.clone()), ("next", next)];
+            url.query_pairs_mut()
+                .extend_pairs(paging.into_iter().filter_map(|(name, value)| Some((name, value?))));
+            let (head, body) = self.get(&url, "application/taxii+json;version=2.1").await?.into_parts();
+            let header = |name: &str| head.headers.get(name).and_then(|value| value.to_str().ok());
+            bytes += body.len();
+            if bytes > COLLECTION_BYTES {
+                return Err(format!("its pages have more than {COLLECTION_BYTES} bytes").into());
+            }
+            let page;
+            (page, objects) = spawn_blocking(move || (objects.add(&body), objects)).await?;
+            let page = page?;
+            if !page.is_stix && !header(CONTENT_TYPE.as_str()).is_some_and(|media| media.starts_with(TAXII)) {
+                return Err("its answer is JSON, but not a TAXII 2.1 envelope".into());
+            }
+            last = header("x-taxii-date-added-last").map(str::to_owned).or(last);
+            next = page.next;
+            if !page.more {
+                return Ok((objects, last));
+            }
+            // A server without `next` pages by time.
+            if next.is_none() {
+                if last == after {
+                    return Err("it announces more objects, but neither `next` nor a later date".into());
+                }
+                after.clone_from(&last);
+            }
+        }
+        Err(format!("it has more than {PAGES} pages").into())
+    }
+
+    async fn get(&self, url: &Url, accept: &str) -> Result<Response<Bytes>, Failure> {
+        let mut request = Request::get(url.as_str()).header(ACCEPT, accept);
+        if let Some(secret) = self.secret.newest().await? {
+            let value = if self.user.is_empty() {
+                credential("Bearer", secret.expose())?
+            } else {
+                let pair = Zeroizing::new(format!("{}:{}", self.user, secret.expose()));
+                credential("Basic", &Zeroizing::new(BASE64.encode(pair.as_bytes())))?
+            };
+            request = request.header(AUTHORIZATION, value);
+        }
+        let response = self.http.send(request.body(Bytes::new())?).await?;
+        let status = response.status();
+        if !status.is_success() {
+            let body = response.into_body().into();
+            let answer =
+                Answer { status, retry_after: None, content_type: String::new(), cookies: None, body };
+            return Err(answer.failure().into());
+        }
+        Ok(response)
+    }
+}

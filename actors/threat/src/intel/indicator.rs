@@ -1,0 +1,138 @@
+//! One indicator, in the spelling that destinations have.
+
+use std::{
+    fmt,
+    net::{IpAddr, Ipv6Addr},
+};
+
+use crate::destination::{Destination, Kind};
+
+/// An IPv4 address is kept in its IPv6-mapped form, so its prefixes are this much longer.
+const MAPPED_BITS: u8 = 96;
+/// Lists of unroutable addresses contain these, and would match every internal client. Source: RFC 1918, RFC 6598, RFC 1122.
+const INTERNAL: [([u8; 4], u8); 5] = [
+    ([10, 0, 0, 0], 8),
+    ([100, 64, 0, 0], 10),
+    ([127, 0, 0, 0], 8),
+    ([172, 16, 0, 0], 12),
+    ([192, 168, 0, 0], 16),
+];
+/// The labels under which countries commonly register domains, as in `co.uk`.
+const REGISTRIES: [&str; 10] = ["ac", "co", "com", "edu", "go", "gov", "ne", "net", "or", "org"];
+const DEFANGED: [(&str, &str); 13] = [
+    ("[.]", "."),
+    ("(.)", "."),
+    ("{.}", "."),
+    ("[dot]", "."),
+    ("(dot)", "."),
+    ("[@]", "@"),
+    ("[at]", "@"),
+    ("(at)", "@"),
+    ("[:]", ":"),
+    ("[://]", "://"),
+    ("[/]", "/"),
+    ("hxxp://", "http://"),
+    ("hxxps://", "https://"),
+];
+
+/// What a feed lists. A look-up borrows the text.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Indicator<Text = String> {
+    Network(Network),
+    /// A domain with its subdomains.
+    Domain(Text),
+    /// A URL, an e-mail address, a hash, or a host without its subdomains.
+    Exact(Text),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Network {
+    first: u128,
+    /// Of the IPv6 form.
+    pub(super) length: u8,
+}
+
+impl Network {
+    /// Returns the network around `address` with a prefix of `length` bits, at most 128, of its IPv6 form.
+    pub(super) fn around(address: IpAddr, length: u8) -> Self {
+        let bits = match address {
+            IpAddr::V4(address) => address.to_ipv6_mapped(),
+            IpAddr::V6(address) => address,
+        };
+        Self { first: bits.to_bits() & u128::MAX.unbounded_shl(128 - u32::from(length)), length }
+    }
+
+    fn parse(address: IpAddr, length: &str) -> Option<Self> {
+        let length =
+            length.parse::<u8>().ok()?.checked_add(if address.is_ipv4() { MAPPED_BITS } else { 0 })?;
+        (length <= 128).then(|| Self::around(address, length))
+    }
+
+    pub(super) fn first(self) -> IpAddr {
+        Ipv6Addr::from_bits(self.first).to_canonical()
+    }
+
+    fn is_too_broad(self) -> bool {
+        let covers = |(block, length): ([u8; 4], u8)| {
+            self.length <= MAPPED_BITS + length && Self::around(block.into(), self.length) == self
+        };
+        let shortest = if self.first().is_ipv4() { MAPPED_BITS + 8 } else { 16 };
+        self.length < shortest || self.first().is_unspecified() || INTERNAL.into_iter().any(covers)
+    }
+}
+
+impl Indicator {
+    /// Reads one value, which may be defanged. Returns nothing for other text, and for what would match far too much.
+    pub(super) fn parse(text: &str) -> Option<Self> {
+        let mut text = text.trim().to_lowercase();
+        for (defanged, plain) in DEFANGED {
+            if text.contains(defanged) {
+                text = text.replace(defanged, plain);
+            }
+        }
+        let (address, length) =
+            text.split_once('/').map_or((&*text, None), |(start, rest)| (start, Some(rest)));
+        let is_length =
+            |rest: &str| !rest.is_empty() && rest.bytes().all(|byte| b"0123456789.".contains(&byte));
+        if let Ok(address) = address.parse()
+            && length.is_none_or(is_length)
+        {
+            let network = length
+                .map_or(Some(Network::around(address, 128)), |length| Network::parse(address, length))?;
+            return (!network.is_too_broad()).then_some(Self::Network(network));
+        }
+        let text = text.strip_prefix("*.").or_else(|| text.strip_prefix('.')).unwrap_or(&text);
+        // A URL to this port is spelled without it.
+        let host = text.strip_suffix(":443").filter(|host| !host.contains('/'));
+        let text = host.map_or_else(|| text.to_owned(), |host| format!("{host}/"));
+        let Destination { kind, value } = Destination::parse(&text)?;
+        match kind {
+            Kind::Url | Kind::Hash => Some(Self::Exact(value)),
+            Kind::Email => (!value.contains(['*', '|'])).then_some(Self::Exact(value)),
+            Kind::Account | Kind::Phone => None,
+            // Where only the fragment names the page, the host is a shared site.
+            Kind::Host if text.contains('#') || is_registry(&value) => None,
+            // Normalising drops `www.` and a path of `/`. That must not widen the indicator to all subdomains.
+            Kind::Host if text.starts_with("www.") || text.contains(['/', ':']) => Some(Self::Exact(value)),
+            Kind::Host => Some(Self::Domain(value)),
+        }
+    }
+}
+
+fn is_registry(host: &str) -> bool {
+    host.split_once('.')
+        .map_or(!host.contains(':'), |(label, top)| top.len() == 2 && REGISTRIES.contains(&label))
+}
+
+impl<Text: fmt::Display> fmt::Display for Indicator<Text> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Domain(text) | Self::Exact(text) => text.fmt(f),
+            Self::Network(network) => match (network.first(), network.length) {
+                (address, 128) => address.fmt(f),
+                (IpAddr::V4(address), length) => write!(f, "{address}/{}", length - MAPPED_BITS),
+                (IpAddr::V6(address), length) => write!(f, "{address}/{length}"),
+            },
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! What calls read: the current indicators of all feeds.
+
+use std::{
+    fmt, iter,
+    net::IpAddr,
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicU64, Ordering},
+    },
+};
+
+use aesp_proto::Timestamp;
+use arc_swap::ArcSwap;
+
+use super::{FeedKind, indicator::Indicator, list, set::Set, stix};
+use crate::destination::{Destination, Kind};
+
+/// A domain has at most 253 bytes, so no longer part of a name needs a look-up. Source: RFC 1035 §2.3.4.
+const DOMAIN_BYTES: usize = 253;
+
+/// The indicators of all feeds. Cheap to clone; look-ups take no lock.
+#[derive(Clone, Default)]
+pub struct Intel(pub(super) Arc<[Feed]>);
+
+/// An indicator that matched.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Hit {
+    /// The name of the feed that lists it.
+    pub feed: String,
+    /// The indicator, normalised: `example.com` for a subdomain of it, `192.0.2.0/24` for an address in it.
+    pub indicator: String,
+}
+
+/// The state of a feed on this node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FeedStatus {
+    /// Its name.
+    pub name: String,
+    /// The indicators in its last good set.
+    pub indicators: usize,
+    /// The entries of that set that can't be matched, or would match too much.
+    pub skipped: usize,
+    /// When it was last read successfully.
+    pub updated: Option<Timestamp>,
+    /// Why the last refresh failed.
+    pub error: Option<String>,
+}
+
+pub(super) struct Feed {
+    pub(super) name: String,
+    set: ArcSwap<Set>,
+    generation: AtomicU64,
+    status: Mutex<FeedStatus>,
+}
+
+impl Feed {
+    pub(super) fn new(name: &str) -> Self {
+        let status = Mutex::new(FeedStatus { name: name.to_owned(), ..FeedStatus::default() });
+        Self { name: name.to_owned(), set: ArcSwap::default(), generation: AtomicU64::new(0), status }
+    }
+
+    /// Replaces the indicators with those of a document, unless it is malformed.
+    pub(super) fn load(&self, kind: FeedKind, document: &[u8], now: Timestamp) -> Result<(), String> {
+        let set = if kind == FeedKind::List { list::read(document)? } else { stix::read(document, now)? };
+        let mut status = self.status();
+        (status.indicators, status.skipped) = (set.len(), set.skipped);
+        self.set.store(Arc::new(set));
+        self.generation.fetch_add(1, Ordering::Release);
+        Ok(())
+    }
+
+    pub(super) fn status(&self) -> MutexGuard<'_, FeedStatus> {
+        self.status.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Intel {
+    /// Reads one document as a feed that is never refreshed.
+    ///
+    /// # Errors
+    /// Why it is malformed.
+    pub fn read(name: &str, kind: FeedKind, document: &[u8], now: Timestamp) -> Result<Self, String> {
+        let feed = Feed::new(name);
+        feed.load(kind, document, now)?;
+        feed.status().updated = Some(now);
+        Ok(Self(Arc::new([feed])))
+    }
+
+    /// Tells whether no feed has an indicator.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.0.iter().all(|feed| feed.set.load().len() == 0)
+    }
+
+    /// Returns an indicator that is valid at `now` and matches a destination: the narrowest of the first feed that has one.
+    #[must_use]
+    pub fn destination(&self, destination: &Destination, now: Timestamp) -> Option<Hit> {
+        self.destination_except(destination, now, &[])
+    }
+
+    /// Returns an address or network that is valid at `now` and holds a client's address.
+    #[must_use]
+    pub fn source(&self, address: IpAddr, now: Timestamp) -> Option<Hit> {
+        self.source_except(address, now, &[])
+    }
+
+    /// Returns the state of each feed, by name.
+    #[must_use]
+    pub fn status(&self) -> Vec<FeedStatus> {
+        self.0.iter().map(|feed| feed.status().clone()).collect()
+    }
+
+    /// Changes whenever a feed's indicators are replaced.
+    pub(super) fn generation(&self) -> u64 {
+        self.0.iter().map(|feed| feed.generation.load(Ordering::Acquire)).sum()
+    }
+
+    pub(super) fn source_except(&self, address: IpAddr, now: Timestamp, known: &[String]) -> Option<Hit> {
+        self.find(iter::empty(), Some(address), now, known)
+    }
+
+    pub(super) fn destination_except(
+        &self,
+        destination: &Destination,
+        now: Timestamp,
+        known: &[String],
+    ) -> Option<Hit> {
+        let (value, host) = (destination.value.as_str(), destination.host());
+        let address = host.and_then(|host| host.parse().ok());
+        // A listed URL matches with any query, and a listed host and port with any path.
+        let ends = [value.find('?'), value.find('/')].into_iter().flatten();
+        let shorter = ends.filter(|_| destination.kind == Kind::Url).map(|end| &value[..end]);
+        let site = host.filter(|_| destination.kind == Kind::Url);
+        let exact = iter::once(value).chain(shorter).chain(site).map(Indicator::Exact);
+        let domains =
+            iter::successors(host.filter(|_| address.is_none()), |host| Some(host.split_once('.')?.1));
+        let domains = domains.filter(|domain| domain.len() <= DOMAIN_BYTES && domain.contains('.'));
+        self.find(exact.chain(domains.map(Indicator::Domain)), address, now, known)
+    }
+
+    fn find<'a>(
+        &self,
+        names: impl Iterator<Item = Indicator<&'a str>> + Clone,
+        address: Option<IpAddr>,
+        now: Timestamp,
+        known: &[String],
+    ) -> Option<Hit> {
+        self.0.iter().find_map(|feed| {
+            let set = feed.set.load();
+            let networks =
+                address.into_iter().flat_map(|address| set.networks(address)).map(Indicator::Network);
+            let listed = names.clone().chain(networks).filter(|indicator| set.contains(indicator, now));
+            let indicator =
+                listed.map(|indicator| indicator.to_string()).find(|text| !known.contains(text))?;
+            Some(Hit { feed: feed.name.clone(), indicator })
+        })
+    }
+}
+
+impl fmt::Debug for Intel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Intel").field(&self.status()).finish()
+    }
+}

@@ -1,0 +1,43 @@
+//! The metrics of feeds, by `feed`.
+
+use prometheus::{IntCounterVec, IntGaugeVec, Opts, Registry};
+
+use super::FeedStatus;
+
+#[derive(Clone)]
+pub(super) struct Metrics {
+    indicators: IntGaugeVec,
+    skipped: IntGaugeVec,
+    last_success: IntGaugeVec,
+    pub(super) failures: IntCounterVec,
+}
+
+impl Metrics {
+    pub(super) fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
+        let gauge = |name: &str, help: &str| {
+            let gauge = IntGaugeVec::new(Opts::new(name, help), &["feed"])?;
+            registry.register(Box::new(gauge.clone())).map(|()| gauge)
+        };
+        let failures = IntCounterVec::new(
+            Opts::new("aesp_threat_feed_failures_total", "Failed refreshes of the feed."),
+            &["feed"],
+        )?;
+        registry.register(Box::new(failures.clone()))?;
+        Ok(Self {
+            indicators: gauge("aesp_threat_feed_indicators", "Indicators in the feed's last good set.")?,
+            skipped: gauge("aesp_threat_feed_skipped", "Entries of that set that aren't used.")?,
+            last_success: gauge(
+                "aesp_threat_feed_last_success_timestamp_seconds",
+                "When the feed was last read successfully; 0 for never.",
+            )?,
+            failures,
+        })
+    }
+
+    pub(super) fn show(&self, status: &FeedStatus) {
+        let feed = &[&status.name];
+        self.indicators.with_label_values(feed).set(status.indicators as i64);
+        self.skipped.with_label_values(feed).set(status.skipped as i64);
+        self.last_success.with_label_values(feed).set(status.updated.map_or(0, |at| at.0 / 1_000));
+    }
+}

@@ -1,0 +1,142 @@
+//! Reads the indicators of STIX bundles and TAXII envelopes, and keeps the newest version of each.
+//!
+//! Source: STIX 2.1 §3.6 (versions) and §4.7 (indicators); TAXII 2.1 §3.7 (envelopes).
+
+use std::collections::BTreeMap;
+
+use aesp_proto::Timestamp;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+use super::{
+    list::decode,
+    pattern,
+    set::{ALWAYS, MAX_INDICATORS, Set, Validity, seconds},
+};
+
+/// A bundle or an envelope.
+#[derive(Deserialize)]
+struct Document<'a> {
+    #[serde(rename = "type")]
+    kind: Option<String>,
+    #[serde(borrow)]
+    objects: Option<Vec<&'a RawValue>>,
+    more: Option<bool>,
+    next: Option<String>,
+}
+
+/// What a document says beside its objects.
+pub(super) struct Page {
+    /// Whether it is recognisably STIX. An empty envelope isn't: it may be `{}`.
+    pub(super) is_stix: bool,
+    pub(super) more: bool,
+    pub(super) next: Option<String>,
+}
+
+/// What every object has.
+#[derive(Deserialize)]
+struct Head {
+    #[serde(rename = "type")]
+    kind: String,
+    id: String,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct Version {
+    modified: Option<String>,
+    revoked: Option<bool>,
+    pattern: Option<String>,
+    pattern_type: Option<String>,
+    valid_from: Option<String>,
+    valid_until: Option<String>,
+}
+
+/// The newest version of each indicator, by id.
+#[derive(Default)]
+pub(super) struct Objects(BTreeMap<String, Version>);
+
+pub(super) fn read(document: &[u8], now: Timestamp) -> Result<Set, String> {
+    let mut objects = Objects::default();
+    if !objects.add(document)?.is_stix {
+        return Err("it is JSON, but not a STIX bundle".to_owned());
+    }
+    let mut set = Set::default();
+    for version in objects.0.into_values().filter(|version| version.revoked != Some(true)) {
+        let is_stix = version.pattern_type.as_ref().is_none_or(|language| language == "stix");
+        match (version.validity(), version.pattern.filter(|_| is_stix)) {
+            (Some(valid), _) if valid.end <= seconds(now) => {}
+            (Some(valid), Some(text)) => {
+                pattern::alternatives(&text)
+                    .into_iter()
+                    .try_for_each(|found| set.add(found, valid.clone()))?;
+            }
+            _ => set.skipped += 1,
+        }
+    }
+    Ok(set.finish())
+}
+
+impl Version {
+    fn validity(&self) -> Option<Validity> {
+        let read = |text: &Option<String>, default| match text {
+            Some(text) => Some(seconds(Timestamp(text.parse::<jiff::Timestamp>().ok()?.as_millisecond()))),
+            None => Some(default),
+        };
+        Some(read(&self.valid_from, ALWAYS.start)?..read(&self.valid_until, ALWAYS.end)?)
+    }
+
+    /// Orders versions. A revocation is permanent, so it outranks any date.
+    fn rank(&self) -> (bool, Option<jiff::Timestamp>) {
+        (self.revoked == Some(true), self.modified.as_ref().and_then(|text| text.parse().ok()))
+    }
+}
+
+impl Objects {
+    pub(super) fn add(&mut self, document: &[u8]) -> Result<Page, String> {
+        let text = decode(document);
+        if !text.trim_start().starts_with('{') {
+            return Err("it is not a JSON object, as STIX is".to_owned());
+        }
+        let malformed = |error| format!("it is not STIX: {error}");
+        let document: Document<'_> = serde_json::from_str(&text).map_err(malformed)?;
+        for object in document.objects.iter().flatten() {
+            let head: Head = serde_json::from_str(object.get()).map_err(malformed)?;
+            if head.kind == "indicator" {
+                // One with a field of the wrong type has no pattern, and is counted as skipped.
+                self.keep(head.id, serde_json::from_str(object.get()).unwrap_or_default());
+            }
+        }
+        if self.0.len() > MAX_INDICATORS {
+            return Err(format!("it has more than {MAX_INDICATORS} indicators"));
+        }
+        Ok(Page {
+            is_stix: document.objects.is_some() || document.kind.is_some_and(|kind| kind == "bundle"),
+            more: document.more == Some(true),
+            next: document.next.filter(|next| !next.is_empty()),
+        })
+    }
+
+    fn keep(&mut self, id: String, version: Version) {
+        if self.0.get(&id).is_none_or(|kept| kept.rank() < version.rank()) {
+            self.0.insert(id, version);
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Writes them as an envelope, with only the fields that are read.
+    pub(super) fn document(&self) -> Vec<u8> {
+        #[derive(Serialize)]
+        struct Object<'a> {
+            r#type: &'a str,
+            id: &'a str,
+            #[serde(flatten)]
+            version: &'a Version,
+        }
+        let objects =
+            Vec::from_iter(self.0.iter().map(|(id, version)| Object { r#type: "indicator", id, version }));
+        serde_json::to_vec(&BTreeMap::from([("objects", objects)])).expect("strings can be written")
+    }
+}

@@ -1,0 +1,208 @@
+//! What lists and STIX bundles are read as, and what their indicators match.
+
+use std::net::{IpAddr, Ipv4Addr};
+
+use proptest::prelude::*;
+
+use super::*;
+
+const MD5: &str = "0123456789abcdef0123456789abcdef";
+
+fn list(text: impl AsRef<[u8]>) -> Result<Intel, String> {
+    Intel::read("bad", FeedKind::List, text.as_ref(), NOW)
+}
+
+fn bundle(objects: &[Value]) -> Intel {
+    let bundle = json!({ "type": "bundle", "id": "bundle--1", "objects": objects });
+    Intel::read("bad", FeedKind::Stix, bundle.to_string().as_bytes(), NOW).unwrap()
+}
+
+fn counts(intel: &Intel) -> (usize, usize) {
+    (intel.status()[0].indicators, intel.status()[0].skipped)
+}
+
+#[test]
+fn a_line_matches_what_it_names_and_no_more() {
+    for (line, hit, indicator, miss) in [
+        ("Evil.Example.", "https://a.b.evil.example/x", "evil.example", "notevil.example"),
+        ("*.evil.example", "eve@mail.evil.example", "evil.example", "evil.example.org"),
+        ("||evil.example^", "a.evil.example", "evil.example", "good.example"),
+        ("www.blogs.example", "https://www.blogs.example/x", "blogs.example", "alice.blogs.example"),
+        ("bücher.example", "https://xn--bcher-kva.example", "xn--bcher-kva.example", "bucher.example"),
+        ("0.0.0.0 a.example b.example # ads", "b.example", "b.example", "0.0.0.0"),
+        ("127.0.0.1\tevil.example", "evil.example", "evil.example", "127.0.0.1"),
+        (
+            "hxxps[://]site[.]example/Bad",
+            "http://site.example/bad?id=1",
+            "site.example/bad",
+            "site.example/badge",
+        ),
+        ("https://site.example/?id=1", "site.example?id=1", "site.example?id=1", "site.example"),
+        ("https://site.example/", "site.example/a", "site.example", "a.site.example"),
+        ("192.0.2.1:8080", "http://192.0.2.1:8080/a", "192.0.2.1:8080", "http://192.0.2.1/a"),
+        ("a.example/?to=b:443", "a.example?to=b:443", "a.example?to=b:443", "a.example?to=b"),
+        ("192.0.2.1:443", "https://192.0.2.1/a", "192.0.2.1", "192.0.2.2"),
+        ("192[.]0[.]2[.]1\t7", "http://192.0.2.1:81/a", "192.0.2.1", "192.0.2.10"),
+        ("192.0.2.77/25 ; SBL1", "192.0.2.127", "192.0.2.0/25", "192.0.2.128"),
+        ("2001:DB8::/32", "https://[2001:db8:1::1]/a", "2001:db8::/32", "2001:db9::1"),
+        ("eve[at]mail.example", "Eve@mail.example", "eve@mail.example", "bob@mail.example"),
+        ("\"evil.example\",\"seen, twice\"", "evil.example", "evil.example", "good.example"),
+        ("http://site.example/a,2025-01-01", "site.example/a", "site.example/a", "site.example"),
+        (&format!("{}  a.exe", MD5.to_uppercase()), MD5, MD5, &MD5.replace('0', "1")),
+    ] {
+        let intel = list(line).unwrap();
+        assert_eq!(matched(&intel, hit).as_deref(), Some(indicator), "{line}");
+        assert_eq!(matched(&intel, miss), None, "{line}");
+    }
+}
+
+#[test]
+fn a_url_keeps_its_comma_outside_a_table() {
+    let intel = list("http://site.example/a,b\nhttp://site.example/c\n").unwrap();
+    assert!(matched(&intel, "site.example/a,b").is_some());
+    assert_eq!(matched(&intel, "site.example/a"), None);
+}
+
+#[test]
+fn lines_that_would_match_too_much_or_something_else_are_skipped() {
+    for line in [
+        "0.0.0.0/0",
+        "::/0",
+        "0.0.0.0",
+        "128.0.0.0/1",
+        "::ffff:0:0/96",
+        "10.0.0.0/8",
+        "192.168.0.0/15",
+        "192.0.2.0/33",
+        "192.0.2.0/255.255.255.0",
+        "192.0.2.0\t192.0.2.255\t24",
+        "192.0.2.1 - 192.0.2.9",
+        "com",
+        "*.com",
+        "http://com/",
+        "co.uk",
+        "https://share.example/#!file",
+        "good.example##.banner",
+        "@@||good.example^",
+        "||good.example^$script",
+        "*@mail.example",
+        "feeds.example is down",
+        "12345678",
+    ] {
+        assert_eq!(counts(&list(format!("evil.example\n{line}")).unwrap()), (1, 1), "{line}");
+    }
+}
+
+#[test]
+fn encodings_and_line_ends_make_no_difference() {
+    let text = "\u{feff}# Liste für alle\n\nvalue;seen\n;;\nevil.example;1\n192.0.2.1;2\n::1 localhost\nevil.example;3";
+    let wide = |unit: fn(u16) -> [u8; 2]| Vec::from_iter(text.encode_utf16().flat_map(unit));
+    let ends = ["\n", "\r\n", "\r"].map(|end| text.replace('\n', end).into_bytes());
+    for document in ends.into_iter().chain([wide(u16::to_le_bytes), wide(u16::to_be_bytes)]) {
+        let intel = list(document).unwrap();
+        assert_eq!(counts(&intel), (2, 1));
+        assert!(matched(&intel, "evil.example").is_some() && matched(&intel, "192.0.2.1").is_some());
+    }
+}
+
+#[test]
+fn an_error_page_is_not_an_empty_feed() {
+    for (kind, document, cause) in [
+        (FeedKind::List, "\u{feff}\n<!DOCTYPE html>\nevil.example", "HTML"),
+        (FeedKind::List, " \r\n", "empty"),
+        (FeedKind::List, "Too many requests", "1 of its 1 entries"),
+        (FeedKind::List, "1,evil.example\n2,bad.example", "don't start with"),
+        (FeedKind::Stix, "<html>", "not a JSON object"),
+        (FeedKind::Stix, r#"{"error": "quota"}"#, "not a STIX bundle"),
+        (FeedKind::Stix, r#"{"type": "bundle", "objects": [{"type": "#, "EOF"),
+    ] {
+        let error = Intel::read("bad", kind, document.as_bytes(), NOW).unwrap_err();
+        assert!(error.contains(cause), "{document}: {error}");
+    }
+    assert!(
+        list("# none today").unwrap().is_empty() && bundle(&[]).is_empty() && Intel::default().is_empty()
+    );
+}
+
+#[test]
+fn patterns_are_matched_exactly_or_skipped() {
+    let read = |pattern: &str| bundle(&[indicator(1, pattern, json!({}))]);
+    for (pattern, hit, expected) in [
+        ("[ipv4-addr:value='192.0.2.0/24']", "192.0.2.9", (1, 0)),
+        ("[ipv6-addr:value ISSUBSET '2001:db8::/48']", "2001:db8::1", (1, 0)),
+        ("[domain-name:value IN ('a.example', 'b.example')]", "x.b.example", (2, 0)),
+        (r"[url:value = 'http://a.example/it\'s] AND [']", "http://a.example/it's%5D%20AND%20%5B", (1, 0)),
+        ("([url:value = 'a.example/x'] OR [email-addr:value = 'eve@b.example'])", "eve@b.example", (2, 0)),
+        (&format!("[file:hashes.'MD5' = '{MD5}' OR file:name = 'a.example']"), MD5, (1, 1)),
+    ] {
+        assert!(matched(&read(pattern), hit).is_some(), "{pattern}");
+        assert_eq!(counts(&read(pattern)), expected, "{pattern}");
+    }
+    for pattern in [
+        "[domain-name:value != 'a.example']",
+        "[domain-name:value NOT = 'a.example']",
+        "[domain-name:value NOT IN ('a.example')]",
+        "[domain-name:value LIKE 'a.example']",
+        "[domain-name:value = 'a.example' AND domain-name:resolves_to_refs[*].value = '192.0.2.1']",
+        "[domain-name:value = 'a.example'] AND [domain-name:value = 'b.example']",
+        "[domain-name:value = 'a.example'] FOLLOWEDBY [domain-name:value = 'b.example']",
+        "[domain-name:value = 'a.example'] REPEATS 5 TIMES",
+        "[domain-name:value = 'a.example'",
+        "[domain-name:value = 'com']",
+        "[ipv4-addr:value = 'a.example']",
+        "[ipv4-addr:value ISSUPERSET '192.0.2.0/24']",
+        "",
+    ] {
+        assert_eq!(counts(&read(pattern)), (0, 1), "{pattern}");
+    }
+}
+
+#[test]
+fn the_newest_version_counts_while_it_is_valid() {
+    let later = "2025-01-01T00:00:00.000001Z";
+    let mut objects = vec![
+        domain(1, "old.example", json!({})),
+        domain(1, "new.example", json!({ "modified": later })),
+        domain(2, "revoked.example", json!({ "revoked": true })),
+        domain(2, "revoked.example", json!({ "modified": later })),
+        domain(3, "expired.example", json!({ "valid_until": "2026-01-01T00:00:00Z" })),
+        domain(
+            4,
+            "day.example",
+            json!({ "valid_from": "2026-01-02T00:00:00Z", "valid_until": "2026-01-03T00:00:00Z" }),
+        ),
+        domain(5, "snort.example", json!({ "pattern_type": "snort" })),
+        domain(6, "undated.example", json!({ "valid_until": "soon" })),
+        domain(7, "mistyped.example", json!({ "revoked": "true" })),
+        json!({ "type": "domain-name", "id": "domain-name--1", "value": "observed.example" }),
+    ];
+    for _ in 0..2 {
+        let intel = bundle(&objects);
+        assert_eq!(counts(&intel), (2, 3));
+        assert!(matched(&intel, "new.example").is_some());
+        let day = Destination::parse("day.example").unwrap();
+        let is_valid = |seconds: i64| intel.destination(&day, Timestamp(NOW.0 + seconds * 1_000)).is_some();
+        assert_eq!([86_399, 86_400, 172_799, 172_800].map(is_valid), [false, true, true, false]);
+        objects.reverse();
+    }
+}
+
+proptest! {
+    #[test]
+    fn a_source_matches_the_narrowest_network_that_holds_it(
+        networks in prop::collection::vec((0..4_096_u32, 22..=32_u32), 1..60),
+        client in 0..4_096_u32,
+    ) {
+        let address = |low: u32| Ipv4Addr::from_bits(0xc612_0000 | low);
+        let lines = Vec::from_iter(networks.iter().map(|(low, length)| format!("{}/{length}", address(*low))));
+        let intel = list(lines.join("\n")).unwrap();
+        let holding = networks.iter().filter(|(low, length)| (low ^ client) >> (32 - length) == 0);
+        let expected = holding.map(|(_, length)| *length).max().map(|length| match length {
+            32 => address(client).to_string(),
+            _ => format!("{}/{length}", address(client >> (32 - length) << (32 - length))),
+        });
+        for client in [IpAddr::from(address(client)), address(client).to_ipv6_mapped().into()] {
+            prop_assert_eq!(intel.source(client, NOW).map(|hit| hit.indicator), expected.clone());
+        }
+    }
+}

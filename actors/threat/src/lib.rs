@@ -1,0 +1,27 @@
+//! Detects hijacked and misused agents, and contains them. See docs/guides/threats.md.
+//!
+//! Before a call is dispatched, `provenance` asks where its destinations came from, and `intel` whether they are known to be bad. Behind
+//! the log, `behaviour` compares each principal with its baseline. Each finding is an audit event, which alert rules correlate. `responder`
+//! follows the log too: it turns findings into risk scores and alerts into incidents, and runs playbooks. What decides is pure.
+
+pub mod behaviour;
+pub mod destination;
+mod incident;
+pub mod intel;
+mod measure;
+mod playbook;
+mod provenance;
+mod responder;
+mod settings;
+mod values;
+
+pub use incident::{incident, incidents, update_incident};
+pub use measure::{Action, Attempt, Measure, Snapshot};
+pub(crate) use playbook::Playbook;
+pub use provenance::{Flag, Seen, Source, sensitive};
+pub use responder::{Host, Order, Responder};
+pub use settings::{BEHAVIOUR, KNOWN_DESTINATIONS, Mode, PLAYBOOKS, PROVENANCE, Settings};
+pub use values::{Arguments, Output};
+
+/// The field of a call's audit event with the hosts in its arguments, separated by spaces.
+pub const DESTINATIONS: &str = "destinations";

@@ -1,0 +1,119 @@
+//! Playbooks: which alerts are answered with which actions.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use aesp_audit_formats::Severity;
+use aesp_proto::parse_duration;
+use serde::Deserialize;
+
+use crate::{Action, measure::LONGEST};
+
+const MAX_PLAYBOOKS: usize = 100;
+const MAX_STEPS: usize = 11;
+
+/// Actions for the alerts of some rules.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Playbook {
+    pub(crate) name: String,
+    /// Empty for every rule with the label `threat`.
+    #[serde(default)]
+    pub(crate) rules: Vec<String>,
+    min_severity: Option<Severity>,
+    pub(crate) actions: Vec<Step>,
+    #[serde(default)]
+    pub(crate) dry_run: bool,
+    #[serde(default = "ten")]
+    pub(crate) max_per_hour: u32,
+}
+
+fn ten() -> u32 {
+    10
+}
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Step {
+    pub(crate) action: Action,
+    #[serde(rename = "for")]
+    lasts: Option<String>,
+    #[serde(default)]
+    pub(crate) calls_per_minute: u32,
+    pub(crate) receiver: Option<String>,
+}
+
+impl Step {
+    pub(crate) fn lasts(&self) -> Option<Duration> {
+        parse_duration(self.lasts.as_ref()?).ok()
+    }
+
+    fn check(&self) -> Result<(), String> {
+        if self.lasts.is_some() && self.lasts().is_none_or(|lasts| lasts.is_zero() || lasts > LONGEST) {
+            return Err("`for` is a time such as 30m, at most 30d".into());
+        }
+        if self.receiver.is_some() != (self.action == Action::Webhook) {
+            return Err("webhook needs a `receiver`, and no other action takes one".into());
+        }
+        self.action.check(self.lasts(), self.calls_per_minute)
+    }
+}
+
+impl Playbook {
+    /// Reads the setting `threat.playbooks`, a JSON array.
+    pub(crate) fn read(text: &str) -> Result<Vec<Self>, String> {
+        let all: Vec<Self> =
+            serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| error.to_string())?;
+        if all.len() > MAX_PLAYBOOKS {
+            return Err(format!("there are at most {MAX_PLAYBOOKS} playbooks"));
+        }
+        for (at, playbook) in all.iter().enumerate() {
+            let Self { name, actions, .. } = playbook;
+            let checked =
+                if !(1..=64).contains(&name.len()) || all[..at].iter().any(|other| other.name == *name) {
+                    Err("`name` has 1 to 64 bytes, and is no other playbook's".into())
+                } else if playbook.rules.is_empty() && playbook.min_severity.is_none() {
+                    Err("give `rules`, `min_severity` or both".into())
+                } else if !(1..=MAX_STEPS).contains(&actions.len()) || playbook.max_per_hour == 0 {
+                    Err(format!("it has 1 to {MAX_STEPS} `actions`, and `max_per_hour` is above 0"))
+                } else {
+                    actions.iter().try_for_each(Step::check)
+                };
+            checked.map_err(|why| format!("playbook {}: {why}", at + 1))?;
+        }
+        Ok(all)
+    }
+
+    pub(crate) fn answers(&self, labels: &BTreeMap<String, String>, severity: Severity) -> bool {
+        let by_rule = match labels.get("alertname") {
+            Some(rule) if !self.rules.is_empty() => self.rules.contains(rule),
+            _ => labels.contains_key("threat"),
+        };
+        by_rule && self.min_severity.is_none_or(|least| severity >= least)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_playbook_that_would_do_nothing_or_something_else_is_refused() {
+        let read = |step: &str| {
+            Playbook::read(&format!(r#"[{{"name": "a", "rules": ["r"], "actions": [{step}]}}]"#))
+        };
+        assert_eq!(
+            read(r#"{"action": "suspend", "for": "2h"}"#).unwrap()[0].actions[0].lasts(),
+            Some(Duration::from_secs(7_200))
+        );
+        for (step, cause) in [
+            ("", "1 to 11"),
+            (r#"{"action": "ban"}"#, "end_session"),
+            (r#"{"action": "throttle"}"#, "calls_per_minute"),
+            (r#"{"action": "webhook"}"#, "receiver"),
+            (r#"{"action": "suspend", "for": "31d"}"#, "30d"),
+            (r#"{"action": "legal_hold", "for": "1d"}"#, "no duration"),
+        ] {
+            assert!(read(step).unwrap_err().contains(cause), "{step}");
+        }
+    }
+}

@@ -1,0 +1,342 @@
+//! Follows a tenant's log for findings and alerts. The cursor moves in the transaction that answers them, so each is answered once.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use aesp_audit::{Event, Opener, Position, end_of_log, events};
+use aesp_audit_formats::Severity;
+use aesp_cluster::Fence;
+use aesp_follow::{Advance, Follower};
+use aesp_proto::{
+    Error, ErrorCode, IncidentId, TenantId, Timestamp, actions,
+    v1::{AuditEvent, AuditLeaf, Outcome},
+};
+use aesp_storage::{Kind, Row, Transaction};
+use async_trait::async_trait;
+use prost::Message;
+use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
+
+use super::{Order, Responder};
+use crate::{
+    Action, Playbook, Settings, behaviour,
+    incident::{Entry, Incident},
+    measure::Restrictions,
+    playbook::Step,
+};
+
+/// Between steps at the end of the log.
+const PAUSE: Duration = Duration::from_millis(100);
+const WEBHOOKS: Duration = Duration::from_secs(1);
+const STEP_EVENTS: usize = 1_000;
+const STEP_BYTES: usize = 4 << 20;
+const STEP_ANSWERS: usize = 10;
+/// A cursor that has passed nothing to answer is stored only after so many events.
+const UNSTORED_EVENTS: usize = 20_000;
+/// What a match with an indicator adds to a risk score.
+const INDICATOR_WEIGHT: u8 = 60;
+
+#[derive(Default, Serialize, Deserialize)]
+struct Progress {
+    cursor: Option<Position>,
+    /// When each playbook ran within the last hour.
+    runs: BTreeMap<String, Vec<Timestamp>>,
+}
+
+impl Row for Progress {
+    const KIND: Kind = Kind::THREAT_RESPONDER;
+    type Key = ();
+}
+
+/// How far this node has read beyond the stored cursor.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Read {
+    cursor: Option<Position>,
+    events: usize,
+    at_end: Option<Instant>,
+}
+
+struct Batch {
+    /// The stored cursor, if there is a row.
+    stored: Option<Progress>,
+    cursor: Option<Position>,
+    events: usize,
+    is_more: bool,
+    due: Vec<AuditEvent>,
+}
+
+async fn read(
+    tx: &Transaction,
+    tenant: TenantId,
+    known: Option<Position>,
+) -> Result<Batch, aesp_follow::Error> {
+    let Some(stored) = tx.get::<Progress>(tenant, &()).await? else {
+        return Ok(Batch {
+            stored: None,
+            cursor: end_of_log(tx, tenant).await?,
+            events: 0,
+            is_more: true,
+            due: Vec::new(),
+        });
+    };
+    let mut cursor = stored.cursor.max(known);
+    let found = events::after(tx, tenant, cursor, STEP_EVENTS, STEP_BYTES).await?;
+    let (events, bytes) = (found.len(), found.iter().map(|(_, leaf)| leaf.len()).sum::<usize>());
+    let mut leaves = Vec::new();
+    for (at, leaf) in found {
+        cursor = Some(at);
+        let answered = [actions::ALERT_FIRED, actions::THREAT_BEHAVIOUR, actions::THREAT_INDICATOR];
+        // The sealer reports a damaged event.
+        leaves.extend(
+            AuditLeaf::decode(leaf)
+                .ok()
+                .filter(|leaf| !leaf.external && answered.iter().any(|one| **one == leaf.action)),
+        );
+        if leaves.len() == STEP_ANSWERS {
+            break;
+        }
+    }
+    let mut due = Vec::new();
+    if !leaves.is_empty() {
+        let mut opener = Opener::load(tx, tenant).await?;
+        opener.learn(tx, &leaves).await?;
+        due.extend(leaves.iter().map(|leaf| opener.event(leaf)));
+    }
+    let is_more = events >= STEP_EVENTS || bytes >= STEP_BYTES || leaves.len() == STEP_ANSWERS;
+    Ok(Batch { stored: Some(stored), cursor, events, is_more, due })
+}
+
+#[async_trait]
+impl Follower for Responder {
+    fn name(&self) -> &'static str {
+        "threat-response"
+    }
+
+    async fn advance(&self, tenant: TenantId, fence: Fence) -> Result<Advance, aesp_follow::Error> {
+        let before = self.read.get(&tenant).map(|read| *read).unwrap_or_default();
+        if let Some(rest) = before.at_end.and_then(|at| PAUSE.checked_sub(at.elapsed())) {
+            return Ok(Advance::Later(rest));
+        }
+        let mut batch = match self.store.run(move |tx| Box::pin(read(tx, tenant, before.cursor))).await {
+            Err(aesp_follow::Error::Store(aesp_storage::Error::KeyDestroyed { .. })) => {
+                return Ok(Advance::AtEnd);
+            }
+            batch => batch?,
+        };
+        let mut settings = Arc::<Settings>::default();
+        if !batch.due.is_empty() {
+            settings = self.host.settings(tenant).await?;
+            batch
+                .due
+                .retain(|event| *actions::ALERT_FIRED != event.action || Alert::of(event).matters(&settings));
+        }
+        let (cursor, is_more, mut events) = (batch.cursor, batch.is_more, before.events + batch.events);
+        if batch.stored.is_none() || !batch.due.is_empty() || events >= UNSTORED_EVENTS {
+            let runtimes = settings
+                .playbooks
+                .iter()
+                .flat_map(|one| &one.actions)
+                .any(|step| step.action == Action::QuarantineRuntime);
+            let (responder, shared) = (self.clone(), Arc::new((batch, settings)));
+            let answered = self.recorder.record(move |tx| {
+                let (responder, shared) = (responder.clone(), Arc::clone(&shared));
+                Box::pin(async move {
+                    fence.check(tx).await?;
+                    responder.answer(tx, tenant, &shared.0, &shared.1).await
+                })
+            });
+            if answered.await? {
+                self.host.propagate(tenant, runtimes).await?;
+                // The job goes on with a webhook that is slow.
+                drop(tokio::time::timeout(WEBHOOKS, self.settle(tenant, fence)).await);
+            }
+            events = 0;
+        }
+        self.read.insert(tenant, Read { cursor, events, at_end: (!is_more).then(Instant::now) });
+        Ok(if is_more { Advance::More } else { Advance::AtEnd })
+    }
+}
+
+/// A fired alert, from its audit event.
+struct Alert<'a> {
+    event: &'a AuditEvent,
+    labels: BTreeMap<String, String>,
+    severity: Severity,
+}
+
+impl<'a> Alert<'a> {
+    fn of(event: &'a AuditEvent) -> Self {
+        let mut labels = BTreeMap::from_iter(event.metadata.clone());
+        labels.retain(|_, value| !value.is_empty());
+        let severity =
+            labels.get("severity").and_then(|name| serde_json::from_value(name.as_str().into()).ok());
+        Self { event, labels, severity: severity.unwrap_or_default() }
+    }
+
+    fn matters(&self, settings: &Settings) -> bool {
+        self.labels.contains_key("threat")
+            || settings.playbooks.iter().any(|one| one.answers(&self.labels, self.severity))
+    }
+
+    fn subject(&self) -> String {
+        let kinds = [
+            ("principal", "principal"),
+            ("runtime", "runtime"),
+            ("address", "source_ip"),
+            ("rule", "alertname"),
+        ];
+        kinds
+            .iter()
+            .find_map(|(kind, label)| Some(format!("{kind}:{}", self.labels.get(*label)?)))
+            .unwrap_or_default()
+    }
+
+    fn target(&self, step: &Step) -> Result<String, Error> {
+        let label = match step.action {
+            Action::Webhook => return Ok(step.receiver.clone().unwrap_or_default()),
+            Action::BlockAddress => "source_ip",
+            Action::QuarantineRuntime => "runtime",
+            // Else a stranger could name the victim.
+            _ if self.labels.get("authenticated").is_none_or(|is| is != "true") => {
+                return Err(Error::invalid(
+                    "not all of the alert's events came from somebody who had logged in",
+                ));
+            }
+            Action::EndSession => "session",
+            Action::QuarantineTool => "tool",
+            _ => "principal",
+        };
+        self.labels
+            .get(label)
+            .cloned()
+            .ok_or_else(|| Error::invalid(format!("the alert's rule doesn't group by {label}")))
+    }
+}
+
+impl Responder {
+    /// Tells whether the view has changed, and returns the records.
+    async fn answer(
+        &self,
+        tx: &Transaction,
+        tenant: TenantId,
+        batch: &Batch,
+        settings: &Settings,
+    ) -> Result<(bool, Vec<Event>), Error> {
+        let mut progress = tx.get::<Progress>(tenant, &()).await?.unwrap_or_default();
+        if progress.cursor != batch.stored.as_ref().and_then(|stored| stored.cursor) {
+            return Err(Error::new(ErrorCode::ServiceUnavailable, "another node has answered these events"));
+        }
+        let (mut changed, mut records) = (false, Vec::new());
+        for event in &batch.due {
+            if *actions::ALERT_FIRED == event.action {
+                changed |= self
+                    .alerted(tx, tenant, &Alert::of(event), (settings, &mut progress), &mut records)
+                    .await?;
+            } else if let Ok(principal) = event.principal_id.parse() {
+                let found =
+                    event.metadata.get("finding").filter(|_| *actions::THREAT_BEHAVIOUR == event.action);
+                let (finding, weight) =
+                    found.map_or(("indicator", INDICATOR_WEIGHT), |one| (one, behaviour::weight(one)));
+                let mut restrictions = Restrictions::load(tx, tenant).await?;
+                if restrictions.raise(principal, finding, weight, self.clock.now()) {
+                    restrictions.store(tx, tenant).await?;
+                    changed = true;
+                }
+            }
+        }
+        tx.put(tenant, &(), &Progress { cursor: batch.cursor, ..progress }).await?;
+        Ok((changed, records))
+    }
+
+    async fn alerted(
+        &self,
+        tx: &Transaction,
+        tenant: TenantId,
+        alert: &Alert<'_>,
+        (settings, progress): (&Settings, &mut Progress),
+        records: &mut Vec<Event>,
+    ) -> Result<bool, Error> {
+        let (at, subject) = (self.clock.now(), alert.subject());
+        let behind = alert
+            .labels
+            .get("events")
+            .into_iter()
+            .flat_map(|ids| ids.split([',', ' ']))
+            .filter(|id| !id.is_empty());
+        let events = behind.chain([&*alert.event.event_id]).map(str::to_owned).collect();
+        let entry =
+            Entry { at, kind: "alert".into(), text: alert.event.reason.clone(), by: String::new(), events };
+        let new = IncidentId::timed(at, &self.entropy);
+        let incident = Incident::of_alert(tx, tenant, (new, subject.clone(), alert.severity), entry).await?;
+        tx.put(tenant, &incident.id, &incident).await?;
+        if incident.id == new {
+            let mut event = self.event(tenant, actions::INCIDENT_OPEN);
+            (event.details.resource, event.details.reason) =
+                (format!("incident:{new}"), alert.event.reason.clone());
+            event.details.fields.push(("subject".into(), subject));
+            records.push(event);
+        }
+        progress.runs.retain(|_, runs| {
+            runs.retain(|run| at.since(*run) < super::HOUR);
+            !runs.is_empty()
+        });
+        let mut changed = false;
+        for playbook in settings.playbooks.iter().filter(|one| one.answers(&alert.labels, alert.severity)) {
+            let runs = progress.runs.entry(playbook.name.clone()).or_default();
+            let may_run = runs.len() < playbook.max_per_hour as usize;
+            let mut has_run = false;
+            for step in &playbook.actions {
+                let target = if may_run {
+                    alert.target(step)
+                } else {
+                    Err(super::conflict("the playbook has reached max_per_hour"))
+                };
+                let event = self.step(tx, (tenant, incident.id), (playbook, step), target).await?;
+                has_run |= event.outcome == Outcome::Success;
+                records.push(event);
+            }
+            runs.extend(has_run.then_some(at));
+            changed |= has_run && !playbook.dry_run;
+        }
+        Ok(changed)
+    }
+
+    /// Takes one action of a playbook. Returns the record of that, or of why not.
+    async fn step(
+        &self,
+        tx: &Transaction,
+        (tenant, incident): (TenantId, IncidentId),
+        (playbook, step): (&Playbook, &Step),
+        target: Result<String, Error>,
+    ) -> Result<Event, Error> {
+        let (mut event, by) =
+            (self.event(tenant, actions::INCIDENT_CONTAIN), format!("playbook:{}", playbook.name));
+        let taken = async {
+            let (action, lasts, calls_per_minute, dry_run) =
+                (step.action, step.lasts(), step.calls_per_minute, playbook.dry_run);
+            let order = Order {
+                action,
+                target: target?,
+                lasts,
+                calls_per_minute,
+                incident: Some(incident),
+                by: by.clone(),
+                dry_run,
+            };
+            self.contain(tx, order, &mut event).await
+        };
+        match taken.await {
+            Ok(_) => {}
+            Err(error)
+                if [ErrorCode::InvalidRequest, ErrorCode::NotFound, ErrorCode::StateConflict]
+                    .contains(&error.code()) =>
+            {
+                event.outcome = Outcome::Failure;
+                event.details.resource = format!("incident:{incident}");
+                event.details.reason = format!("not done: {}: {}", step.action.name(), error.message());
+                self.add_entry(tx, Some(incident), ("action", &by), &event).await?;
+            }
+            Err(error) => return Err(error),
+        }
+        Ok(event)
+    }
+}

@@ -1,0 +1,119 @@
+//! A tenant's settings `threat.*`.
+
+use std::collections::BTreeSet;
+
+use crate::{
+    Playbook,
+    destination::{Destination, Kind},
+};
+
+/// The key of whether baselines are kept.
+pub const BEHAVIOUR: &str = "threat.behaviour";
+/// The key of the destinations that are never flagged.
+pub const KNOWN_DESTINATIONS: &str = "threat.known_destinations";
+/// The key of the playbooks.
+pub const PLAYBOOKS: &str = "threat.playbooks";
+/// The key of the [`Mode`].
+pub const PROVENANCE: &str = "threat.provenance";
+
+/// What happens to a flagged call.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Mode {
+    /// Nothing is flagged.
+    Off,
+    /// It runs, on record.
+    #[default]
+    Record,
+    /// It waits for an approval.
+    Approve,
+}
+
+/// The settings, read.
+#[derive(Debug, Default)]
+pub struct Settings {
+    /// What happens to a flagged call.
+    pub mode: Mode,
+    /// Whether no baselines are kept.
+    pub ignores_behaviour: bool,
+    pub(crate) playbooks: Vec<Playbook>,
+    known: BTreeSet<Destination>,
+}
+
+impl Settings {
+    /// Reads the values that are set and valid.
+    pub fn new<'a>(value: impl Fn(&str) -> Option<&'a str>) -> Self {
+        let is = |key, word: &str| value(key).is_some_and(|value| value.eq_ignore_ascii_case(word));
+        let modes = [("off", Mode::Off), ("approve", Mode::Approve)];
+        Self {
+            mode: modes
+                .into_iter()
+                .find(|(word, _)| is(PROVENANCE, word))
+                .map_or(Mode::Record, |found| found.1),
+            ignores_behaviour: is(BEHAVIOUR, "off"),
+            playbooks: value(PLAYBOOKS).and_then(|text| Playbook::read(text).ok()).unwrap_or_default(),
+            known: value(KNOWN_DESTINATIONS).and_then(|text| known(text).ok()).unwrap_or_default(),
+        }
+    }
+
+    /// Checks the value of one of the keys.
+    ///
+    /// # Errors
+    /// What is wrong with it, as the end of a sentence about the key.
+    pub fn check(key: &str, text: &str) -> Result<(), String> {
+        let one_of = |words: &[&str]| {
+            let is_one = words.iter().any(|word| text.eq_ignore_ascii_case(word));
+            if is_one { Ok(()) } else { Err(format!("must be one of {}", words.join(", "))) }
+        };
+        match key {
+            BEHAVIOUR => one_of(&["on", "off"]),
+            PROVENANCE => one_of(&["off", "record", "approve"]),
+            PLAYBOOKS => Playbook::read(text).map(drop).map_err(|why| format!("is not valid: {why}")),
+            _ => known(text).map(drop),
+        }
+    }
+
+    /// Tells whether a destination is on the tenant's list, itself or by a domain above it.
+    pub(crate) fn knows(&self, destination: &Destination) -> bool {
+        self.known.contains(destination)
+            || destination
+                .domains()
+                .any(|domain| self.known.contains(&Destination { kind: Kind::Host, value: domain.into() }))
+    }
+}
+
+/// Reads a JSON array, or a list with commas or lines between its entries.
+fn known(text: &str) -> Result<BTreeSet<Destination>, String> {
+    let text = text.trim_start_matches('\u{feff}');
+    let listed = serde_json::from_str::<Vec<String>>(text)
+        .unwrap_or_else(|_| text.split([',', ';', '\n']).map(str::to_owned).collect());
+    let entries = listed.iter().map(|entry| entry.trim()).filter(|entry| !entry.is_empty());
+    let read = |(at, entry): (usize, &str)| {
+        Destination::parse(entry.trim_start_matches(['*', '.', '@'])).ok_or_else(|| {
+            format!("must list domains, addresses, URLs, accounts or phone numbers with commas between them; entry {} is none", at + 1)
+        })
+    };
+    entries.enumerate().map(read).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_known_domain_covers_its_subdomains_and_addresses_and_no_look_alike() {
+        for list in [
+            "*.Own.example, +1 202 555 0143",
+            "\u{feff}@own.example\r\n2025550143\r\n",
+            r#"["own.example", "202-555-0143"]"#,
+        ] {
+            let settings = Settings::new(|key| (key == KNOWN_DESTINATIONS).then_some(list));
+            let knows = |text| settings.knows(&Destination::parse(text).unwrap());
+            assert!(
+                knows("a@own.example") && knows("https://wiki.own.example/x") && knows("+12025550143"),
+                "{list}"
+            );
+            assert!(!knows("a@not-own.example") && !knows("https://own.example@evil.example/own.example"));
+        }
+        assert!(Settings::check(KNOWN_DESTINATIONS, "a.example b.example").unwrap_err().contains("entry 1"));
+    }
+}
