@@ -1,0 +1,179 @@
+//! The checks, and how one judges its facts. Pure.
+
+use std::{collections::BTreeMap, sync::LazyLock, time::Duration};
+
+use aesp_proto::{Error, ErrorCode, Timestamp, format_duration, parse_duration, v1};
+use serde::Deserialize;
+
+pub(crate) const PASS: &str = "pass";
+pub(crate) const FAIL: &str = "fail";
+pub(crate) const EXCEPTED: &str = "excepted";
+pub(crate) const NOT_APPLICABLE: &str = "not_applicable";
+pub(crate) const GAP: &str = "gap";
+pub(crate) const DAY_MS: u64 = 86_400_000;
+/// The measure of what never ends, or never happened.
+pub(crate) const NEVER: u64 = u64::MAX;
+const EVIDENCE: usize = 10;
+
+pub(crate) static CHECKS: LazyLock<Vec<Check>> = LazyLock::new(|| {
+    let mut file: BTreeMap<String, Vec<Check>> =
+        toml::from_str(include_str!("../data/checks.toml")).expect("a test reads the checks");
+    file.remove("checks").unwrap_or_default()
+});
+
+/// One thing that a check has examined.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Fact {
+    /// Whether it is as it should be, and how it is.
+    Is(bool, String),
+    /// Its name, and a count or milliseconds for the check's limit.
+    Measures(String, u64),
+}
+
+/// The facts of each check, by its id. A check with none doesn't apply.
+pub type Facts = BTreeMap<&'static str, Vec<Fact>>;
+
+impl Fact {
+    /// Measures how long ago something happened, if it did.
+    #[must_use]
+    pub fn age(name: impl Into<String>, at: Option<Timestamp>, now: Timestamp) -> Self {
+        Self::Measures(name.into(), at.map_or(NEVER, |at| millis(now.since(at))))
+    }
+}
+
+pub(crate) fn millis(duration: Duration) -> u64 {
+    duration.as_millis().try_into().unwrap_or(NEVER)
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Check {
+    pub(crate) id: String,
+    pub(crate) title: String,
+    #[serde(default)]
+    pub(crate) platform: bool,
+    pub(crate) setting: Option<String>,
+    #[serde(default)]
+    one_of: Vec<String>,
+    at_most: Option<String>,
+    at_least: Option<String>,
+    remedy: Option<String>,
+    #[serde(default)]
+    pub(crate) events: Vec<String>,
+}
+
+impl Check {
+    pub(crate) fn find(id: &str) -> Result<&'static Self, Error> {
+        CHECKS.iter().find(|check| check.id.eq_ignore_ascii_case(&id.trim().replace('_', "-"))).ok_or_else(
+            || {
+                Error::new(ErrorCode::NotFound, format!("there is no check {id:.80?}"))
+                    .remedy("list them: aesp compliance status")
+            },
+        )
+    }
+
+    pub(crate) fn default_limit(&self) -> Option<&str> {
+        self.at_most.as_deref().or(self.at_least.as_deref())
+    }
+
+    fn counts(&self) -> bool {
+        self.default_limit().is_some_and(|limit| limit.parse::<u64>().is_ok())
+    }
+
+    /// Reads a limit as a count or as milliseconds.
+    pub(crate) fn read(&self, limit: &str) -> Result<u64, Error> {
+        let default =
+            self.default_limit().ok_or_else(|| Error::invalid(format!("{} has no limit", self.id)))?;
+        let limit = limit.trim();
+        let read = if self.counts() { limit.parse().ok() } else { parse_duration(limit).ok().map(millis) };
+        read.filter(|limit| *limit > 0).ok_or_else(|| {
+            Error::invalid(format!("the limit of {} is above 0, and written like {default}", self.id))
+        })
+    }
+
+    pub(crate) fn is_within(&self, value: u64, limit: u64) -> bool {
+        if self.at_least.is_some() { value >= limit } else { value <= limit }
+    }
+
+    /// Returns the strictest of these limits and the default; 0 if the check has no limit.
+    pub(crate) fn strictest<'a>(&'a self, limits: impl Iterator<Item = &'a str>) -> u64 {
+        let all = limits.chain(self.default_limit()).filter_map(|limit| self.read(limit).ok());
+        all.reduce(|kept, other| if self.is_within(other, kept) { other } else { kept }).unwrap_or_default()
+    }
+
+    pub(crate) fn show(&self, value: u64) -> String {
+        match value {
+            _ if self.default_limit().is_none() => String::new(),
+            _ if self.counts() => value.to_string(),
+            NEVER => "never".into(),
+            _ if value >= DAY_MS && value.is_multiple_of(DAY_MS) => format!("{}d", value / DAY_MS),
+            _ => format_duration(Duration::from_millis(value)),
+        }
+    }
+
+    /// Shows a measure as exactly as a reader needs it.
+    fn show_rounded(&self, value: u64) -> String {
+        let unit =
+            [DAY_MS, 1_000].into_iter().find(|unit| value >= 2 * unit && value != NEVER && !self.counts());
+        self.show(value - value % unit.unwrap_or(1))
+    }
+
+    fn unit(&self) -> u64 {
+        if self.setting.as_ref().is_some_and(|key| key.ends_with("_days")) { DAY_MS } else { 1_000 }
+    }
+
+    /// Returns the fact of a check of a setting. A time of 0 means never.
+    pub(crate) fn of_setting(&self, value: &str) -> Fact {
+        let key = self.setting.clone().unwrap_or_default();
+        if self.one_of.is_empty() {
+            let time = value.parse::<u64>().ok().filter(|time| *time > 0);
+            return Fact::Measures(key, time.map_or(NEVER, |time| time.saturating_mul(self.unit())));
+        }
+        Fact::Is(
+            self.one_of.iter().any(|one| one.eq_ignore_ascii_case(value.trim())),
+            format!("{key}: {value}"),
+        )
+    }
+
+    /// Returns a value of its setting that passes.
+    pub(crate) fn wanted(&self, limit: u64) -> String {
+        self.one_of.first().cloned().unwrap_or_else(|| (limit / self.unit()).max(1).to_string())
+    }
+
+    pub(crate) fn accepts(&self, fact: &Fact, limit: u64) -> bool {
+        match fact {
+            Fact::Is(is_right, _) => *is_right,
+            Fact::Measures(_, value) => self.is_within(*value, limit),
+        }
+    }
+
+    pub(crate) fn remedy(&self, limit: u64) -> String {
+        let key = self.setting.as_deref().unwrap_or_default();
+        self.remedy.clone().unwrap_or_else(|| format!("aesp tenant config set {key} {}", self.wanted(limit)))
+    }
+
+    pub(crate) fn judge(&self, facts: &[Fact], limit: u64) -> v1::ComplianceCheck {
+        let (right, wrong): (Vec<_>, Vec<_>) = facts.iter().partition(|fact| self.accepts(fact, limit));
+        let (status, shown) = match (right.is_empty(), wrong.is_empty()) {
+            (_, false) => (FAIL, wrong),
+            (false, true) => (PASS, right),
+            (true, true) => (NOT_APPLICABLE, right),
+        };
+        let mut evidence = Vec::from_iter(shown.iter().map(|fact| match fact {
+            Fact::Is(_, how) => how.clone(),
+            Fact::Measures(name, value) => format!("{name}: {}", self.show_rounded(*value)),
+        }));
+        evidence.sort();
+        evidence.truncate(EVIDENCE);
+        evidence.extend((shown.len() > EVIDENCE).then(|| format!("and {} more", shown.len() - EVIDENCE)));
+        v1::ComplianceCheck {
+            id: self.id.clone(),
+            title: self.title.clone(),
+            platform: self.platform,
+            status: status.into(),
+            limit: self.show(limit),
+            evidence,
+            remedy: self.remedy(limit),
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! A report as JSON, CSV and HTML.
+
+use aesp_audit_formats::csv::line;
+use aesp_proto::{Error, Timestamp, descriptors, v1};
+use askama::Template;
+use prost::Message;
+use prost_reflect::{DynamicMessage, SerializeOptions};
+use serde_json::Value;
+
+const STATUSES: [&str; 7] =
+    ["pass", "fail", "gap", "excepted", "not_applicable", "by_design", "not_assessed"];
+
+/// Returns a message of `aesp.v1` as the command line prints it.
+pub(crate) fn json(name: &str, message: &impl Message) -> Result<Value, Error> {
+    let descriptor =
+        descriptors().get_message_by_name(&format!("aesp.v1.{name}")).ok_or_else(|| Error::internal(name))?;
+    let dynamic =
+        DynamicMessage::decode(descriptor, message.encode_to_vec().as_slice()).map_err(Error::internal)?;
+    let options = SerializeOptions::new()
+        .skip_default_fields(false)
+        .stringify_64_bit_integers(false)
+        .use_proto_field_name(true);
+    dynamic.serialize_with_options(serde_json::value::Serializer, &options).map_err(Error::internal)
+}
+
+pub(crate) fn time(ms: i64) -> String {
+    Timestamp(ms).rfc3339().unwrap_or_default()
+}
+
+pub(crate) fn csv(report: &v1::ComplianceReport) -> String {
+    let (mut out, since, until) = (Vec::new(), time(report.start_ms), time(report.end_ms));
+    line(
+        &mut out,
+        ["id", "title", "responsibility", "status", "checks", "note", "framework", "since", "until"]
+            .into_iter(),
+    );
+    for control in &report.controls {
+        let checks = report.checks.iter().filter(|check| control.checks.contains(&check.id));
+        let checks = Vec::from_iter(checks.map(|check| format!("{}: {}", check.id, check.status))).join("; ");
+        let cells =
+            [&control.id, &control.title, &control.responsibility, &control.status, &checks, &control.note];
+        line(&mut out, cells.into_iter().chain([&report.framework, &since, &until]).map(String::as_str));
+    }
+    String::from_utf8_lossy(&out).into_owned()
+}
+
+#[derive(Template)]
+#[template(path = "report.html")]
+struct Page<'a> {
+    report: &'a v1::ComplianceReport,
+}
+
+impl Page<'_> {
+    fn counts(&self) -> Vec<(&'static str, usize)> {
+        let count = |status| self.report.controls.iter().filter(|control| control.status == status).count();
+        STATUSES.into_iter().map(|status| (status, count(status))).filter(|(_, count)| *count > 0).collect()
+    }
+
+    fn controls(&self, of_operator: bool) -> Vec<&v1::ComplianceControl> {
+        self.report
+            .controls
+            .iter()
+            .filter(|control| (control.responsibility == "operator") == of_operator)
+            .collect()
+    }
+
+    fn status_of(&self, check: &str) -> &str {
+        self.report.checks.iter().find(|one| one.id == check).map_or("", |one| &one.status)
+    }
+
+    fn time(&self, ms: impl std::borrow::Borrow<i64>) -> String {
+        time(*ms.borrow()).chars().take(19).collect::<String>().replace('T', " ")
+    }
+}
+
+pub(crate) fn html(report: &v1::ComplianceReport) -> Result<String, Error> {
+    Page { report }.render().map_err(Error::internal)
+}

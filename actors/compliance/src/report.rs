@@ -1,0 +1,228 @@
+//! Computes a report from the results in a tenant's audit log.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use aesp_audit::{Filter, Query};
+use aesp_call::View;
+use aesp_proto::{Error, TenantId, Timestamp, actions, v1};
+
+use crate::{
+    Compliance, Framework,
+    check::{CHECKS, DAY_MS, NEVER},
+    facts,
+    framework::BUILT_IN,
+    history::{COVERS_MS, Timeline, worst},
+    oscal, render,
+};
+
+/// Of one report: a change each hour for two years.
+const MAX_RUNS: usize = 20_000;
+const RECIPIENTS: usize = 50;
+const NOTICE: &str = "This report shows what the Host's own checks recorded. It is not an audit or a certification, and says nothing of \
+                      controls that are the operator's alone.";
+pub(crate) const MAPPING: &str =
+    "The mapping and the titles are model-written, and no assessor has reviewed them.";
+
+/// The files of a report.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "each is the format of its name")]
+pub enum Format {
+    Json,
+    Csv,
+    Html,
+    Oscal,
+    OscalComponent,
+    Bundle,
+}
+
+impl Format {
+    /// Reads the name of a format; an empty one is none.
+    ///
+    /// # Errors
+    /// `INVALID_REQUEST`.
+    pub fn read(name: &str) -> Result<Option<Self>, Error> {
+        Ok(Some(match name.to_lowercase().replace('_', "-").as_str() {
+            "" => return Ok(None),
+            "json" => Self::Json,
+            "csv" => Self::Csv,
+            "html" => Self::Html,
+            "oscal" | "oscal-results" => Self::Oscal,
+            "oscal-component" => Self::OscalComponent,
+            "bundle" => Self::Bundle,
+            _ => return Err(Error::invalid("format is json, csv, html, oscal, oscal-component or bundle")),
+        }))
+    }
+
+    fn render(
+        self,
+        report: &v1::ComplianceReport,
+        framework: &Framework,
+    ) -> Result<Vec<v1::ComplianceFile>, Error> {
+        let (name, text) = match self {
+            Self::Json => ("report.json", format!("{:#}\n", render::json("ComplianceReport", report)?)),
+            Self::Csv => ("report.csv", render::csv(report)),
+            Self::Html => ("report.html", render::html(report)?),
+            Self::Oscal => ("assessment-results.json", format!("{:#}\n", oscal::results(report))),
+            Self::OscalComponent => {
+                ("component-definition.json", format!("{:#}\n", oscal::component(report, framework)))
+            }
+            Self::Bundle => {
+                let parts = [Self::Json, Self::Csv, Self::Html, Self::Oscal, Self::OscalComponent];
+                return Ok(parts
+                    .map(|part| part.render(report, framework))
+                    .into_iter()
+                    .collect::<Result<Vec<_>, _>>()?
+                    .concat());
+            }
+        };
+        Ok(vec![v1::ComplianceFile { name: name.into(), text }])
+    }
+}
+
+/// Returns what the timeline says of each control.
+pub(crate) fn assess(framework: &Framework, timeline: &Timeline) -> v1::ComplianceReport {
+    let used = CHECKS.iter().filter(|check| framework.uses(&check.id));
+    let checks = Vec::from_iter(used.map(|check| timeline.history(&check.id, &check.title)));
+    let controls = framework.controls.iter().map(|control| {
+        let status = match (control.checks.is_empty(), control.responsibility.as_str()) {
+            (true, "product") => "by_design",
+            (true, _) => "not_assessed",
+            (false, _) => worst(
+                checks.iter().filter(|one| control.checks.contains(&one.id)).map(|one| one.status.as_str()),
+            ),
+        };
+        v1::ComplianceControl {
+            id: control.id.clone(),
+            title: control.title.clone(),
+            responsibility: control.responsibility.clone(),
+            status: status.into(),
+            checks: control.checks.clone(),
+            note: control.note.clone(),
+        }
+    });
+    let exceptions =
+        timeline.runs.iter().flat_map(|run| run.exceptions()).filter(|one| framework.uses(&one.check));
+    let exceptions = BTreeMap::from_iter(exceptions.map(|one| ((one.check.clone(), one.until_ms), one)));
+    let mapping = if BUILT_IN.contains(framework) { MAPPING } else { "The mapping is the operator's own." };
+    v1::ComplianceReport {
+        framework: framework.id.clone(),
+        name: framework.name.clone(),
+        notice: format!("{NOTICE} {mapping} {}", framework.source).trim().into(),
+        runs: timeline.runs.len().try_into().unwrap_or(u32::MAX),
+        controls: controls.collect(),
+        gaps: timeline.gaps.clone(),
+        exceptions: exceptions.into_values().collect(),
+        checks,
+        ..Default::default()
+    }
+}
+
+impl Compliance {
+    /// Makes the report of a period. `keys` go into a bundle.
+    ///
+    /// # Errors
+    /// `INVALID_REQUEST` for a period that is empty or has too many results; those of the store and the audit log.
+    pub async fn report(
+        &self,
+        (tenant, framework): (TenantId, &Framework),
+        (start_ms, end_ms): (i64, i64),
+        format: Option<Format>,
+        keys: &v1::GetLogKeysResponse,
+    ) -> Result<v1::ComplianceReport, Error> {
+        self.first_results(tenant).await?;
+        let (view, now) = (self.wiring.views.get(tenant).await?, self.wiring.clock.now().0);
+        let end_ms = if end_ms == 0 { now + 1 } else { end_ms.min(now + 1) };
+        if start_ms < 0 || start_ms >= end_ms {
+            return Err(Error::invalid("the period must begin in the past, and before it ends"));
+        }
+        let events = self
+            .events(tenant, &actions::COMPLIANCE_RESULTS, (start_ms - COVERS_MS, end_ms), MAX_RUNS + 1)
+            .await?;
+        if events.len() > MAX_RUNS {
+            return Err(Error::invalid(format!("the period has more than {MAX_RUNS} recorded results"))
+                .remedy("ask for a shorter one"));
+        }
+        let first = events.first().map_or(view.tenant.row().created_at.0, |first| first.timestamp_ms);
+        let start_ms = if start_ms == 0 { first.min(end_ms - 1) } else { start_ms };
+        let timeline = Timeline::of(events, start_ms, end_ms);
+        let mut report = v1::ComplianceReport {
+            tenant_id: tenant.to_string(),
+            tenant_name: view.tenant.row().name.clone(),
+            start_ms,
+            end_ms,
+            generated_at_ms: now,
+            ..assess(framework, &timeline)
+        };
+        if framework.processing {
+            report.processing = self.processing(&view).await?;
+        }
+        let mut files =
+            format.map(|format| format.render(&report, framework)).transpose()?.unwrap_or_default();
+        if format == Some(Format::Bundle) {
+            Box::pin(self.complete_bundle(&mut files, (tenant, &report), &timeline, keys)).await?;
+        }
+        Ok(v1::ComplianceReport { files, ..report })
+    }
+
+    /// Returns the first events of an action in a period. Those that clients have reported don't count.
+    pub(crate) async fn events(
+        &self,
+        tenant: TenantId,
+        action: &str,
+        (start_ms, end_ms): (i64, i64),
+        most: usize,
+    ) -> Result<Vec<v1::AuditEvent>, Error> {
+        let filter = Filter { actions: vec![action.into()], external: Some(false), ..Filter::default() };
+        let (start, end) = (Some(Timestamp(start_ms.max(0))), Some(Timestamp(end_ms)));
+        let (mut query, mut events) =
+            (Query { start, end, filter, limit: most.min(500), ..Query::new(tenant) }, Vec::new());
+        loop {
+            let page = self.wiring.index.search(&query).await?.page;
+            events.extend(page.events);
+            if page.next_cursor.is_empty() || events.len() >= most {
+                events.truncate(most);
+                return Ok(events);
+            }
+            query.cursor = page.next_cursor;
+        }
+    }
+
+    /// Returns what the privacy inventory knows of a record of processing (GDPR, Article 30).
+    async fn processing(&self, view: &View) -> Result<Vec<v1::ProcessingRecord>, Error> {
+        let (store, tenant) = (&self.wiring.store, view.tenant.id());
+        let policy = store.run(move |tx| Box::pin(facts::retention(tx, tenant))).await?;
+        let retention =
+            match facts::kept(&policy, &self.wiring.retention).into_iter().map(|(_, time)| time).max() {
+                Some(NEVER) | None => "for ever".to_owned(),
+                Some(time) => format!("{} days", time / DAY_MS),
+            };
+        let mut flows = facts::flows(store, tenant).await?;
+        flows.retain(|flow| flow.labels.iter().any(|label| label != "secret" && label != "binary"));
+        flows.sort_by(|one, other| one.tool.cmp(&other.tool));
+        let name = |id: &str| {
+            view.identity.by_name(id).map_or_else(|| id.to_owned(), |known| known.name.to_string())
+        };
+        let records = flows.chunk_by(|one, next| one.tool == next.tool).map(|flows| {
+            let distinct = |of: &dyn Fn(&v1::DataFlow) -> String| {
+                Vec::from_iter(BTreeSet::from_iter(flows.iter().map(of)))
+            };
+            let (tool, mut recipients) = (flows[0].tool.clone(), distinct(&|flow| name(&flow.principal_id)));
+            if recipients.len() > RECIPIENTS {
+                let more = recipients.drain(RECIPIENTS..).count();
+                recipients.push(format!("and {more} more"));
+            }
+            let purposes =
+                view.catalog.find(&tool, None).into_iter().flat_map(|known| known.contract().purposes());
+            v1::ProcessingRecord {
+                purposes: purposes.map(str::to_owned).collect(),
+                data_types: distinct(&|flow| flow.data_type.clone()),
+                safeguards: distinct(&|flow| format!("{}: {}", flow.direction, flow.action)),
+                last_day_ms: flows.iter().map(|flow| flow.last_day_ms).max().unwrap_or_default(),
+                retention: retention.clone(),
+                recipients,
+                tool,
+            }
+        });
+        Ok(records.collect())
+    }
+}

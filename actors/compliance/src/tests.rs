@@ -1,0 +1,215 @@
+use std::{collections::BTreeSet, fmt::Write as _, fs};
+
+use aesp_proto::v1;
+use proptest::prelude::*;
+use serde_json::json;
+
+use crate::{
+    Fact, Framework,
+    check::{CHECKS, Check, DAY_MS, NEVER},
+    framework::BUILT_IN,
+    history::{COVERS_MS, Timeline, fields},
+    profile::{PROFILES, unmasks},
+    render,
+    report::{MAPPING, assess},
+};
+
+const HOUR_MS: i64 = 3_600_000;
+const OWN: &str = r#"
+id = "own"
+name = "<b>Ours</b>"
+[[controls]]
+id = "=1+1"
+title = "<script>alert(1)</script>"
+responsibility = "Shared"
+checks = ["Admin_MFA"]
+"#;
+
+fn run(at_ms: i64, status: &str) -> v1::AuditEvent {
+    let results = [("admin-mfa".to_owned(), (status.to_owned(), String::new()))].into();
+    v1::AuditEvent {
+        timestamp_ms: at_ms,
+        metadata: fields(&results, &[]).into_iter().collect(),
+        ..Default::default()
+    }
+}
+
+#[test]
+fn the_data_files_agree() {
+    assert_eq!(BTreeSet::from_iter(CHECKS.iter().map(|check| &check.id)).len(), CHECKS.len());
+    for check in CHECKS.iter() {
+        assert!(BUILT_IN.iter().any(|framework| framework.uses(&check.id)), "no framework uses {}", check.id);
+        let limit = check.default_limit().map_or(0, |limit| check.read(limit).unwrap());
+        if let Some(key) = &check.setting {
+            aesp_tenant::Key::find(key).unwrap().check(&check.wanted(limit)).unwrap();
+            assert!(check.accepts(&check.of_setting(&check.wanted(limit)), limit), "{}", check.id);
+        }
+    }
+    for profile in PROFILES.iter() {
+        let framework = BUILT_IN.iter().find(|one| one.id == profile.framework).unwrap();
+        for id in profile.enforces.iter().chain(profile.limits.keys()) {
+            assert!(framework.uses(id), "{} doesn't use {id}", framework.id);
+        }
+        for (id, limit) in &profile.limits {
+            let check = Check::find(id).unwrap();
+            assert_eq!(check.show(check.strictest([limit.as_str()].into_iter())), *limit);
+        }
+    }
+}
+
+#[test]
+fn a_check_names_what_fails_it() {
+    let check = Check::find("api-key-age").unwrap();
+    let age = |name: &str, ms| Fact::Measures(name.into(), ms);
+    let judged =
+        check.judge(&[age("new", 90 * DAY_MS), age("old", 91 * DAY_MS + 5), age("lost", NEVER)], 90 * DAY_MS);
+    assert_eq!((&*judged.status, &*judged.limit), ("fail", "90d"));
+    assert_eq!(judged.evidence, ["lost: never", "old: 91d"]);
+    assert_eq!(check.judge(&[], 1).status, "not_applicable");
+    assert_eq!(check.judge(&vec![age("a", 1); 12], 1).evidence[10], "and 2 more");
+    check.read("90").expect_err("a number without a unit could be anything");
+}
+
+#[test]
+fn a_period_with_a_gap_reports_the_gap() {
+    let framework = Framework::read(OWN).unwrap();
+    let status = |events: &[v1::AuditEvent], hours: (i64, i64)| {
+        let report = assess(&framework, &Timeline::of(events.to_vec(), hours.0 * HOUR_MS, hours.1 * HOUR_MS));
+        let gaps =
+            Vec::from_iter(report.gaps.iter().map(|gap| (gap.start_ms / HOUR_MS, gap.end_ms / HOUR_MS)));
+        (report.controls[0].status.clone(), gaps)
+    };
+    let mut events = [(0, "pass"), (24, "pass"), (96, "pass"), (100, "fail"), (101, "pass")]
+        .map(|(hour, is)| run(hour * HOUR_MS, is));
+    assert_eq!(status(&events, (1, 50)), ("pass".into(), vec![]));
+    assert_eq!(status(&events, (1, 100)), ("gap".into(), vec![(50, 96)]));
+    assert_eq!(status(&events, (96, 120)), ("fail".into(), vec![]));
+    assert_eq!(status(&events, (101, 130)), ("gap".into(), vec![(127, 130)]));
+    events[1].metadata.clear();
+    assert_eq!(status(&events, (1, 50)), ("gap".into(), vec![(24, 50)]), "erased results show nothing");
+}
+
+proptest! {
+    #[test]
+    fn runs_and_gaps_tile_the_period_and_no_failure_is_lost(
+        steps in prop::collection::vec((-2..40_i64, any::<bool>()), 0..12),
+        start in 0..100_i64,
+        length in 1..200_i64,
+    ) {
+        let (start, end, mut at) = (start * HOUR_MS, (start + length) * HOUR_MS, 0);
+        let events = Vec::from_iter(steps.iter().map(|(hours, fails)| {
+            at += hours * HOUR_MS;
+            run(at, if *fails { "fail" } else { "pass" })
+        }));
+        let fails = events.iter().zip(&steps).any(|(event, (_, fails))| *fails && (start..end).contains(&event.timestamp_ms));
+        let timeline = Timeline::of(events, start, end);
+        prop_assert!(!fails || timeline.history("admin-mfa", "").status == "fail");
+        prop_assert!(timeline.runs.iter().all(|run| run.end_ms - run.start_ms <= COVERS_MS));
+        let mut parts = Vec::from_iter(timeline.runs.iter().map(|run| (run.start_ms, run.end_ms)));
+        parts.extend(timeline.gaps.iter().map(|gap| (gap.start_ms, gap.end_ms)));
+        parts.sort_unstable();
+        prop_assert_eq!(parts.iter().try_fold(start, |at, part| (part.0 == at).then_some(part.1)), Some(end));
+    }
+}
+
+#[test]
+fn a_framework_is_read_as_editors_save_it_or_refused_with_its_cause() {
+    assert_eq!(
+        Framework::read(&format!("\u{feff}{}", OWN.replace('\n', "\r\n"))).unwrap(),
+        Framework::read(OWN).unwrap()
+    );
+    for (from, to, cause) in [
+        ("Admin_MFA", "mfa", "there is no check"),
+        ("Shared", "operator", "with checks it is shared"),
+        ("checks", "check", "unknown field"),
+        ("\"own\"", "\"a b\"", "id has 1 to 63"),
+    ] {
+        let error = Framework::read(&OWN.replace(from, to)).unwrap_err();
+        assert!(error.message().contains(cause), "{error}");
+    }
+}
+
+#[test]
+fn a_framework_s_text_stays_text() {
+    let report = assess(&Framework::read(OWN).unwrap(), &Timeline::default());
+    let page = render::html(&report).unwrap();
+    assert!(page.contains("alert(1)") && !page.contains("<script") && !page.contains("<b>Ours"));
+    assert!(render::csv(&report).contains("\"'=1+1\""));
+}
+
+#[test]
+fn rules_that_let_data_pass_weaken_a_preset() {
+    let with = |rules| json!({ "presets": ["PCI"], "rules": rules });
+    let (allow, redact) = (json!({ "action": "allow" }), json!({ "action": "redact" }));
+    assert!(unmasks("pci", &with(json!([])), &json!({ "presets": ["gdpr"] })));
+    assert!(unmasks("pci", &with(json!([redact, allow])), &with(json!([allow, redact]))));
+    assert!(!unmasks("pci", &with(json!([allow])), &with(json!([allow]))));
+    assert!(!unmasks("pci", &with(json!([allow])), &with(json!([redact]))));
+}
+
+fn page(framework: &Framework) -> String {
+    let Framework { id, name, source, controls, .. } = framework;
+    let mut page = format!(
+        "# {name}\n\n`aesp compliance report --framework {id}` reports on these controls with these [checks](checks.md).\n{MAPPING}\n{source}\n\n\
+         | control | subject | responsibility | checks | the Host's part |\n|---|---|---|---|---|\n"
+    );
+    let (others, ours): (Vec<_>, Vec<_>) =
+        controls.iter().partition(|control| control.responsibility == "operator");
+    for one in ours {
+        writeln!(
+            page,
+            "| {} | {} | {} | {} | {} |",
+            one.id,
+            one.title,
+            one.responsibility,
+            one.checks.join(", "),
+            one.note
+        )
+        .unwrap();
+    }
+    let others = Vec::from_iter(others.iter().map(|control| control.id.as_str()));
+    let lines = Vec::from_iter(others.chunks(10).map(|ids| ids.join(", ")));
+    format!("{page}\n## The operator's alone\n\n{}.\n", lines.join(",\n"))
+}
+
+fn checks_page() -> String {
+    let mut page = "# Checks\n\nThe [guide](../guides/compliance.md) says how they run. A profile sets the checks that name it, to the limit in brackets.\n\n\
+                    | check | of | passes if | limit | profiles | remedy |\n|---|---|---|---|---|---|\n"
+        .to_owned();
+    for check in CHECKS.iter() {
+        let profiles = PROFILES.iter().filter(|profile| profile.enforces(&check.id));
+        let profiles = profiles.map(|one| {
+            one.limit(check).map_or_else(|| one.name.clone(), |limit| format!("{} ({limit})", one.name))
+        });
+        let (scope, limit) =
+            (if check.platform { "platform" } else { "tenant" }, check.strictest([].into_iter()));
+        let (profiles, remedy) = (Vec::from_iter(profiles).join(", "), check.remedy(limit));
+        writeln!(
+            page,
+            "| `{}` | {scope} | {} | {} | {profiles} | {remedy} |",
+            check.id,
+            check.title,
+            check.show(limit)
+        )
+        .unwrap();
+    }
+    page
+}
+
+#[test]
+fn the_pages_are_generated_from_the_data_files() {
+    let pages = BUILT_IN
+        .iter()
+        .map(|framework| (framework.id.as_str(), page(framework)))
+        .chain([("checks", checks_page())]);
+    for (name, page) in pages {
+        let path = format!("{}/docs/compliance/{name}.md", env!("AESP_REPOSITORY"));
+        if std::env::var_os("AESP_WRITE_PAGES").is_some() {
+            fs::write(&path, &page).unwrap();
+        }
+        assert!(
+            fs::read_to_string(&path).unwrap() == page,
+            "{path} is out of date: run this test with AESP_WRITE_PAGES=1"
+        );
+    }
+}
