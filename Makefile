@@ -26,7 +26,7 @@ NODES ?= 1,3
 # How many seeds `make simulate` runs.
 SEEDS ?= 300
 
-.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-large bench-directory bench-mcp fuzz coverage chaos chaos-short simulate advisories clean sdks compatible test-mcp-servers test-all test-rest rustdoc
+.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-large bench-directory bench-mcp bench-privacy fuzz coverage chaos chaos-short simulate advisories clean sdks compatible test-mcp-servers test-all test-rest rustdoc
 
 help: ## Lists the commands.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
@@ -161,11 +161,33 @@ bench-directory: peers ## Measures logins at OpenLDAP, and how fast a node follo
 	$(BENCH_BUILD)
 	$(CARGO_TARGET_DIR)/release/aesp-bench-directory --out $(OUT)
 
+bench-privacy: ## Measures how well and how fast personal data is found. DATA=folder names the labelled data.
+	$(RELEASE_BUILD) -p aesp-detect --example detection
+	$(EXAMPLES)/detection "$(or $(DATA),$(error DATA names no folder; docs/reference/benchmarks.md describes its files))"
+
 bench-mcp: peers ## Measures MCP calls through the Host beside the same server alone and behind a proxy.
 	@scripts/install-mcp-proxy
 	$(BENCH_BUILD)
 	@mkdir -p $(OUT)
 	$(CARGO_TARGET_DIR)/release/aesp-bench-mcp --out $(OUT)
+
+.PHONY: bench-cost
+bench-cost: setup ## Measures calls with a hard budget beside calls without, and with DATA=folder the forecast on M4 Hourly.
+	$(BENCH_BUILD)
+	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) cost
+	[ -z "$(DATA)" ] || $(EXAMPLES)/forecast_m4 "$(DATA)"
+
+.PHONY: bench-threat
+bench-threat: setup ## Replays ordinary and hijacked sessions, and measures calls with threat detection beside calls without.
+	$(BENCH_BUILD)
+	$(EXAMPLES)/scenarios
+	$(EXAMPLES)/indicators
+	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) threat
+
+.PHONY: bench-names
+bench-names: ## Measures how well and how fast deploy/names finds persons in DATA/sentences.jsonl. MODEL chooses another model.
+	@mkdir -p $(OUT)
+	scripts/bench-names "$(DATA)" $(if $(MODEL),--model "$(MODEL)") | tee $(OUT)/names.json
 
 chaos: ## Breaks real nodes and Runtimes and checks the invariants. DURATION=540 seconds, NODES=1,3.
 	@scripts/setup test

@@ -25,6 +25,8 @@ pub(crate) struct Record {
     pub(crate) key: CallKey,
     /// Which writer, so which incarnation of which node, appended it.
     pub(crate) writer: String,
+    /// What it charges; 0 for nothing.
+    pub(crate) cost_micros: i64,
 }
 
 impl Record {
@@ -64,6 +66,13 @@ struct View {
     invocation_id: String,
     #[serde(default)]
     reason: String,
+    #[serde(default)]
+    metadata: Metadata,
+}
+
+#[derive(Default, Deserialize)]
+struct Metadata {
+    cost_micros: Option<String>,
 }
 
 /// Reads the records of calls in an export and the hashes of all its leaves, in the order of their commits. Leaves out the
@@ -101,5 +110,6 @@ fn record(line: Line, leaf: &[u8]) -> anyhow::Result<Option<Record>> {
         reason: view.reason,
         key: CallKey { session: view.session_id.into(), invocation: view.invocation_id },
         writer: WriterId::from_slice(&leaf.writer_id)?.to_string(),
+        cost_micros: view.metadata.cost_micros.map_or(Ok(0), |cost| cost.parse::<i64>())?,
     }))
 }

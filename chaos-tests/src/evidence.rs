@@ -28,7 +28,7 @@ use crate::{
     endpoint_calls::{self, EndpointCall},
     history::{Call, CallKey, End, History},
     tools::Tool,
-    workload::{Answer, Ground, LIMITS, Verdict, ask, verdict},
+    workload::{Answer, Books, Ground, LIMITS, Verdict, ask, verdict},
 };
 
 /// How many calls are asked again at most, chosen by the seed.
@@ -121,6 +121,8 @@ pub(crate) struct Evidence {
     pub(crate) limits: Limits,
     /// Of its calls at their tool.
     pub(crate) visits: Vec<EndpointCall>,
+    /// What the Host says was spent; none without a budget.
+    pub(crate) books: Option<Books>,
 }
 
 /// Gathers it. `folder` gets the export.
@@ -155,6 +157,7 @@ pub(crate) async fn gather(
         roles: Some(roles),
         limits: LIMITS,
         visits: endpoint_calls::read(visits)?,
+        books: None,
     })
 }
 
@@ -187,7 +190,11 @@ async fn again(client: &Client, key: &CallKey, tool: Tool) -> Asked {
             Ok(Answer { event, replayed, faithful, .. }) => {
                 return Asked::Answer { event, replayed, faithful };
             }
-            Err(error) if verdict(error.code()) != Verdict::Again || begun.elapsed() > PATIENCE => {
+            Err(error)
+                if verdict(error.code()) != Verdict::Again
+                    || error.told("budget").is_some()
+                    || begun.elapsed() > PATIENCE =>
+            {
                 return Asked::Refused(error.code().as_str_name().to_owned());
             }
             Err(_) => sleep(PAUSE).await,

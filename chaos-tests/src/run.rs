@@ -15,9 +15,9 @@ use crate::{
     pauses::Service,
     progress::{Progress, say},
     report::Row,
-    scenario::{Field, Scenario, play},
+    scenario::{Field, Kind, Scenario, play},
     topology::{self, Shape, Topology},
-    workload::{Ground, Load, Workload},
+    workload::{Ground, Load, Spending, Workload},
 };
 
 /// How long all sessions may take to be answered first, and again after the last fault.
@@ -74,6 +74,10 @@ async fn on(topology: &mut Topology, scenario: &Scenario, plan: &Plan, row: &mut
     let access = topology.access().clone();
     let ground = Ground::prepare(&access.administrator()?, "chaos").await.context("no tenant")?;
     topology.employ(&ground).await.context("the Runtimes do not serve")?;
+    let spending = (scenario.kind == Kind::Budget).then_some(Spending { access: &access, ground: &ground });
+    if let Some(spending) = &spending {
+        Box::pin(spending.begin()).await.context("no budget")?;
+    }
     let workload = Workload::start(&access, &ground, &scenario.load(plan.nodes), plan.seed).await?;
     all_answered(workload.recorder(), 0).await.context("before the first fault")?;
 
@@ -100,7 +104,8 @@ async fn on(topology: &mut Topology, scenario: &Scenario, plan: &Plan, row: &mut
     let recovered = recover(&workload, healed).await;
 
     let finished =
-        finish(&access, &ground, workload, &Traces::in_folder(topology.folder(), plan.seed), row).await;
+        finish(&access, &ground, workload, spending, &Traces::in_folder(topology.folder(), plan.seed), row)
+            .await;
     if let Some(tally) = tally {
         (row.calls, row.availability) = (tally.calls, tally.availability());
         row.ends = tally.ends;
@@ -142,21 +147,31 @@ async fn finish(
     access: &Access,
     ground: &Ground,
     workload: Workload,
+    spending: Option<Spending<'_>>,
     traces: &Traces,
     row: &mut Row,
 ) -> anyhow::Result<()> {
     let end_ms = workload.recorder().now_ms();
-    let history = workload.stop().await.take();
+    let recorder = workload.stop().await;
+    let refused = match &spending {
+        Some(spending) => Box::pin(spending.drain(&recorder)).await.context("the budget can't be used up")?,
+        None => Vec::new(),
+    };
+    let history = recorder.take();
     let service = Service::of(&history, end_ms);
     (row.calls, row.availability) = (service.calls, service.availability);
     row.longest_pause_ms = service.longest_pause_ms();
     (row.ends, row.pauses_ms) = (service.ends, service.pauses_ms);
     let evidence = evidence::gather(access, ground, history, traces).await;
-    let evidence = evidence.context("the evidence can't be gathered")?;
+    let mut evidence = evidence.context("the evidence can't be gathered")?;
+    if let Some(spending) = &spending {
+        evidence.books = Some(Box::pin(spending.books(&traces.folder)).await?);
+    }
     anyhow::ensure!(!evidence.visits.is_empty(), "no call of the tenant at its limits came to a tool");
     anyhow::ensure!(!evidence.history.checkpoints.is_empty(), "no node showed a checkpoint");
     row.checked = counted(&evidence);
     row.violations = check::all(&evidence);
+    row.violations.extend(refused.into_iter().map(|what| Violation::new(Invariant::B1, what)));
     Ok(())
 }
 
@@ -221,7 +236,7 @@ async fn attach(
     sleep(length).await;
     drop(progress);
     let recovered = recover(&workload, Ok(())).await;
-    finish(access, &ground, workload, &Traces::in_folder(folder.path(), seed), row).await?;
+    finish(access, &ground, workload, None, &Traces::in_folder(folder.path(), seed), row).await?;
     drop(runtime);
     row.violations.extend(recovered);
     Ok(())

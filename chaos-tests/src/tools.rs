@@ -18,6 +18,17 @@ pub(crate) enum Tool {
 
 impl Tool {
     pub(crate) const ALL: [Self; 3] = [Self::Look, Self::Put, Self::Pay];
+    /// Those with a price, the dearest first.
+    pub(crate) const PRICED: [Self; 2] = [Self::Pay, Self::Put];
+
+    /// Returns what a call costs in the scenario `budget`. One tool is free, so that sessions are served after the budget's end.
+    pub(crate) fn price_micros(self) -> i64 {
+        match self {
+            Self::Look => 0,
+            Self::Put => 701,
+            Self::Pay => 2_503,
+        }
+    }
 
     pub(crate) fn name(self) -> &'static str {
         match self {

@@ -3,6 +3,7 @@
 
 mod build;
 mod cluster;
+mod compliance;
 mod decision_points;
 mod directory;
 mod drain;
@@ -13,6 +14,7 @@ mod listen;
 mod metrics;
 mod serve;
 mod shutdown;
+mod threat;
 pub mod wiring;
 
 pub use build::{Build, TestBuild, main};

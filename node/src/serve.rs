@@ -96,6 +96,7 @@ impl Node {
         let connections = tls::Connections::new(counters.clone());
         let live = tls::Live::new(material);
         let responders = responders(&config, &clock)?;
+        let proxies = tls::Proxies::new(&config.listen);
         let acceptor = |protocol| tls::Acceptor {
             protocol,
             live: live.clone(),
@@ -103,6 +104,7 @@ impl Node {
             clock: clock.clone(),
             limit: Arc::new(Semaphore::new(config.limits.connections as usize)),
             handshake_timeout: config.limits.handshake_timeout(),
+            proxies: proxies.clone(),
             metrics: counters.clone(),
             refused: host.refused.clone(),
             responders: responders.clone(),
@@ -136,11 +138,13 @@ impl Node {
         let mut servers = JoinSet::new();
         let accepting = shutdown.accepting();
         let incoming = acceptor(Protocol::Grpc).incoming(grpc);
-        servers.spawn(listen::serve_grpc(routes, incoming, config.limits.clone(), accepting.clone()));
+        let limits = config.limits.clone();
+        servers.spawn(listen::serve_grpc(routes, incoming, limits, proxies.clone(), accepting.clone()));
         let incoming = acceptor(Protocol::Https).incoming(https);
         servers.spawn(listen::serve_https(
             listen::https_router(host.jwks).merge(host.https),
             incoming,
+            proxies,
             accepting,
         ));
 

@@ -2,6 +2,7 @@
 
 mod audit;
 mod calls;
+mod compliance;
 mod endpoints;
 mod foundation;
 mod identity;
@@ -9,6 +10,7 @@ mod membership;
 mod operations;
 mod policy;
 mod stored;
+mod threat;
 
 use std::sync::Arc;
 
@@ -17,7 +19,7 @@ use aesp_keys::Measured;
 use aesp_node_api::services::Components;
 use aesp_node_config::Config;
 use aesp_node_ops::{keys, open_store, pki::Pki};
-use aesp_proto::{Clock, Entropy, SystemClock, actions};
+use aesp_proto::{Clock, Entropy, SystemClock};
 use aesp_storage::{KeyProvider, Store};
 use prometheus::Registry;
 use tokio::sync::Mutex;
@@ -76,16 +78,22 @@ async fn start(
 ) -> anyhow::Result<(Host, Components)> {
     let (archive, backups) = operations::prepare_store(&store, config, &prepared).await?;
     let (node, writers) = Box::pin(Foundation::start(store, config, build, &prepared)).await?;
-    let path = Box::pin(calls::start(&node, config)).await?;
-    let audit = Box::pin(audit::start(&node, config, archive)).await?;
+    let feeds = Box::pin(threat::feeds(&node, config)).await?;
+    let path = Box::pin(calls::start(&node, config, feeds.intel())).await?;
+    let (audit, mut consumers) = Box::pin(audit::start(&node, config, archive)).await?;
     let base = identity::base(&node, &path, &audit);
+    consumers.push(Arc::new(path.handles.calls.costs().clone()));
+    let responder = threat::start(&node, config, (&base, &audit), &feeds, &mut consumers)?;
+    audit::follow(&node, consumers)?;
     let (operations, keys) = operations::start(&node, config, &prepared, backups)?;
     let components = Components {
         identity: identity::start(&node, config, &base)?,
         policy: policy::start(&node, config, &base, &audit),
+        compliance: compliance::start(&node, config, (&base, &path.handles, &audit, &operations))?,
         node: operations,
         calls: path.handles,
         audit,
+        responder,
         base,
     };
     jobs::start(&node.jobs, &components.base);
@@ -121,7 +129,7 @@ async fn start(
         refused: Arc::new(move |ip, reason| {
             log.observe_refused(Refused {
                 source_ip: Some(ip),
-                action: actions::TLS_HANDSHAKE.into(),
+                action: aesp_node_tls::action_of(reason).into(),
                 reason: reason.into(),
                 tenant: None,
             });

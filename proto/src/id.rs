@@ -59,6 +59,18 @@ pub mod kind {
     /// Of a legal hold.
     #[derive(Debug)]
     pub enum Hold {}
+    /// Of a security incident.
+    #[derive(Debug)]
+    pub enum Incident {}
+    /// Of an action that contains a threat.
+    #[derive(Debug)]
+    pub enum Containment {}
+    /// Of a budget.
+    #[derive(Debug)]
+    pub enum Budget {}
+    /// Of a data subject's request.
+    #[derive(Debug)]
+    pub enum SubjectRequest {}
     /// Of an access token, refresh token family, API key or policy.
     #[derive(Debug)]
     pub enum Token {}
@@ -114,6 +126,18 @@ pub mod kind {
     impl IdKind for Hold {
         const PREFIX: &'static str = "hld";
     }
+    impl IdKind for Incident {
+        const PREFIX: &'static str = "inc";
+    }
+    impl IdKind for Containment {
+        const PREFIX: &'static str = "act";
+    }
+    impl IdKind for Budget {
+        const PREFIX: &'static str = "bdg";
+    }
+    impl IdKind for SubjectRequest {
+        const PREFIX: &'static str = "dsr";
+    }
     impl IdKind for Token {
         const PREFIX: &'static str = "tok";
     }
@@ -159,6 +183,14 @@ pub type RequestId = Id<kind::Request>;
 pub type WriterId = Id<kind::Writer>;
 /// Names a legal hold.
 pub type HoldId = Id<kind::Hold>;
+/// Names a security incident.
+pub type IncidentId = Id<kind::Incident>;
+/// Names an action that contains a threat.
+pub type ContainmentId = Id<kind::Containment>;
+/// Names a budget.
+pub type BudgetId = Id<kind::Budget>;
+/// Names a data subject's request.
+pub type SubjectRequestId = Id<kind::SubjectRequest>;
 /// Names a token, key or policy.
 pub type TokenId = Id<kind::Token>;
 /// Names an alert.

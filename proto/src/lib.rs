@@ -23,9 +23,9 @@ pub use duration::{InvalidDuration, format_duration, parse_duration};
 pub use entropy::Entropy;
 pub use error::{Error, Result};
 pub use id::{
-    AlertId, ApprovalId, ConnectionId, DecisionId, DeliveryId, DispatchId, EventId, HoldId, Id, IdKind,
-    InvalidId, OverrideId, PrincipalId, RequestId, ReviewId, SessionId, SilenceId, TenantId,
-    TimedInvocationId, TokenId, WriterId, kind,
+    AlertId, ApprovalId, BudgetId, ConnectionId, ContainmentId, DecisionId, DeliveryId, DispatchId, EventId,
+    HoldId, Id, IdKind, IncidentId, InvalidId, OverrideId, PrincipalId, RequestId, ReviewId, SessionId,
+    SilenceId, SubjectRequestId, TenantId, TimedInvocationId, TokenId, WriterId, kind,
 };
 pub use operation::{Access, Operation, Operations, descriptor_set, descriptors};
 pub use position::{Epoch, Incarnation, Revision, ShardId};

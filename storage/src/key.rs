@@ -43,6 +43,8 @@
 // | SEPARATION           | 0121 | name, blinded                           |
 // | ACCESS_OWNERS …      | 0128 | requests for access, its reviews, care of accounts |
 // | OWN_CREDENTIAL       | 0130 | principal (16) · name (16)              |
+// | DATA_TOKEN …         | 0140 | tokens, consent, data subjects          |
+// | COST_SETTINGS …      | 0150 | prices, budgets, roll-ups, statements   |
 
 use aesp_proto::TenantId;
 
@@ -326,6 +328,68 @@ kinds! {
     ACCOUNT_CARE = 0x012E;
     /// A credential that a principal has at what is behind the tools.
     OWN_CREDENTIAL = 0x0130;
+    /// The value behind a token, by session.
+    DATA_TOKEN = 0x0140;
+    /// A data subject that a session's calls concerned.
+    SESSION_SUBJECT = 0x0141;
+    /// The same, by the subject.
+    SUBJECT_SESSION = 0x0142;
+    /// A subject's consent to a purpose.
+    CONSENT = 0x0143;
+    /// A subject's request for an export or an erasure.
+    SUBJECT_REQUEST = 0x0144;
+    /// A type of data that a tool carried for a caller.
+    DATA_FLOW = 0x0145;
+    /// A tenant's currency, time zone and shared costs.
+    COST_SETTINGS = 0x0150;
+    /// A principal's cost centre and project.
+    COST_ASSIGNMENT = 0x0151;
+    /// A version of the prices.
+    RATE_CARD = 0x0152;
+    /// A budget, by its name.
+    BUDGET = 0x0153;
+    /// What nodes were granted of a budget in one period.
+    BUDGET_ACCOUNT = 0x0154;
+    /// What one node was granted of that, and has spent.
+    BUDGET_LEASE = 0x0155;
+    /// How far the charges in the log are rolled up.
+    COST_LEDGER = 0x0156;
+    /// The sum of like charges in a span of time.
+    COST_ROLLUP = 0x0157;
+    /// The months that are closed.
+    COST_CLOSINGS = 0x0158;
+    /// The signed statement of a month.
+    COST_STATEMENT = 0x0159;
+    /// The idempotency key of usage from outside.
+    USAGE_KEY = 0x015A;
+
+    /// Where the destinations that a session has seen came from.
+    SESSION_PROVENANCE = 0x0160;
+    /// A tenant's risk scores, and the actions in force.
+    THREAT_RESTRICTIONS = 0x0161;
+    /// A security incident.
+    INCIDENT = 0x0162;
+    /// The open incident of a subject.
+    INCIDENT_OPEN = 0x0163;
+    /// How far alerts and findings in the log are answered.
+    THREAT_RESPONDER = 0x0164;
+    /// What is usual for a principal.
+    THREAT_BASELINE = 0x0165;
+    /// What is usual for a role.
+    THREAT_ROLE_BASELINE = 0x0166;
+    /// How far the log is learned.
+    THREAT_BASELINE_CURSOR = 0x0167;
+    /// When an address or host was last seen.
+    THREAT_SIGHTING = 0x0168;
+    /// How far the log is searched for sightings.
+    THREAT_SIGHTING_CURSOR = 0x0169;
+
+    /// A tenant's compliance profiles, limits and exceptions.
+    COMPLIANCE_SETTINGS = 0x0170;
+    /// The last recorded results of its checks.
+    COMPLIANCE_RESULTS = 0x0171;
+    /// A framework that it has added.
+    COMPLIANCE_FRAMEWORK = 0x0172;
 }
 
 impl Kind {

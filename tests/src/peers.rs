@@ -26,6 +26,14 @@ pub fn popular(binary: &str) -> anyhow::Result<PathBuf> {
     find("AESP_MCP_SERVERS_BIN", "mcp-servers", binary)
 }
 
+/// Returns trestle, which validates OSCAL.
+///
+/// # Errors
+/// When it is not installed.
+pub fn trestle() -> anyhow::Result<PathBuf> {
+    find("AESP_TRESTLE_BIN", "trestle", "trestle")
+}
+
 /// Returns the SQLite server, which needs libraries of its own.
 ///
 /// # Errors

@@ -7,6 +7,7 @@ use aesp_proto::{
     Clock, Entropy, Error, ErrorCode, PrincipalId, SessionId, TenantId, actions,
     v1::{EventType, Outcome},
 };
+use aesp_threat::Attempt;
 use futures::FutureExt as _;
 
 use crate::{Authenticator, View, Views, caller::Caller, decided, error::tenant_access_denied};
@@ -268,6 +269,27 @@ impl Access {
         if let Some(refusal) = view.tenant.refuses_calls() {
             return Err(refusal.into());
         }
+        let tool = match resource {
+            Resource::Tool { name, .. } => Some(*name),
+            _ => None,
+        };
+        let (principals, now) = ([Some(caller.principal.id), caller.on_behalf_of()], context.now);
+        let attempt =
+            Attempt { principals, session: context.session, address: caller.source.ip, action, tool };
+        if let Some(refusal) = view.threats.refusal(&attempt, now) {
+            return Err(refusal);
+        }
+        if view.tenant.config().requires_mfa()
+            && !caller.has_second_factor()
+            && action != &*actions::AUTHENTICATION_ENROLL
+            && principals.into_iter().flatten().any(|principal| view.is_administrator(principal, now))
+        {
+            return Err(Error::new(
+                ErrorCode::MfaRequired,
+                "administrators need a login with a second factor",
+            )
+            .remedy("log in with one; with an API key, run aesp account enroll-codes first"));
+        }
         let question = |principal: &Principal, on_behalf_of, resource| {
             if view.identity.active(principal.id).is_none() {
                 return Err(Error::new(ErrorCode::InvalidCredentials, "the account is not active"));
@@ -279,7 +301,7 @@ impl Access {
                 on_behalf_of,
                 action,
                 resource,
-                context: context.clone(),
+                context: Context { risk_score: view.threats.risk(principal.id, now), ..context.clone() },
             })
         };
         let own = question(&caller.principal, caller.on_behalf_of(), resource.clone())?;
@@ -294,7 +316,6 @@ impl Access {
         if matches!(decision, Decision::Permit(_)) || caller.represented.is_some() {
             return Ok(decision);
         }
-        let now = own.context.now;
         let Some(emergency) = view.overrides.find(caller.principal.id, action, resource, now) else {
             return Ok(decision);
         };

@@ -2,17 +2,22 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_audit::{
     Event,
-    fields::{AUTHENTICATION, BEHALF_AUTHENTICATION, DEPTH},
+    fields::{AUTHENTICATION, BEHALF_AUTHENTICATION, CREDENTIAL, DEPTH},
 };
+use aesp_catalog::Compiled;
+use aesp_cost::{Covered, Quote};
 use aesp_proto::{
-    Action, Error, ErrorCode,
+    Action, Error, ErrorCode, Timestamp,
     v1::{EventType, Outcome},
 };
 use aesp_session::{Depth, SessionInfo};
 use aesp_tenant::CallSlot;
 use tokio::{sync::OwnedSemaphorePermit, time::Instant};
 
-use crate::{Caller, Calls, View, access::event_of, request::CallRequest};
+use crate::{
+    Caller, Calls, View, access::event_of, caller::Means, disclosure::Disclosure, inspection::Inspection,
+    protection::Protection, request::CallRequest,
+};
 
 /// How deep Runtimes may call on behalf of a caller.
 const MAX_DEPTH: u32 = 4;
@@ -32,12 +37,30 @@ pub(crate) struct Admitted {
     /// The caller for whom a Runtime acts.
     pub(crate) behalf: Option<Caller>,
     pub(crate) started: Instant,
+    /// The same by the wall clock.
+    pub(crate) at: Timestamp,
     /// How long it may take from then on. The tenant's limits count on it: what may run on a node that died ends within it.
     pub(crate) lasts: Duration,
+    /// Its personal data, once it is scanned.
+    pub(crate) protection: Option<Box<Protection>>,
+    /// Whether it is to be scanned. Until then nothing of its arguments may be recorded.
+    pub(crate) scanned: bool,
+    /// Its prices and budgets, once they are known, if it has any.
+    pub(crate) priced: Option<Box<Priced>>,
+    /// What threat detection knows of it, once it has looked.
+    pub(crate) inspection: Option<Box<Inspection>>,
     /// The place within the tenant's limits, free again when the call is over.
     pub(crate) _slot: CallSlot,
     /// The place within the node's limit.
     pub(crate) _place: OwnedSemaphorePermit,
+}
+
+/// A call that has a price, or a budget.
+#[derive(Debug)]
+pub(crate) struct Priced {
+    /// Nothing if the tool is free.
+    pub(crate) quote: Option<Quote>,
+    pub(crate) budgets: Covered,
 }
 
 impl Calls {
@@ -54,7 +77,13 @@ impl Calls {
         let within = if behalf.is_some() { Depth::Nested } else { Depth::Outermost };
         let session = self.session_of(&caller, request.session, &owner, within).await;
         let session = session.map_err(|error| error.detail(UNADMITTED, true))?;
-        let lasts = self.lasts(&view, &session, &request);
+        let contract = view.catalog.find_for(session.id, &request.tool, request.version.as_deref());
+        let scanned = view.scans(contract.map(Arc::as_ref));
+        let lasts = self.lasts(&view, contract, &session, &request);
+        let now = self.access().clock.now();
+        if let Some(throttle) = view.threats.on(aesp_threat::Action::Throttle, owner.principal_id(), now) {
+            self.throttles().admit(throttle, now)?;
+        }
         let slot = self.tenants().admit_call(&view.tenant, lasts).await?;
         let place = self.room().take()?;
         Ok(Admitted {
@@ -65,15 +94,26 @@ impl Calls {
             depth,
             behalf,
             started,
+            at: now,
             lasts,
+            protection: None,
+            scanned,
+            priced: None,
+            inspection: None,
             _slot: slot,
             _place: place,
         })
     }
 
     /// Returns how long a call may take: the client's own time, or that of the tool's contract.
-    fn lasts(&self, view: &View, session: &SessionInfo, request: &CallRequest) -> Duration {
-        let limit = match view.catalog.find_for(session.id, &request.tool, request.version.as_deref()) {
+    fn lasts(
+        &self,
+        view: &View,
+        contract: Option<&Arc<Compiled>>,
+        session: &SessionInfo,
+        request: &CallRequest,
+    ) -> Duration {
+        let limit = match contract {
             Some(contract) => contract.contract().timeout(),
             // A tool that there is not is refused in its turn.
             None => self.development_timeout(view, session.id, &request.tool).unwrap_or_default(),
@@ -122,6 +162,23 @@ impl Calls {
 }
 
 impl Admitted {
+    pub(crate) fn disclosure<'a>(&'a self, calls: &'a Calls, contract: &'a Compiled) -> Disclosure<'a> {
+        Disclosure {
+            calls,
+            view: &self.view,
+            caller: &self.caller,
+            behalf: self.behalf.as_ref(),
+            session: self.session.id,
+            tool: contract.contract().name(),
+            contract: Some(contract),
+        }
+    }
+
+    /// Returns the action against a threat that its session's owner is under, if there is one.
+    pub(crate) fn under(&self, action: aesp_threat::Action) -> Option<&aesp_threat::Measure> {
+        self.view.threats.on(action, self.session.principal, self.at)
+    }
+
     /// Returns what the call belongs to. One on behalf of somebody belongs to a call that runs, and that waits for it.
     pub(crate) fn within(&self) -> Depth {
         if self.behalf.is_some() { Depth::Nested } else { Depth::Outermost }
@@ -157,10 +214,24 @@ impl Calls {
     }
 }
 
-/// Says what policies could read of the circumstances, and the record has nowhere else. Of most calls that is nothing.
+/// Says what policies could read of the circumstances, and the record has nowhere else.
 fn on_circumstances(event: &mut Event, admitted: &Admitted) {
     if admitted.depth > 0 {
         event.details.fields.push((DEPTH.into(), admitted.depth.to_string()));
+    }
+    if let Means::Token(claims) = admitted.caller.means() {
+        event.details.fields.push((CREDENTIAL.into(), claims.token.to_string()));
+    }
+    if let Some(inspection) = &admitted.inspection {
+        inspection.annotate(event);
+    }
+    let (threats, principal) = (&admitted.view.threats, admitted.caller.principal_id());
+    if let score @ 1.. = threats.risk(principal, admitted.at) {
+        event.details.risk_score = f64::from(score) / 100.0;
+        event
+            .details
+            .fields
+            .push(("risk_reasons".into(), threats.reasons(principal, admitted.at).join(", ")));
     }
     let behalf = admitted.behalf.as_ref().and_then(Caller::proof);
     for (name, proof) in [(AUTHENTICATION, admitted.caller.proof()), (BEHALF_AUTHENTICATION, behalf)] {

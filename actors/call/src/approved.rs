@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use aesp_governance::{Artifact, Status};
-use aesp_policy::{Demand, Pending};
+use aesp_policy::Demand;
+use aesp_privacy::Mode;
 use aesp_proto::{
     ApprovalId, Error, ErrorCode, TenantId, actions,
     v1::{EventType, Outcome},
@@ -46,7 +47,48 @@ impl Calls {
     /// Checks the arguments and takes the permit. Where a policy wants the call approved, that is asked for, and the refusal names the
     /// request; the same call goes on when it comes again after the approval.
     pub(crate) async fn permitted(&self, admitted: Admitted) -> Result<Box<Permitted>, Refusal> {
+        let mut permitted = self.authorised(admitted).await?;
+        if permitted.validated.admitted.scanned
+            && let Err(error) = Box::pin(self.clear_data(&mut permitted)).await
+        {
+            return Err(Box::new((permitted.validated.admitted, error)));
+        }
+        Ok(permitted)
+    }
+
+    /// Checks consent, and stores the tokens that the tool is about to get. Both come after the permit, so that a caller without one learns
+    /// nothing about a subject and stores nothing.
+    async fn clear_data(&self, permitted: &mut Permitted) -> Result<(), Error> {
+        let missing = permitted.standing.missing_basis(self).await?;
+        let event = self.event(permitted, EventType::ToolInvocation, actions::TOOL_INTENT, Outcome::Success);
+        let admitted = &mut permitted.validated.admitted;
+        let Some(protection) = &mut admitted.protection else { return Ok(()) };
+        match missing {
+            Some(refusal) if admitted.view.privacy_mode() != Mode::Shadow => return Err(refusal),
+            Some(refusal) => protection.notes.push(("consent_missing".into(), refusal.message().to_owned())),
+            None => {}
+        }
+        if protection.data.has_unsaved_tokens() {
+            self.privacy().keep(&mut protection.data, &event, true, None).await?;
+        }
+        Ok(())
+    }
+
+    async fn authorised(&self, admitted: Admitted) -> Result<Box<Permitted>, Refusal> {
         let mut validated = self.validated(admitted)?;
+        let contract = validated.contract.contract();
+        if validated.admitted.view.costs.is_used() || contract.cost_micros().is_some_and(|price| price > 0) {
+            match Box::pin(self.priced(&validated.admitted, contract)).await {
+                Ok(priced) => validated.admitted.priced = Some(priced),
+                Err(error) => return Err(Box::new((validated.admitted, error))),
+            }
+        }
+        if validated.needs_inspection(self) {
+            match Box::pin(self.inspect(&validated)).await {
+                Ok(inspection) => validated.admitted.inspection = Some(inspection),
+                Err(error) => return Err(Box::new((validated.admitted, error))),
+            }
+        }
         if validated.admitted.view.policy.looks_back() {
             validated = Box::pin(self.look_back(validated)).await?;
         }
@@ -59,7 +101,7 @@ impl Calls {
             (validated, Refused::Denied(error)) => return Err(Box::new((validated.admitted, error))),
             (validated, Refused::Pending(wanted)) => (validated, wanted),
         };
-        match Box::pin(self.approval(&validated, *wanted)).await {
+        match Box::pin(self.approval(&validated, wanted.demands, Vec::from_iter(wanted.requirements))).await {
             Ok(approved) => validated.approved = Some(approved),
             Err(error) => return Err(Box::new((validated.admitted, error))),
         }
@@ -81,8 +123,13 @@ impl Calls {
     }
 
     /// Returns the approval of a call; asks for it if nobody has.
-    async fn approval(&self, validated: &Validated, wanted: Pending) -> Result<Approved, Error> {
-        let artifact = validated.artifact(&wanted.demands);
+    pub(crate) async fn approval(
+        &self,
+        validated: &Validated,
+        demands: Vec<Demand>,
+        requirements: Vec<String>,
+    ) -> Result<Approved, Error> {
+        let artifact = validated.artifact(&demands);
         let (tenant, now) = (validated.admitted.caller.tenant(), self.access().clock.now());
         let digest = artifact.digest;
         let looked_for = artifact.clone();
@@ -94,10 +141,10 @@ impl Calls {
         });
         let found = found.await?;
         match found.map(|found| (found.id, found.status(now))) {
-            Some((id, Status::Approved)) => return Ok(Approved { id, digest, demands: wanted.demands }),
+            Some((id, Status::Approved)) => return Ok(Approved { id, digest, demands }),
             // It ran, or was cut off: the intent finds out.
             Some((id, Status::Used)) if !validated.admitted.request.unnamed => {
-                return Ok(Approved { id, digest, demands: wanted.demands });
+                return Ok(Approved { id, digest, demands });
             }
             Some((id, Status::Pending)) => return Err(required(id)),
             Some((id, Status::Rejected)) => {
@@ -107,7 +154,7 @@ impl Calls {
             }
             _ => {}
         }
-        Err(required(self.ask(validated, artifact, Vec::from_iter(wanted.requirements)).await?))
+        Err(required(self.ask(validated, artifact, requirements).await?))
     }
 
     /// Asks for the approval of a call, on record.
@@ -128,9 +175,21 @@ impl Calls {
             "caller": requester,
             "on_behalf_of": admitted.behalf.as_ref().map(Caller::principal_id).or(admitted.caller.on_behalf_of()),
         });
+        if let Some(inspection) = admitted.inspection.as_ref().filter(|one| !one.reasons.is_empty()) {
+            content["flagged_because"] = json!(inspection.reasons);
+        }
+        let mut written = &admitted.request.arguments;
+        // A request is kept for long and can't be erased, so it has the tokens and not their values.
+        if let Some((sent, tokens)) =
+            admitted.protection.as_ref().and_then(|protection| protection.for_approval.as_ref())
+        {
+            written = sent;
+            content["arguments"] = serde_json::from_slice(sent).map_err(Error::internal)?;
+            content["tokens"] = json!(tokens);
+        }
         // Approvers must see the digits that the tool gets.
-        if aesp_catalog::has_wide_number(&admitted.request.arguments) {
-            content["arguments_as_written"] = String::from_utf8_lossy(&admitted.request.arguments).into();
+        if aesp_catalog::has_wide_number(written) {
+            content["arguments_as_written"] = String::from_utf8_lossy(written).into();
         }
         let mut event =
             self.event_of(admitted, EventType::Authorization, actions::APPROVAL_REQUEST, Outcome::Success);

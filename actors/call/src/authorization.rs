@@ -6,13 +6,17 @@ use aesp_catalog::Compiled;
 use aesp_identity::Subject;
 use aesp_policy::{
     CallName, Context, Decision, Demand, History, Inquiries, Pending, Permit, PolicyArguments, Remote,
+    Spending,
 };
+use aesp_privacy::{Direction, Mode};
 use aesp_proto::{Error, ErrorCode, SessionId, actions, v1::InvokeRequest};
 use serde_json::Value;
 
 use crate::{
     Caller, Calls, View,
     admitted::session_invalid,
+    disclosure::{Disclosure, masking_changed},
+    protection::{Protection, Released},
     request::{CallRequest, digest},
 };
 
@@ -35,6 +39,12 @@ pub(crate) struct Authorization {
     pub(crate) before: Option<Arc<History>>,
     /// What remote decision points have said of it.
     pub(crate) inquiries: Inquiries,
+    /// The personal data in its arguments, if it is scanned.
+    pub(crate) released: Option<Arc<Released>>,
+    /// How its budgets stood when it began: its own cost doesn't end it.
+    pub(crate) budget: Option<&'static str>,
+    /// What threat detection flagged it for when it began.
+    pub(crate) flags: Vec<&'static str>,
 }
 
 /// Why there is no permit.
@@ -62,14 +72,20 @@ impl From<Refused> for Error {
 
 impl Calls {
     /// Tells whether this node, by its own view of the rights, may hand the caller a part of a call that another node makes for
-    /// it. Tools that exist for one session only, and calls on behalf of others, are known to that node alone.
+    /// it. Tools that exist for one session only, and calls on behalf of others, are known to that node alone. `then` is this node's view from
+    /// when it last permitted the call.
     ///
     /// # Errors
     /// The refusal; `SERVICE_UNAVAILABLE` when only the other node could tell.
-    pub async fn may_pass_on(&self, caller: &Caller, request: InvokeRequest) -> Result<(), Error> {
+    pub async fn may_pass_on(
+        &self,
+        caller: &Caller,
+        request: InvokeRequest,
+        then: Option<&View>,
+    ) -> Result<(), Error> {
         self.check_lease()?;
         self.access().authenticator.recheck(caller).await?;
-        let request = CallRequest::parse(request, &caller.source().correlation_id)?;
+        let mut request = CallRequest::parse(request, &caller.source().correlation_id)?;
         let view = self.views().get(caller.tenant()).await?;
         let found = view.catalog.find_for(request.session, &request.tool, request.version.as_deref());
         let unknown = || {
@@ -77,11 +93,32 @@ impl Calls {
                 .remedy("call again with the same invocation_id")
         };
         let contract = found.filter(|_| request.on_behalf_of.is_none()).ok_or_else(unknown)?;
+        let (mut released, mut as_sent) = (None, None);
+        if view.scans(Some(contract)) {
+            let (tool, session) = (contract.contract().name(), request.session);
+            let who = Disclosure {
+                calls: self,
+                view: &view,
+                caller,
+                behalf: None,
+                session,
+                tool,
+                contract: Some(contract),
+            };
+            if view.masks() && !then.is_some_and(|then| who.accepts_masking_of(then)) {
+                return Err(masking_changed());
+            }
+            let mut protection = Protection::begin(who).await?;
+            Box::pin(protection.arguments(who, &mut request, true)).await?;
+            (released, as_sent) = (Some(protection.released), protection.digest);
+        }
         let arguments = contract.check_arguments(&request.arguments)?;
         let before = if view.policy.looks_back() {
             let name = CallName::new(
                 request.invocation.as_str(),
-                &digest(contract.contract(), &arguments, &request.arguments, &request.inputs),
+                &as_sent.unwrap_or_else(|| {
+                    digest(contract.contract(), &arguments, &request.arguments, &request.inputs)
+                }),
             );
             Some(self.stored_past(caller.tenant(), request.session, name).await?)
         } else {
@@ -98,7 +135,11 @@ impl Calls {
             approved: Vec::new(),
             before,
             inquiries: Inquiries::default(),
+            released,
+            budget: None,
+            flags: Vec::new(),
         };
+        standing.check_data(self, &view).await?;
         match standing.decide(self, &view, standing.before.as_deref()).await {
             // INVARIANT R1: a decision point may have taken its time.
             Ok(_)
@@ -156,6 +197,7 @@ impl Authorization {
         }
         // Who takes a credential back, takes back what is done with it.
         self.credential(calls).await?;
+        self.check_data(calls, view).await?;
         let (tenant, session) = (self.caller.tenant(), self.session);
         // When it began, no policy may have looked at what the session did.
         let now =
@@ -182,8 +224,11 @@ impl Authorization {
                 arguments: Some(&self.visible),
                 call: Some(self.contract.call_arguments(&self.arguments)),
                 history: before,
+                found: self.released.as_ref().map(|released| &released.found),
+                spending: Spending { budget: self.budget, ..Spending::default() },
                 depth: self.depth,
                 approved: &self.approved,
+                threat_flags: &self.flags,
                 remote: Remote::Asked(&self.inquiries),
                 ..calls.access().context(caller, Some(self.session))
             };
@@ -205,6 +250,62 @@ impl Authorization {
             }
             (Ok(_), own) => own,
         }
+    }
+}
+
+impl Authorization {
+    fn disclosure<'a>(&'a self, calls: &'a Calls, view: &'a View) -> Disclosure<'a> {
+        Disclosure {
+            calls,
+            view,
+            caller: &self.caller,
+            behalf: self.behalf.as_ref(),
+            session: self.session,
+            tool: self.contract.contract().name(),
+            contract: Some(&self.contract),
+        }
+    }
+
+    /// As [`Authorization::recheck`], for output that was masked under `view`.
+    pub(crate) async fn recheck_output(&self, calls: &Calls, view: &View) -> Result<(), Error> {
+        match self.recheck(calls, view).await? {
+            Some((_, now)) if !self.disclosure(calls, &now).accepts_masking_of(view) => {
+                Err(masking_changed())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks that the tool may still have the personal data in the arguments, and that its subjects have a legal basis.
+    async fn check_data(&self, calls: &Calls, view: &View) -> Result<(), Error> {
+        let Some(released) = &self.released else { return Ok(()) };
+        if view.masks() {
+            let who = self.disclosure(calls, view);
+            let now = who.actions(released.written.iter().map(|(data, _)| data), Direction::Arguments)?;
+            let mut holds = released
+                .written
+                .iter()
+                .all(|(data, done)| now[&data.name].passes() || now[&data.name] <= *done);
+            for data in &released.restored {
+                holds &= who.restores(data)?;
+            }
+            if !holds {
+                return Err(Error::new(
+                    ErrorCode::AuthorizationDenied,
+                    "the tool may no longer get the personal data in the arguments",
+                ));
+            }
+        }
+        match self.missing_basis(calls).await? {
+            Some(refusal) if view.privacy_mode() != Mode::Shadow => Err(refusal),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the refusal if a subject of the call lacks a legal basis for one of the contract's purposes.
+    pub(crate) async fn missing_basis(&self, calls: &Calls) -> Result<Option<Error>, Error> {
+        let subjects = self.released.as_ref().map_or(&[][..], |released| &released.subjects);
+        calls.missing_basis(self.caller.tenant(), self.contract.contract(), subjects).await
     }
 }
 

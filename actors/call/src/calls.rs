@@ -2,11 +2,14 @@ use std::{fmt, sync::Arc, time::Duration};
 
 use aesp_audit::Recorder;
 use aesp_cluster::Ownership;
+use aesp_cost::Costs;
+use aesp_privacy::Privacy;
 use aesp_proto::{DispatchId, Error, ErrorCode, PrincipalId, SessionId, TenantId};
 use aesp_runtime::Runtimes;
 use aesp_session::{OutcomeRow, Sessions};
 use aesp_storage::{Kind, Row, Store};
 use aesp_tenant::Tenants;
+use aesp_threat::intel::Intel;
 use aesp_trace::Tracer;
 use dashmap::DashMap;
 use serde::{Deserialize, Serialize};
@@ -14,6 +17,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::{
     Access, Ask, Caller, Metrics, Views, authorization::Authorization, capacity::Capacity, drift::Drift,
+    throttle::Throttles,
 };
 
 /// When a request may succeed that a node refused because it lost its lease.
@@ -40,6 +44,12 @@ pub struct Parts {
     pub may_act: MayAct,
     /// Asks the remote decision points that policies name.
     pub decision_points: Ask,
+    /// Scans and masks personal data.
+    pub privacy: Privacy,
+    /// Keeps calls within their budgets.
+    pub costs: Costs,
+    /// Knows bad sources and destinations.
+    pub intel: Intel,
     /// Counts and times calls.
     pub metrics: Arc<Metrics>,
     /// Makes the spans of sampled calls.
@@ -62,6 +72,7 @@ struct Inner {
     tasks: TaskTracker,
     /// Which Runtimes leave their contracts.
     drift: Drift,
+    throttles: Throttles,
 }
 
 /// Calls as they ran when they were counted.
@@ -96,6 +107,7 @@ impl Calls {
             working: DashMap::new(),
             tasks: TaskTracker::new(),
             drift: Drift::default(),
+            throttles: Throttles::default(),
         }))
     }
 
@@ -109,6 +121,28 @@ impl Calls {
     #[must_use]
     pub fn tracer(&self) -> &Tracer {
         &self.0.parts.tracer
+    }
+
+    /// Returns what scans and masks calls.
+    #[must_use]
+    pub fn privacy(&self) -> &Privacy {
+        &self.0.parts.privacy
+    }
+
+    /// Returns what reserves and reports costs.
+    #[must_use]
+    pub fn costs(&self) -> &Costs {
+        &self.0.parts.costs
+    }
+
+    /// Returns the indicators of this node's feeds.
+    #[must_use]
+    pub fn intel(&self) -> &Intel {
+        &self.0.parts.intel
+    }
+
+    pub(crate) fn throttles(&self) -> &Throttles {
+        &self.0.throttles
     }
 
     pub(crate) fn room(&self) -> &Capacity {

@@ -5,12 +5,14 @@ use aesp_audit::{
     fields::{ARGUMENTS_CONTENT, RESULT_CONTENT, STREAM_CONTENT, VALUE_BYTES},
 };
 use aesp_catalog::{Contract, Risk};
+use aesp_session::OutcomeRow;
 use aesp_tenant::Capture;
 
 use crate::{View, admitted::Admitted, summary::summary};
 
 /// Bytes of a payload that go to the log: more than it keeps, so that it marks the cut.
 pub(crate) const CONTENT_BYTES: usize = VALUE_BYTES + 1;
+const RESULT_SUMMARY: &str = "result_summary";
 
 /// Says how delicate the tool is, and so how long the record is kept.
 pub(crate) fn classify(event: &mut Event, contract: &Contract) {
@@ -18,52 +20,66 @@ pub(crate) fn classify(event: &mut Event, contract: &Contract) {
     event.classification = Some(classification);
     event.details.fields.push(("classification".into(), classification.into()));
     // Below what makes an event severe: to use a risky tool is no incident.
-    event.details.risk_score = match contract.risk() {
+    let risk = match contract.risk() {
         Risk::Low => 0.2,
         Risk::Medium => 0.4,
         Risk::High => 0.6,
     };
+    event.details.risk_score = event.details.risk_score.max(risk);
 }
 
 impl Admitted {
     /// Returns what the tenant had chosen for the tool when the call came.
     pub(crate) fn capture(&self) -> Capture {
-        self.view.tenant.config().capture(&self.request.tool)
+        let chosen = self.view.tenant.config().capture(&self.request.tool);
+        if self.under(aesp_threat::Action::Capture).is_some() { Capture::Content } else { chosen }
+    }
+
+    /// Returns what may be kept of the arguments (0), the result (1) or the stream (2): of a call that is scanned, no value that was found,
+    /// and nothing that wasn't scanned.
+    fn capturable<'a>(&'a self, which: usize, payload: &'a [u8]) -> &'a [u8] {
+        match &self.protection {
+            Some(protection) => &protection.captured[which],
+            None if self.scanned => &[],
+            None => payload,
+        }
     }
 }
 
 pub(crate) fn arguments(event: &mut Event, admitted: &Admitted) {
     let arguments = &admitted.request.arguments;
     event.details.arguments = Some(arguments.clone());
-    keep(event, admitted.capture(), ("arguments_summary", ARGUMENTS_CONTENT), arguments);
+    summarise(event, admitted.capture(), "arguments_summary", arguments);
+    content(event, admitted.capture(), ARGUMENTS_CONTENT, admitted.capturable(0, arguments));
 }
 
-pub(crate) fn result(event: &mut Event, capture: Capture, result: &[u8]) {
-    keep(event, capture, ("result_summary", RESULT_CONTENT), result);
+pub(crate) fn result(event: &mut Event, admitted: &Admitted, result: &[u8]) {
+    summarise(event, admitted.capture(), RESULT_SUMMARY, result);
+    content(event, admitted.capture(), RESULT_CONTENT, admitted.capturable(1, result));
 }
 
-/// As [`result`], for the one that the event has already, which came apart from its call.
-pub(crate) fn reported(event: &mut Event, view: &View, tool: &str, version: &str) {
+/// As [`result`], for the one that the event has already, which came apart from its call. `capturable` is what may be kept of it.
+pub(crate) fn reported(event: &mut Event, view: &View, row: &OutcomeRow, capturable: &[u8]) {
     // Without its contract nobody knows how long it may be kept.
-    let Some(found) = view.catalog.find(tool, Some(version)) else { return };
+    let Some(found) = view.catalog.find(&row.tool, Some(&row.version)) else { return };
     classify(event, found.contract());
-    let content = event.details.result.clone().unwrap_or_default();
-    result(event, view.tenant.config().capture(tool), &content);
+    let (capture, result) = (view.tenant.config().capture(&row.tool), event.details.result.clone());
+    summarise(event, capture, RESULT_SUMMARY, &result.unwrap_or_default());
+    content(event, capture, RESULT_CONTENT, capturable);
 }
 
-pub(crate) fn stream(event: &mut Event, capture: Capture, beginning: &[u8]) {
-    content(event, capture, STREAM_CONTENT, beginning);
+pub(crate) fn stream(event: &mut Event, admitted: &Admitted, beginning: &[u8]) {
+    content(event, admitted.capture(), STREAM_CONTENT, admitted.capturable(2, beginning));
 }
 
-fn keep(event: &mut Event, capture: Capture, (as_summary, as_content): (&str, &str), payload: &[u8]) {
+fn summarise(event: &mut Event, capture: Capture, name: &str, payload: &[u8]) {
     if capture != Capture::Digest && !payload.is_empty() {
-        event.details.fields.push((as_summary.into(), summary(payload)));
-        content(event, capture, as_content, payload);
+        event.details.fields.push((name.into(), summary(payload)));
     }
 }
 
 fn content(event: &mut Event, capture: Capture, name: &str, payload: &[u8]) {
-    if capture == Capture::Content {
+    if capture == Capture::Content && !payload.is_empty() {
         let kept = String::from_utf8_lossy(&payload[..payload.len().min(CONTENT_BYTES)]);
         event.details.fields.push((name.into(), kept.into_owned()));
     }

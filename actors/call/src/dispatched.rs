@@ -1,7 +1,8 @@
 mod asked;
+mod masked;
 mod output;
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use aesp_catalog::Effects;
 use aesp_cluster::Fence;
@@ -16,8 +17,9 @@ use bytes::Bytes;
 use tokio::{sync::mpsc::OwnedPermit, time::Instant};
 use tokio_util::sync::CancellationToken;
 
+use self::masked::Held;
 use crate::{
-    Calls,
+    Calls, View,
     ending::{Ending, outcome_unknown},
     permitted::Permitted,
     screened::ToolOutput,
@@ -55,6 +57,8 @@ pub(crate) struct Running<'a> {
     pub(crate) holder: Option<Holder>,
     /// What was passed on of a stream.
     pub(crate) streamed: Streamed,
+    /// What it is charged for.
+    pub(crate) used: aesp_cost::Used,
     /// The parent of the Runtime's spans.
     pub(crate) trace: Option<TraceContext>,
 }
@@ -189,14 +193,15 @@ impl Running<'_> {
             }
         };
         let deadline = self.permitted.validated.deadline;
-        // A part that waits for the reader; the Runtime is not listened to meanwhile.
-        let mut waiting: Option<StreamChunk> = None;
+        // Parts that wait for the reader, with the view that permitted them; the Runtime is not listened to meanwhile.
+        let mut waiting: VecDeque<(StreamChunk, Arc<View>)> = VecDeque::new();
+        let mut held: Option<Box<Held>> = None;
         loop {
             let update = tokio::select! {
-                update = attempt.next(), if waiting.is_none() => update,
-                room = room(&self.parts), if waiting.is_some() => {
-                    match (room, waiting.take()) {
-                        (Some(room), Some(chunk)) => self.hand_over(room, chunk),
+                update = attempt.next(), if waiting.is_empty() => update,
+                room = room(&self.parts), if !waiting.is_empty() => {
+                    match (room, waiting.pop_front()) {
+                        (Some(room), Some((chunk, view))) => self.hand_over(room, chunk, view),
                         _ => {
                             attempt.cancel("the caller left the stream");
                             let error = Error::new(ErrorCode::Cancelled, "the caller left the stream");
@@ -238,7 +243,9 @@ impl Running<'_> {
             }
             match update {
                 // What has streamed has run, whatever its Runtime says.
-                Some(Update::Result(result)) if result.not_run && self.streamed.count() == 0 => {
+                Some(Update::Result(result))
+                    if result.not_run && self.streamed.count() == 0 && held.is_none() =>
+                {
                     attempt.acknowledge();
                     let refused = Lost { sent: false, reason: LostReason::Unreachable, retry_after: None };
                     return match self.lost(refused) {
@@ -248,6 +255,14 @@ impl Running<'_> {
                 }
                 Some(Update::Result(result)) => {
                     self.sent = true;
+                    self.used.reported = result.usage;
+                    self.used.result_bytes +=
+                        result.result.as_ref().map_or(0, |result| result.content_json.len() as u64);
+                    if let Some(held) = held.as_deref_mut()
+                        && let Err(ending) = Box::pin(self.end_stream(held, None)).await
+                    {
+                        return (Attended::Ended(ending), Some(attempt));
+                    }
                     let result = result.result.unwrap_or_default();
                     let ending = match result.status() {
                         ResultStatus::InputRequired => Box::pin(self.ask(result)).await,
@@ -255,11 +270,18 @@ impl Running<'_> {
                     };
                     return (Attended::Ended(ending), Some(attempt));
                 }
-                Some(Update::Chunk(chunk)) => {
+                Some(Update::Chunk(mut chunk)) => {
                     self.sent = true;
-                    match self.check_part(chunk).await {
+                    self.used.reported = std::mem::take(&mut chunk.usage);
+                    self.used.result_bytes += chunk.payload.len() as u64;
+                    match Box::pin(self.check_part(held.get_or_insert_with(Box::<Held>::default), chunk))
+                        .await
+                    {
                         Next::Ended(ending) => return (Attended::Ended(ending), Some(attempt)),
-                        Next::PassOn(chunk) => waiting = Some(chunk),
+                        Next::PassOn(chunks) => {
+                            let view = &self.permitted.validated.admitted.view;
+                            waiting.extend(chunks.into_iter().map(|chunk| (chunk, Arc::clone(view))));
+                        }
                     }
                 }
                 Some(Update::Failed(failure)) => {
@@ -301,10 +323,13 @@ impl Running<'_> {
     }
 
     /// Checks a part of a stream. The last one ends the call, and waits for the record with it.
-    async fn check_part(&mut self, chunk: StreamChunk) -> Next {
+    async fn check_part(&mut self, held: &mut Held, chunk: StreamChunk) -> Next {
         let contract = &self.permitted.validated.contract;
         let name = contract.contract().name().to_owned();
         if let Some(error) = chunk.error {
+            if let Err(ending) = self.end_stream(held, None).await {
+                return Next::Ended(ending);
+            }
             return Next::Ended(Ending::Answered(FunctionResult {
                 name,
                 status: ResultStatus::Error.into(),
@@ -322,10 +347,13 @@ impl Running<'_> {
                     .because(error);
             return Next::Ended(self.ended(error));
         }
+        if let Some(inspection) = &self.permitted.validated.admitted.inspection {
+            inspection.learn_all(&[&chunk.payload], None);
+        }
         if chunk.is_final {
             self.conforms(true);
-            if !empty_end {
-                self.streamed.end(chunk);
+            if let Err(ending) = self.end_stream(held, Some(chunk).filter(|_| !empty_end)).await {
+                return Next::Ended(ending);
             }
             return Next::Ended(Ending::Answered(FunctionResult {
                 name,
@@ -338,15 +366,22 @@ impl Running<'_> {
         if let Err(error) = self.open().await {
             return Next::Ended(self.ended(error));
         }
-        match self.permitted.recheck(self.calls).await {
-            Ok(_) => Next::PassOn(chunk),
-            Err(error) => Next::Ended(self.ended(error)),
+        if let Err(error) = self.permitted.recheck(self.calls).await {
+            return Next::Ended(self.ended(error));
         }
+        self.mask_chunks(held, Some(chunk), false).await.map_or_else(Next::Ended, Next::PassOn)
     }
 
-    fn hand_over(&mut self, room: OwnedPermit<Part>, chunk: StreamChunk) {
+    /// Has the parts that are still held, and the last one, wait for the record.
+    async fn end_stream(&mut self, held: &mut Held, last: Option<StreamChunk>) -> Result<(), Ending> {
+        if last.is_some() || !held.is_empty() {
+            self.mask_chunks(held, last, true).await?.into_iter().for_each(|chunk| self.streamed.end(chunk));
+        }
+        Ok(())
+    }
+
+    fn hand_over(&mut self, room: OwnedPermit<Part>, chunk: StreamChunk, view: Arc<View>) {
         self.streamed.add(&chunk);
-        let view = Arc::clone(&self.permitted.validated.admitted.view);
         room.send(Part { chunk, view, standing: Arc::clone(&self.permitted.standing) });
     }
 
@@ -424,7 +459,7 @@ impl Running<'_> {
 
 /// What a part of a stream leads to.
 enum Next {
-    PassOn(StreamChunk),
+    PassOn(Vec<StreamChunk>),
     Ended(Ending),
 }
 

@@ -1,11 +1,11 @@
-use std::sync::Arc;
+use std::{collections::VecDeque, sync::Arc};
 
 use aesp_audit::Receipt;
 use aesp_proto::{
     Error, ErrorCode, EventId,
     v1::{FunctionResult, Outcome, ResultStatus, StreamChunk, ToolError},
 };
-use aesp_session::Settled;
+use aesp_session::{Payload, Settled};
 use prost::Message;
 
 use crate::{View, authorization::Authorization};
@@ -31,8 +31,10 @@ pub(crate) struct Reply {
     pub(crate) replayed: bool,
     /// For the record of the answer; of a replay, for that of the replay.
     pub(crate) receipt: Option<Receipt>,
-    /// The last part of a stream, which waited for the record.
-    pub(crate) last: Option<StreamChunk>,
+    /// The last parts of a stream, which waited for the record.
+    pub(crate) last: VecDeque<StreamChunk>,
+    /// If `result` is masked: the result as the tool gave it, and the view that it was masked under.
+    pub(crate) unmasked: Option<Box<(FunctionResult, Arc<View>)>>,
     /// What the answer was permitted by, for what is read later.
     pub(crate) right: Option<(Arc<View>, Arc<Authorization>)>,
 }
@@ -75,6 +77,7 @@ pub(crate) fn is_denial(code: ErrorCode) -> bool {
             | E::TenantAccessDenied
             | E::TenantSuspended
             | E::PolicyViolation
+            | E::ComplianceViolation
             | E::PolicyEvaluationFailed
             | E::MfaRequired
             | E::SchemaViolation
@@ -84,6 +87,7 @@ pub(crate) fn is_denial(code: ErrorCode) -> bool {
             | E::AuthenticationFailed
             | E::CertificateInvalid
             | E::PermissionDenied
+            | E::SecurityThreatDetected
     )
 }
 
@@ -112,6 +116,13 @@ pub(crate) fn replay(outcome: &aesp_session::Outcome) -> Result<Reply, Error> {
             Error::new(ErrorCode::Cancelled, "the call was cancelled").remedy("choose a new invocation_id")
         );
     }
+    if let Payload::Sealed(_) = outcome.payload {
+        return Err(Error::new(
+            ErrorCode::StateConflict,
+            "the call was made, and its result has been erased",
+        )
+        .remedy("call again under a new invocation_id if the tool may run twice"));
+    }
     let kept = outcome.payload.kept().ok_or_else(|| {
         Error::new(ErrorCode::StateConflict, "the call succeeded, but its result was too large to be kept")
             .remedy("call again under a new invocation_id if the tool may run twice")
@@ -124,7 +135,15 @@ pub(crate) fn replay(outcome: &aesp_session::Outcome) -> Result<Reply, Error> {
         }
         _ => {
             let event = outcome.event.unwrap_or(NO_EVENT);
-            Ok(Reply { result, event, replayed: true, receipt: None, last: None, right: None })
+            Ok(Reply {
+                result,
+                event,
+                replayed: true,
+                receipt: None,
+                last: VecDeque::new(),
+                unmasked: None,
+                right: None,
+            })
         }
     }
 }

@@ -1,6 +1,10 @@
 use std::sync::Arc;
 
-use aesp_audit::{Receipt, Refused};
+use aesp_audit::{
+    Event, Receipt, Refused,
+    fields::{ARGUMENTS_CONTENT, POLICY_ARGUMENTS},
+};
+use aesp_cost::{Ended, Used};
 use aesp_proto::{
     DispatchId, Error, ErrorCode, actions,
     v1::{EventType, InvokeRequest, InvokeResponse, Outcome},
@@ -9,13 +13,15 @@ use aesp_proto::{
 use crate::{
     Caller, Calls,
     access::event_of,
-    admitted::Admitted,
+    admitted::{Admitted, Refusal},
     captured, decided,
+    disclosure::masking_changed,
     dispatched::Running,
     ending::{Ending, Reply, is_denial},
     measured::Measure,
     metrics::Stage,
     permitted::Permitted,
+    protected::RunBy,
     request::CallRequest,
     reserved::Reserved,
     streamed::{Parts, Streamed},
@@ -112,7 +118,7 @@ impl Calls {
         request: CallRequest,
         measure: &mut Measure,
     ) -> Result<Reserved, Error> {
-        let admitted = match self.admit(caller.clone(), request.clone()).await {
+        let mut admitted = match self.admit(caller.clone(), request.clone()).await {
             Ok(admitted) => admitted,
             Err(error) => {
                 if let Some(view) = self.views().peek(caller.tenant()) {
@@ -122,11 +128,18 @@ impl Calls {
             }
         };
         measure.label(&admitted.view, &admitted.request);
+        if admitted.scanned {
+            measure.enter(Stage::Protect);
+            admitted = match Box::pin(self.protected(admitted, RunBy::Runtime)).await {
+                Ok(admitted) => admitted,
+                Err(refused) => return Err(Box::pin(self.refuse(&refused.0, refused.1)).await),
+            };
+        }
         measure.enter(Stage::Authorize);
         let refused = match self.permitted(admitted).await {
             Ok(permitted) => {
                 measure.enter(Stage::Reserve);
-                match permitted.reserve(self).await {
+                match self.reserve(permitted).await {
                     Ok(reserved) => return Ok(reserved),
                     Err(refused) => refused,
                 }
@@ -135,6 +148,26 @@ impl Calls {
         };
         let (admitted, error) = *refused;
         Err(Box::pin(self.refuse(&admitted, error)).await)
+    }
+
+    /// Reserves the invocation id, holds the call if it is suspect, and then reserves the cost.
+    pub(crate) async fn reserve(&self, permitted: Box<Permitted>) -> Result<Reserved, Refusal> {
+        let mut reserved = permitted.reserve(self).await?;
+        if let Reserved::Run(permitted, running) = &mut reserved {
+            let inspection = permitted.validated.admitted.inspection.as_ref();
+            if let Some(provenance) = inspection.and_then(|inspection| inspection.provenance.as_ref()) {
+                provenance.store_with(running);
+            }
+            if let Some(suspicion) = permitted.suspicion() {
+                reserved = Box::pin(reserved.hold(self, suspicion)).await?;
+            }
+        }
+        match reserved {
+            Reserved::Run(permitted, running) if permitted.has_price() => {
+                Box::pin(Reserved::Run(permitted, running).fund(self)).await
+            }
+            reserved => Ok(reserved),
+        }
     }
 
     /// Runs the call to its recorded end.
@@ -178,11 +211,24 @@ impl Calls {
             sent: false,
             holder: None,
             streamed: Streamed::default(),
+            used: Used::default(),
         };
-        let (ending, attempt) = run.run().await;
+        let began = tokio::time::Instant::now();
+        let (mut ending, attempt) = run.run().await;
+        run.used.time = began.elapsed();
+        let mut masked = None;
+        if let Ending::Answered(result) = &ending
+            && run.permitted.validated.admitted.scanned
+        {
+            measure.enter(Stage::Mask);
+            match Box::pin(run.mask_result(result)).await {
+                Ok(result) => masked = result,
+                Err(withheld) => ending = withheld,
+            }
+        }
         measure.enter(Stage::Record);
         let keep = !matches!(ending, Ending::Unknown(_));
-        let recorded = run.record(ending).await;
+        let recorded = run.record(ending, masked).await;
         if let Some(attempt) = attempt
             && keep
             && !recorded.as_ref().is_err_and(|error| error.code() == ErrorCode::ServiceUnavailable)
@@ -199,6 +245,10 @@ impl Calls {
     /// INVARIANT R1: the last hop decides again when rights have changed since the permit.
     async fn answer(&self, mut permitted: Box<Permitted>, mut reply: Reply) -> Result<Reply, Error> {
         let (mut recorded, mut due) = (permitted.permit.decision(), reply.replayed);
+        // The Runtime may have delivered it after the call had ended.
+        if let Some(inspection) = permitted.validated.admitted.inspection.as_ref().filter(|_| due) {
+            inspection.learn(&reply.result, Some(reply.event));
+        }
         loop {
             if let Err(error) = permitted.recheck(self).await {
                 let mut event =
@@ -207,17 +257,57 @@ impl Calls {
                 Box::pin(self.recorder().append(vec![event])).await?;
                 return Err(error);
             }
-            if !due && recorded == permitted.permit.decision() {
+            let who = permitted.disclosure(self);
+            let is_masked = !who.view.masks()
+                || reply.unmasked.as_ref().is_some_and(|masked| who.accepts_masking_of(&masked.1));
+            if is_masked && !due && recorded == permitted.permit.decision() {
                 let right = (Arc::clone(&permitted.validated.admitted.view), Arc::clone(&permitted.standing));
                 return Ok(Reply { right: Some(right), ..reply });
             }
-            let event = self.event(&permitted, EventType::DataAccess, actions::TOOL_ANSWER, Outcome::Success);
-            let receipt = Box::pin(self.recorder().append_with_receipt(event)).await?;
+            let event = if is_masked {
+                self.event(&permitted, EventType::DataAccess, actions::TOOL_ANSWER, Outcome::Success)
+            } else {
+                Box::pin(self.mask_reply(&permitted, &mut reply)).await?
+            };
+            let receipt = if due {
+                Box::pin(self.append_charged(&permitted.validated.admitted, Ended::Replayed, event)).await?
+            } else {
+                Some(Box::pin(self.recorder().append_with_receipt(event)).await?)
+            };
             if reply.replayed {
-                reply.receipt = Some(receipt);
+                reply.receipt = receipt;
             }
             // Rights may have changed while this was written.
             (due, recorded) = (false, permitted.permit.decision());
+        }
+    }
+
+    /// Masks a replayed answer, or one whose rules have changed, under the current view. Returns the record of that.
+    async fn mask_reply(&self, permitted: &Permitted, reply: &mut Reply) -> Result<Event, Error> {
+        let admitted = &permitted.validated.admitted;
+        let mut event =
+            self.plain_event(permitted, EventType::DataAccess, actions::TOOL_ANSWER, Outcome::Success);
+        // The call's own record has these, as far as they may be kept.
+        event.details.fields.retain(|(name, _)| name != POLICY_ARGUMENTS && name != ARGUMENTS_CONTENT);
+        let result = reply.unmasked.take().map_or_else(|| reply.result.clone(), |unmasked| unmasked.0);
+        let protection = admitted.protection.as_deref();
+        let named = protection.map_or(&[][..], |protection| &protection.data.named);
+        let known = protection.map(|protection| protection.known()).unwrap_or_default();
+        let masked = self.masked_again(permitted.disclosure(self), (named, known), &result, &mut event).await;
+        match masked
+            .and_then(|masked| if reply.last.is_empty() { Ok(masked) } else { Err(masking_changed()) })
+        {
+            Ok(masked) => {
+                (reply.result, reply.unmasked) =
+                    (masked, Some(Box::new((result, Arc::clone(&admitted.view)))));
+                Ok(event)
+            }
+            Err(error) => {
+                event.outcome = Outcome::Denied;
+                event.details.reason = format!("{}: withheld", error.code().as_str_name());
+                self.recorder().append(vec![event]).await?;
+                Err(error)
+            }
         }
     }
 
@@ -233,7 +323,13 @@ impl Calls {
             captured::classify(&mut event, tool.contract());
         }
         // Most tools have none recorded: their arguments are not read again.
-        if let Some(tool) = tool.filter(|tool| tool.contract().records_arguments())
+        if let Some(tool) = tool
+            .filter(|tool| tool.contract().records_arguments())
+            // A scan that was refused has not said what they hold.
+            .filter(|_| {
+                !admitted.scanned
+                    || admitted.protection.as_ref().is_some_and(|protection| protection.is_complete)
+            })
             && let Ok(arguments) = tool.check_arguments(&request.arguments)
             && let Ok(visible) = tool.policy_arguments(&arguments)
         {
@@ -241,6 +337,19 @@ impl Calls {
         }
         event.details.reason = format!("{}: {}", error.code().as_str_name(), error.message());
         captured::arguments(&mut event, admitted);
+        if let Some(protection) = &admitted.protection {
+            protection.annotate(&mut event);
+            self.privacy().count(&protection.data, protection.enforced);
+        } else if admitted.scanned {
+            event.details.resource = without_uri(&request.tool);
+        }
+        event.details.fields.extend(error.told("budget").map(|name| ("budget".to_owned(), name.to_owned())));
+        if admitted.priced.is_some() && outcome == Outcome::Denied {
+            return Box::pin(self.append_charged(admitted, Ended::Refused, event))
+                .await
+                .err()
+                .unwrap_or(error);
+        }
         match self.recorder().append(vec![event]).await {
             Ok(()) => error,
             Err(unrecorded) => unrecorded.into(),
@@ -272,7 +381,9 @@ impl Calls {
             event_of(&self.access().entropy, caller, tenant, kind, &actions::TOOL_INVOKE, outcome);
         event.details.reason = format!("{}: {}", error.code().as_str_name(), error.message());
         if let Some(request) = request {
-            event.details.resource = format!("tool:{}", request.tool);
+            let scans = self.views().peek(tenant).is_some_and(|view| view.scans(None));
+            event.details.resource =
+                if scans { without_uri(&request.tool) } else { format!("tool:{}", request.tool) };
             event.details.invocation_id = request.invocation.as_str().to_owned();
             event.details.fields.push(("session".into(), request.session.to_string()));
         }
@@ -281,4 +392,9 @@ impl Calls {
             Err(unrecorded) => unrecorded.into(),
         }
     }
+}
+
+/// Names a call in a record when it was not scanned: of a resource's URI, which may hold personal data, only the scheme.
+fn without_uri(tool: &str) -> String {
+    tool.split_once(':').map_or_else(|| format!("tool:{tool}"), |(scheme, _)| format!("tool:{scheme}:…"))
 }

@@ -1,18 +1,24 @@
-use std::sync::OnceLock;
+use std::{collections::HashMap, sync::OnceLock};
 
 use aesp_audit::Event;
+use aesp_cost::Used;
 use aesp_proto::{
     Action, DispatchId, Error, TenantId, actions,
     v1::{EventType, FunctionResult, Outcome as EventOutcome, ResultStatus, ToolResult},
 };
 use aesp_runtime::{LateResults, Settled as LateSettled};
-use aesp_session::{Outcome, OutcomeRow, OutcomeState, Payload, Settled};
+use aesp_session::{Outcome, OutcomeRow, OutcomeState, Settled};
 use async_trait::async_trait;
 use bytes::Bytes;
-use prost::Message;
 use tracing::warn;
 
-use crate::{Calls, calls::DispatchRow, captured, ending::host_failure, screened::ToolOutput};
+use crate::{
+    Calls,
+    calls::DispatchRow,
+    ending::host_failure,
+    price::{Bill, is_same_attempt, post},
+    screened::ToolOutput,
+};
 
 /// Settles calls whose outcome is unknown from what Runtimes tell after the fact. Made before the pipeline, which needs the
 /// Runtimes, which need this.
@@ -31,13 +37,13 @@ impl Late {
 impl LateResults for Late {
     async fn settle(&self, identity: &str, dispatch: DispatchId, result: ToolResult) -> LateSettled {
         let Some(calls) = self.0.get() else { return LateSettled::Later };
-        let result = (!result.not_run).then(|| result.result.unwrap_or_default());
-        settled(dispatch, calls.settle(identity, dispatch, result).await)
+        let (reported, result) = (result.usage, (!result.not_run).then(|| result.result.unwrap_or_default()));
+        settled(dispatch, Box::pin(calls.settle(identity, dispatch, result, reported)).await)
     }
 
     async fn never_received(&self, identity: &str, dispatch: DispatchId) -> LateSettled {
         let Some(calls) = self.0.get() else { return LateSettled::Later };
-        settled(dispatch, calls.settle(identity, dispatch, None).await)
+        settled(dispatch, Box::pin(calls.settle(identity, dispatch, None, HashMap::new())).await)
     }
 }
 
@@ -57,6 +63,7 @@ impl Calls {
         identity: &str,
         dispatch: DispatchId,
         result: Option<FunctionResult>,
+        reported: HashMap<String, u64>,
     ) -> Result<LateSettled, Error> {
         let found = self.store().run(move |tx| {
             Box::pin(
@@ -92,9 +99,9 @@ impl Calls {
             self.recorder().append(vec![event]).await?;
             return Ok(LateSettled::Unwanted);
         }
-        let (settled, payload, digest) = match &result {
+        let (settled, kept, digest) = match &result {
             Some(result) => self.checked(&belongs, &row, result).await?,
-            None => (Settled::Cancelled, Payload::default(), None),
+            None => (Settled::Cancelled, FunctionResult::default(), None),
         };
         let reason = match &result {
             Some(_) => "the Runtime delivered the result after the fact",
@@ -102,20 +109,31 @@ impl Calls {
         };
         let mut event = self.settlement(&belongs, &row, EventOutcome::Success, reason);
         event.details.result = digest;
-        captured::reported(&mut event, &*self.views().get(tenant).await?, &row.tool, &row.version);
+        let view = self.views().get(tenant).await?;
+        let payload = Box::pin(self.reported(&view, (session, &row), &kept, &mut event)).await?;
         let outcome = Outcome { settled, payload, event: Some(event.id) };
         let now = self.access().clock.now();
-        self.recorder()
+        let result_bytes = result.map_or(0, |result| result.content_json.len() as u64);
+        let used = Used { time: now.since(row.written_at), result_bytes, reported };
+        let bill = Bill::late(&row, settled, &used, &mut event)?;
+        let posting = bill.posting.clone();
+        let recorded = self
+            .recorder()
             .record_for(tenant, move |tx| {
                 let (belongs, outcome, event) = (belongs.clone(), outcome.clone(), event.clone());
+                let (held, posting) = (row.held.clone(), posting.clone());
                 Box::pin(async move {
                     let at = (tenant, session);
-                    aesp_session::resolve(tx, fence, at, &belongs.invocation, outcome, now).await?;
+                    let row = aesp_session::resolve(tx, fence, at, &belongs.invocation, outcome, now).await?;
+                    is_same_attempt(&row, held.as_ref())?;
+                    post(tx, posting.as_ref()).await?;
                     tx.delete::<DispatchRow>(TenantId::PLATFORM, &dispatch).await?;
                     Ok::<_, Error>((LateSettled::Recorded, vec![event]))
                 })
             })
-            .await
+            .await?;
+        bill.mark_committed(self);
+        Ok(recorded)
     }
 
     /// Starts the record of a settlement.
@@ -153,7 +171,7 @@ impl Calls {
         belongs: &DispatchRow,
         row: &OutcomeRow,
         result: &FunctionResult,
-    ) -> Result<(Settled, Payload, Option<Bytes>), Error> {
+    ) -> Result<(Settled, FunctionResult, Option<Bytes>), Error> {
         let (view, tool) = (self.views().get(belongs.tenant).await?, row.tool.as_str());
         let contract = view.catalog.find(tool, Some(&row.version));
         if let Some(contract) = contract.map(|compiled| compiled.contract())
@@ -163,8 +181,7 @@ impl Calls {
                 self.late_event(belongs, row, kind, action, outcome)
             });
             if let Some(withheld) = screened.await? {
-                let payload = Payload::of(host_failure(&withheld).encode_to_vec().into());
-                return Ok((Settled::Failed, payload, None));
+                return Ok((Settled::Failed, host_failure(&withheld), None));
             }
         }
         let succeeded = result.error.is_none()
@@ -189,7 +206,6 @@ impl Calls {
             }
         };
         let settled = if succeeded { Settled::Succeeded } else { Settled::Failed };
-        let payload = Payload::of(Bytes::from(kept.encode_to_vec()));
-        Ok((settled, payload, Some(result.content_json.clone())))
+        Ok((settled, kept, Some(result.content_json.clone())))
     }
 }

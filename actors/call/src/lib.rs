@@ -28,7 +28,9 @@
 //!
 //! A call costs one commit and two rounds of reads: the outcome row with the tenant's keys, then the shard row with the keys in the commit.
 //! With an intent it costs two commits and still two rounds, because the intent's transaction reads the outcome. Authentication by
-//! certificate adds one read. `tests/pipeline/store_budget.rs` counts these at the engine.
+//! certificate adds one read. `tests/pipeline/store_budget.rs` counts these at the engine. A call that is scanned for personal data adds a
+//! round for its keys, one each for tokens and consent, and a commit if it brings a new token or subject. A charge adds a row
+//! for each budget to the call's own commit; a node's lease on a budget is a commit for many calls.
 
 mod access;
 mod admitted;
@@ -40,15 +42,22 @@ mod caller;
 mod calls;
 mod capacity;
 mod captured;
+mod consent;
 mod consult;
 mod decided;
+mod disclosure;
 mod dispatched;
 mod drift;
 mod ending;
 mod error;
+mod funded;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
+mod held;
+mod inspected;
+mod inspection;
 mod invoke;
+mod kept;
 mod late;
 mod local;
 mod measured;
@@ -56,6 +65,9 @@ mod metrics;
 mod outcomes;
 mod past;
 mod permitted;
+mod price;
+mod protected;
+mod protection;
 mod recorded;
 mod request;
 mod reserved;
@@ -63,6 +75,7 @@ mod screened;
 mod stream;
 mod streamed;
 mod summary;
+mod throttle;
 mod tools;
 mod validated;
 mod view;

@@ -1,6 +1,7 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_audit::Receipt;
+use aesp_cost::Used;
 use aesp_proto::{
     Error, ErrorCode, Id, Timestamp, actions, kind,
     v1::{
@@ -8,16 +9,15 @@ use aesp_proto::{
         LogStatus, LogToolResultRequest, LogToolResultResponse, Outcome as EventOutcome, ToolError,
     },
 };
-use aesp_session::{Depth, Outcome, OutcomeRow, OutcomeState, Payload, Settled};
-use bytes::Bytes;
-use prost::Message;
+use aesp_session::{Depth, Outcome, OutcomeRow, OutcomeState, Settled};
 
 use crate::{
     Caller, Calls,
     access::event_of,
     approved::APPROVAL_ID,
-    captured,
     permitted::Permitted,
+    price::{Bill, post},
+    protected::RunBy,
     request::{CallRequest, InvocationId, session_id},
     reserved::Reserved,
 };
@@ -85,10 +85,16 @@ impl Calls {
     }
 
     async fn permit_local(&self, caller: Caller, request: CallRequest) -> Result<Option<Receipt>, Error> {
-        let admitted = match self.admit(caller.clone(), request.clone()).await {
+        let mut admitted = match self.admit(caller.clone(), request.clone()).await {
             Ok(admitted) => admitted,
             Err(error) => return Err(self.refuse_unadmitted(&caller, Some(&request), error).await),
         };
+        if admitted.scanned {
+            admitted = match Box::pin(self.protected(admitted, RunBy::Agent)).await {
+                Ok(admitted) => admitted,
+                Err(refused) => return Err(self.refuse(&refused.0, refused.1).await),
+            };
+        }
         let permitted = match self.permitted(admitted).await {
             Ok(permitted) => permitted,
             Err(refused) => {
@@ -96,11 +102,11 @@ impl Calls {
                 return Err(self.refuse(&admitted, error).await);
             }
         };
-        match permitted.reserve(self).await {
+        match self.reserve(permitted).await {
             Ok(Reserved::Run(mut permitted, running)) => {
                 let mut intended = permitted.recheck(self).await.map(|_| None);
                 if intended.is_ok() {
-                    intended = self.intend_local(&permitted, &running).await;
+                    intended = self.intend_local(&mut permitted, &running).await;
                 }
                 if intended.is_ok()
                     // INVARIANT R1: rights may have changed while the intent was written.
@@ -128,32 +134,40 @@ impl Calls {
     /// Makes the permit durable, with its end. No Runtime ever hears of this call, so no dispatch is named.
     async fn intend_local(
         &self,
-        permitted: &Permitted,
+        permitted: &mut Permitted,
         running: &aesp_session::Running,
     ) -> Result<Option<Receipt>, Error> {
         let until = self.access().clock.now().plus(AUTHORIZATION_TTL);
-        let row =
-            OutcomeRow { state: OutcomeState::Intended, permitted_until: Some(until), ..permitted.row(self) };
+        let hold = permitted.reservation.as_mut().map(|reservation| reservation.hold());
+        let row = OutcomeRow { permitted_until: Some(until), ..permitted.open_row(self) };
         let mut event =
             self.event(permitted, EventType::ToolInvocation, actions::TOOL_INTENT, EventOutcome::Success);
         event.details.fields.push(("permitted_until_ms".into(), until.0.to_string()));
         let admitted = &permitted.validated.admitted;
         let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
+        let contract = permitted.validated.contract.contract();
+        let protection = admitted.protection.iter();
+        let mut events: Vec<_> = protection
+            .flat_map(|protection| protection.subject_events(&event, &[], contract, &self.access().entropy))
+            .collect();
+        events.push(event);
         let (fence, memory, row) = (running.fence(), running.memory(), Arc::new(row));
-        let approved = permitted.validated.approved.clone();
-        let recorded = self.recorder().record_with_receipt(tenant, vec![event], move |tx| {
+        let approved = permitted.approvals();
+        let recorded = self.recorder().record_with_receipt(tenant, events, move |tx| {
             let (row, approved) = (Arc::clone(&row), approved.clone());
-            let memory = memory.clone();
+            let (memory, hold) = (memory.clone(), hold.clone());
             Box::pin(async move {
-                if let Some(approved) = approved {
+                for approved in approved {
                     approved.take(tx, tenant, false, row.written_at).await?;
                 }
                 aesp_session::write_outcome(tx, fence, tenant, session, &row).await?;
                 aesp_session::remember(tx, tenant, session, memory.as_ref()).await?;
-                Ok::<_, Error>(())
+                post(tx, hold.as_ref()).await
             })
         });
-        Ok(recorded.await?.1)
+        let receipt = recorded.await?.1;
+        permitted.reservation.iter_mut().for_each(|reservation| reservation.mark_held());
+        Ok(receipt)
     }
 
     /// Records the result of a tool that ran at the agent under [`Calls::authorize_local`].
@@ -193,25 +207,31 @@ impl Calls {
             }
         };
         event.details.resource = format!("tool:{}@{}", row.tool, row.version);
-        captured::reported(&mut event, &*self.views().get(tenant).await?, &row.tool, &row.version);
+        let view = self.views().get(tenant).await?;
+        let payload = Box::pin(self.reported(&view, (session, &row), &result, &mut event)).await?;
         let settled = if result.error.is_none() { Settled::Succeeded } else { Settled::Failed };
         if settled == Settled::Failed {
             event.outcome = EventOutcome::Failure;
         }
         let event_id = event.id.to_string();
-        let payload = Payload::of(Bytes::from(result.encode_to_vec()));
         let outcome = Outcome { settled, payload, event: Some(event.id) };
+        let used =
+            Used { time: took, result_bytes: result.content_json.len() as u64, reported: request.usage };
+        let bill = Bill::late(&row, settled, &used, &mut event)?;
+        let posting = bill.posting.clone();
         let recorded = self
             .recorder()
             .record_with_receipt(tenant, vec![event], move |tx| {
-                let (name, outcome) = (invocation.as_str().to_owned(), outcome.clone());
+                let (name, outcome, posting) =
+                    (invocation.as_str().to_owned(), outcome.clone(), posting.clone());
                 Box::pin(async move {
                     aesp_session::resolve(tx, fence, (tenant, session), &name, outcome, now).await?;
-                    Ok::<_, Error>(())
+                    post(tx, posting.as_ref()).await
                 })
             })
             .await;
         let receipt = recorded?.1.as_ref().map(Receipt::to_wire);
+        bill.mark_committed(self);
         Ok(LogToolResultResponse { status: LogStatus::Logged.into(), event_id, receipt })
     }
 }
@@ -252,6 +272,9 @@ mod tests {
             state,
             dispatch: None,
             permitted_until,
+            subjects: Vec::new(),
+            tokens: Vec::new(),
+            held: None,
             written_at: PERMITTED,
             keep_until: PERMITTED,
         }

@@ -58,11 +58,12 @@ impl Measure {
     /// Notes whose call it is, and of which tool.
     pub(crate) fn label(&mut self, view: &View, request: &CallRequest) {
         let known = view.catalog.find_for(request.session, &request.tool, request.version.as_deref());
-        let (tenant, tool) = (view.tenant.row().name.as_str(), known.map(|_| request.tool.as_str()));
+        // Not what the call names: a resource's URI may hold personal data.
+        let (tenant, tool) = (view.tenant.row().name.as_str(), known.map(|known| known.contract().name()));
         self.series = Some(self.calls.metrics().series(view.tenant.id(), tenant, tool));
         if let Some((_, span)) = &self.spans {
             span.set("aesp.tenant", tenant);
-            span.set("gen_ai.tool.name", &request.tool);
+            span.set("gen_ai.tool.name", tool.or(request.tool.split(':').next()).unwrap_or_default());
             tool.into_iter().for_each(|tool| span.target(tool));
         }
     }

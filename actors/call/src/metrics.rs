@@ -22,15 +22,18 @@ const HOST_SECONDS: [f64; 14] =
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Stage {
     Admit,
+    Protect,
     Authorize,
     Reserve,
     Intent,
     Run,
+    Mask,
     Record,
     Answer,
 }
 
-pub(crate) const STAGES: [&str; 7] = ["admit", "authorize", "reserve", "intent", "run", "record", "answer"];
+pub(crate) const STAGES: [&str; 9] =
+    ["admit", "protect", "authorize", "reserve", "intent", "run", "mask", "record", "answer"];
 
 /// How many names become labels. The first to be called get them, until the node restarts.
 #[derive(Clone, Copy, Debug)]

@@ -1,6 +1,10 @@
-use aesp_audit::Receipt;
+use std::sync::Arc;
+
+use aesp_audit::{Event, Receipt};
+use aesp_cost::Used;
+use aesp_privacy::Mode;
 use aesp_proto::{
-    Error, ErrorCode, SessionId, TenantId,
+    Error, ErrorCode, SessionId,
     v1::{
         EventType, FunctionResult, Invocation, InvocationStatus, Outcome as EventOutcome, ResultStatus,
         ToolError,
@@ -10,25 +14,57 @@ use aesp_session::{Outcome, OutcomeRow, OutcomeState, Payload, Settled};
 use bytes::Bytes;
 use prost::Message;
 
-use crate::{Calls, access::Granted, admitted::session_invalid};
+use crate::{
+    Caller, Calls,
+    access::Granted,
+    admitted::session_invalid,
+    disclosure::{Disclosure, masking_changed},
+    price::{Bill, is_same_attempt, post},
+};
 
 impl Calls {
-    /// Returns what is known of a call.
+    /// Returns what is known of a call, masked for the reader. `event` is the record of this read, and gets the findings.
     ///
     /// # Errors
-    /// `NOT_FOUND`; the store's.
+    /// `NOT_FOUND`; `POLICY_VIOLATION` if the reader may not have the result's data; the store's.
     pub async fn outcome(
         &self,
-        tenant: TenantId,
+        caller: &Caller,
         session: SessionId,
         invocation: &str,
+        event: &mut Event,
     ) -> Result<Invocation, Error> {
-        let row = self.recorded_outcome(tenant, session, invocation).await?.ok_or_else(|| {
+        let tenant = caller.tenant();
+        let mut row = self.recorded_outcome(tenant, session, invocation).await?.ok_or_else(|| {
             Error::new(ErrorCode::NotFound, "no outcome is recorded for this invocation_id").remedy(
                 "a call without one had no effect, or runs: ask again, or call again with the same id",
             )
         })?;
-        Ok(describe(session, &row))
+        let known = self.unseal(tenant, session, &mut row).await?;
+        let (mut described, view) = (describe(session, &row), self.views().get(tenant).await?);
+        let contract = view.catalog.find(&row.tool, Some(&row.version)).map(Arc::as_ref);
+        if let Some(compiled) = contract.filter(|_| view.privacy_mode() != Mode::Shadow)
+            && self.missing_basis(tenant, compiled.contract(), &row.subjects).await?.is_some()
+        {
+            described.result = None;
+        }
+        if let Some(result) = described.result.as_mut().filter(|_| view.masks()) {
+            let who = Disclosure {
+                calls: self,
+                view: &view,
+                caller,
+                behalf: None,
+                session,
+                tool: &row.tool,
+                contract,
+            };
+            *result = Box::pin(self.masked_again(who, (&row.subjects, known), result, event)).await?;
+            // INVARIANT R1: a model may have taken its time.
+            if !(Disclosure { view: &*self.views().get(tenant).await?, ..who }).accepts_masking_of(&view) {
+                return Err(masking_changed());
+            }
+        }
+        Ok(described)
     }
 
     /// Settles a call whose outcome is unknown, as an operator says.
@@ -61,18 +97,30 @@ impl Calls {
         event.details.invocation_id = invocation.to_owned();
         event.details.reason = format!("{}: {justification}", status.as_str_name());
         let outcome = Outcome { settled, payload: told_by_operator(settled), event: Some(event.id) };
-        let invocation = invocation.to_owned();
+        let open = self.recorded_outcome(tenant, session, invocation).await?;
+        // Nobody knows what it has used beside the call itself.
+        let bill = open
+            .as_ref()
+            .map(|row| Bill::late(row, settled, &Used::default(), &mut event))
+            .transpose()?
+            .unwrap_or_default();
+        let (invocation, held, posting) =
+            (invocation.to_owned(), open.and_then(|row| row.held), bill.posting.clone());
         let (row, receipt) = self
             .recorder()
             .record_with_receipt(tenant, vec![event], move |tx| {
                 let (invocation, outcome) = (invocation.clone(), outcome.clone());
+                let (held, posting) = (held.clone(), posting.clone());
                 Box::pin(async move {
                     let at = (tenant, session);
                     let row = aesp_session::resolve(tx, fence, at, &invocation, outcome, now).await?;
+                    is_same_attempt(&row, held.as_ref())?;
+                    post(tx, posting.as_ref()).await?;
                     Ok::<_, Error>(row)
                 })
             })
             .await?;
+        bill.mark_committed(self);
         let receipt = receipt.as_ref().map(Receipt::to_wire);
         Ok(Invocation { receipt, ..describe(session, &row) })
     }

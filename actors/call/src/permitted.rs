@@ -2,12 +2,15 @@
 
 use std::sync::Arc;
 
+use aesp_cost::Reservation;
 use aesp_policy::{Inquiries, Permit};
 use aesp_proto::Error;
 
 use crate::{
     Calls,
+    approval::Approved,
     authorization::{Authorization, Refused},
+    disclosure::Disclosure,
     validated::Validated,
 };
 
@@ -17,6 +20,12 @@ pub(crate) struct Permitted {
     pub(crate) validated: Validated,
     pub(crate) permit: Permit,
     pub(crate) standing: Arc<Authorization>,
+    /// Its greatest cost, once that is reserved.
+    pub(crate) reservation: Option<Box<Reservation>>,
+    /// The approvals of a suspect call, and to go beyond budgets.
+    pub(crate) further_approvals: Vec<Approved>,
+    /// Whether an earlier attempt still holds a reservation, which this one's intent releases.
+    pub(crate) replaces_reservation: bool,
 }
 
 impl Validated {
@@ -31,7 +40,14 @@ impl Validated {
         };
         match decided {
             // In a box: it goes through every stage that waits.
-            Ok((standing, permit)) => Ok(Box::new(Permitted { validated: self, permit, standing })),
+            Ok((standing, permit)) => Ok(Box::new(Permitted {
+                validated: self,
+                permit,
+                standing,
+                reservation: None,
+                further_approvals: Vec::new(),
+                replaces_reservation: false,
+            })),
             Err(refused) => Err(Box::new((self, refused))),
         }
     }
@@ -49,11 +65,27 @@ impl Validated {
             approved: self.approved.as_ref().map(|approved| approved.demands.clone()).unwrap_or_default(),
             before: self.before.as_ref().map(|before| Arc::clone(&before.history)),
             inquiries: Inquiries::default(),
+            flags: admitted
+                .inspection
+                .as_ref()
+                .map(|inspection| inspection.flags.clone())
+                .unwrap_or_default(),
+            released: admitted.protection.as_ref().map(|protection| Arc::clone(&protection.released)),
+            budget: admitted.priced.as_ref().and_then(|priced| priced.budgets.state),
         })
     }
 }
 
 impl Permitted {
+    pub(crate) fn disclosure<'a>(&'a self, calls: &'a Calls) -> Disclosure<'a> {
+        self.validated.admitted.disclosure(calls, &self.validated.contract)
+    }
+
+    /// Returns the approvals that its intent takes.
+    pub(crate) fn approvals(&self) -> Vec<Approved> {
+        self.validated.approved.iter().chain(&self.further_approvals).cloned().collect()
+    }
+
     /// Decides again when rights have changed since the permit; returns whether they had.
     ///
     /// INVARIANT R1: called before anything starts on the permit: a dispatch, a stream part, an answer.

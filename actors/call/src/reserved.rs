@@ -2,6 +2,7 @@ use std::sync::Arc;
 
 use aesp_catalog::{Effects, Risk};
 use aesp_cluster::Fence;
+use aesp_cost::{Held, Used};
 use aesp_proto::{
     DispatchId, Error, ErrorCode, TenantId, actions,
     v1::{EventType, Outcome},
@@ -16,6 +17,7 @@ use crate::{
     ending::{Reply, outcome_unknown, replay},
     past::Before,
     permitted::Permitted,
+    price::post,
 };
 
 /// What the reservation of an invocation id found.
@@ -64,12 +66,7 @@ impl Permitted {
             // The intent's own transaction looks for an earlier attempt.
             return Ok(Reserved::Run(self, running));
         }
-        let invocation = self.validated.admitted.request.invocation.as_str();
-        let earlier = match calls.recorded_outcome(tenant, session, invocation).await {
-            Ok(Some(row)) => self.settle(&row, digest),
-            other => other.map(|_| None),
-        };
-        match earlier {
+        match self.earlier(calls).await {
             Ok(None) => Ok(Reserved::Run(self, running)),
             Ok(Some(reply)) => {
                 running.never_ran().await;
@@ -82,19 +79,34 @@ impl Permitted {
         }
     }
 
-    fn refused(self: Box<Self>, error: Error) -> Refusal {
+    /// Returns the answer of an earlier attempt, if there is one.
+    pub(crate) async fn earlier(&mut self, calls: &Calls) -> Result<Option<Reply>, Error> {
+        let admitted = &self.validated.admitted;
+        let (tenant, invocation) = (admitted.caller.tenant(), admitted.request.invocation.as_str());
+        match calls.recorded_outcome(tenant, admitted.session.id, invocation).await? {
+            Some(row) => {
+                self.replaces_reservation = row.held.is_some();
+                Box::pin(self.settle(calls, row)).await
+            }
+            None => Ok(None),
+        }
+    }
+
+    pub(crate) fn refused(self: Box<Self>, error: Error) -> Refusal {
         Box::new((self.validated.admitted, error))
     }
 
     /// Decides what an earlier attempt's row means: its answer, another attempt (`None`), or a refusal.
-    fn settle(&self, row: &OutcomeRow, digest: [u8; 32]) -> Result<Option<Reply>, Error> {
-        if row.arguments_digest != digest {
+    async fn settle(&self, calls: &Calls, mut row: OutcomeRow) -> Result<Option<Reply>, Error> {
+        if row.arguments_digest != self.validated.digest {
             return Err(Error::new(
                 ErrorCode::StateConflict,
                 "this invocation_id was used with another call",
             )
             .remedy("choose a new invocation_id for every call"));
         }
+        let admitted = &self.validated.admitted;
+        calls.unseal(admitted.caller.tenant(), admitted.session.id, &mut row).await?;
         match &row.state {
             OutcomeState::Recorded(outcome) | OutcomeState::Resolved(outcome) => replay(outcome).map(Some),
             OutcomeState::Intended | OutcomeState::Unknown => {
@@ -115,35 +127,38 @@ impl Permitted {
             || contract.effects() == Effects::NonIdempotent
             // It takes its approval with the intent.
             || self.validated.approved.is_some()
+            || !self.further_approvals.is_empty()
+            || self.replaces_reservation
+            // A token is reversed only on record.
+            || self.standing.released.as_ref().is_some_and(|released| !released.restored.is_empty())
     }
 
     /// Makes the intent durable: after a crash this row says that the call may have run. Returns the answer of an earlier
     /// attempt instead, if there is one.
     pub(crate) async fn intend(
-        &self,
+        &mut self,
         calls: &Calls,
         running: &aesp_session::Running,
         dispatch: DispatchId,
     ) -> Result<Option<Reply>, Error> {
-        let row = OutcomeRow { state: OutcomeState::Intended, dispatch: Some(dispatch), ..self.row(calls) };
+        let hold = self.reservation.as_mut().map(|reservation| reservation.hold());
+        let row = OutcomeRow { dispatch: Some(dispatch), ..self.open_row(calls) };
         let event = calls.event(self, EventType::ToolInvocation, actions::TOOL_INTENT, Outcome::Success);
         let admitted = &self.validated.admitted;
         let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
         let belongs = DispatchRow { tenant, session, invocation: row.invocation.clone(), runtime: None };
         let may_repeat = self.validated.contract.contract().effects() != Effects::NonIdempotent;
         let (fence, memory, row) = (running.fence(), running.memory(), Arc::new(row));
-        let approved = self.validated.approved.clone();
+        let (approved, replaces) = (self.approvals(), self.replaces_reservation);
         let earlier = calls
             .recorder()
             .record_for(tenant, move |tx| {
                 let (row, belongs, event) = (Arc::clone(&row), belongs.clone(), event.clone());
-                let (approved, memory) = (approved.clone(), memory.clone());
+                let (approved, memory, hold) = (approved.clone(), memory.clone(), hold.clone());
                 Box::pin(async move {
-                    let begun = match approved {
-                        Some(_) => {
-                            aesp_session::read_outcome(tx, tenant, session, &row.invocation).await?.is_some()
-                        }
-                        None => false,
+                    let cut_off = match (&approved[..], &hold) {
+                        ([], None) if !replaces => None,
+                        _ => aesp_session::read_outcome(tx, tenant, session, &row.invocation).await?,
                     };
                     let intent = aesp_session::write_intent(tx, fence, tenant, session, &row, may_repeat);
                     let past = remember(tx, tenant, session, memory.as_ref());
@@ -154,18 +169,26 @@ impl Permitted {
                     if let Some(earlier) = earlier? {
                         return Ok((Some(earlier), Vec::new()));
                     }
-                    if let Some(approved) = approved {
-                        approved.take(tx, tenant, begun, row.written_at).await?;
+                    for approved in approved {
+                        approved.take(tx, tenant, cut_off.is_some(), row.written_at).await?;
                     }
+                    // This attempt's reservation takes the place of the earlier one's.
+                    if let Some(held) = cut_off.and_then(|row| row.held) {
+                        post(tx, Some(&Held::read(&held)?.settle(None, &Used::default()).1)).await?;
+                    }
+                    post(tx, hold.as_ref()).await?;
                     tx.put(TenantId::PLATFORM, &dispatch, &belongs).await?;
                     Ok::<_, Error>((None, vec![event]))
                 })
             })
             .await?;
         match earlier {
-            None => Ok(None),
+            None => {
+                self.reservation.iter_mut().for_each(|reservation| reservation.mark_held());
+                Ok(None)
+            }
             // Only what may not be repeated stands in the way of an intent.
-            Some(row) => match self.settle(&row, self.validated.digest)? {
+            Some(row) => match self.settle(calls, row).await? {
                 Some(reply) => Ok(Some(reply)),
                 None => Err(Error::internal("an unresolved outcome blocked the intent")),
             },
@@ -180,7 +203,7 @@ impl Permitted {
         before: DispatchId,
         dispatch: DispatchId,
     ) -> Result<(), Error> {
-        let row = OutcomeRow { state: OutcomeState::Intended, dispatch: Some(dispatch), ..self.row(calls) };
+        let row = OutcomeRow { dispatch: Some(dispatch), ..self.open_row(calls) };
         let event = calls.event(self, EventType::ToolInvocation, actions::TOOL_INTENT, Outcome::Success);
         let admitted = &self.validated.admitted;
         let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
@@ -206,10 +229,19 @@ impl Permitted {
         Ok(())
     }
 
+    /// Starts the row of this call while it has no outcome.
+    pub(crate) fn open_row(&self, calls: &Calls) -> OutcomeRow {
+        OutcomeRow {
+            held: self.reservation.as_ref().map(|reservation| reservation.stored()),
+            ..self.row(calls)
+        }
+    }
+
     /// Starts the row of this call.
     pub(crate) fn row(&self, calls: &Calls) -> OutcomeRow {
         let contract = self.validated.contract.contract();
         let admitted = &self.validated.admitted;
+        let data = admitted.protection.as_ref().map(|protection| &protection.data);
         OutcomeRow {
             invocation: admitted.request.invocation.as_str().to_owned(),
             tool: contract.name().to_owned(),
@@ -218,6 +250,9 @@ impl Permitted {
             state: OutcomeState::Intended,
             dispatch: None,
             permitted_until: None,
+            subjects: data.map(|data| data.named.clone()).unwrap_or_default(),
+            tokens: data.map(|data| data.restored_tokens()).unwrap_or_default(),
+            held: None,
             written_at: calls.access().clock.now(),
             keep_until: admitted.session.outcomes_kept_until(),
         }

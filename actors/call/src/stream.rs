@@ -71,8 +71,8 @@ impl<F: Future<Output = Ended>> Flow<F> {
     ///
     /// INVARIANT R1: parts that waited for the reader were permitted when they were put there.
     async fn permitted(&mut self, part: Part) -> Result<InvokeStreamResponse, Error> {
-        match part.standing.recheck(&self.calls, &part.view).await {
-            Ok(_) => Ok(self.response(part.chunk)),
+        match part.standing.recheck_output(&self.calls, &part.view).await {
+            Ok(()) => Ok(self.response(part.chunk)),
             Err(error) => {
                 self.over = true;
                 self.call = None;
@@ -88,12 +88,12 @@ impl<F: Future<Output = Ended>> Flow<F> {
         match self.ended.take()? {
             Ok((invocation_id, correlation_id, mut reply)) => {
                 if let Some((view, standing)) = &reply.right
-                    && let Err(error) = standing.recheck(&self.calls, view).await
+                    && let Err(error) = standing.recheck_output(&self.calls, view).await
                 {
                     self.over = true;
                     return Some(Err(error.correlated(&correlation_id)));
                 }
-                if let Some(last) = reply.last.take() {
+                if let Some(last) = reply.last.pop_front() {
                     self.ended = Some(Ok((invocation_id, correlation_id, reply)));
                     return Some(Ok(self.response(last)));
                 }

@@ -1,4 +1,4 @@
-use std::sync::Arc;
+use std::{collections::VecDeque, sync::Arc};
 
 use aesp_proto::v1::StreamChunk;
 use bytes::Bytes;
@@ -25,7 +25,7 @@ pub(crate) struct Streamed {
     hash: Sha256,
     beginning: Vec<u8>,
     pub(crate) opened: bool,
-    last: Option<StreamChunk>,
+    last: VecDeque<StreamChunk>,
 }
 
 impl Streamed {
@@ -43,10 +43,10 @@ impl Streamed {
         &self.beginning
     }
 
-    /// Counts the last part, which waits for the record.
+    /// Counts one of the last parts, which wait for the record.
     pub(crate) fn end(&mut self, chunk: StreamChunk) {
         self.add(&chunk);
-        self.last = Some(chunk);
+        self.last.push_back(chunk);
     }
 
     /// Returns how many parts were passed on.
@@ -54,9 +54,9 @@ impl Streamed {
         self.count
     }
 
-    /// Takes the part that comes after the record.
-    pub(crate) fn take_last(&mut self) -> Option<StreamChunk> {
-        self.last.take()
+    /// Takes the parts that come after the record.
+    pub(crate) fn take_last(&mut self) -> VecDeque<StreamChunk> {
+        std::mem::take(&mut self.last)
     }
 
     /// Returns what the record's digest is made of, `content` being the result beside the parts: SHA-256 over each part's

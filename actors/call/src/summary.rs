@@ -6,8 +6,6 @@ use std::fmt::Write as _;
 const READ_BYTES: usize = 1_024;
 /// Bytes after which a summary says no more of the shape.
 const SHAPE_BYTES: usize = 160;
-const NAME_BYTES: usize = 32;
-const NAME_DIGITS: usize = 3;
 
 /// Returns, for example, `{path:"*",limit:#,tags:[…]} 57B`. The payload need not be JSON: that of a refused call may be anything.
 ///
@@ -50,11 +48,7 @@ fn members(mut rest: &[u8], out: &mut String) -> Option<()> {
 
 /// Returns the name unless it looks like data: an address, a number, a token.
 fn identifier(name: &[u8]) -> Option<&str> {
-    let plain = name.len() <= NAME_BYTES
-        && !name.first()?.is_ascii_digit()
-        && name.iter().all(|byte| byte.is_ascii_alphanumeric() || *byte == b'_')
-        && name.iter().filter(|byte| byte.is_ascii_digit()).count() <= NAME_DIGITS;
-    str::from_utf8(name).ok().filter(|_| plain)
+    str::from_utf8(name).ok().filter(|name| aesp_privacy::is_plain_name(name))
 }
 
 fn masked(value: &[u8]) -> &'static str {

@@ -2,6 +2,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use aesp_catalog::{Compiled, Contract, Kind, MAX_PAGE_BYTES, Traits};
 use aesp_policy::{Context, Deadline, Decision, Inquiries, Remote};
+use aesp_privacy::{relax_parameters, relax_result};
 use aesp_proto::{
     Error, ErrorCode, SessionId, actions,
     v1::{ListToolsResponse, ToolSummary},
@@ -21,17 +22,23 @@ const TURN: usize = 32;
 const TURN_TIME: Duration = Duration::from_millis(200);
 
 impl Calls {
-    /// Checks the arguments against the contract; in DEVELOPMENT mode one that a Runtime registered for this session, if the
-    /// catalogue has none of the name.
+    /// Checks the arguments against the contract.
     pub(crate) fn validated(&self, admitted: Admitted) -> Result<Validated, Refusal> {
+        let Some(contract) = self.contract_of(&admitted) else {
+            let error =
+                Error::new(ErrorCode::ToolNotFound, "there is no such tool, or it is not offered to you")
+                    .remedy("list the tools that you may call: aesp session tools");
+            return Err(Box::new((admitted, error)));
+        };
+        admitted.validate_against(contract)
+    }
+
+    /// Returns the call's contract; in DEVELOPMENT mode one that a Runtime registered for this session, if the catalogue has none of the name.
+    pub(crate) fn contract_of(&self, admitted: &Admitted) -> Option<Arc<Compiled>> {
         let request = &admitted.request;
-        let session = admitted.session.id;
-        if admitted.view.catalog.find_for(session, &request.tool, request.version.as_deref()).is_none()
-            && let Some(contract) = self.development_contract(&admitted)
-        {
-            return admitted.validate_against(contract);
-        }
-        admitted.validate()
+        let found =
+            admitted.view.catalog.find_for(admitted.session.id, &request.tool, request.version.as_deref());
+        found.cloned().or_else(|| self.development_contract(admitted))
     }
 
     fn development_contract(&self, admitted: &Admitted) -> Option<Arc<Compiled>> {
@@ -92,6 +99,11 @@ impl Calls {
             self.consult(&view.policy, &inquiries, || drop(decide())).await;
             for compiled in decide()? {
                 let mut tool = summary(&compiled);
+                if view.masks() {
+                    let contract = compiled.contract();
+                    tool.parameters_json = relax_parameters(contract.parameters()).to_string().into_bytes();
+                    tool.return_type_json = relax_result(contract.result()).to_string().into_bytes();
+                }
                 // A development tool is there because a Runtime registered it a moment ago.
                 tool.available = tool.development
                     || self.runtimes().fulfils(caller.tenant(), session, &tool.name, &tool.version);

@@ -2,7 +2,6 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_catalog::Compiled;
 use aesp_policy::{Act, CallName};
-use aesp_proto::{Error, ErrorCode};
 use aesp_session::{Past, Recalled};
 use serde_json::Value;
 use tokio::time::Instant;
@@ -31,19 +30,7 @@ pub(crate) struct Validated {
 }
 
 impl Admitted {
-    /// Finds the contract and checks the arguments against the Host's own schema.
-    pub(crate) fn validate(self) -> Result<Validated, Refusal> {
-        let (session, asked) = (self.session.id, &self.request);
-        let found = self.view.catalog.find_for(session, &asked.tool, asked.version.as_deref());
-        let Some(contract) = found.map(Arc::clone) else {
-            let error =
-                Error::new(ErrorCode::ToolNotFound, "there is no such tool, or it is not offered to you")
-                    .remedy("list the tools that you may call: aesp session tools");
-            return Err(Box::new((self, error)));
-        };
-        self.validate_against(contract)
-    }
-
+    /// Checks the arguments against the Host's own schema.
     pub(crate) fn validate_against(self, contract: Arc<Compiled>) -> Result<Validated, Refusal> {
         match contract.check_arguments(&self.request.arguments) {
             Ok(arguments) => {
@@ -51,7 +38,9 @@ impl Admitted {
                 let timeout = self.lasts.min(contract.contract().timeout());
                 let deadline = self.started + timeout.max(Duration::from_millis(1));
                 let digest =
-                    digest(contract.contract(), &arguments, &self.request.arguments, &self.request.inputs);
+                    self.protection.as_ref().and_then(|protection| protection.digest).unwrap_or_else(|| {
+                        digest(contract.contract(), &arguments, &self.request.arguments, &self.request.inputs)
+                    });
                 Ok(Validated {
                     admitted: self,
                     contract,

@@ -1,10 +1,13 @@
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, OnceLock},
+};
 
 use aesp_catalog::Compiler;
 use aesp_governance::TenantView;
 use aesp_identity::Principal;
 use aesp_policy::Subject;
-use aesp_proto::{Revision, TenantId};
+use aesp_proto::{PrincipalId, Revision, TenantId, Timestamp};
 use aesp_runtime::Revisions;
 use aesp_storage::{Changes, Mark, Transaction};
 
@@ -27,7 +30,12 @@ pub struct View {
     pub policy: Arc<aesp_policy::Snapshot>,
     /// Its emergency overrides.
     pub overrides: Arc<aesp_governance::Overrides>,
-    /// How far `identity` and `policy` have followed their rows.
+    /// Its prices and budgets.
+    pub costs: aesp_cost::Snapshot,
+    /// Its risk scores, and the actions against threats.
+    pub threats: aesp_threat::Snapshot,
+    has_untrusted_tool: OnceLock<bool>,
+    /// How far `costs`, `identity` and `policy` have followed their rows.
     mark: Mark,
 }
 
@@ -41,6 +49,8 @@ pub(crate) struct Read {
     identity: aesp_identity::Update,
     policy: aesp_policy::Update,
     overrides: aesp_governance::Overrides,
+    costs: aesp_cost::Update,
+    threats: aesp_threat::Snapshot,
 }
 
 /// Returns what other systems say of a principal, as policies may ask for it. Where two say different things, the first counts.
@@ -84,6 +94,8 @@ impl Read {
             identity: aesp_identity::Update::read(tx, &changes).await?,
             policy: aesp_policy::Update::read(tx, &changes).await?,
             overrides: aesp_governance::Overrides::load(tx, tenant).await?,
+            costs: Box::pin(aesp_cost::Update::read(tx, &changes)).await?,
+            threats: Box::pin(aesp_threat::Snapshot::load(tx, tenant)).await?,
             changes,
         }))
     }
@@ -116,12 +128,32 @@ impl Read {
             identity: Arc::new(identity.updated(self.identity)),
             policy: Arc::new(policy),
             overrides: Arc::new(self.overrides),
+            costs: last
+                .map_or_else(|| aesp_cost::Snapshot::empty(tenant), |last| last.costs.clone())
+                .updated(self.costs),
+            threats: self.threats,
+            has_untrusted_tool: OnceLock::new(),
             mark: self.changes.mark(),
         })
     }
 }
 
 impl View {
+    pub(crate) fn has_untrusted_tool(&self) -> bool {
+        *self
+            .has_untrusted_tool
+            .get_or_init(|| self.catalog.all().any(|tool| tool.contract().exposure().untrusted))
+    }
+
+    /// Tells whether the principal has a built-in role of administrators, in whatever way and on whatever terms.
+    #[must_use]
+    pub fn is_administrator(&self, principal: PrincipalId, now: Timestamp) -> bool {
+        self.policy
+            .possible_roles_of(principal, now)
+            .iter()
+            .any(|role| role == "tenant-admin" || role == "platform-admin")
+    }
+
     /// Returns the revisions of what it was loaded from.
     #[must_use]
     pub fn rights(&self) -> Revisions {

@@ -72,4 +72,4 @@ pub use peer::PeerIdentity;
 pub use peers::{LinkError, PeerAnswer, Peers};
 pub use registration::{Registration, Registrations};
 pub use revisions::Revisions;
-pub use rows::{list, quarantine, register, revoke};
+pub use rows::{list, quarantine, register, revoke, withhold};

@@ -165,7 +165,7 @@ impl Offers {
         let mut fulfilled = false;
         for &tenant in &terms.tenants {
             match wish.contract(tenant, directory) {
-                Ok(_) if terms.registration.is_quarantined(tenant, &wish.name) => {
+                Ok(_) if terms.registration.has_violated(tenant, &wish.name) => {
                     refused = "its results violated this contract: register the Runtime again".into();
                 }
                 Ok(_) => fulfilled = true,

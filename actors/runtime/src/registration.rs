@@ -33,8 +33,13 @@ impl Registration {
             && !self.quarantined.iter().any(|one| one == name)
     }
 
-    /// Tells whether its results left this tenant's contract of that name.
+    /// Tells whether it gets no calls of this tenant's contract of that name.
     pub(crate) fn is_quarantined(&self, tenant: TenantId, name: &str) -> bool {
+        self.has_violated(tenant, name) || self.has_violated(tenant, "*")
+    }
+
+    /// Tells whether its results left this tenant's contract of that name.
+    pub(crate) fn has_violated(&self, tenant: TenantId, name: &str) -> bool {
         !self.quarantined.is_empty() && self.quarantined.contains(&format!("{tenant}/{name}"))
     }
 

@@ -132,6 +132,27 @@ pub async fn quarantine(
     Ok(ids)
 }
 
+/// Takes all of a tenant's calls from its Runtimes with this id or certificate identity, or gives them back. Tells whether there is one.
+///
+/// # Errors
+/// The store's.
+pub async fn withhold(tx: &Transaction, named: &str, tenant: TenantId, begins: bool) -> Result<bool, Error> {
+    let all = format!("{tenant}/*");
+    let mut rows = tx.scan_all::<RegistrationRow>(TenantId::PLATFORM, vec![]).await?;
+    rows.retain(|row| {
+        !row.revoked
+            && row.tenants.contains(&tenant)
+            && (row.runtime_id == named || row.certificate_identity == named)
+    });
+    for row in &mut rows {
+        row.quarantined.retain(|one| *one != all);
+        row.quarantined.extend(begins.then(|| all.clone()));
+        tx.put(TenantId::PLATFORM, &key(tx, &row.runtime_id).await?, &*row).await?;
+        tx.bump_revision(TenantId::PLATFORM).await?;
+    }
+    Ok(!rows.is_empty())
+}
+
 /// Returns up to `limit` registrations after `cursor` (empty: from the first), and the cursor of the next page (empty: none).
 ///
 /// # Errors

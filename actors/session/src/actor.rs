@@ -4,7 +4,7 @@ use std::{
     time::Duration,
 };
 
-use aesp_policy::{CallName, History};
+use aesp_policy::{CallName, Found, History};
 use aesp_proto::{Clock, PrincipalId, SessionId, TenantId, Timestamp};
 use aesp_supervision::Reply;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
@@ -45,6 +45,11 @@ pub(crate) enum Message {
     /// A call that began never ran.
     TakeBack {
         name: CallName,
+        reply: Reply<()>,
+    },
+    /// Adds data to what the session has read.
+    Read {
+        found: Found,
         reply: Reply<()>,
     },
     Finish {
@@ -151,6 +156,12 @@ impl Acting {
             }
             Message::TakeBack { name, reply } => {
                 self.state.take_back(name);
+                self.tell_past();
+                reply.send(());
+                false
+            }
+            Message::Read { found, reply } => {
+                self.state.has_read(&found);
                 self.tell_past();
                 reply.send(());
                 false

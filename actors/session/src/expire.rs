@@ -119,5 +119,6 @@ async fn purge_session(tx: &Transaction, fence: Fence, tenant: TenantId, due: Du
     fence.check(tx).await?;
     tx.delete::<SessionRow>(tenant, &SessionKey(due.session())).await?;
     tx.delete::<History>(tenant, &due.session()).await?;
+    tx.delete::<aesp_threat::Seen>(tenant, &due.session()).await?;
     Ok(tx.delete::<DueRow>(tenant, &due).await?)
 }

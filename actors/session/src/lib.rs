@@ -26,6 +26,7 @@ mod metrics;
 mod origin;
 mod outcome;
 mod payload;
+mod provenance;
 mod renew;
 mod rows;
 mod sessions;
@@ -44,8 +45,9 @@ pub use memory::{Memory, Past, Recalled, remember};
 pub use metrics::Metrics;
 pub use origin::Origin;
 pub use outcome::{
-    Outcome, OutcomeRow, OutcomeState, Settled, read_outcome, resolve, withdraw_intent, write_first_outcome,
-    write_intent, write_outcome,
+    Outcome, OutcomeRow, OutcomeState, Settled, next_outcome, read_outcome, resolve, withdraw_intent,
+    write_first_outcome, write_intent, write_outcome,
 };
 pub use payload::Payload;
+pub use provenance::Provenance;
 pub use sessions::{Context, Options, Sessions};

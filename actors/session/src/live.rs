@@ -19,6 +19,7 @@ use crate::{
     actor::Message,
     end::Scope,
     memory::Told,
+    provenance::Kept,
     rows::{SessionRow, Status},
 };
 
@@ -78,6 +79,8 @@ pub(crate) struct Shared {
     pub(crate) ended: Notify,
     /// What policies know of its past, once one of them asked.
     pub(crate) told: OnceCell<Told>,
+    /// Where its destinations came from, once a call asked.
+    pub(crate) seen: OnceCell<Kept>,
     used_at: AtomicI64,
 }
 
@@ -88,6 +91,7 @@ impl Shared {
             in_flight: AtomicU32::new(0),
             ended: Notify::new(),
             told: OnceCell::new(),
+            seen: OnceCell::new(),
             used_at: AtomicI64::new(now.0),
         }
     }

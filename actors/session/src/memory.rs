@@ -7,7 +7,7 @@
 
 use std::{fmt, sync::Arc};
 
-use aesp_policy::{Act, CallName, History};
+use aesp_policy::{Act, CallName, Found, History};
 use aesp_proto::{SessionId, TenantId};
 use aesp_storage::Transaction;
 use arc_swap::ArcSwap;
@@ -107,6 +107,19 @@ impl Sessions {
 }
 
 impl Memory {
+    /// Adds the data of a result to what the session has read. Tells whether the history has changed.
+    ///
+    /// # Errors
+    /// Those of the session's actor; then the result must not be passed on.
+    pub async fn has_read(&self, found: Found) -> Result<bool, Error> {
+        let told = self.live.shared.told.get();
+        if told.is_none_or(|told| told.history.load().having_read(&found).is_none()) {
+            return Ok(false);
+        }
+        self.live.handle.ask(|reply| Message::Read { found: found.clone(), reply }).await?;
+        Ok(true)
+    }
+
     /// Takes the call out of what the session did: it never ran.
     pub async fn take_back(&self) {
         if let Some(name) = self.name {
@@ -132,6 +145,9 @@ pub async fn remember(
     session: SessionId,
     memory: Option<&Memory>,
 ) -> Result<(), Error> {
+    if let Some(seen) = memory.and_then(|memory| memory.live.shared.seen.get()) {
+        Box::pin(seen.store(tx, tenant, session)).await?;
+    }
     let Some(told) = memory.and_then(|memory| memory.live.shared.told.get()) else { return Ok(()) };
     // Another call's commit may have come first, with a later state.
     let stored = tx.get::<History>(tenant, &session).await?;

@@ -1,5 +1,5 @@
 use aesp_cluster::Fence;
-use aesp_proto::{DispatchId, EventId, SessionId, TenantId, TimedInvocationId, Timestamp};
+use aesp_proto::{DispatchId, EventId, PrincipalId, SessionId, TenantId, TimedInvocationId, Timestamp};
 use aesp_storage::{Blind, Kind, Row, Scan, Transaction, encode};
 use futures::future::join;
 use serde::{Deserialize, Serialize};
@@ -25,6 +25,15 @@ pub struct OutcomeRow {
     /// For a tool that runs at the agent: until when it may start. Nothing for a call that a Runtime runs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub permitted_until: Option<Timestamp>,
+    /// The pseudonyms of the data subjects that the call named.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub subjects: Vec<PrincipalId>,
+    /// The tokens whose values the tool got, for a result that comes late.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tokens: Vec<String>,
+    /// While it is open: the prices and the reservation that its end is charged by.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub held: Option<serde_json::Value>,
     /// When this was written.
     pub written_at: Timestamp,
     /// Until when it is kept at least; it goes when its session is purged.
@@ -179,7 +188,7 @@ pub async fn write_first_outcome(
     Ok(write_intent(tx, fence, tenant, session, row, true).await?.is_none())
 }
 
-/// Settles a call whose outcome is open, and returns its row.
+/// Settles a call whose outcome is open, and returns its row, with what it held.
 ///
 /// # Errors
 /// [`Error::NotOpen`] if there is no such call or it has an outcome, [`Error::Store`] with `Fenced`, or the store's others.
@@ -199,8 +208,24 @@ pub async fn resolve(
     }
     row.state = OutcomeState::Resolved(outcome);
     row.written_at = now;
+    let held = row.held.take();
     put(tx, tenant, session, &row).await?;
-    Ok(row)
+    Ok(OutcomeRow { held, ..row })
+}
+
+/// Returns the outcome that follows the key `after` in a session, with its own key.
+///
+/// # Errors
+/// The store's.
+pub async fn next_outcome(
+    tx: &Transaction,
+    tenant: TenantId,
+    session: SessionId,
+    after: Option<Blind>,
+) -> Result<Option<(Blind, OutcomeRow)>, Error> {
+    let after = after.map(|after| encode(&(session, after)));
+    let scan = Scan { prefix: encode(&session), after, limit: 1, reverse: false };
+    Ok(tx.scan::<OutcomeRow>(tenant, scan).await?.pop().map(|((_, key), row)| (key, row)))
 }
 
 /// Removes up to `limit` outcomes of a session; tells whether there may be more.

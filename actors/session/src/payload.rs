@@ -12,6 +12,8 @@ const MAX_KEPT_BYTES: usize = 1 << 20;
 pub enum Payload {
     /// The whole answer.
     Kept(Bytes),
+    /// The whole answer, under the erasable keys of the people whom it concerns.
+    Sealed(Bytes),
     /// An answer above 1 MiB: it can be recognised, not repeated.
     Digest {
         /// The SHA-256.
@@ -28,16 +30,22 @@ impl Payload {
         if answer.len() <= MAX_KEPT_BYTES {
             return Self::Kept(answer);
         }
-        let size_bytes = u64::try_from(answer.len()).unwrap_or(u64::MAX);
-        Self::Digest { sha256: Sha256::digest(&answer).into(), size_bytes }
+        Self::digest_of(&answer)
     }
 
-    /// Returns the whole answer, if it was kept.
+    /// Keeps only the answer's digest.
+    #[must_use]
+    pub fn digest_of(answer: &[u8]) -> Self {
+        let size_bytes = u64::try_from(answer.len()).unwrap_or(u64::MAX);
+        Self::Digest { sha256: Sha256::digest(answer).into(), size_bytes }
+    }
+
+    /// Returns the whole answer, if it was kept and is not sealed.
     #[must_use]
     pub fn kept(&self) -> Option<&Bytes> {
         match self {
             Self::Kept(answer) => Some(answer),
-            Self::Digest { .. } => None,
+            Self::Sealed(_) | Self::Digest { .. } => None,
         }
     }
 }
@@ -52,6 +60,7 @@ impl Default for Payload {
 #[serde(rename_all = "snake_case")]
 enum Stored {
     Kept(String),
+    Sealed(String),
     Digest { sha256: String, size_bytes: u64 },
 }
 
@@ -59,6 +68,7 @@ impl From<Payload> for Stored {
     fn from(payload: Payload) -> Self {
         match payload {
             Payload::Kept(answer) => Self::Kept(BASE64_NOPAD.encode(&answer)),
+            Payload::Sealed(answer) => Self::Sealed(BASE64_NOPAD.encode(&answer)),
             Payload::Digest { sha256, size_bytes } => {
                 Self::Digest { sha256: HEXLOWER.encode(&sha256), size_bytes }
             }
@@ -70,11 +80,10 @@ impl TryFrom<Stored> for Payload {
     type Error = &'static str;
 
     fn try_from(stored: Stored) -> Result<Self, Self::Error> {
+        let decode = |text: String| BASE64_NOPAD.decode(text.as_bytes()).map_err(|_| "not base 64");
         match stored {
-            Stored::Kept(text) => {
-                let answer = BASE64_NOPAD.decode(text.as_bytes()).map_err(|_| "not base 64")?;
-                Ok(Self::Kept(answer.into()))
-            }
+            Stored::Kept(text) => Ok(Self::Kept(decode(text)?.into())),
+            Stored::Sealed(text) => Ok(Self::Sealed(decode(text)?.into())),
             Stored::Digest { sha256, size_bytes } => {
                 let bytes = HEXLOWER.decode(sha256.as_bytes()).map_err(|_| "not hexadecimal")?;
                 let sha256 = bytes.try_into().map_err(|_| "not 32 bytes")?;

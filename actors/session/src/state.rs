@@ -2,7 +2,7 @@
 
 use std::{collections::HashMap, sync::Arc};
 
-use aesp_policy::{CallName, Full, History};
+use aesp_policy::{CallName, Found, Full, History};
 use aesp_proto::{PrincipalId, Timestamp};
 
 use crate::Past;
@@ -122,6 +122,13 @@ impl State {
     pub(crate) fn take_back(&mut self, name: CallName) {
         if let Some(history) = &mut self.history {
             *history = Arc::new(history.without(name));
+        }
+    }
+
+    /// Adds data to what the session has read.
+    pub(crate) fn has_read(&mut self, found: &Found) {
+        if let Some(next) = self.history.as_ref().and_then(|history| history.having_read(found)) {
+            self.history = Some(Arc::new(next));
         }
     }
 

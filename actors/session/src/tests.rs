@@ -436,6 +436,9 @@ fn row(invocation: &str) -> OutcomeRow {
         state: OutcomeState::Intended,
         dispatch: None,
         permitted_until: None,
+        subjects: Vec::new(),
+        tokens: Vec::new(),
+        held: None,
         written_at: START,
         keep_until: START,
     }

@@ -1,4 +1,4 @@
-use std::{collections::BTreeMap, fmt, time::Duration};
+use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
 
 use aesp_proto::TenantId;
 use aesp_storage::{Scan, Transaction};
@@ -9,9 +9,9 @@ use crate::{
     capture::{Capture, Captures},
     config_row::ConfigRow,
     key::{
-        BUDGET_STATE, CAPTURE, DISABLE_UNUSED_DAYS, ENVIRONMENT, Key, POLICY_STAGES, RUNTIME_MODE,
-        SECOND_PERSON, SESSION_LIFETIME, SESSION_TTL, TOKEN_CLAIMS, TOKEN_ISSUER, TOKEN_LIFETIME,
-        UNUSED_DAYS, WEBHOOK_SECRET,
+        BUDGET_STATE, CAPTURE, DISABLE_UNUSED_DAYS, ENVIRONMENT, Key, LOGIN_IDLE, LOGIN_MFA, POLICY_STAGES,
+        PRIVACY_MODE, PRIVACY_RULES, RUNTIME_MODE, SECOND_PERSON, SESSION_LIFETIME, SESSION_TTL,
+        TOKEN_CLAIMS, TOKEN_ISSUER, TOKEN_LIFETIME, UNUSED_DAYS, WEBHOOK_SECRET,
     },
 };
 
@@ -19,6 +19,8 @@ use crate::{
 #[derive(Default)]
 pub struct Config {
     captures: Captures,
+    privacy: aesp_privacy::Settings,
+    threat: Arc<aesp_threat::Settings>,
     session_ttl: Option<Duration>,
     session_lifetime: Option<Duration>,
     environment: Option<String>,
@@ -32,6 +34,8 @@ pub struct Config {
     token_claims: TokenClaims,
     token_issuer: bool,
     token_lifetime: Option<Duration>,
+    login_idle: Option<Duration>,
+    requires_mfa: bool,
 }
 
 impl Config {
@@ -51,6 +55,12 @@ impl Config {
         let seconds = |name: &str| value(name)?.parse().ok().map(Duration::from_secs);
         Self {
             captures: value(CAPTURE).and_then(Captures::read).unwrap_or_default(),
+            // Rules that can't be read refuse calls: to ignore them would unmask data.
+            privacy: aesp_privacy::Settings::new(
+                value(PRIVACY_MODE),
+                values.get(PRIVACY_RULES).map(String::as_str),
+            ),
+            threat: Arc::new(aesp_threat::Settings::new(value)),
             session_ttl: seconds(SESSION_TTL),
             session_lifetime: seconds(SESSION_LIFETIME),
             environment: value(ENVIRONMENT).map(str::to_owned),
@@ -71,6 +81,8 @@ impl Config {
                 .unwrap_or_default(),
             token_issuer: value(TOKEN_ISSUER) == Some("TENANT"),
             token_lifetime: seconds(TOKEN_LIFETIME).filter(|lifetime| !lifetime.is_zero()),
+            login_idle: seconds(LOGIN_IDLE).filter(|idle| !idle.is_zero()),
+            requires_mfa: value(LOGIN_MFA) == Some("ADMINISTRATORS"),
         }
     }
 
@@ -78,6 +90,18 @@ impl Config {
     #[must_use]
     pub fn capture(&self, tool: &str) -> Capture {
         self.captures.of(tool)
+    }
+
+    /// Returns what is done with personal data in calls.
+    #[must_use]
+    pub fn privacy(&self) -> &aesp_privacy::Settings {
+        &self.privacy
+    }
+
+    /// Returns what is done about threats.
+    #[must_use]
+    pub fn threat(&self) -> &Arc<aesp_threat::Settings> {
+        &self.threat
     }
 
     /// Returns how long a session lives when its creator names no time.
@@ -150,6 +174,18 @@ impl Config {
     #[must_use]
     pub fn token_lifetime(&self) -> Option<Duration> {
         self.token_lifetime
+    }
+
+    /// Returns how long an access token may live, so that a client in use refreshes it before its login counts as idle.
+    #[must_use]
+    pub fn longest_token(&self) -> Option<Duration> {
+        self.login_idle.map(|idle| Duration::from_secs(idle.as_secs().div_ceil(2)))
+    }
+
+    /// Tells whether administrators can act only after a login with a second factor.
+    #[must_use]
+    pub fn requires_mfa(&self) -> bool {
+        self.requires_mfa
     }
 
     /// Returns what notifications are signed with, if anything.

@@ -115,6 +115,24 @@ pub async fn set(
     write(tx, tenant, key, Some(value.to_owned()), expected_version, by).await
 }
 
+/// Returns what the key was set to at `version`, also if that is a secret; nothing for its default.
+///
+/// # Errors
+/// [`Error::UnknownKey`], [`Error::UnknownVersion`], or the store's.
+pub async fn value_at(
+    tx: &Transaction,
+    tenant: TenantId,
+    key: &str,
+    version: u32,
+) -> Result<Option<String>, Error> {
+    let key = Key::find(key)?;
+    if version == 0 {
+        return Ok(None);
+    }
+    let row = tx.get::<HistoryRow>(tenant, &(key.name.to_owned(), version)).await?;
+    Ok(row.ok_or(Error::UnknownVersion { key: key.name, version })?.0.value)
+}
+
 /// Sets the key to what it was at `version` (0: the default), as a new version.
 ///
 /// # Errors
@@ -126,13 +144,8 @@ pub async fn rollback(
     version: u32,
     by: (PrincipalId, Timestamp, &str),
 ) -> Result<Value, Error> {
+    let value = value_at(tx, tenant, key, version).await?;
     let key = Key::find(key)?;
-    let value = if version == 0 {
-        None
-    } else {
-        let row = tx.get::<HistoryRow>(tenant, &(key.name.to_owned(), version)).await?;
-        row.ok_or(Error::UnknownVersion { key: key.name, version })?.0.value
-    };
     // A value that this release would not take is not brought back either.
     value.as_deref().map_or(Ok(()), |value| key.check(value))?;
     write(tx, tenant, key, value, 0, by).await

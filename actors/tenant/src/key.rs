@@ -19,6 +19,8 @@ pub(crate) enum Form {
     Secret { max_bytes: usize },
     Claims,
     Captures,
+    PrivacyRules,
+    Threat,
 }
 
 /// After how many days without use a service account is disabled; 0 for never.
@@ -27,6 +29,10 @@ pub const DISABLE_UNUSED_DAYS: &str = "accounts.disable_unused_days";
 pub(crate) const UNUSED_DAYS: &str = "accounts.unused_days";
 /// How much of arguments and results the audit log keeps.
 pub(crate) const CAPTURE: &str = "audit.capture";
+/// After how many seconds without a refresh a login ends; 0 for the usual day.
+pub const LOGIN_IDLE: &str = "logins.idle_seconds";
+/// Who can act only after a login with a second factor.
+pub(crate) const LOGIN_MFA: &str = "logins.mfa";
 /// How long a session lives when its creator names no time, in seconds.
 pub(crate) const SESSION_TTL: &str = "sessions.default_ttl_seconds";
 /// How long a session lives at most, however often it is renewed, in seconds.
@@ -35,6 +41,10 @@ pub(crate) const SESSION_LIFETIME: &str = "sessions.max_lifetime_seconds";
 pub(crate) const ENVIRONMENT: &str = "policy.environment";
 /// Whether versions of policies must be simulated and run in shadow before they decide.
 pub(crate) const POLICY_STAGES: &str = "policy.stages";
+/// Whether calls are scanned for personal data, and masked.
+pub(crate) const PRIVACY_MODE: &str = "privacy.mode";
+/// What is done with which data.
+pub(crate) const PRIVACY_RULES: &str = "privacy.rules";
 /// How the tenant's budget stands, as policies see it.
 pub(crate) const BUDGET_STATE: &str = "budget.state";
 /// Whether Runtimes may register their own tools.
@@ -72,7 +82,7 @@ pub const KEYS: &[Key] = &[
     },
     Key {
         name: BUDGET_STATE,
-        description: "What policies read as context.budget: WITHIN, WARNING or EXCEEDED. A cost system sets it; the Host does not compute it.",
+        description: "What policies read as context.budget, unless a budget of the call stands worse: WITHIN, WARNING or EXCEEDED.",
         default: "WITHIN",
         form: Form::Choice(&["WITHIN", "WARNING", "EXCEEDED"]),
     },
@@ -81,6 +91,18 @@ pub const KEYS: &[Key] = &[
         description: "Whether a second person must approve an emergency override before it begins: REQUIRED or NOT_REQUIRED.",
         default: "REQUIRED",
         form: Form::Choice(&["REQUIRED", "NOT_REQUIRED"]),
+    },
+    Key {
+        name: LOGIN_IDLE,
+        description: "After how many seconds without a refresh a login ends; 0 for the usual day. Access tokens live at most half as long.",
+        default: "0",
+        form: Form::Integer { min: 0, max: 86_400 },
+    },
+    Key {
+        name: LOGIN_MFA,
+        description: "Who can act only after a login with a second factor: NOBODY or ADMINISTRATORS.",
+        default: "NOBODY",
+        form: Form::Choice(&["NOBODY", "ADMINISTRATORS"]),
     },
     Key {
         name: WEBHOOK_SECRET,
@@ -101,6 +123,18 @@ pub const KEYS: &[Key] = &[
         form: Form::Choice(&["REQUIRED", "NOT_REQUIRED"]),
     },
     Key {
+        name: PRIVACY_MODE,
+        description: "OFF; SHADOW, which records the personal data in calls and changes no call; or ENFORCE, which also masks them.",
+        default: "OFF",
+        form: Form::Choice(&["OFF", "SHADOW", "ENFORCE"]),
+    },
+    Key {
+        name: PRIVACY_RULES,
+        description: "What is masked, and how: a JSON object with presets, rules, types and name_tools. aesp privacy enable sets it.",
+        default: "{}",
+        form: Form::PrivacyRules,
+    },
+    Key {
         name: RUNTIME_MODE,
         description: "STRICT: Runtimes serve approved contracts only. DEVELOPMENT: they may register tools for one session.",
         default: "STRICT",
@@ -117,6 +151,30 @@ pub const KEYS: &[Key] = &[
         description: "How long a session lives at most, however often it is renewed, in seconds.",
         default: "2592000",
         form: Form::Integer { min: 60, max: 31_536_000 },
+    },
+    Key {
+        name: aesp_threat::BEHAVIOUR,
+        description: "Whether each principal's behaviour is compared with its baseline: on or off.",
+        default: "on",
+        form: Form::Threat,
+    },
+    Key {
+        name: aesp_threat::KNOWN_DESTINATIONS,
+        description: "Domains, addresses, URLs, accounts and phone numbers that are never flagged as destinations, with commas between them.",
+        default: "",
+        form: Form::Threat,
+    },
+    Key {
+        name: aesp_threat::PLAYBOOKS,
+        description: "Which alerts are answered with which actions: a JSON array of playbooks.",
+        default: "[]",
+        form: Form::Threat,
+    },
+    Key {
+        name: aesp_threat::PROVENANCE,
+        description: "What happens to a call that acts on untrusted text: off, record, or approve, which holds it.",
+        default: "record",
+        form: Form::Threat,
     },
     Key {
         name: TOKEN_CLAIMS,
@@ -170,9 +228,10 @@ impl Key {
     pub fn type_name(&self) -> &'static str {
         match self.form {
             Form::Integer { .. } => "integer",
-            Form::Choice(_) => "string",
+            Form::Threat if self.name == aesp_threat::PLAYBOOKS => "json",
+            Form::Choice(_) | Form::Threat => "string",
             Form::Secret { .. } => "secret",
-            Form::Claims | Form::Captures => "json",
+            Form::Claims | Form::Captures | Form::PrivacyRules => "json",
         }
     }
 
@@ -194,6 +253,14 @@ impl Key {
                 (fits, format!("must have 1 to {max_bytes} bytes without control characters"))
             }
             Form::Captures => (Captures::read(text).is_some(), Captures::EXPECTED.to_owned()),
+            Form::PrivacyRules => match aesp_privacy::Rules::read(text) {
+                Ok(_) => (true, String::new()),
+                Err(why) => (false, format!("is not valid: {why}")),
+            },
+            Form::Threat => match aesp_threat::Settings::check(self.name, text) {
+                Ok(()) => (true, String::new()),
+                Err(expected) => (false, expected),
+            },
             Form::Claims => match TokenClaims::read(text) {
                 Ok(_) => (true, String::new()),
                 Err(expected) => (false, format!("must be {expected}")),

@@ -1,6 +1,7 @@
 //! The invariants, checked from the outside. Each checker gets the same evidence and names what contradicts it.
 
 mod answers;
+mod budget;
 mod closed;
 mod effects;
 mod forks;
@@ -28,6 +29,8 @@ use crate::{
 pub(crate) enum Invariant {
     /// Every acknowledged call has exactly one audit record, and the export verifies.
     A1,
+    /// Spend never passes a hard budget, every account of it agrees, and nothing is refused while enough is left.
+    B1,
     /// A call that must not run twice ran once at most.
     I1,
     /// Nothing acknowledged is lost.
@@ -82,6 +85,7 @@ pub(crate) fn all(evidence: &Evidence) -> Vec<Violation> {
     let index = Index::new(evidence);
     let checks = [
         answers::check,
+        budget::check,
         closed::check,
         effects::check,
         forks::check,

@@ -33,6 +33,7 @@ pub(super) fn record(event: &str, action: &str, invocation: &str, writer: &str) 
         reason: String::new(),
         key: key(invocation),
         writer: writer.into(),
+        cost_micros: 0,
     }
 }
 
@@ -82,6 +83,7 @@ pub(super) fn faultless() -> Evidence {
         roles: Some(["chaos-1".to_owned()].into()),
         limits: Limits { sessions: 1, calls_in_flight: 1, calls_per_second: 1 },
         visits: Vec::new(),
+        books: None,
     }
 }
 

@@ -35,6 +35,7 @@ pub(crate) enum Kind {
     BadLinks,
     ClockSkew,
     Spike,
+    Budget,
     Mixture,
     Soak,
     Upgrade,
@@ -62,7 +63,7 @@ const fn scenario(
 }
 
 /// All of them, in the order in which they are played.
-pub(crate) const ALL: [Scenario; 26] = [
+pub(crate) const ALL: [Scenario; 27] = [
     scenario("kill-node", "kill -9 of a node under load, and its restart", Kind::KillNode, Nodes::Any, true),
     scenario(
         "kill-runtime",
@@ -200,6 +201,13 @@ pub(crate) const ALL: [Scenario; 26] = [
         "ten times the calls that a node has room for: it sheds them, and serves the rest as usual",
         Kind::Spike,
         Nodes::Any,
+        false,
+    ),
+    scenario(
+        "budget",
+        "kills and partitions while the load uses up a hard budget: it is never exceeded",
+        Kind::Budget,
+        Nodes::Three,
         false,
     ),
     scenario("mixture", "anything at any time, several faults at once", Kind::Mixture, Nodes::Any, true),

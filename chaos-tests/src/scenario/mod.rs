@@ -1,6 +1,7 @@
 //! What is broken, when, and on which topology.
 
 mod audit;
+mod budget;
 mod catalogue;
 mod field;
 mod inside;
@@ -40,7 +41,7 @@ impl Scenario {
             Kind::ClockSteps | Kind::ClockSkew => topology::no_clocks(),
             Kind::DiskFull => topology::no_own_store().or_else(topology::no_disk),
             Kind::DiskErrors => topology::no_own_store().or_else(topology::no_failing_syncs),
-            Kind::PartitionOne | Kind::PartitionAll | Kind::PartitionOneWay => {
+            Kind::PartitionOne | Kind::PartitionAll | Kind::PartitionOneWay | Kind::Budget => {
                 topology::no_own_store().or_else(topology::no_namespaces)
             }
             Kind::BadLinks => {
@@ -61,7 +62,11 @@ impl Scenario {
         let mixed = self.kind == Kind::Mixture;
         let own_store = topology::no_own_store().is_none();
         let network = match self.kind {
-            Kind::PartitionOne | Kind::PartitionAll | Kind::PartitionOneWay | Kind::BadLinks => true,
+            Kind::PartitionOne
+            | Kind::PartitionAll
+            | Kind::PartitionOneWay
+            | Kind::BadLinks
+            | Kind::Budget => true,
             Kind::Mixture => nodes > 1 && own_store && topology::no_namespaces().is_none(),
             _ => false,
         };

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Context;
 use tokio::{task::block_in_place, time::Instant};
 
-use super::{Kind, LEASE, audit, field::Field, inside, overlap::Overlap, soak, spike, upgrade};
+use super::{Kind, LEASE, audit, budget, field::Field, inside, overlap::Overlap, soak, spike, upgrade};
 use crate::{
     check::{Invariant, Violation},
     topology::Weather,
@@ -71,13 +71,14 @@ async fn once(kind: Kind, field: &mut Field<'_>, round: usize) -> anyhow::Result
         Kind::PartitionOneWay => partition(field, Cut::OneWay).await,
         Kind::BadLinks => worsen_links(field).await,
         Kind::Spike => Box::pin(spike::play(field)).await,
+        Kind::Budget => Box::pin(budget::play(field)).await,
         Kind::Mixture => mix(field).await,
         Kind::Soak => Box::pin(soak::play(field)).await,
         Kind::Upgrade => Box::pin(upgrade::play(field)).await,
     }
 }
 
-async fn kill_node(field: &mut Field<'_>, victim: usize) -> anyhow::Result<()> {
+pub(super) async fn kill_node(field: &mut Field<'_>, victim: usize) -> anyhow::Result<()> {
     field.pause(700, 1_500).await;
     field.kill(victim).await?;
     field.pause(50, 500).await;
@@ -227,7 +228,7 @@ async fn fill_disk(field: &mut Field<'_>) -> anyhow::Result<()> {
 
 /// Which links are cut.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Cut {
+pub(super) enum Cut {
     /// All of one node, in both directions.
     BothWays,
     /// All of one node, in the direction away from it.
@@ -236,7 +237,7 @@ enum Cut {
     Everybody,
 }
 
-async fn partition(field: &mut Field<'_>, cut: Cut) -> anyhow::Result<()> {
+pub(super) async fn partition(field: &mut Field<'_>, cut: Cut) -> anyhow::Result<()> {
     field.pause(500, 1_000).await;
     let nodes = field.topology.nodes.len();
     let victim = field.pick(nodes);

@@ -48,7 +48,7 @@ impl Agent {
     }
 
     /// Makes one call; `at` is the node that answered last.
-    async fn call(&self, tool: Tool, invocation: String, at: &mut usize) -> Call {
+    pub(super) async fn call(&self, tool: Tool, invocation: String, at: &mut usize) -> Call {
         let key = CallKey { session: Arc::clone(&self.session), invocation };
         let (begun, begun_ms) = (Instant::now(), self.recorder.now_ms());
         let mut attempts = 0;
@@ -79,6 +79,7 @@ impl Agent {
     fn end(&self, error: &Error, after: Duration) -> Option<End> {
         let code = error.code();
         match verdict(code) {
+            _ if error.told("budget").is_some() => Some(End::Refused(code)),
             Verdict::Final => Some(End::Refused(code)),
             Verdict::Open if after >= OPEN_PATIENCE => Some(match code {
                 ErrorCode::OutcomeUnknown => End::Unknown,

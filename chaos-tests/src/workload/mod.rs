@@ -7,6 +7,7 @@ mod checkpoints;
 mod crowd;
 mod endpoint_clients;
 mod persist;
+mod spending;
 mod status;
 mod traffic;
 
@@ -30,6 +31,7 @@ use self::{
 pub(crate) use self::{
     ask::{Answer, Verdict, ask, verdict},
     crowd::{Crowded, LIMITS},
+    spending::{Books, Spending, Standing},
     traffic::{Pattern, Tally, Traffic},
 };
 use crate::{access::Access, history::Recorder, tools::Tool};

@@ -13,17 +13,20 @@ pub enum Topic {
     Quotas,
     /// Shards that change their owner.
     Handover,
+    /// Recalls of what a node holds of a budget.
+    Budgets,
 }
 
 impl Topic {
     /// Every topic with its number on the wire. Append only; a number is never used again.
-    const NUMBERS: [(Self, u32); 6] = [
+    const NUMBERS: [(Self, u32); 7] = [
         (Self::Forward, 1),
         (Self::Dispatch, 2),
         (Self::Runtimes, 3),
         (Self::Changes, 4),
         (Self::Quotas, 5),
         (Self::Handover, 6),
+        (Self::Budgets, 7),
     ];
 
     pub(crate) fn number(self) -> u32 {
@@ -44,6 +47,7 @@ impl Topic {
             Self::Changes => "changes",
             Self::Quotas => "quotas",
             Self::Handover => "handover",
+            Self::Budgets => "budgets",
         }
     }
 }
@@ -62,6 +66,7 @@ mod tests {
             ("changes", 4),
             ("quotas", 5),
             ("handover", 6),
+            ("budgets", 7),
         ];
         assert_eq!(numbers, pinned);
         assert!(Topic::NUMBERS.iter().all(|(topic, number)| Topic::from_number(*number) == Some(*topic)));

@@ -19,6 +19,12 @@ pub(crate) enum Alert {
     /// Manage alert rules.
     #[command(subcommand)]
     Rules(Rules),
+    /// Translate Sigma rules and their correlations, and print the rule file for aesp alert rules apply.
+    ImportSigma {
+        /// YAML files; `-` for standard input.
+        #[arg(required = true)]
+        files: Vec<PathBuf>,
+    },
     /// List alerts, newest first.
     List {
         /// Which alerts to list.
@@ -146,6 +152,11 @@ impl Alert {
         match self {
             Self::Rules(rules) => rules.run(ctx).await,
             Self::Receivers(receivers) => receivers.run(ctx).await,
+            Self::ImportSigma { files } => {
+                let texts = files.iter().map(|path| file::text(path)).collect::<Result<Vec<_>, _>>()?;
+                let request = v1::ImportSigmaRulesRequest { tenant_id, yaml: texts.join("\n---\n") };
+                ctx.console.line(alerts.import_sigma_rules(request).await?.get_ref().text.trim_end())
+            }
             Self::List { status, page } => {
                 let request =
                     v1::ListAlertsRequest { tenant_id, status: status.to_lowercase(), page: page.into() };

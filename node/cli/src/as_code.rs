@@ -4,6 +4,7 @@
 
 mod alert_rules;
 mod assignments;
+mod budgets;
 mod contracts;
 mod folder;
 mod kind;
@@ -73,7 +74,7 @@ impl Tenant {
 
 /// Returns the kinds in the order in which they are applied: what restricts comes before what grants, and workflows come last so that they
 /// don't hold up the folder that introduces them.
-fn kinds() -> [&'static dyn AnyKind; 8] {
+fn kinds() -> [&'static dyn AnyKind; 9] {
     [
         &quotas::Quotas,
         &alert_rules::AlertRules,
@@ -81,6 +82,7 @@ fn kinds() -> [&'static dyn AnyKind; 8] {
         &policies::POLICIES,
         &roles::Roles,
         &contracts::Contracts,
+        &budgets::Budgets,
         &assignments::Assignments,
         &workflows::Workflows,
     ]

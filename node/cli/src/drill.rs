@@ -32,7 +32,7 @@ impl Drill {
         let place = if fdb { None } else { Some(Location::of(&settings, Arc::clone(&key))?) };
         let store = if self.no_record { None } else { Some(recorded_in(&config, Arc::clone(&key)).await?) };
         let mut section = config.backup.clone().unwrap_or_default();
-        let mut bar = progress::Steps::new();
+        let mut bar = progress::Steps::default();
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         let entropy = Entropy::from_system();
         let told = &mut |step| bar.show(step);

@@ -12,14 +12,13 @@ mod audit_sink;
 mod backup;
 mod bridge;
 mod call;
-mod cell;
 mod client_file;
 mod cluster;
+mod compliance;
 mod config;
 mod confirm;
-mod console;
-mod context;
 mod contract;
+mod cost;
 mod credential;
 mod dev;
 mod directory;
@@ -28,10 +27,9 @@ mod drill;
 mod emergency;
 mod enrol;
 mod expose;
-mod failure;
-mod file;
 mod identity;
 mod import;
+mod incident;
 mod init;
 mod join;
 mod keep;
@@ -41,43 +39,40 @@ mod login;
 mod logout;
 mod manual;
 mod mcp;
-mod named;
-mod names;
 mod node;
-mod page;
 mod pinned;
 mod pki;
 mod platform_log;
 mod policy;
-mod profile;
-mod progress;
+mod privacy;
 mod proof;
 mod receipt;
-mod remembered;
-mod render;
 mod restore;
 mod role;
 mod runtime;
-mod server;
 mod servers;
 mod session;
 mod setup;
 mod store;
 mod tenant;
 mod tenant_config;
+mod threat;
 mod tool;
 mod tool_page;
 mod verify;
 mod version;
-mod when;
 mod whoami;
 mod witness;
 
 use std::{path::PathBuf, process::ExitCode};
 
+pub use aesp_node_command::server::{Addresses, Bound, Server};
+use aesp_node_command::{
+    cell, console, context, document, failure, file, named, names, page, profile, progress, remembered,
+    render, when,
+};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 
-pub use self::server::{Addresses, Bound, Server};
 use self::{
     context::{Context, Global},
     failure::Failure,
@@ -159,6 +154,21 @@ enum Command {
     /// Manage alerts and the audit-log rules that raise them.
     #[command(subcommand)]
     Alert(alert::Alert),
+    /// Find and mask personal data, manage consent, and answer data subjects.
+    #[command(subcommand)]
+    Privacy(privacy::Privacy),
+    /// Price calls, set budgets, and report and bill what they cost.
+    #[command(subcommand)]
+    Cost(cost::Cost),
+    /// Show risk scores, and contain threats.
+    #[command(subcommand)]
+    Threat(threat::Threat),
+    /// Investigate the incidents that threat alerts open.
+    #[command(subcommand)]
+    Incident(incident::Incident),
+    /// Check controls, apply profiles, and report to auditors.
+    #[command(subcommand)]
+    Compliance(compliance::Compliance),
     /// Manage Runtimes, the processes that run tools.
     #[command(subcommand)]
     Runtime(runtime::Runtime),
@@ -286,6 +296,11 @@ async fn run(mut cli: Cli, server: Box<dyn Server>) -> Result<(), Failure> {
         Command::Witness(command) => command.run(&ctx).await,
         Command::Audit(command) => command.run(&ctx).await,
         Command::Alert(command) => command.run(&ctx).await,
+        Command::Privacy(command) => command.run(&ctx).await,
+        Command::Threat(command) => Box::pin(command.run(&ctx)).await,
+        Command::Incident(command) => Box::pin(command.run(&ctx)).await,
+        Command::Compliance(command) => Box::pin(command.run(&ctx, cli.yes)).await,
+        Command::Cost(command) => Box::pin(command.run(&ctx)).await,
         Command::Runtime(command) => command.run(&ctx).await,
         Command::Mcp(command) => Box::pin(command.run(&ctx)).await,
         Command::Cluster(command) => command.run(&ctx).await,

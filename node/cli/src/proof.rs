@@ -94,6 +94,7 @@ fn opened(note: &str, keys: &[PublicKey]) -> Option<Checkpoint> {
 }
 
 /// The keys that the Host lists. Nothing but a hand-over or a certificate makes them trusted.
+#[derive(Default)]
 pub(super) struct Listed {
     log_keys: Vec<PublicLogKey>,
     batch_keys: Vec<(PublicKey, Vec<u8>)>,
@@ -116,6 +117,15 @@ impl Listed {
             log_keys: answer.keys.iter().map(log_key).collect::<Result<_, Failure>>()?,
             batch_keys: answer.batch_keys.iter().map(batch_key).collect::<Result<_, Failure>>()?,
         })
+    }
+
+    /// Returns the log keys to which these lead; without any, all.
+    pub(super) fn log_keys(&self, trusted: &[PublicKey]) -> Vec<PublicKey> {
+        if trusted.is_empty() {
+            self.log_keys.iter().map(|key| key.public).collect()
+        } else {
+            believed(&self.log_keys, trusted)
+        }
     }
 
     /// Returns every key that is said to sign batches.

@@ -65,7 +65,7 @@ impl Restore {
         )?;
         let wanted = Wanted { at: self.at, scope, into: &into, options: config.store.lmdb_options() };
         let started = Instant::now();
-        let mut bar = progress::Steps::new();
+        let mut bar = progress::Steps::default();
         let (clock, entropy) = (Arc::new(SystemClock), Entropy::from_system());
         let outcome = restore(&place, wanted, clock, &entropy, &mut |step| bar.show(step)).await;
         bar.finish();
@@ -108,7 +108,7 @@ impl Restore {
         let settings = config.backup_settings().map_err(anyhow::Error::from)?;
         let provider = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
         let started = Instant::now();
-        let mut bar = progress::Steps::new();
+        let mut bar = progress::Steps::default();
         let (clock, entropy) = (Arc::new(SystemClock), Entropy::from_system());
         let restored =
             restore_fdb(&settings, (self.at, scope), &to, provider, clock, &entropy, &mut |step| {

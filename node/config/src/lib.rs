@@ -20,8 +20,11 @@ mod named_by;
 mod nearest;
 mod origin;
 mod pki;
+mod privacy;
+mod proxies;
 mod security_tests;
 mod telemetry;
+mod threat;
 mod validate;
 mod validate_keys;
 
@@ -39,7 +42,9 @@ pub use load::{Sources, load};
 pub use mcp::Mcp;
 pub use model::{Config, Engine, Limits, Listen, Log, LogFormat, Node, Store, Tls, Tokens};
 pub use named_by::NamedBy;
+pub use privacy::Privacy;
 pub use telemetry::Telemetry;
+pub use threat::Threat;
 
 #[cfg(test)]
 mod tests;

@@ -9,7 +9,7 @@ use aesp_pki::WhenUnknown;
 use aesp_storage::LmdbOptions;
 use serde::{Deserialize, Serialize};
 
-use super::{Approvals, Audit, Backup, Cluster, DecisionPoint, Fdb, Keys, Mcp, Telemetry};
+use super::{Approvals, Audit, Backup, Cluster, DecisionPoint, Fdb, Keys, Mcp, Privacy, Telemetry, Threat};
 use crate::NamedBy;
 
 /// The validated configuration of a node. Paths are absolute or relative to the working directory.
@@ -53,6 +53,10 @@ pub struct Config {
     pub tokens: Tokens,
     /// What bounds strangers and friends.
     pub limits: Limits,
+    /// The model that finds names in free text.
+    pub privacy: Privacy,
+    /// Intelligence feeds, and places.
+    pub threat: Threat,
     /// What it tells.
     pub log: Log,
     /// Traces, and the labels of metrics.
@@ -166,6 +170,10 @@ pub struct Listen {
     pub metrics: SocketAddr,
     /// Other nodes, where there is a `[cluster]`: links over TCP, gossip over UDP, on the same port.
     pub peers: SocketAddr,
+    /// The addresses and networks of load balancers that begin each gRPC and HTTPS connection with a PROXY protocol header.
+    pub proxy_protocol_from: Vec<String>,
+    /// The addresses and networks of proxies whose `X-Forwarded-For` is trusted.
+    pub forwarded_for_from: Vec<String>,
 }
 
 impl Default for Listen {
@@ -175,6 +183,8 @@ impl Default for Listen {
             https: (Ipv4Addr::LOCALHOST, 8443).into(),
             metrics: (Ipv4Addr::LOCALHOST, 9100).into(),
             peers: (Ipv4Addr::LOCALHOST, 9444).into(),
+            proxy_protocol_from: Vec::new(),
+            forwarded_for_from: Vec::new(),
         }
     }
 }

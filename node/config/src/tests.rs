@@ -82,6 +82,28 @@ fn a_wrong_value_says_what_would_be_right() {
 }
 
 #[test]
+fn proxies_are_addresses_or_whole_networks() {
+    let variable = [("AESP_LISTEN__FORWARDED_FOR_FROM", "10.0.0.7, fd00::/8")];
+    let listen = load_text("listen.proxy_protocol_from = [\"0.0.0.0/0\"]", &variable).unwrap().listen;
+    assert_eq!(listen.proxy_protocol_networks(), ["0.0.0.0/0".parse().unwrap()]);
+    assert_eq!(listen.forwarded_for_networks(), ["10.0.0.7/32", "fd00::/8"].map(|net| net.parse().unwrap()));
+    for (key, entry, cause) in [
+        ("proxy_protocol_from", "balancer.example", "addresses or networks"),
+        ("proxy_protocol_from", "10.0.0.7:443", "addresses or networks"),
+        ("proxy_protocol_from", "10.0.0.7/24", "the whole network, \"10.0.0.0/24\""),
+        ("proxy_protocol_from", "0.0.0.0", "an address that a proxy connects from"),
+        ("forwarded_for_from", "::ffff:10.0.0.7", "written as IPv4"),
+        ("forwarded_for_from", "::/0", "every client could choose"),
+    ] {
+        let error = load_text(&format!("[listen]\n{key} = [\"{entry}\"]"), &[]).unwrap_err();
+        assert!(
+            error.starts_with(&format!("aesp.toml:2: `listen.{key}`")) && error.contains(cause),
+            "{error}"
+        );
+    }
+}
+
+#[test]
 fn hosts_of_client_metadata_are_named_one_by_one() {
     load_text("mcp.client_metadata_hosts = [\"app.example\", \"[::1]:444\"]", &[]).unwrap();
     for host in ["*.example", "https://app.example", "app.example/a", "app.example:x", ""] {

@@ -27,6 +27,7 @@ pub(super) fn validate(mut config: Config, loaded: &Loaded) -> Result<Config, Er
         check.filled("tokens.issuer", &config.tokens.issuer)?;
     }
     check.filled("tokens.audience", &config.tokens.audience)?;
+    check.proxies(&config.listen)?;
     check.range("limits.connections", limits.connections, 1..=1_000_000)?;
     check.range("limits.handshake_timeout_ms", limits.handshake_timeout_ms, 100..=60_000)?;
     check.range("limits.message_bytes", limits.message_bytes, 65_536..=64 << 20)?;
@@ -72,6 +73,8 @@ pub(super) fn validate(mut config: Config, loaded: &Loaded) -> Result<Config, Er
     config.alerts = check.alerts(config.alerts)?;
     check.decision_points(&mut config.decision_points)?;
     check.telemetry(&mut config.telemetry)?;
+    check.privacy(&mut config.privacy)?;
+    check.threat(&mut config.threat)?;
     check.approvals(&config)?;
     check.security_tests(&config.security_tests)?;
     check.mcp(&mut config.mcp)?;

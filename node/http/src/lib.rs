@@ -16,6 +16,7 @@ mod problem;
 mod rest;
 mod scim;
 mod tiles;
+mod unknown_route;
 
 use std::sync::Arc;
 
@@ -104,7 +105,7 @@ pub fn router(front: Front, config: &Config, registry: &Registry) -> anyhow::Res
     let oauth = oauth::router(front.clone(), config, registry)?;
     let doors = tiles.merge(rest).merge(oauth).merge(scim::router(front.clone()));
     let doors = doors.merge(authzen::router(front.clone()));
-    let doors = doors.merge(approvals::router(front.clone()));
+    let doors = doors.merge(approvals::router(front.clone())).merge(unknown_route::router(front.clone()));
     Ok(doors
         .merge(mcp::router(front, config, registry)?)
         .layer(middleware::from_fn_with_state(Arc::new(guard), come_in)))

@@ -27,6 +27,7 @@ use super::{
     Front,
     inside::AsClient,
     problem::{described, problem, problem_as},
+    unknown_route,
 };
 
 /// How long a client may take to send a request.
@@ -61,7 +62,12 @@ async fn serve(State(rest): State<Rest>, Extension(peer): Extension<PeerInfo>, r
     let (parts, body) = request.into_parts();
     let found = match rest.api.find(&parts.method, parts.uri.path()) {
         Ok(found) => found,
-        Err(refusal) => return refused(refusal, &parts.method),
+        Err(refusal) => {
+            if matches!(refusal, Refusal::Path) {
+                unknown_route::record(&rest.front, &peer);
+            }
+            return refused(refusal, &parts.method);
+        }
     };
     // A stranger costs little.
     let needs_caller = NEED_A_CALLER.iter().any(|rpc| found.route.grpc_path().as_str().ends_with(rpc));

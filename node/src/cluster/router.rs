@@ -21,6 +21,7 @@ pub(crate) struct Router {
     pub(crate) owner: Owner,
     pub(crate) runtimes: Runtimes,
     pub(crate) tenants: Tenants,
+    pub(crate) costs: aesp_cost::Costs,
     pub(crate) others: Others,
 }
 
@@ -39,6 +40,10 @@ impl PeerService for Router {
                 let answer = self.tenants.asked(&payload);
                 stream::once(async move { answer }).boxed()
             }
+            Topic::Budgets => {
+                let costs = self.costs.clone();
+                stream::once(async move { costs.recalled(&payload).await.map(|()| Bytes::new()) }).boxed()
+            }
             Topic::Runtimes => {
                 let what = format!("this release answers no requests of the topic {}", topic.name());
                 let error = Error::new(ErrorCode::ServiceUnavailable, what).remedy("upgrade all nodes");
@@ -52,7 +57,7 @@ impl PeerService for Router {
             Topic::Changes | Topic::Handover => self.cluster.told(from, topic, payload),
             Topic::Runtimes => self.runtimes.told(from, payload),
             Topic::Quotas => self.tenants.told(from, payload),
-            Topic::Forward | Topic::Dispatch => {
+            Topic::Forward | Topic::Dispatch | Topic::Budgets => {
                 debug!(%from, topic = topic.name(), "no handler for a message from a peer");
             }
         }

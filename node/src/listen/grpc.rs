@@ -1,11 +1,13 @@
 use std::{io, time::Duration};
 
 use aesp_node_config::Limits;
-use aesp_node_tls::Connection;
+use aesp_node_tls::{Connection, Proxies};
+use http::Request;
 use prometheus::Registry;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
-use tonic::{service::Routes, transport::Server};
+use tonic::{body::Body, service::Routes, transport::Server};
+use tower::util::MapRequestLayer;
 
 use super::{Health, Readiness};
 
@@ -38,6 +40,7 @@ pub(crate) async fn serve(
     routes: Routes,
     incoming: ReceiverStream<io::Result<Connection>>,
     limits: Limits,
+    proxies: Proxies,
     stop: CancellationToken,
 ) -> anyhow::Result<()> {
     Server::builder()
@@ -48,6 +51,7 @@ pub(crate) async fn serve(
         .http2_max_header_list_size(HEADER_BYTES)
         .max_concurrent_streams(limits.streams_per_connection)
         .max_connection_age(Duration::from_secs(limits.connection_age_seconds.into()))
+        .layer(MapRequestLayer::new(move |request: Request<Body>| proxies.with_client(request)))
         .add_routes(routes)
         .serve_with_incoming_shutdown(incoming, stop.cancelled_owned())
         .await?;

@@ -1,6 +1,6 @@
 use std::{io, sync::Arc, time::Duration};
 
-use aesp_node_tls::Connection;
+use aesp_node_tls::{Connection, Proxies};
 use axum::{Extension, Router, http::header, response::IntoResponse, routing::get};
 use hyper_util::{
     rt::{TokioExecutor, TokioIo, TokioTimer},
@@ -9,7 +9,7 @@ use hyper_util::{
 };
 use tokio_stream::{StreamExt, wrappers::ReceiverStream};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
-use tower::Layer;
+use tower::{Layer, util::MapRequest};
 
 const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long relying parties may keep the keys; a new key is published at least this long before it signs alone.
@@ -29,6 +29,7 @@ pub(crate) fn router(jwks: Arc<dyn Fn() -> String + Send + Sync>) -> Router {
 pub(crate) async fn serve(
     router: Router,
     mut incoming: ReceiverStream<io::Result<Connection>>,
+    proxies: Proxies,
     stop: CancellationToken,
 ) -> anyhow::Result<()> {
     let open = TaskTracker::new();
@@ -37,7 +38,7 @@ pub(crate) async fn serve(
         () = stop.cancelled() => None,
     } {
         if let Ok(connection) = accepted {
-            open.spawn(serve_connection(router.clone(), connection, stop.clone()));
+            open.spawn(serve_connection(router.clone(), connection, proxies.clone(), stop.clone()));
         }
     }
     drop(incoming);
@@ -46,8 +47,9 @@ pub(crate) async fn serve(
     Ok(())
 }
 
-async fn serve_connection(router: Router, connection: Connection, stop: CancellationToken) {
+async fn serve_connection(router: Router, connection: Connection, proxies: Proxies, stop: CancellationToken) {
     // Around the router, not by `Router::layer`, which would copy every route for each connection.
+    let router = MapRequest::new(router, move |request| proxies.with_client(request));
     let router = Extension(connection.peer().clone()).layer(router);
     let mut builder = Builder::new(TokioExecutor::new());
     builder.http1().timer(TokioTimer::new()).header_read_timeout(HEADER_TIMEOUT);

@@ -181,7 +181,7 @@ async fn status_of(client: &mut HealthClient<tonic::transport::Channel>, service
 
 #[tokio::test]
 async fn reflection_lists_the_services_and_describes_them() {
-    let running = start().await;
+    let running = Box::pin(start()).await;
     let answer = reflected(&running, MessageRequest::ListServices(String::new())).await;
     let MessageResponse::ListServicesResponse(listed) = answer else { panic!("{answer:?}") };
     for service in ["aesp.v1.AgentService", "aesp.v1.RuntimeService", "grpc.health.v1.Health"] {
@@ -197,7 +197,7 @@ async fn reflection_lists_the_services_and_describes_them() {
 
 #[tokio::test]
 async fn every_listener_answers_what_it_is_for() {
-    let running = start().await;
+    let running = Box::pin(start()).await;
     let https =
         tls(&running.folder.path().join("ca.pem"), running.addresses.https, b"http/1.1").await.unwrap();
     let keys = get(https, "/.well-known/jwks.json").await;
@@ -240,7 +240,7 @@ async fn every_listener_answers_what_it_is_for() {
 
 #[tokio::test]
 async fn a_shutdown_goes_in_order_and_ends_open_connections() {
-    let running = start().await;
+    let running = Box::pin(start()).await;
     let mut client = health(&running).await;
     // A stream that never ends by itself.
     let service = String::new();
@@ -260,7 +260,7 @@ async fn a_shutdown_goes_in_order_and_ends_open_connections() {
 
 #[tokio::test]
 async fn a_taken_address_is_named_with_its_key() {
-    let running = start().await;
+    let running = Box::pin(start()).await;
     let mut config = Config::default();
     config.listen.grpc = running.addresses.grpc;
     let error = listen_on("listen.grpc", config.listen.grpc).await.unwrap_err();
@@ -271,7 +271,7 @@ async fn a_taken_address_is_named_with_its_key() {
 
 #[tokio::test]
 async fn a_node_that_lost_its_place_ends_at_once_with_an_error() {
-    let running = start().await;
+    let running = Box::pin(start()).await;
     let client = health(&running).await;
     running.losing.cancel();
     let ended = tokio::time::timeout(DEADLINE, running.task).await.expect("bounded").unwrap();
@@ -282,7 +282,7 @@ async fn a_node_that_lost_its_place_ends_at_once_with_an_error() {
 
 #[tokio::test]
 async fn a_node_whose_actors_gave_up_hands_over_and_ends_with_an_error() {
-    let running = start().await;
+    let running = Box::pin(start()).await;
     running.failing.cancel();
     let ended = tokio::time::timeout(DEADLINE, running.task).await.expect("bounded").unwrap();
     assert!(ended.unwrap_err().to_string().contains("actor tenant crashed"), "it does not say why");

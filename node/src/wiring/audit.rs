@@ -23,7 +23,7 @@ pub(super) async fn start(
     node: &Foundation,
     config: &Config,
     archive: Option<Archive>,
-) -> anyhow::Result<AuditHandles> {
+) -> anyhow::Result<(AuditHandles, Vec<Arc<dyn Follower>>)> {
     let searches = aesp_search::Metrics::new(&node.registry)?;
     let index = Index::new(node.store.clone(), searches.clone());
     let (sinks, alerts) = (sinks(node, config).await?, alerts(node, config)?);
@@ -33,6 +33,19 @@ pub(super) async fn start(
         Arc::new(sinks.clone()),
         Arc::new(alerts.clone()),
     ];
+    let handles = AuditHandles {
+        index,
+        followers: Slots::new(searches.followers, FOLLOWERS_A_TENANT, FOLLOWERS),
+        sinks,
+        alerts,
+        witnessing: witnessing(node, config)?,
+        retention: retention(node, config, archive)?,
+        public_platform_log: config.audit.public_platform_log,
+    };
+    Ok((handles, consumers))
+}
+
+pub(super) fn follow(node: &Foundation, consumers: Vec<Arc<dyn Follower>>) -> anyhow::Result<()> {
     Following::start(
         node.store.clone(),
         node.cluster.ownership(),
@@ -43,15 +56,7 @@ pub(super) async fn start(
         aesp_follow::Options::default(),
         &node.jobs,
     );
-    Ok(AuditHandles {
-        index,
-        followers: Slots::new(searches.followers, FOLLOWERS_A_TENANT, FOLLOWERS),
-        sinks,
-        alerts,
-        witnessing: witnessing(node, config)?,
-        retention: retention(node, config, archive)?,
-        public_platform_log: config.audit.public_platform_log,
-    })
+    Ok(())
 }
 
 async fn sealer(node: &Foundation) -> anyhow::Result<Sealer> {

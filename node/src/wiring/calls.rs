@@ -3,15 +3,21 @@
 use std::sync::Arc;
 
 use aesp_call::{Access, Authenticator, CallParts, Calls, LabelBounds, Late, Views};
+use aesp_cluster::peer::Topic;
+use aesp_cost::Costs;
 use aesp_node_api::services::CallHandles;
 use aesp_node_config::Config;
 use aesp_node_ops::traces::Exporter;
 use aesp_outbound::LateSecret;
+use aesp_privacy::{NameModel, Privacy};
+use aesp_proto::{Error, SessionId, TenantId};
 use aesp_runtime::Runtimes;
 use aesp_session::Sessions;
 use aesp_tenant::Tenants;
+use aesp_threat::intel::Intel;
 use aesp_trace::Tracer;
 use anyhow::Context as _;
+use futures::future::BoxFuture;
 
 use super::{Foundation, membership::runtime_options, stored::load_tokens};
 use crate::{
@@ -27,7 +33,7 @@ pub(super) struct CallPath {
     pub(super) traces: Option<Arc<Exporter>>,
 }
 
-pub(super) async fn start(node: &Foundation, config: &Config) -> anyhow::Result<CallPath> {
+pub(super) async fn start(node: &Foundation, config: &Config, intel: Intel) -> anyhow::Result<CallPath> {
     let Foundation { store, recorder, clock, entropy, .. } = node;
     let tokens = load_tokens(store, config, &**clock, entropy).await.context("no signing key")?;
     let views = Views::start(store.clone()).await.context("the platform's permissions can't be loaded")?;
@@ -67,6 +73,9 @@ pub(super) async fn start(node: &Foundation, config: &Config) -> anyhow::Result<
         LabelBounds { tenants: telemetry.tenant_labels as usize, tools: telemetry.tool_labels as usize };
     let calls = Calls::new(CallParts {
         tracer,
+        intel,
+        privacy: privacy(node, config, &sessions)?,
+        costs: costs(node, &sessions)?,
         metrics: Arc::new(aesp_call::Metrics::new(&node.registry, bounds)?),
         access: access.clone(),
         tenants: tenants.clone(),
@@ -86,6 +95,50 @@ pub(super) async fn start(node: &Foundation, config: &Config) -> anyhow::Result<
         traces,
         handles: CallHandles { tokens, tenants, sessions, runtimes, calls },
     })
+}
+
+fn privacy(node: &Foundation, config: &Config, sessions: &Sessions) -> anyhow::Result<Privacy> {
+    let names = config
+        .privacy
+        .names_endpoint
+        .as_ref()
+        .map(|address| NameModel::new(address, config.privacy.names_ca.clone()));
+    let names = names.transpose().map_err(|why| anyhow::anyhow!("privacy.names_endpoint: {why}"))?;
+    let wiring = aesp_privacy::Wiring { store: node.store.clone(), clock: Arc::clone(&node.clock), names };
+    let privacy = Privacy::new(wiring, &node.registry)?;
+    let exists = Arc::new(session_exists(sessions.clone()));
+    privacy.start(&node.jobs, &node.cluster.ownership(), node.recorder.clone(), node.entropy.clone(), exists);
+    Ok(privacy)
+}
+
+fn costs(node: &Foundation, sessions: &Sessions) -> anyhow::Result<Costs> {
+    let others = node.others.clone();
+    let recall: aesp_cost::Recall = Arc::new(move |to, payload| {
+        let answer = others.peers().and_then(|peers| peers.request(to, Topic::Budgets, payload).ok());
+        Box::pin(async move {
+            if let Some(answer) = answer {
+                // The store says what came of it.
+                drop(answer.one().await);
+            }
+        })
+    });
+    let (store, recorder, clock, entropy) =
+        (node.store.clone(), node.recorder.clone(), Arc::clone(&node.clock), node.entropy.clone());
+    let costs = Costs::new(
+        aesp_cost::Wiring { store, recorder, clock, entropy, node: node.cluster.own(), recall },
+        &node.registry,
+    )?;
+    costs.start(&node.jobs, &node.cluster.ownership(), Arc::new(session_exists(sessions.clone())));
+    Ok(costs)
+}
+
+fn session_exists(
+    sessions: Sessions,
+) -> impl Fn(TenantId, SessionId) -> BoxFuture<'static, Result<bool, Error>> {
+    move |tenant, session| {
+        let sessions = sessions.clone();
+        Box::pin(async move { Ok(sessions.find(tenant, session).await?.is_some()) })
+    }
 }
 
 fn tracing(node: &Foundation, config: &Config) -> anyhow::Result<(Tracer, Option<Arc<Exporter>>)> {

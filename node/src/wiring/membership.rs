@@ -66,6 +66,7 @@ pub(super) async fn serve(
             owner,
             runtimes: runtimes.clone(),
             tenants: tenants.clone(),
+            costs: calls.costs().clone(),
             others: others.clone(),
         };
         let outside = Outside {

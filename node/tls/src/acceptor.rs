@@ -1,7 +1,7 @@
 use std::{
     io,
     net::{IpAddr, SocketAddr},
-    sync::Arc,
+    sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
 
@@ -10,23 +10,36 @@ use aesp_proto::Clock;
 use tokio::{
     net::{TcpListener, TcpStream},
     sync::{OwnedSemaphorePermit, Semaphore, mpsc},
-    time::timeout,
+    time::{Instant, timeout_at},
 };
 use tokio_rustls::{TlsAcceptor, server::TlsStream};
 use tokio_stream::wrappers::ReceiverStream;
 
 use super::{
-    Connections, Live, Metrics, NamedBy, PeerIdentity, PeerInfo, Protocol, connection::Connection,
-    connections::Shown, refusal,
+    Connections, Live, Metrics, NamedBy, PeerIdentity, PeerInfo, Protocol, Proxies,
+    connection::Connection,
+    connections::Shown,
+    flood::Rates,
+    proxies::read_header,
+    refusal::{self, CONNECTION_LIMIT, CONNECTION_RATE, DISCONNECTED},
 };
 
-/// Hears of every refused handshake: where it came from and a constant reason, such as `expired`.
+/// Hears of every refused handshake and every connection of a flood: the client's address and a constant reason, such as `expired`.
+/// [`action_of`](crate::action_of) gives the audit action.
 pub type RefusalObserver = Arc<dyn Fn(IpAddr, &'static str) + Send + Sync>;
 
 /// Accepted connections that the server has not taken yet.
 const BACKLOG: usize = 128;
 /// How long the acceptor waits when the system has no descriptors left.
 const EXHAUSTED_PAUSE: Duration = Duration::from_millis(100);
+/// Connections beyond the limit whose PROXY header is still read, so that their refusal names the client and not the proxy.
+const SPARE: usize = 64;
+
+/// What a socket holds while it is open.
+enum Slot {
+    Regular(OwnedSemaphorePermit),
+    Spare { _permit: OwnedSemaphorePermit },
+}
 
 /// Turns sockets into [`Connection`]s: within the limit of connections, each handshake within its time.
 #[derive(Clone)]
@@ -41,8 +54,10 @@ pub struct Acceptor {
     pub clock: Arc<dyn Clock>,
     /// Bounds the open connections.
     pub limit: Arc<Semaphore>,
-    /// How long a handshake may take.
+    /// How long a handshake may take, with the PROXY header before it.
     pub handshake_timeout: Duration,
+    /// The load balancers that report the client's address.
+    pub proxies: Proxies,
     /// Counts handshakes.
     pub metrics: Metrics,
     /// Is called for each refused handshake.
@@ -67,6 +82,7 @@ impl Acceptor {
 
     #[expect(clippy::disallowed_methods, reason = "one handshake")]
     async fn accept(&self, listener: TcpListener, accepted: &mpsc::Sender<io::Result<Connection>>) {
+        let (rates, spare) = (Arc::new(Mutex::new(Rates::default())), Arc::new(Semaphore::new(SPARE)));
         loop {
             let (socket, remote) = match listener.accept().await {
                 Ok(connection) => connection,
@@ -76,19 +92,69 @@ impl Acceptor {
                     continue;
                 }
             };
-            let Ok(permit) = self.limit.clone().try_acquire_owned() else {
-                self.refuse(remote, "connection_limit");
+            let slot = match self.limit.clone().try_acquire_owned() {
+                Ok(permit) => Some(Slot::Regular(permit)),
+                Err(_) if self.proxies.sends_proxy_header(remote.ip()) => {
+                    spare.clone().try_acquire_owned().ok().map(|_permit| Slot::Spare { _permit })
+                }
+                Err(_) => None,
+            };
+            let Some(slot) = slot else {
+                self.refuse(remote, CONNECTION_LIMIT);
                 continue;
             };
-            let (acceptor, accepted) = (self.clone(), accepted.clone());
+            let (acceptor, accepted, rates) = (self.clone(), accepted.clone(), rates.clone());
             tokio::spawn(async move {
-                match acceptor.handshake(socket, remote, permit).await {
+                if let Some(connection) = acceptor.open(socket, remote, slot, &rates).await {
                     // Dropped when the server has stopped taking connections.
-                    Ok(connection) => drop(accepted.send(Ok(connection)).await),
-                    Err(reason) => acceptor.refuse(remote, reason),
+                    drop(accepted.send(Ok(connection)).await);
                 }
             });
         }
+    }
+
+    /// Finds the client's address and shakes hands, both within one timeout. Reports what fails.
+    async fn open(
+        &self,
+        mut socket: TcpStream,
+        mut remote: SocketAddr,
+        slot: Slot,
+        rates: &Mutex<Rates>,
+    ) -> Option<Connection> {
+        let deadline = Instant::now() + self.handshake_timeout;
+        // Never optional: a client behind a proxy that sends none could send its own.
+        if self.proxies.sends_proxy_header(remote.ip()) {
+            self.first_byte(&socket, remote, deadline).await?;
+            let client = timeout_at(deadline, read_header(&mut socket, remote)).await.ok().flatten();
+            let Some(client) = client else {
+                self.refuse(remote, "proxy_header");
+                return None;
+            };
+            remote = client;
+        }
+        let Slot::Regular(permit) = slot else {
+            self.refuse(remote, CONNECTION_LIMIT);
+            return None;
+        };
+        // A proxy that terminates TLS connects for all its clients.
+        if !self.proxies.sends_forwarded_for(remote.ip())
+            && rates.lock().unwrap_or_else(PoisonError::into_inner).is_flood(self.clock.now(), remote.ip())
+        {
+            (self.refused)(remote.ip(), CONNECTION_RATE);
+        }
+        self.first_byte(&socket, remote, deadline).await?;
+        let connection = self.handshake(socket, remote, permit, deadline).await;
+        connection.map_err(|reason| self.refuse(remote, reason)).ok()
+    }
+
+    /// Waits until the peer sends something. One that closes instead is a TCP health check: counted, but not reported.
+    async fn first_byte(&self, socket: &TcpStream, remote: SocketAddr, deadline: Instant) -> Option<()> {
+        match timeout_at(deadline, socket.peek(&mut [0])).await {
+            Ok(Ok(1..)) => return Some(()),
+            Ok(_) => self.count(DISCONNECTED),
+            Err(_) => self.refuse(remote, "handshake_timeout"),
+        }
+        None
     }
 
     async fn handshake(
@@ -96,12 +162,13 @@ impl Acceptor {
         socket: TcpStream,
         remote: SocketAddr,
         permit: OwnedSemaphorePermit,
+        deadline: Instant,
     ) -> Result<Connection, &'static str> {
         // Latency only; the handshake finds out whether the socket works.
         socket.set_nodelay(true).ok();
         let material = self.live.load();
         let tls = TlsAcceptor::from(self.protocol.config(&material));
-        let stream = timeout(self.handshake_timeout, tls.accept(socket))
+        let stream = timeout_at(deadline, tls.accept(socket))
             .await
             .map_err(|_| "handshake_timeout")?
             .map_err(|error| refusal::reason(&error))?;
@@ -117,7 +184,7 @@ impl Acceptor {
         {
             return Err(reason);
         }
-        self.metrics.handshakes.with_label_values(&[self.protocol.name(), "accepted"]).inc();
+        self.count("accepted");
         let peer = PeerInfo::new(remote, shown.map(|s| s.identity));
         let gauge = self.metrics.connections.with_label_values(&[self.protocol.name()]);
         Ok(Connection::new(stream, peer, registered, permit, gauge))
@@ -125,8 +192,12 @@ impl Acceptor {
 
     fn refuse(&self, remote: SocketAddr, reason: &'static str) {
         tracing::debug!(%remote, reason, listener = self.protocol.name(), "connection refused");
-        self.metrics.handshakes.with_label_values(&[self.protocol.name(), reason]).inc();
+        self.count(reason);
         (self.refused)(remote.ip(), reason);
+    }
+
+    fn count(&self, outcome: &str) {
+        self.metrics.handshakes.with_label_values(&[self.protocol.name(), outcome]).inc();
     }
 }
 

@@ -7,6 +7,8 @@ mod clock;
 mod connection;
 mod connections;
 mod error;
+mod flood;
+mod forwarded_for;
 mod key_usage;
 mod live;
 mod material;
@@ -15,6 +17,7 @@ mod naming;
 mod peer;
 mod peers;
 mod pem;
+mod proxies;
 mod refusal;
 mod watch;
 
@@ -25,6 +28,8 @@ pub use live::{Live, Protocol};
 pub use material::{Material, refusal};
 pub use metrics::Metrics;
 pub use peers::{names, peers};
+pub use proxies::Proxies;
+pub use refusal::action_of;
 pub use watch::{Stamps, Watch, stamp, stamps};
 
 use aesp_node_config::NamedBy;

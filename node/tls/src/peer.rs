@@ -12,7 +12,7 @@ use super::{Error, NamedBy, naming::identity_of};
 /// What is known of the other end of a connection; in the extensions of every request that comes over it.
 #[derive(Clone, Debug, Default)]
 pub struct PeerInfo {
-    /// Where it comes from.
+    /// Where it comes from: behind a trusted proxy, the client that the proxy names.
     pub remote: Option<SocketAddr>,
     /// Who it is, when it showed a certificate.
     pub identity: Option<Arc<PeerIdentity>>,

@@ -1,9 +1,25 @@
+use aesp_proto::actions::{self, Action};
 use rustls::{CertificateError, Error};
+
+/// The listener has as many connections as it may.
+pub(super) const CONNECTION_LIMIT: &str = "connection_limit";
+/// One address opens far more connections than a client does. They are reported, and served.
+pub(super) const CONNECTION_RATE: &str = "connection_rate";
+/// The peer closed the connection during the handshake.
+pub(super) const DISCONNECTED: &str = "disconnected";
+
+/// Returns the audit action for a reason that a [`RefusalObserver`](crate::RefusalObserver) is given.
+pub fn action_of(reason: &str) -> Action {
+    match reason {
+        CONNECTION_LIMIT | CONNECTION_RATE => actions::CONNECTION_FLOOD,
+        _ => actions::TLS_HANDSHAKE,
+    }
+}
 
 /// Returns the reason of a failed handshake as a constant, for counters and the audit log.
 pub(super) fn reason(error: &std::io::Error) -> &'static str {
     let Some(tls) = error.get_ref().and_then(|inner| inner.downcast_ref::<Error>()) else {
-        return "disconnected";
+        return DISCONNECTED;
     };
     match tls {
         Error::InvalidCertificate(certificate) => certificate_reason(certificate),

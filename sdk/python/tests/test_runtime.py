@@ -75,6 +75,27 @@ async def test_frames_beyond_the_windows_travel_also_after_a_graceful_goaway(pki
     await soon(stopping)
 
 
+async def test_usage_is_summed_for_each_call_and_sent_also_with_a_failure(pki, nodes):
+    @tool
+    def meters(call: CallContext, *, fail: bool) -> None:
+        for unit, quantity in (("token", 2), ("token", 3), ("row", 2**64 - 1), ("row", 1)):
+            call.report_usage(unit, quantity)
+        for bad in (-1, 1.5, True, 2**64):
+            with pytest.raises((TypeError, ValueError), match="quantity of 'token'"):
+                call.report_usage("token", bad)
+        if fail:
+            raise ToolFailure("full", "NO_DISK")
+
+    stubs = await nodes(certificates=True)
+    async with running(pki, stubs, meters):
+        host = await stubs[0].runtime()
+        await host.welcome()
+        for n, failure in enumerate(("", "NO_DISK")):
+            host.call(n, "meters", {"fail": bool(failure)})
+            result = await host.expect("result")
+            assert (result.result.error.type, dict(result.usage)) == (failure, {"token": 5, "row": 2**64 - 1})
+
+
 async def test_what_breaks_fails_its_call_only(pki, nodes):
     @tool
     def breaks() -> None:

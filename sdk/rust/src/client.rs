@@ -11,24 +11,26 @@ use aesp_proto::{
         approval_link_service_client::ApprovalLinkServiceClient,
         audit_sink_service_client::AuditSinkServiceClient, backup_service_client::BackupServiceClient,
         catalog_service_client::CatalogServiceClient, cluster_service_client::ClusterServiceClient,
+        compliance_service_client::ComplianceServiceClient,
         credential_service_client::CredentialServiceClient, directory_service_client::DirectoryServiceClient,
         enterprise_audit_service_client::EnterpriseAuditServiceClient,
         enterprise_authentication_service_client::EnterpriseAuthenticationServiceClient,
         enterprise_authorization_service_client::EnterpriseAuthorizationServiceClient,
         enterprise_configuration_service_client::EnterpriseConfigurationServiceClient,
+        enterprise_cost_management_service_client::EnterpriseCostManagementServiceClient,
         enterprise_governance_service_client::EnterpriseGovernanceServiceClient,
         enterprise_identity_service_client::EnterpriseIdentityServiceClient,
         enterprise_policy_service_client::EnterprisePolicyServiceClient,
         identity_provider_service_client::IdentityProviderServiceClient,
         key_service_client::KeyServiceClient, pki_service_client::PkiServiceClient,
         platform_log_service_client::PlatformLogServiceClient,
-        policy_lint_service_client::PolicyLintServiceClient,
+        policy_lint_service_client::PolicyLintServiceClient, privacy_service_client::PrivacyServiceClient,
         retention_service_client::RetentionServiceClient,
         runtime_registry_service_client::RuntimeRegistryServiceClient,
         saml_service_client::SamlServiceClient, scim_service_client::ScimServiceClient,
         separation_of_duty_service_client::SeparationOfDutyServiceClient,
         session_history_service_client::SessionHistoryServiceClient,
-        tenant_service_client::TenantServiceClient,
+        tenant_service_client::TenantServiceClient, threat_service_client::ThreatServiceClient,
     },
 };
 use tokio::time::sleep;
@@ -202,6 +204,14 @@ services! {
     platform_log: PlatformLogServiceClient;
     /// Returns the generated client of `RetentionService`: how long audit events are kept, and what was erased.
     retention: RetentionServiceClient;
+    /// Returns the generated client of `PrivacyService`: consent, and data subjects' requests.
+    privacy: PrivacyServiceClient;
+    /// Returns the generated client of `EnterpriseCostManagementService`: prices, budgets and reports.
+    costs: EnterpriseCostManagementServiceClient;
+    /// Returns the generated client of `ThreatService`: incidents, and the actions that contain threats.
+    threats: ThreatServiceClient;
+    /// Returns the generated client of `ComplianceService`: checks, exceptions, profiles and frameworks.
+    compliance: ComplianceServiceClient;
     /// Returns the generated client of `AccessReportService`: who could use which tool, and who did.
     access_reports: AccessReportServiceClient;
     /// Returns the generated client of `EnterpriseConfigurationService`.

@@ -1,3 +1,4 @@
+import { inspect } from "node:util";
 import type { JsonObject } from "@bufbuild/protobuf";
 
 import type { CallOptions, CallResult, Session } from "./session.js";
@@ -29,8 +30,45 @@ export interface CallContext {
   call(name: string, args?: JsonObject): Promise<CallResult>;
 }
 
+/** The context that a tool's function gets. A program that makes its own `CallContext` adds this member only for tools that use it. */
+export interface MeteredContext extends CallContext {
+  /**
+   * Adds to what this call has used of a unit, such as `token`. The Host charges it by the rate card, up to the contract's cap. Throws a
+   * `RangeError` unless `quantity` is a safe integer or a bigint from 0 to 2^64 - 1.
+   */
+  reportUsage(unit: string, quantity: number | bigint): void;
+}
+
+const MAX_QUANTITY = 2n ** 64n - 1n;
+
+/** The units that a tool has reported. */
+export class Usage {
+  readonly #used = new Map<string, bigint>();
+
+  /** Adds to a unit's total, which saturates. Refuses here what could not be encoded in the result. */
+  add(unit: string, quantity: number | bigint): void {
+    if (typeof unit !== "string") throw new TypeError(`the unit of usage must be a string, not ${inspect(unit)}`);
+    const whole = typeof quantity === "bigint" || Number.isSafeInteger(quantity);
+    if (!whole || quantity < 0 || quantity > MAX_QUANTITY) {
+      throw new RangeError(`the quantity of "${unit}" must be a safe integer or a bigint from 0 to 2^64 - 1, not ${inspect(quantity)}`);
+    }
+    const total = (this.#used.get(unit) ?? 0n) + BigInt(quantity);
+    this.#used.set(unit, total < MAX_QUANTITY ? total : MAX_QUANTITY);
+  }
+
+  /** Returns what was reported so far. */
+  totals(): Record<string, bigint> {
+    return Object.fromEntries(this.#used);
+  }
+}
+
 /** Returns the context of a tool that runs at the agent. */
-export function localContext(session: Session, tool: string, permit: { invocationId: string; correlationId: string }): CallContext {
+export function localContext(
+  session: Session,
+  tool: string,
+  permit: { invocationId: string; correlationId: string },
+  usage: Usage,
+): MeteredContext {
   const { invocationId, correlationId } = permit;
   return {
     invocationId,
@@ -44,5 +82,6 @@ export function localContext(session: Session, tool: string, permit: { invocatio
     signal: new AbortController().signal,
     send: async () => {},
     call: (name, args = {}, options: CallOptions = {}) => session.call(name, args, options),
+    reportUsage: (unit, quantity) => usage.add(unit, quantity),
   };
 }

@@ -1,5 +1,5 @@
 export { Client, type ClientOptions } from "./client.js";
-export type { CallContext } from "./context.js";
+export type { CallContext, MeteredContext } from "./context.js";
 export { AespError, type Code, ToolFailure } from "./error.js";
 export type { Retry } from "./retry.js";
 export { Runtime, type RuntimeOptions, serve } from "./runtime.js";

@@ -3,7 +3,7 @@ import { create, type JsonObject, type JsonValue } from "@bufbuild/protobuf";
 import type { ClientReadableStream, ServiceError } from "@grpc/grpc-js";
 
 import type { Client, Way } from "./client.js";
-import { localContext } from "./context.js";
+import { localContext, Usage } from "./context.js";
 import { AespError, ToolFailure } from "./error.js";
 import {
   AgentService,
@@ -203,13 +203,15 @@ export class Session {
       throw new AespError((permit.error?.type || "PERMISSION_DENIED") as AespError["code"], message, { nextStep, correlationId });
     }
     const started = performance.now();
-    const result = ended(call.name, await perform(tool, args, localContext(this, call.name, permit)));
+    const usage = new Usage();
+    const result = ended(call.name, await perform(tool, args, localContext(this, call.name, permit, usage)));
     const logged = await this.client.attempts(() =>
       this.client.request(AgentService.method.logToolResult, {
         sessionId,
         invocationId,
         correlationId,
         result,
+        usage: usage.totals(),
         // The Host reckons by this when the tool started: so long before the request.
         executionTimeMs: BigInt(Math.floor(performance.now() - started)),
       }),

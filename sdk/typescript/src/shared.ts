@@ -3,7 +3,7 @@
 import { create, type JsonObject, type MessageInitShape } from "@bufbuild/protobuf";
 
 import type { Client } from "./client.js";
-import type { CallContext } from "./context.js";
+import { type MeteredContext, Usage } from "./context.js";
 import { ToolFailure } from "./error.js";
 import {
   type AnnounceRuntime,
@@ -50,15 +50,16 @@ export class Shared {
       const text = `this Runtime serves at most ${this.announcement.initialCredits} calls at once`;
       this.#finish(generation, call, new ToolFailure(text, "SERVICE_UNAVAILABLE"), true);
     } else if (begin instanceof Running) {
+      const usage = new Usage();
       if (refusal) this.#finish(generation, call, refusal, true);
-      else void this.#run(generation, call, begin).then((value) => this.#finish(generation, call, value));
+      else void this.#run(generation, call, begin, usage).then((value) => this.#finish(generation, call, value, false, usage));
     } else if (typeof begin === "object") {
       this.#deliver(generation, begin);
     }
   }
 
   /** Runs a tool until it ends or nobody waits for it any more. */
-  async #run(generation: number, call: ToolCall, running: Running): Promise<Uint8Array | ToolFailure> {
+  async #run(generation: number, call: ToolCall, running: Running, usage: Usage): Promise<Uint8Array | ToolFailure> {
     const tool = this.#tool(call);
     if (!tool) return new ToolFailure("this Runtime does not offer the tool", "TOOL_NOT_FOUND");
     let args: JsonObject;
@@ -72,7 +73,7 @@ export class Shared {
     const stopped = new Promise<ToolFailure>((resolve) => {
       running.signal.addEventListener("abort", () => resolve(running.signal.reason));
     });
-    const value = await Promise.race([perform(tool, args, this.#context(generation, call, running.signal)), stopped]);
+    const value = await Promise.race([perform(tool, args, this.#context(generation, call, running.signal, usage)), stopped]);
     clearTimeout(timer);
     return this.#checked("result", value);
   }
@@ -84,7 +85,7 @@ export class Shared {
     return own ?? this.tools.get(`${name}@${version}`) ?? this.tools.get(name);
   }
 
-  #context(generation: number, call: ToolCall, signal: AbortSignal): CallContext {
+  #context(generation: number, call: ToolCall, signal: AbortSignal, usage: Usage): MeteredContext {
     const { invocationId, correlationId, tenantId, sessionId, depth, streaming, deadlineMs } = call;
     const until = deadlineMs ? performance.now() + deadlineMs : undefined;
     const trace = call.enclosed?.traceparent ? { traceparent: call.enclosed.traceparent } : {};
@@ -114,6 +115,7 @@ export class Shared {
         const left = until === undefined ? {} : { timeoutMs: Math.max(until - performance.now(), 1) };
         return session.callOnBehalf(name, args, { ...left, ...trace, signal }, dispatchText(call.dispatchId));
       },
+      reportUsage: (unit, quantity) => usage.add(unit, quantity),
     };
   }
 
@@ -124,7 +126,7 @@ export class Shared {
   }
 
   /** Keeps the result until it is acknowledged, and sends it. What can't be sent now goes over the next connection. */
-  #finish(generation: number, call: ToolCall, value: Uint8Array | ToolFailure, notRun = false): void {
+  #finish(generation: number, call: ToolCall, value: Uint8Array | ToolFailure, notRun = false, usage?: Usage): void {
     const { invocationId, correlationId, dispatchId } = call;
     const result = create(ToolResultSchema, {
       invocationId,
@@ -132,6 +134,7 @@ export class Shared {
       dispatchId,
       result: ended(call.call?.name ?? "", value),
       notRun,
+      usage: usage?.totals() ?? {},
     });
     this.#deliver(this.ledger.finish(generation, result), result);
   }

@@ -1,6 +1,6 @@
 import { create, type JsonObject, type MessageInitShape } from "@bufbuild/protobuf";
 
-import type { CallContext } from "./context.js";
+import type { CallContext, MeteredContext } from "./context.js";
 import { AespError, ToolFailure } from "./error.js";
 import { type ContractDraftSchema, Effects, Risk } from "./gen/aesp/v1/catalog_pb.js";
 import { type FunctionResult, FunctionResultSchema, ResultStatus } from "./gen/aesp/v1/common_pb.js";
@@ -40,7 +40,7 @@ export interface Tool {
 }
 
 /** Makes a function a tool. Its arguments arrive checked against `parameters`, and have the type that these say. */
-export function tool<const P extends JsonSchema>(options: ContractOptions<P>, run: (args: Of<P>, call: CallContext) => unknown): Tool {
+export function tool<const P extends JsonSchema>(options: ContractOptions<P>, run: (args: Of<P>, call: MeteredContext) => unknown): Tool {
   const contract: Contract = {
     version: "1.0.0",
     returns: {},
@@ -88,7 +88,7 @@ export function contractDraft(contract: Contract): MessageInitShape<typeof Contr
 }
 
 /** Runs a tool and returns its result as JSON, or how it failed. */
-export async function perform(tool: Tool, args: JsonObject, call: CallContext): Promise<Uint8Array | ToolFailure> {
+export async function perform(tool: Tool, args: JsonObject, call: MeteredContext): Promise<Uint8Array | ToolFailure> {
   try {
     return encode(await tool.run(args, call));
   } catch (error) {

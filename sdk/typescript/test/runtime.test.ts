@@ -53,6 +53,26 @@ test("it announces, offers, serves, and leaves once everything is acknowledged",
   assert.equal(runtime.status.state, "stopped");
 });
 
+test("usage is summed for each call, and sent also with a failure", async () => {
+  const stub = await node();
+  const meters = tool({ name: "meters", description: "", parameters }, (args, call) => {
+    for (const quantity of [2, 3n]) call.reportUsage("token", quantity);
+    for (const quantity of [2n ** 64n - 1n, 1]) call.reportUsage("row", quantity);
+    for (const bad of [-1, 1.5, true, Number.NaN, 2 ** 53, 2n ** 64n]) {
+      assert.throws(() => call.reportUsage("token", bad as number), /quantity of "token"/);
+    }
+    if ("fail" in args) throw new ToolFailure("full", "NO_DISK");
+  });
+  start([stub], [meters]);
+  const host = await stub.runtime();
+  await host.welcome();
+  for (const [n, fail] of [undefined, "NO_DISK"].entries()) {
+    host.call(n, "meters", { fail });
+    const { result, usage } = await host.expect("result");
+    assert.deepEqual([result?.error?.type, usage], [fail, { token: 5n, row: 2n ** 64n - 1n }]);
+  }
+});
+
 test("what breaks, hangs or is too much fails its call only", async () => {
   const stub = await node();
   const tools = [

@@ -4,6 +4,7 @@ use aesp_proto::{PrincipalId, TenantId, Timestamp};
 
 use super::{
     AuditDestruction, AuditKeyName, AuditPartition, AuditPartitionKey, AuditSubject, AuditSubjectKey,
+    names::SUBJECT_TAG,
 };
 use crate::{Error, Scan, Transaction, encode};
 
@@ -91,5 +92,18 @@ impl Transaction {
         let scan = Scan { prefix: principal.as_bytes().to_vec(), ..Scan::default() };
         let rows = self.scan::<AuditSubjectKey>(tenant, scan).await?;
         Ok(rows.iter().map(|(subject, _)| *subject).collect())
+    }
+
+    /// Returns the keys of a principal that were destroyed, with when and why.
+    ///
+    /// # Errors
+    /// As [`scan`](Self::scan).
+    pub async fn destroyed_subjects(
+        &self,
+        tenant: TenantId,
+        principal: PrincipalId,
+    ) -> Result<Vec<(AuditKeyName, AuditDestruction)>, Error> {
+        let prefix = [&[SUBJECT_TAG], principal.as_bytes().as_slice()].concat();
+        self.scan::<AuditDestruction>(tenant, Scan { prefix, ..Scan::default() }).await
     }
 }

@@ -10,6 +10,8 @@ const SUBJECT_SALT_BYTES: usize = 4;
 const PARTITION_BYTES: usize = 16;
 /// Bytes of the name of a subject's key.
 const SUBJECT_BYTES: usize = 20;
+/// The first byte of a subject's [`AuditKeyName`] as a row key.
+pub(super) const SUBJECT_TAG: u8 = 1;
 
 /// A class of retention in a stretch of time: events of one period are kept, and erased, together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -187,7 +189,7 @@ impl RowKey for AuditKeyName {
     fn write(&self, out: &mut KeyWriter) {
         let tag = match self {
             Self::Partition(_) => 0,
-            Self::Subject(_) => 1,
+            Self::Subject(_) => SUBJECT_TAG,
         };
         out.bytes(&[tag]).bytes(&self.to_bytes());
     }

@@ -69,6 +69,39 @@ impl Transaction {
         Ok(key)
     }
 
+    /// Returns the key that seals what is kept about a subject until it is erased. Draws it if there is none yet.
+    ///
+    /// # Errors
+    /// As [`tenant_keys`](Self::tenant_keys).
+    pub async fn subject_sealer(
+        &self,
+        tenant: TenantId,
+        subject: PrincipalId,
+    ) -> Result<Arc<AuditKey>, Error> {
+        let keys = self.tenant_keys(tenant).await?;
+        match self.current_subject(tenant, keys.audit_ring(), subject).await? {
+            (AuditKeyName::Subject(name), secret) => Ok(Arc::new(AuditKey::of_subject(name, &secret)?)),
+            (AuditKeyName::Partition(_), _) => unreachable!("it is looked for among subjects"),
+        }
+    }
+
+    /// Returns the key that [`subject_sealer`](Self::subject_sealer) or [`audit_sealer`](Self::audit_sealer) gave under this name, unless
+    /// it was destroyed.
+    ///
+    /// # Errors
+    /// As [`get`](Self::get).
+    pub async fn erasable_key(&self, tenant: TenantId, id: &[u8]) -> Result<Option<Arc<AuditKey>>, Error> {
+        let Some(name @ AuditKeyName::Subject(subject)) = AuditKeyName::read(id) else {
+            let opened = self.audit_opener(tenant, id).await?;
+            return Ok(if let Opened::Key(key) = opened { Some(key) } else { None });
+        };
+        let keys = self.tenant_keys(tenant).await?;
+        match self.part(tenant, keys.audit_ring(), name).await? {
+            Part::Live(secret) => Ok(Some(Arc::new(AuditKey::of_subject(subject, &secret)?))),
+            Part::Destroyed(_) | Part::Unknown => Ok(None),
+        }
+    }
+
     /// Returns the key of this name as it stands in an event, or what became of it.
     ///
     /// # Errors

@@ -1,7 +1,7 @@
 #![no_main]
 
 // The module alone: its crate would bring in the whole command line.
-#[path = "../../../node/cli/src/when.rs"]
+#[path = "../../../node/command/src/when.rs"]
 mod when;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| when::fuzz(bytes));

@@ -5,6 +5,7 @@ mod abuse;
 
 use std::{fs, io::Write as _, sync::Arc};
 
+use aesp_proto::{Clock as _, SystemClock};
 use aesp_sdk::{Client, Error, ErrorCode, Session, v1};
 use aesp_tests::{Contract, HOUR, Host, Rest, Tenant, Trio, World, command::json_of, until};
 use anyhow::{Context as _, ensure};
@@ -85,16 +86,11 @@ async fn what_nobody_confirmed_is_taken_back_once_though_the_home_dies() {
     let origin = me.roles.iter().find(|one| one.role == "use.pay").expect("it has the role");
     assert_eq!(origin.access_request, asked.request_id);
 
-    let now = ok(trio
-        .administrator
-        .audit()
-        .query_events(v1::QueryEventsRequest { newest_first: true, ..Default::default() })
-        .await);
     let begin = v1::BeginReviewRequest {
         tenant_id: trio.acme.id().into(),
         kind: "tool".into(),
         name: "pay".into(),
-        due_at_ms: now.events[0].timestamp_ms + 6_000,
+        due_at_ms: SystemClock.now().0 + 6_000,
         ..Default::default()
     };
     let review = ok(trio.administrator.access_reviews().begin_review(begin).await);

@@ -20,7 +20,7 @@ use tokio::{net::TcpListener, process::Command};
 
 /// What the sink has, and whether it takes anything.
 #[derive(Default)]
-struct Inside {
+pub(crate) struct Inside {
     ids: Mutex<BTreeSet<String>>,
     full: AtomicBool,
 }
@@ -35,7 +35,7 @@ async fn take(State(inside): State<Arc<Inside>>, body: String) -> StatusCode {
     StatusCode::OK
 }
 
-async fn receiver() -> (u16, Arc<Inside>) {
+pub(crate) async fn receiver() -> (u16, Arc<Inside>) {
     let inside = Arc::<Inside>::default();
     let routes = Router::new().route("/", post(take)).with_state(Arc::clone(&inside));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -5,7 +5,7 @@ use aesp_tests::{Contract, HOUR, Worker, World};
 use serde_json::json;
 
 /// Asserts that no file below `folder` has any of the secrets, in plain bytes.
-fn search(folder: &Path, secrets: &[(&str, String)], searched: &mut u64) {
+pub(crate) fn search(folder: &Path, secrets: &[(&str, String)], searched: &mut u64) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {

@@ -370,7 +370,7 @@ async fn operators_see_the_nodes_and_drain_them() {
         let host = trio.nodes.iter().find(|host| host.name() == node["name"].as_str()).unwrap();
         assert_eq!(node["endpoint"], host.peers().unwrap().to_string());
         assert_eq!((&node["state"], &node["behind"]), (&json!("serving"), &json!(0)));
-        assert!(node["lease_age_ms"].as_u64().unwrap() < 2_000, "{node}");
+        assert!(node["lease_age_ms"].as_u64().unwrap() < node["lease_ms"].as_u64().unwrap(), "{node}");
     }
 
     let session = trio.session(1).await.unwrap();

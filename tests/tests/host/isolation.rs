@@ -111,8 +111,9 @@ async fn what_is_refused_to_another_tenant_succeeds_for_its_owner_and_is_recorde
         if !refused {
             wrong.push(format!("{} did it for another tenant", rpc.path));
         }
-        // These need a cluster, or an issuer of certificates; see the tests of them.
+        // These need a cluster, an issuer of certificates or an approval; see the tests of them.
         let others = [
+            "/RemoveComplianceProfile",
             "/DrainNode",
             "/RemoveNode",
             "/CreateJoinToken",

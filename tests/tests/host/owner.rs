@@ -9,12 +9,13 @@ use serde_json::json;
 const HARMLESS: &str = r#"forbid (principal, action == AESP::Action::"tenant.delete", resource);"#;
 
 /// An alert that there is, and stays.
-const RULES: &str =
-    "[[rules]]\nname = \"ever\"\ncount = 1\nwindow = \"1d\"\nevents = { actions = [\"session.create\"] }";
+const RULES: &str = "[[rules]]\nname = \"ever\"\ncount = 1\nwindow = \"1d\"\nevents = { actions = [\"session.create\"] }\nlabels = { threat = \"true\" }";
+const SIGMA: &str =
+    "title: t\nlogsource: {product: aesp}\ndetection:\n  s: {action: tool.invoke}\n  condition: s";
 const HOUR_MS: i64 = 3_600_000;
 
 /// A directory at which nobody answers.
-const DIRECTORY: &str = "kind = \"ldap\"\nservers = [\"ldaps://127.0.0.1:1\"]\nbase = \"dc=x\"\nbind = \"cn=x\"\npassword = \"env:PATH\"";
+pub(crate) const DIRECTORY: &str = "kind = \"ldap\"\nservers = [\"ldaps://127.0.0.1:1\"]\nbase = \"dc=x\"\nbind = \"cn=x\"\npassword = \"env:PATH\"";
 
 /// A tenant with something of everything, and those who may do everything with it.
 pub(crate) struct Owned {
@@ -37,9 +38,14 @@ pub(crate) struct Owned {
     opened: tokio::time::Instant,
     /// What is released.
     hold: String,
+    /// What is closed.
+    subject_request: String,
     token: String,
     identity: String,
     alert: String,
+    incident: String,
+    /// What is undone.
+    action: String,
     silence: String,
     until_ms: i64,
     /// What waits for a decision.
@@ -71,6 +77,49 @@ fn workflow(name: &str) -> v1::ApprovalWorkflow {
 fn separation(name: &str) -> v1::Separation {
     let roles = ["provisioner", "enforcement-point"].map(str::to_owned).into();
     v1::Separation { name: name.into(), roles, ..Default::default() }
+}
+
+fn subject_request(tenant_id: &str) -> v1::OpenSubjectRequestRequest {
+    let (tenant_id, subject, kind) = (tenant_id.into(), "C-2".into(), v1::SubjectRequestKind::Export.into());
+    v1::OpenSubjectRequestRequest { tenant_id, subject, kind, ..Default::default() }
+}
+
+fn block(tenant_id: &str, address: &str) -> v1::ContainRequest {
+    v1::ContainRequest {
+        tenant_id: tenant_id.into(),
+        action: "block_address".into(),
+        target: address.into(),
+        ..Default::default()
+    }
+}
+
+fn exception(
+    tenant_id: &str,
+    check: &str,
+    owner: &Account,
+    until_ms: i64,
+) -> v1::AddComplianceExceptionRequest {
+    let (tenant_id, check, owner) = (tenant_id.into(), check.into(), owner.principal.principal_id.clone());
+    v1::AddComplianceExceptionRequest { tenant_id, check, owner, reason: "a test".into(), until_ms }
+}
+
+fn framework(tenant_id: &str, id: &str) -> v1::PutComplianceFrameworkRequest {
+    let toml = format!(
+        "id = '{id}'\nname = 'Ours'\ncontrols = [{{ id = '1', title = 'One', responsibility = 'operator' }}]"
+    );
+    v1::PutComplianceFrameworkRequest { tenant_id: tenant_id.into(), toml }
+}
+
+fn budget(tenant_id: &str, name: &str) -> v1::CreateBudgetRequest {
+    let budget = Some(v1::BudgetDefinition { name: name.into(), amount: 1, ..Default::default() });
+    v1::CreateBudgetRequest { tenant_id: tenant_id.into(), budget, replace: true }
+}
+
+/// A card that starts in the year 2096 or later.
+fn rate_card(tenant_id: &str, day: i64) -> v1::CreateRateCardRequest {
+    let card =
+        Some(v1::RateCard { starts_at_ms: 4_000_000_000_000 + day * 86_400_000, ..Default::default() });
+    v1::CreateRateCardRequest { tenant_id: tenant_id.into(), card }
 }
 
 fn emergency(tenant_id: &str) -> v1::BeginOverrideRequest {
@@ -260,6 +309,12 @@ impl Owned {
             ..Default::default()
         };
         let hold = ok(owner.retention().place_legal_hold(hold).await).hold_id;
+        let subject_request =
+            ok(owner.privacy().open_subject_request(subject_request(&tenant_id)).await).request_id;
+        for name in ["kept", "removed"] {
+            ok(owner.costs().create_budget(budget(&tenant_id, name)).await);
+        }
+        ok(owner.costs().create_rate_card(rate_card(&tenant_id, 0)).await);
         let identity = world.host.issue("person").await.unwrap().identity;
         until("the log is sealed", async || {
             owner.audit().get_checkpoint(v1::GetCheckpointRequest { tenant_id: tenant_id.clone() }).await?;
@@ -280,7 +335,26 @@ impl Owned {
             listed.into_iter().next().map(|alert| (alert.alert_id, alert.began_ms)).context("none")
         });
         let (alert, began_ms) = alert.await.unwrap();
+        let incident = until("there is an incident", async || {
+            let request = v1::ListIncidentsRequest { tenant_id: tenant_id.clone(), ..Default::default() };
+            Ok(owner
+                .threats()
+                .list_incidents(request)
+                .await?
+                .into_inner()
+                .incidents
+                .pop()
+                .context("none")?
+                .incident_id)
+        });
+        let incident = incident.await.unwrap();
+        let action = ok(owner.threats().contain(block(&tenant_id, "192.0.2.1")).await).action_id;
         let until_ms = began_ms + HOUR_MS;
+        ok(owner
+            .compliance()
+            .add_compliance_exception(exception(&tenant_id, "admin-mfa", &account, until_ms))
+            .await);
+        ok(owner.compliance().put_compliance_framework(framework(&tenant_id, "spare")).await);
         let silence = v1::SilenceAlertsRequest {
             tenant_id: tenant_id.clone(),
             matchers: vec!["alertname=nothing".into()],
@@ -360,9 +434,12 @@ impl Owned {
             open,
             opened,
             hold,
+            subject_request,
             token,
             identity,
             alert,
+            incident,
+            action,
             silence,
             until_ms,
             approval,
@@ -605,6 +682,78 @@ impl Owned {
             "DeleteSeparation" => {
                 v1::DeleteSeparationRequest { tenant_id, name: "removed".into() }.encode_to_vec()
             }
+            "PutConsents" => {
+                let consent =
+                    v1::Consent { subject: "C-1".into(), purpose: "support".into(), ..Default::default() };
+                v1::PutConsentsRequest { tenant_id, consents: vec![consent], reinstate: false }
+                    .encode_to_vec()
+            }
+            "WithdrawConsent" => {
+                v1::WithdrawConsentRequest { tenant_id, subject: "C-1".into(), purpose: "support".into() }
+                    .encode_to_vec()
+            }
+            "GetConsents" => v1::GetConsentsRequest { tenant_id, subject: "C-1".into() }.encode_to_vec(),
+            "ListDataFlows" => v1::ListDataFlowsRequest { tenant_id, ..Default::default() }.encode_to_vec(),
+            "OpenSubjectRequest" => subject_request(&tenant_id).encode_to_vec(),
+            "CloseSubjectRequest" => v1::CloseSubjectRequestRequest {
+                tenant_id,
+                request_id: self.subject_request.clone(),
+                reason: "a test".into(),
+            }
+            .encode_to_vec(),
+            "ListSubjectRequests" => v1::ListSubjectRequestsRequest { tenant_id, page: None }.encode_to_vec(),
+            "ExportDataSubject" => {
+                v1::ExportDataSubjectRequest { tenant_id, subject: "C-1".into(), cursor: String::new() }
+                    .encode_to_vec()
+            }
+            "EraseDataSubject" => {
+                v1::EraseDataSubjectRequest { tenant_id, subject: "C-1".into(), reason: "a test".into() }
+                    .encode_to_vec()
+            }
+            "RecordUsage" => {
+                let event = v1::AccountingEvent {
+                    resource_type: "gpu".into(),
+                    unit: "hour".into(),
+                    total_cost: Some(1),
+                    ..Default::default()
+                };
+                v1::RecordUsageRequest { tenant_id, event: Some(event), idempotency_key: "one".into() }
+                    .encode_to_vec()
+            }
+            "CreateBudget" => budget(&tenant_id, "new").encode_to_vec(),
+            "CreateRateCard" => rate_card(&tenant_id, 1).encode_to_vec(),
+            "GetUsageReport" => v1::GetUsageReportRequest { tenant_id, ..Default::default() }.encode_to_vec(),
+            "GetTenantCosts" => v1::GetTenantCostsRequest { tenant_id, ..Default::default() }.encode_to_vec(),
+            "ListBudgets" => v1::ListBudgetsRequest { tenant_id, ..Default::default() }.encode_to_vec(),
+            "GetCostForecast" => {
+                v1::GetCostForecastRequest { tenant_id, ..Default::default() }.encode_to_vec()
+            }
+            "ListInvoices" => v1::ListInvoicesRequest { tenant_id, ..Default::default() }.encode_to_vec(),
+            "ListRateCards" => v1::ListRateCardsRequest { tenant_id, ..Default::default() }.encode_to_vec(),
+            "SetCostSettings" => {
+                v1::SetCostSettingsRequest { tenant_id, ..Default::default() }.encode_to_vec()
+            }
+            "GetCostRecommendations" => v1::GetCostRecommendationsRequest { tenant_id }.encode_to_vec(),
+            "GetCostSettings" => v1::GetCostSettingsRequest { tenant_id }.encode_to_vec(),
+            "RebuildCostLedger" => v1::RebuildCostLedgerRequest { tenant_id }.encode_to_vec(),
+            "SetBudgetAlerts" => {
+                v1::SetBudgetAlertsRequest { tenant_id, name: "kept".into(), alert_thresholds: vec![80] }
+                    .encode_to_vec()
+            }
+            "DeleteBudget" => v1::DeleteBudgetRequest { tenant_id, name: "removed".into() }.encode_to_vec(),
+            "DeleteRateCard" => v1::DeleteRateCardRequest { tenant_id, version: 1 }.encode_to_vec(),
+            "GenerateInvoice" => {
+                v1::GenerateInvoiceRequest { tenant_id, period: "2025-01".into() }.encode_to_vec()
+            }
+            "AssignCostCenter" => v1::AssignCostCenterRequest {
+                tenant_id,
+                assignment: Some(v1::CostAssignment {
+                    principal_id: "owner".into(),
+                    cost_center: "sales".into(),
+                    project: String::new(),
+                }),
+            }
+            .encode_to_vec(),
             "ListSeparations" => v1::ListSeparationsRequest { tenant_id }.encode_to_vec(),
             "CreateContract" => v1::CreateContractRequest {
                 tenant_id,
@@ -817,6 +966,52 @@ impl Owned {
             }
             "TestAlertRules" => {
                 v1::TestAlertRulesRequest { tenant_id, from_ms: 1, ..Default::default() }.encode_to_vec()
+            }
+            "ImportSigmaRules" => {
+                v1::ImportSigmaRulesRequest { tenant_id, yaml: SIGMA.into() }.encode_to_vec()
+            }
+            "GetComplianceStatus" | "RunComplianceChecks" => {
+                v1::GetComplianceStatusRequest { tenant_id, ..Default::default() }.encode_to_vec()
+            }
+            "GetComplianceReport" => {
+                v1::GetComplianceReportRequest { tenant_id, framework: "soc2".into(), ..Default::default() }
+                    .encode_to_vec()
+            }
+            "AddComplianceException" => {
+                exception(&tenant_id, "playbooks", &self.account, self.until_ms).encode_to_vec()
+            }
+            "EndComplianceException" => {
+                v1::EndComplianceExceptionRequest { tenant_id, check: "admin-mfa".into() }.encode_to_vec()
+            }
+            "SetComplianceLimit" => {
+                v1::SetComplianceLimitRequest { tenant_id, check: "admin-count".into(), limit: "3".into() }
+                    .encode_to_vec()
+            }
+            "ApplyComplianceProfile" => {
+                v1::ApplyComplianceProfileRequest { tenant_id, name: "soc2".into(), dry_run: true }
+                    .encode_to_vec()
+            }
+            "RemoveComplianceProfile" => {
+                v1::RemoveComplianceProfileRequest { tenant_id, name: "soc2".into() }.encode_to_vec()
+            }
+            "ListComplianceFrameworks" => v1::ListComplianceFrameworksRequest { tenant_id }.encode_to_vec(),
+            "PutComplianceFramework" => framework(&tenant_id, "added").encode_to_vec(),
+            "DeleteComplianceFramework" => {
+                v1::DeleteComplianceFrameworkRequest { tenant_id, framework: "spare".into() }.encode_to_vec()
+            }
+            "GetThreatStatus" => v1::GetThreatStatusRequest { tenant_id }.encode_to_vec(),
+            "ListIncidents" => v1::ListIncidentsRequest { tenant_id, ..Default::default() }.encode_to_vec(),
+            "GetIncident" => {
+                v1::GetIncidentRequest { tenant_id, incident_id: self.incident.clone() }.encode_to_vec()
+            }
+            "UpdateIncident" => {
+                let (incident_id, note) = (self.incident.clone(), "a test".into());
+                v1::UpdateIncidentRequest { tenant_id, incident_id, note, ..Default::default() }
+                    .encode_to_vec()
+            }
+            "Contain" => block(&tenant_id, "192.0.2.2").encode_to_vec(),
+            "UndoAction" => {
+                v1::UndoActionRequest { tenant_id, action_id: self.action.clone() }.encode_to_vec()
             }
             "ListAlerts" => v1::ListAlertsRequest { tenant_id, ..Default::default() }.encode_to_vec(),
             "AcknowledgeAlert" => {

@@ -1,7 +1,7 @@
 //! People and programs of an organisation's identity provider, a real one, at a real Host.
 
 mod brought;
-mod own;
+pub(crate) mod own;
 mod vendors;
 
 use std::{process::Stdio, sync::Arc, time::Duration};

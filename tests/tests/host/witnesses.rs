@@ -16,7 +16,7 @@ use serde_json::Value;
 use tokio::process::Command;
 
 /// A witness with a folder of its own.
-struct Witness {
+pub(crate) struct Witness {
     name: String,
     dir: PathBuf,
     key: String,
@@ -25,7 +25,7 @@ struct Witness {
 }
 
 impl Witness {
-    async fn new(site: &Site, name: &str) -> Self {
+    pub(crate) async fn new(site: &Site, name: &str) -> Self {
         let dir = site.folder().join(name);
         let made = site
             .command()
@@ -42,7 +42,7 @@ impl Witness {
     }
 
     /// Serves, at the address that it had before.
-    async fn start(&mut self, site: &Site, log: &str) {
+    pub(crate) async fn start(&mut self, site: &Site, log: &str) {
         let pki = site.folder().join("data/pki");
         let mut command = Command::new(site.binary());
         command.args(["witness", "run", "--listen", &self.address, "--log", log, "--dir"]).arg(&self.dir);
@@ -71,7 +71,7 @@ impl Witness {
         memory[origin]["size"].as_u64().unwrap_or_default()
     }
 
-    fn section(&self, ca: &Path) -> String {
+    pub(crate) fn section(&self, ca: &Path) -> String {
         format!(
             "\n[[audit.witness]]\nname = \"{}\"\nurl = \"https://localhost:{}\"\nkey = \"{}\"\nca = \"{}\"\n",
             self.name,
@@ -82,12 +82,12 @@ impl Witness {
     }
 }
 
-fn append(site: &Site, text: &str) {
+pub(crate) fn append(site: &Site, text: &str) {
     let mut config = fs::OpenOptions::new().append(true).open(site.config()).unwrap();
     config.write_all(text.as_bytes()).unwrap();
 }
 
-async fn platform_log(client: &Client) -> anyhow::Result<v1::PlatformLog> {
+pub(crate) async fn platform_log(client: &Client) -> anyhow::Result<v1::PlatformLog> {
     Ok(client.platform_log().get_platform_log(v1::GetPlatformLogRequest::default()).await?.into_inner())
 }
 

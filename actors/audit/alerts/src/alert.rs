@@ -27,6 +27,9 @@ pub struct Alert {
     pub value: String,
     /// The last few events before it.
     pub events: Vec<EventId>,
+    /// Whether authenticated principals made all the events that raised it: no failed login or report from outside is among them.
+    #[serde(default)]
+    pub authenticated: bool,
     /// When it began.
     pub began: Timestamp,
     /// When it ended; not at all while it lasts.
@@ -83,6 +86,7 @@ impl Alert {
             annotations,
             value: value.to_owned(),
             events: group.events.clone(),
+            authenticated: group.is_authenticated(rule, began),
             began,
             ended: None,
             ended_because: String::new(),

@@ -33,12 +33,21 @@ pub struct RuleForm {
     pub severity: Option<Severity>,
     /// What sort of condition it has.
     pub kind: Kind,
-    /// The events that it counts.
+    /// The events that it counts; `sequence`: what the events of every step must also fit.
     pub events: Match,
     /// `ratio`: the events of which these are a part.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub of: Option<Match>,
-    /// `threshold`: so many.
+    /// `distinct`: the field whose values are counted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub distinct: Option<String>,
+    /// `sequence`: what must happen.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub steps: Vec<Step>,
+    /// `sequence`: the steps may happen in any order.
+    #[serde(skip_serializing_if = "is_false")]
+    pub any_order: bool,
+    /// `threshold`: so many events; `distinct`: so many values.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub count: Option<u64>,
     /// `rate`: so many a second, on average over the window.
@@ -112,6 +121,21 @@ pub enum Kind {
     Absence,
     /// A value never seen before, as far as it is remembered.
     FirstSeen,
+    /// Many different values of a field within a window.
+    Distinct,
+    /// Several steps within a window.
+    Sequence,
+}
+
+/// A step of a sequence.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Step {
+    /// The events that make it.
+    pub events: Match,
+    /// How many of them; one if nothing is said.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub count: Option<u64>,
 }
 
 /// From when an absence counts.

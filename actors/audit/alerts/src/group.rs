@@ -1,11 +1,14 @@
 //! One group of a rule: its counts, and whether an alert is firing. Pure.
 
-use aesp_proto::{AlertId, EventId, Timestamp};
+use aesp_proto::{AlertId, EventId, Timestamp, v1::AuditEvent};
 use serde::{Deserialize, Serialize};
 
 use crate::{
     Wait,
+    distinct::Seen,
+    matching::is_authenticated,
     rule::{Condition, Rule},
+    sequence::Progress,
     window::{Counts, Window},
 };
 
@@ -21,6 +24,13 @@ pub(crate) struct Group {
     hits: Counts,
     #[serde(default, skip_serializing_if = "Counts::is_empty")]
     totals: Counts,
+    #[serde(default, skip_serializing_if = "Seen::is_empty")]
+    seen: Seen,
+    #[serde(default, skip_serializing_if = "Progress::is_empty")]
+    progress: Progress,
+    /// When it last counted an event without an authenticated principal. Rows of earlier releases don't say: any of their events may be one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    unproven: Option<Timestamp>,
     /// When it was seen last.
     last: Timestamp,
     pub(crate) phase: Phase,
@@ -60,6 +70,8 @@ pub(crate) enum Turn {
 
 /// Events that are kept of each group.
 const EVENTS: usize = 3;
+/// Before every event.
+const NEVER: Timestamp = Timestamp(-1);
 /// How long a rule without a window speaks of more groups than it may have.
 const OVERFLOW: Wait = Wait::seconds(3_600);
 
@@ -76,6 +88,9 @@ impl Group {
             overflow,
             hits: Counts::default(),
             totals: Counts::default(),
+            seen: Seen::default(),
+            progress: Progress::default(),
+            unproven: Some(NEVER),
             last: at,
             phase: Phase::Quiet,
             events: Vec::new(),
@@ -100,7 +115,7 @@ impl Group {
         at: Timestamp,
         hit: u64,
         total: u64,
-        event: Option<EventId>,
+        event: &AuditEvent,
     ) {
         if let Some(window) = self.window(rule) {
             if hit > 0 {
@@ -113,6 +128,16 @@ impl Group {
         if hit == 0 {
             return;
         }
+        match &rule.condition {
+            _ if self.overflow => {}
+            Condition::Distinct { field, count, .. } => {
+                self.seen.add(&field.whole(event).unwrap_or_default(), at, *count)
+            }
+            Condition::Sequence { sequence, .. } => self.progress.add(sequence, event, at),
+            _ => {}
+        }
+        let unproven = self.unproven.unwrap_or(self.last);
+        self.unproven = Some(if is_authenticated(event) { unproven } else { unproven.max(at) });
         // A row need not be written for each event of something that is seen all the time.
         let grain = match rule.condition {
             Condition::FirstSeen { memory_ms, .. } => memory_ms / 32,
@@ -121,12 +146,22 @@ impl Group {
         if at.0 >= self.last.0.saturating_add(grain) {
             self.last = at;
         }
-        if let Some(event) = event {
+        if let Ok(event) = event.event_id.parse() {
             if self.events.len() == EVENTS {
                 self.events.remove(0);
             }
             self.events.push(event);
         }
+    }
+
+    /// Tells whether authenticated principals made all the events that count for an alert that begins at `t`.
+    pub(crate) fn is_authenticated(&self, rule: &Rule, t: Timestamp) -> bool {
+        if self.overflow || matches!(rule.condition, Condition::Absence { .. }) {
+            return false;
+        }
+        let unproven = self.unproven.unwrap_or(self.last);
+        let counts_ms = rule.condition.window().map(Window::length_ms).or(rule.condition.within_ms());
+        unproven == NEVER || counts_ms.is_some_and(|ms| unproven.0.saturating_add(ms + rule.hold_ms) <= t.0)
     }
 
     /// Tells whether the condition holds, and what was measured.
@@ -151,6 +186,11 @@ impl Group {
                 (t.0.saturating_sub(self.last.0) >= *after_ms, Wait(silent).to_string())
             }
             Condition::FirstSeen { .. } => (std::mem::take(&mut self.new), "1".to_owned()),
+            Condition::Distinct { count, .. } => (self.seen.len() >= *count, self.seen.len().to_string()),
+            Condition::Sequence { sequence, .. } => {
+                let events = self.progress.events();
+                (events >= sequence.events(), events.to_string())
+            }
         }
     }
 
@@ -165,6 +205,11 @@ impl Group {
         if let Some(window) = self.window(rule) {
             self.hits.prune(window, t);
             self.totals.prune(window, t);
+        }
+        if let Some(within_ms) = rule.condition.within_ms() {
+            let over = Timestamp(t.0.saturating_sub(within_ms));
+            self.seen.prune(over);
+            self.progress.prune(over);
         }
         let (mut holds, value) = self.holds(rule, t);
         let hold_ms = if self.overflow { 0 } else { rule.hold_ms };
@@ -214,6 +259,8 @@ impl Group {
         }
         self.hits.clear();
         self.totals.clear();
+        self.seen = Seen::default();
+        self.progress = Progress::default();
         self.last = self.last.max(t);
     }
 
@@ -225,7 +272,7 @@ impl Group {
         match rule.condition {
             Condition::Absence { at_once, memory_ms, .. } => !at_once && after(memory_ms),
             Condition::FirstSeen { memory_ms, .. } => after(memory_ms),
-            _ => true,
+            _ => self.seen.is_empty() && self.progress.is_empty(),
         }
     }
 
@@ -235,6 +282,8 @@ impl Group {
         let over = self.window(rule).and_then(|window| {
             self.hits.next_over(window).into_iter().chain(self.totals.next_over(window)).min()
         });
+        let oldest = self.seen.oldest().or_else(|| self.progress.oldest());
+        let over = over.or_else(|| Some(after(oldest?, rule.condition.within_ms()?)));
         let phase = match self.phase {
             Phase::Pending { since } => Some(after(since, rule.hold_ms)),
             Phase::Firing { gone: Some(gone), .. } => Some(after(gone, rule.keep_ms)),

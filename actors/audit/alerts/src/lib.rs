@@ -1,7 +1,8 @@
 //! Evaluates alert rules over the audit logs and delivers the alerts. See docs/guides/alerts.md.
 //!
-//! A rule fires on a count, rate or ratio of events, on their absence, or on a value never seen before. A tenant has the built-in rules and
-//! a versioned document of its own. The tenant's owner node evaluates them as the log grows ([`aesp_follow::Follower`]) and as time passes.
+//! A rule fires on a count, rate or ratio of events, on their absence, on a value never seen before, on many distinct values, or on a
+//! sequence of events. A tenant has the built-in rules and a versioned document of its own, which [`sigma::import`] can write from Sigma
+//! rules. The tenant's owner node evaluates them as the log grows ([`aesp_follow::Follower`]) and as time passes.
 //! Rules never see the audit events that the alerting jobs record.
 //!
 //! The owner node loads the tenant's alert state (counts, firing alerts, what each receiver was sent) and caches it while its fence holds.
@@ -10,15 +11,17 @@
 //! the node reloads the state. Each node runs one task per receiver for the tenants that it owns. Delivery is at least once, and a resent
 //! notification keeps its deduplication key.
 //!
-//! All decision logic is pure: `window`, `group`, `tracker` (one rule), `tenant_alerts` (one tenant), `note` (one receiver and group) and
-//! `silence`. Property tests compare it with models.
+//! All decision logic is pure: `window`, `distinct`, `sequence`, `group`, `tracker` (one rule), `tenant_alerts` (one tenant), `note` (one
+//! receiver and group) and `silence`. Property tests compare it with models.
 
 mod alert;
 mod alerts;
 mod config;
 mod dispatcher;
+mod distinct;
 mod document;
 mod error;
+mod field;
 mod group;
 mod matching;
 mod metrics;
@@ -30,6 +33,8 @@ mod rule;
 mod rules;
 #[cfg(test)]
 mod sample;
+mod sequence;
+pub mod sigma;
 mod silence;
 mod store;
 mod table;
@@ -45,7 +50,7 @@ pub use aesp_audit_formats::Severity;
 pub use alert::{Acknowledged, Alert};
 pub use alerts::{Alerts, Wiring};
 pub use config::{Config, Kind as ReceiverKind, Receiver};
-pub use document::{Became, Document, Escalation, Kind, RuleForm};
+pub use document::{Became, Document, Escalation, Kind, RuleForm, Step};
 pub use error::Error;
 pub use matching::Match;
 pub use metrics::Metrics;

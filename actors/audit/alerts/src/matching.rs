@@ -1,12 +1,14 @@
-//! Selects the events that a rule matches, and the values that it groups them by.
+//! Selects the events that a rule matches.
 
 use std::collections::BTreeMap;
 
-use aesp_audit::{Filter, tool, words};
+use aesp_audit::{Filter, words};
 use aesp_audit_formats::Severity;
-use aesp_outbound::cut;
 use aesp_proto::v1::{AuditEvent, EventType, Outcome};
+use regex::{Regex, RegexBuilder};
 use serde::{Deserialize, Serialize};
+
+use crate::field::Field;
 
 /// Which events are meant. What is empty lets everything pass; all that is said must fit.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -57,6 +59,15 @@ pub struct Match {
     /// Not those.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub except: Option<Box<Match>>,
+    /// Regular expressions that are found in the values, by the names that `group_by` takes. An event without the value does not fit.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub regex: BTreeMap<String, String>,
+    /// At least one of these fits.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub any: Vec<Match>,
+    /// Each of these fits.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub all: Vec<Match>,
 }
 
 /// A [`Match`] that was found to make sense.
@@ -69,10 +80,15 @@ pub(crate) struct Matcher {
     fields: BTreeMap<String, String>,
     min_severity: Severity,
     except: Option<Box<Matcher>>,
+    regex: Vec<(Field, Regex)>,
+    any: Vec<Matcher>,
+    all: Vec<Matcher>,
 }
 
-/// How deep exceptions of exceptions may go.
-const DEPTH: usize = 3;
+/// How deep `except`, `any` and `all` may be nested.
+const DEPTH: usize = 10;
+/// Bytes of a compiled regular expression, and of its cache.
+const REGEX_BYTES: usize = 256 << 10;
 /// Entries of one list.
 const ENTRIES: usize = 100;
 
@@ -83,6 +99,12 @@ impl Match {
     /// What makes no sense in it.
     pub(crate) fn compile(&self) -> Result<Matcher, String> {
         self.compile_within(DEPTH)
+    }
+
+    /// Returns how many regular expressions it has.
+    pub(crate) fn regexes(&self) -> usize {
+        let nested = self.any.iter().chain(&self.all).chain(self.except.as_deref());
+        self.regex.len() + nested.map(Self::regexes).sum::<usize>()
     }
 
     fn compile_within(&self, depth: usize) -> Result<Matcher, String> {
@@ -97,7 +119,8 @@ impl Match {
             &self.source_ips,
             &self.policies,
         ];
-        if lists.iter().any(|list| list.len() > ENTRIES) || self.fields.len() > ENTRIES {
+        let others = [self.fields.len(), self.any.len(), self.all.len()];
+        if lists.iter().map(|list| list.len()).chain(others).any(|entries| entries > ENTRIES) {
             return Err(format!("a list has more than {ENTRIES} entries"));
         }
         let (groups, actions): (Vec<_>, Vec<_>) =
@@ -116,10 +139,13 @@ impl Match {
             words: words(&self.words),
             ..Filter::default()
         };
-        let except = match &self.except {
-            None => None,
-            Some(_) if depth == 0 => return Err(format!("exceptions go deeper than {DEPTH}")),
-            Some(except) => Some(Box::new(except.compile_within(depth - 1)?)),
+        let nested = |inner: &Self| match depth {
+            0 => Err(format!("`except`, `any` and `all` are nested deeper than {DEPTH}")),
+            _ => inner.compile_within(depth - 1),
+        };
+        let regex = |(name, text): (&String, &String)| {
+            let built = RegexBuilder::new(text).size_limit(REGEX_BYTES).dfa_size_limit(REGEX_BYTES).build();
+            Ok((Field::parse(name)?, built.map_err(|error| format!("the expression for `{name}`: {error}"))?))
         };
         Ok(Matcher {
             filter,
@@ -127,7 +153,10 @@ impl Match {
             actions,
             fields: self.fields.clone(),
             min_severity: self.min_severity.unwrap_or_default(),
-            except,
+            except: self.except.as_deref().map(nested).transpose()?.map(Box::new),
+            regex: self.regex.iter().map(regex).collect::<Result<_, String>>()?,
+            any: self.any.iter().map(nested).collect::<Result<_, _>>()?,
+            all: self.all.iter().map(nested).collect::<Result<_, _>>()?,
         })
     }
 }
@@ -143,6 +172,12 @@ impl Matcher {
             && self.fields.iter().all(|(name, value)| event.metadata.get(name) == Some(value))
             && Severity::of(event) >= self.min_severity
             && self.except.as_ref().is_none_or(|except| !except.admits(event))
+            && self
+                .regex
+                .iter()
+                .all(|(field, regex)| field.whole(event).is_some_and(|value| regex.is_match(&value)))
+            && (self.any.is_empty() || self.any.iter().any(|one| one.admits(event)))
+            && self.all.iter().all(|one| one.admits(event))
     }
 }
 
@@ -162,86 +197,17 @@ pub(crate) fn outcome(text: &str) -> Option<Outcome> {
     Outcome::from_str_name(&name).filter(|outcome| *outcome != Outcome::Unspecified)
 }
 
-/// By what a rule tells events apart.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Field {
-    /// As it stands in the rule.
-    pub(crate) name: String,
-    /// As it is called in labels.
-    pub(crate) label: String,
-}
-
-/// What stands before the name of an event's own field.
-const OWN: &str = "field:";
-/// Bytes of a value that count.
-const VALUE_BYTES: usize = 200;
-const FIELDS: [&str; 10] = [
-    "principal",
-    "session",
-    "action",
-    "outcome",
-    "type",
-    "resource",
-    "tool",
-    "source_ip",
-    "reason",
-    "policy",
-];
-
-impl Field {
-    /// Reads the name of a field.
-    ///
-    /// # Errors
-    /// What would be right.
-    pub(crate) fn parse(name: &str) -> Result<Self, String> {
-        let label = match name.strip_prefix(OWN) {
-            Some(own) => own,
-            None if FIELDS.contains(&name) => name,
-            None => return Err(format!("`{name}` is none of {}, or field:NAME", FIELDS.join(", "))),
-        };
-        if !is_label(label) {
-            return Err(format!("`{label}` is no name of letters, digits and `_`"));
-        }
-        Ok(Self { name: name.to_owned(), label: label.to_owned() })
-    }
-
-    /// Returns the value that the event has, bounded and without control characters; empty if it has none.
-    pub(crate) fn of(&self, event: &AuditEvent) -> String {
-        let value = match self.name.as_str() {
-            "principal" => event.principal_id.as_str(),
-            "session" => &event.session_id,
-            "action" => &event.action,
-            "outcome" => event.outcome().as_str_name().trim_start_matches("OUTCOME_"),
-            "type" => event.event_type().as_str_name(),
-            "resource" => &event.resource,
-            "tool" => tool(&event.resource).unwrap_or_default(),
-            "source_ip" => &event.source_ip,
-            "reason" => &event.reason,
-            "policy" => event.policy_violations.first().map(String::as_str).unwrap_or_default(),
-            own => {
-                let own = own.strip_prefix(OWN).unwrap_or_default();
-                event.metadata.get(own).map(String::as_str).unwrap_or_default()
-            }
-        };
-        let value = cut(value.to_owned());
-        value[..value.floor_char_boundary(VALUE_BYTES)].to_owned()
-    }
-}
-
-/// Tells whether a label may be called so.
-///
-/// Source: Prometheus, "Data model": label names.
-pub(crate) fn is_label(name: &str) -> bool {
-    let first = |c: char| c.is_ascii_alphabetic() || c == '_';
-    name.len() <= 63
-        && !name.starts_with("__")
-        && name.starts_with(first)
-        && name.chars().all(|c| first(c) || c.is_ascii_digit())
-}
-
 /// Tells whether the event is about alerts, and made by their own duties: rules never see those, or alerts about alerts would never end.
 pub(crate) fn is_own(event: &AuditEvent) -> bool {
     OWN_ACTIONS.contains(&event.action.as_str())
+}
+
+/// Tells whether the event's principal had proved who it is. A failed login names an account that anybody can name, and a report from
+/// outside says what its sender likes.
+pub(crate) fn is_authenticated(event: &AuditEvent) -> bool {
+    let login =
+        event.event_type() == EventType::Authentication || event.action.starts_with("authentication.");
+    !event.principal_id.is_empty() && !event.external && (!login || event.outcome() == Outcome::Success)
 }
 
 /// What the duties themselves put on record.
@@ -297,6 +263,9 @@ mod tests {
             ("types = [\"NOTHING\"]", "NOTHING"),
             ("outcomes = [\"maybe\"]", "maybe"),
             ("principals = [\"bob\"]", "bob"),
+            ("regex = { color = \"a\" }", "color"),
+            ("any = [{ regex = { tool = \"(\" } }]", "unclosed group"),
+            ("regex = { tool = \"(a{1000}){1000}\" }", "size limit"),
         ] {
             let error = toml::from_str::<Match>(text).unwrap().compile().unwrap_err();
             assert!(error.contains(why), "{error}");
@@ -308,16 +277,5 @@ mod tests {
         assert!(deep.compile().is_err());
         assert!(Field::parse("color").unwrap_err().contains("source_ip"));
         assert!(Field::parse("field:a-b").is_err() && Field::parse("field:__a").is_err());
-    }
-
-    #[test]
-    fn values_are_bounded_and_on_one_line() {
-        let mut one = event("tool.invoke", Outcome::Denied);
-        one.resource = format!("tool:{}\n@1", "ä".repeat(500));
-        let value = Field::parse("tool").unwrap().of(&one);
-        assert!(value.len() <= VALUE_BYTES && !value.contains('\n') && value.starts_with('ä'));
-        one.metadata.insert("node".into(), "n1".into());
-        assert_eq!(Field::parse("field:node").unwrap().of(&one), "n1");
-        assert_eq!(Field::parse("outcome").unwrap().of(&one), "DENIED");
     }
 }

@@ -362,10 +362,16 @@ impl OwnedTenants {
         if matches!(news, News::Fired(_)) {
             event.details.reason = alert.summary();
             event.details.fields.push(("value".into(), alert.value.clone()));
-            event
-                .details
-                .fields
-                .extend(alert.labels.iter().map(|(name, value)| (name.clone(), value.clone())));
+            // Responses are decided on these, so no label may pass for one of them.
+            let events: Vec<String> = alert.events.iter().map(ToString::to_string).collect();
+            let own = [
+                ("alert_id", alert.id.to_string()),
+                ("authenticated", alert.authenticated.to_string()),
+                ("events", events.join(" ")),
+            ];
+            let labels = alert.labels.iter().filter(|(name, _)| own.iter().all(|(own, _)| own != name));
+            event.details.fields.extend(labels.map(|(name, value)| (name.clone(), value.clone())));
+            event.details.fields.extend(own.map(|(name, value)| (name.to_owned(), value)));
         } else {
             event.details.fields.push(("alertname".into(), alert.rule.clone()));
         }

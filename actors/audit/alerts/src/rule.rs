@@ -10,7 +10,9 @@ use sha2::{Digest, Sha256};
 use crate::{
     Wait,
     document::{Armed, Escalation, Kind, RuleForm},
-    matching::{Field, Matcher, is_label},
+    field::{Field, is_label},
+    matching::Matcher,
+    sequence::Sequence,
     template::Template,
     window::Window,
 };
@@ -39,13 +41,15 @@ pub(crate) struct Rule {
 }
 
 /// When there is an alert.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub(crate) enum Condition {
     Threshold { count: u64, window: Window },
     Rate { per_second: f64, window: Window },
     Ratio { ratio: f64, min_total: u64, window: Window },
     Absence { after_ms: i64, memory_ms: i64, at_once: bool },
     FirstSeen { memory_ms: i64, learn_ms: i64 },
+    Distinct { field: Field, count: usize, within_ms: i64 },
+    Sequence { sequence: Sequence, within_ms: i64 },
 }
 
 impl Condition {
@@ -54,7 +58,24 @@ impl Condition {
             Self::Threshold { window, .. } | Self::Rate { window, .. } | Self::Ratio { window, .. } => {
                 Some(*window)
             }
-            Self::Absence { .. } | Self::FirstSeen { .. } => None,
+            _ => None,
+        }
+    }
+
+    /// Returns how long an event counts, for the conditions that keep times instead of a [`Window`]'s slots.
+    pub(crate) fn within_ms(&self) -> Option<i64> {
+        match self {
+            Self::Distinct { within_ms, .. } | Self::Sequence { within_ms, .. } => Some(*within_ms),
+            _ => None,
+        }
+    }
+
+    /// Returns how many such times a group keeps at the most.
+    pub(crate) fn times(&self) -> usize {
+        match self {
+            Self::Distinct { count, .. } => *count,
+            Self::Sequence { sequence, .. } => sequence.events(),
+            _ => 0,
         }
     }
 
@@ -82,6 +103,8 @@ const TEXTS: usize = 20;
 const TEXT_BYTES: usize = 1_024;
 const FIELDS: usize = 5;
 const ESCALATIONS: usize = 5;
+/// The most values or events that a `distinct` or `sequence` rule may ask for: a group keeps a time for each.
+pub(crate) const TIMES: u64 = 1_000;
 /// What the Host itself says of every alert.
 pub(crate) const BASE_LABELS: [&str; 4] = ["alertname", "severity", "tenant", "overflow"];
 
@@ -92,6 +115,12 @@ pub(crate) fn is_name(name: &str) -> bool {
 }
 
 impl RuleForm {
+    /// Returns how many regular expressions its filters have.
+    pub(crate) fn regexes(&self) -> usize {
+        let steps = self.steps.iter().map(|step| &step.events);
+        steps.chain([&self.events]).chain(&self.of).chain(&self.resolve_on).map(crate::Match::regexes).sum()
+    }
+
     /// Checks the rule and prepares it for use.
     ///
     /// # Errors
@@ -169,7 +198,10 @@ impl RuleForm {
             let wrong = given && !kinds.contains(&self.kind);
             if wrong { Err(format!("`{name}` does not go with this `kind`")) } else { Ok(()) }
         };
-        only("count", self.count.is_some(), &[Kind::Threshold])?;
+        only("count", self.count.is_some(), &[Kind::Threshold, Kind::Distinct])?;
+        only("distinct", self.distinct.is_some(), &[Kind::Distinct])?;
+        only("steps", !self.steps.is_empty(), &[Kind::Sequence])?;
+        only("any_order", self.any_order, &[Kind::Sequence])?;
         only("per_second", self.per_second.is_some(), &[Kind::Rate])?;
         only("ratio", self.ratio.is_some(), &[Kind::Ratio])?;
         only("of", self.of.is_some(), &[Kind::Ratio])?;
@@ -177,7 +209,7 @@ impl RuleForm {
         only("memory", self.memory.is_some(), &[Kind::Absence, Kind::FirstSeen])?;
         only("learn", !self.learn.is_zero(), &[Kind::FirstSeen])?;
         only("armed", self.armed != Armed::default(), &[Kind::Absence])?;
-        only("window", self.window.is_some(), &[Kind::Threshold, Kind::Rate, Kind::Ratio, Kind::Absence])?;
+        only("window", self.window.is_some() && self.kind == Kind::FirstSeen, &[])?;
         if self.kind == Kind::FirstSeen && !self.hold.is_zero() {
             return Err("`for` does not go with this `kind`: a value is new only once".into());
         }
@@ -224,6 +256,21 @@ impl RuleForm {
                     return Err("`group_by` says what is new, such as [\"source_ip\"]".into());
                 }
                 Condition::FirstSeen { memory_ms, learn_ms: self.learn.ms() }
+            }
+            Kind::Distinct => {
+                let name = self
+                    .distinct
+                    .as_ref()
+                    .ok_or("`distinct` is missing: the field to count, such as \"tool\"")?;
+                let field = Field::parse(name).map_err(|why| format!("`distinct`: {why}"))?;
+                let count = self.count.filter(|count| (1..=TIMES).contains(count));
+                let count = count.and_then(|count| usize::try_from(count).ok());
+                let count = count.ok_or_else(|| format!("`count` is missing, or not from 1 to {TIMES}"))?;
+                Condition::Distinct { field, count, within_ms: window()?.ms() }
+            }
+            Kind::Sequence => {
+                let sequence = Sequence::new(&self.steps, self.any_order)?;
+                Condition::Sequence { sequence, within_ms: window()?.ms() }
             }
         })
     }
@@ -274,7 +321,7 @@ impl RuleForm {
     }
 
     /// Returns what is different when what was counted so far means nothing any more.
-    fn fingerprint(&self) -> String {
+    pub(crate) fn fingerprint(&self) -> String {
         #[derive(Serialize)]
         struct Counted<'a>(
             Kind,
@@ -287,7 +334,14 @@ impl RuleForm {
         );
         let Self { kind, events, of, window, group_by, armed, learn, .. } = self;
         let counted = Counted(*kind, events, of, *window, group_by, *armed, *learn);
-        let text = serde_json::to_vec(&counted).expect("numbers, texts and lists");
+        // Stored groups of the other kinds were fingerprinted without these keys.
+        let text = match kind {
+            Kind::Distinct | Kind::Sequence => {
+                serde_json::to_vec(&(counted, &self.distinct, &self.steps, self.any_order))
+            }
+            _ => serde_json::to_vec(&counted),
+        };
+        let text = text.expect("numbers, texts and lists");
         HEXLOWER.encode(&Sha256::digest(text)[..8])
     }
 }

@@ -8,6 +8,7 @@ use std::{
 use aesp_proto::TenantId;
 
 use crate::{
+    Match,
     document::{Document, RuleForm, Tuning},
     rule::Rule,
 };
@@ -21,6 +22,9 @@ pub(crate) struct Rules {
 /// The most rules of a tenant's own, and the most groups that they may have together.
 const RULES: usize = 100;
 const ALL_GROUPS: usize = 50_000;
+/// The most times that the groups of its `distinct` and `sequence` rules may keep together.
+const ALL_TIMES: usize = 1_500_000;
+const REGEXES: usize = 300;
 const TESTS: usize = 200;
 
 #[derive(serde::Deserialize)]
@@ -30,18 +34,23 @@ struct BuiltIn {
     platform: Vec<RuleForm>,
 }
 
-/// The rules that are there without anybody's doing.
-const BUILT_IN: &str = include_str!("builtin.toml");
-
-/// Returns the built-in rules of a tenant; those about the Host itself are the platform's.
-fn built_in(tenant: TenantId) -> Vec<RuleForm> {
-    static READ: OnceLock<BuiltIn> = OnceLock::new();
-    let all = READ.get_or_init(|| toml::from_str(BUILT_IN).expect("it is tested"));
-    let mut rules = all.everywhere.clone();
-    if tenant == TenantId::PLATFORM {
-        rules.extend(all.platform.iter().cloned());
+impl BuiltIn {
+    /// Returns those of a tenant; the rules about the Host itself are the platform's.
+    fn of(&self, tenant: TenantId) -> impl Iterator<Item = &RuleForm> {
+        self.everywhere.iter().chain(self.platform.iter().filter(move |_| tenant == TenantId::PLATFORM))
     }
-    rules
+}
+
+/// Returns the built-in rules of a tenant.
+fn built_in(tenant: TenantId, document: &Document) -> Vec<RuleForm> {
+    static READ: OnceLock<[BuiltIn; 2]> = OnceLock::new();
+    let [general, threats] = READ.get_or_init(|| {
+        [include_str!("builtin.toml"), include_str!("threats.toml")]
+            .map(|text| toml::from_str(text).expect("it is tested"))
+    });
+    // A document from before the threat rules may use one of their names, and stays valid.
+    let threats = threats.of(tenant).filter(|rule| document.rules.iter().all(|own| own.name != rule.name));
+    general.of(tenant).chain(threats).cloned().collect()
 }
 
 impl Rules {
@@ -53,8 +62,14 @@ impl Rules {
         if document.rules.len() > RULES || document.tests.len() > TESTS {
             return Err(format!("there are more than {RULES} rules or {TESTS} tests"));
         }
+        let exceptions = document.builtin.values().filter_map(|tuning| tuning.except.as_ref());
+        let regexes: usize =
+            document.rules.iter().map(RuleForm::regexes).chain(exceptions.map(Match::regexes)).sum();
+        if regexes > REGEXES {
+            return Err(format!("the rules have {regexes} regular expressions, more than {REGEXES}"));
+        }
         let mut rules = Vec::new();
-        let given = built_in(tenant);
+        let given = built_in(tenant, document);
         if let Some(unknown) =
             document.builtin.keys().find(|name| given.iter().all(|rule| rule.name != **name))
         {
@@ -72,7 +87,10 @@ impl Rules {
             if let Some(tuning) = tuning {
                 tune(&mut form, tuning);
             }
-            let rule = form.compile().map_err(|why| format!("`builtin.{}`: {why}", form.name))?;
+            let mut rule = form.compile().map_err(|why| format!("`builtin.{}`: {why}", form.name))?;
+            // Built-in rules use `all` to leave out events that later releases added. What they counted before stays valid.
+            let events = Match { all: Vec::new(), ..form.events.clone() };
+            rule.fingerprint = RuleForm { events, ..form.clone() }.fingerprint();
             rules.push((form, true, Arc::new(rule)));
         }
         for form in &document.rules {
@@ -87,6 +105,13 @@ impl Rules {
             rules.iter().filter(|(_, built_in, _)| !built_in).map(|(.., rule)| rule.max_groups).sum();
         if groups > ALL_GROUPS {
             return Err(format!("`max_groups` of all rules is {groups} together, more than {ALL_GROUPS}"));
+        }
+        let own = rules.iter().filter(|(_, built_in, _)| !built_in);
+        let times: usize = own.map(|(.., rule)| rule.max_groups * rule.condition.times()).sum();
+        if times > ALL_TIMES {
+            return Err(format!(
+                "`max_groups` times the counts of all `distinct` and `sequence` rules is {times}, more than {ALL_TIMES}: lower `max_groups`"
+            ));
         }
         Ok(Self { rules })
     }
@@ -152,8 +177,16 @@ fn tune(form: &mut RuleForm, tuning: &Tuning) {
 
 #[cfg(test)]
 mod tests {
+    use aesp_proto::{
+        AlertId, Timestamp,
+        v1::{AuditEvent, EventType, Outcome},
+    };
+
     use super::*;
-    use crate::table;
+    use crate::{
+        table,
+        tenant_alerts::{Changes, TenantAlerts},
+    };
 
     #[test]
     fn the_built_in_rules_make_sense_and_say_what_to_do() {
@@ -170,7 +203,8 @@ mod tests {
 
     #[test]
     fn the_built_in_rules_pass_their_tests() {
-        let document = Document::read(include_str!("builtin_tests.toml")).unwrap();
+        let text = concat!(include_str!("builtin_tests.toml"), include_str!("threats_tests.toml"));
+        let document = Document::read(text).unwrap();
         let rules = Rules::compile(TenantId::PLATFORM, &document).unwrap();
         let failed = table::run(TenantId::PLATFORM, &rules, &document.tests);
         assert!(failed.is_empty(), "{failed:#?}");
@@ -182,6 +216,59 @@ mod tests {
         for (form, _) in rules.forms() {
             assert!(named.contains(form.name.as_str()), "{} has no test", form.name);
         }
+    }
+
+    #[test]
+    fn threat_rules_are_tagged_and_documented() {
+        let rules = Rules::compile(TenantId::PLATFORM, &Document::default()).unwrap();
+        let guide = include_str!("../../../../docs/guides/alerts.md");
+        let threats: Vec<_> = rules.all().filter(|rule| rule.labels.contains_key("threat")).collect();
+        assert!(threats.len() >= 20);
+        for rule in threats {
+            let [threat, atlas, owasp] = ["threat", "atlas", "owasp"].map(|name| rule.labels[name].as_str());
+            let row = guide
+                .lines()
+                .rfind(|line| line.starts_with(&format!("| `{}`", rule.name)))
+                .unwrap_or_default();
+            assert!(threat == "true" && row.ends_with(&format!("| {atlas} | {owasp} |")), "{}", rule.name);
+        }
+    }
+
+    #[test]
+    fn a_successful_call_makes_no_state() {
+        let rules = Rules::compile(TenantId::PLATFORM, &Document::default()).unwrap();
+        let mut alerts = TenantAlerts::new(TenantId::PLATFORM, rules.into(), Arc::default(), Timestamp(0));
+        let call = AuditEvent {
+            event_type: EventType::ToolInvocation.into(),
+            action: "tool.invoke".into(),
+            outcome: Outcome::Success.into(),
+            principal_id: "prn_aaaaaaaaaaaaaaaaaaaaaaaaaa".into(),
+            resource: "tool:echo@1.0.0".into(),
+            source_ip: "192.0.2.1".into(),
+            ..AuditEvent::default()
+        };
+        let mut changes = Changes::default();
+        alerts.observe(&call, &mut |_| AlertId::from_bytes([1; 16]), &mut changes);
+        assert!(changes.is_empty() && alerts.is_idle());
+    }
+
+    /// Stored groups carry these; with another fingerprint, an upgrade would end their alerts.
+    #[test]
+    fn fingerprints_are_those_of_released_versions() {
+        let rules = Rules::compile(TenantId::PLATFORM, &Document::default()).unwrap();
+        for (name, fingerprint) in
+            [("failed-authentications", "11c9be8ca6a7f12e"), ("backup-overdue", "bd805e3535fd61d6")]
+        {
+            assert_eq!(rules.all().find(|rule| rule.name == name).unwrap().fingerprint, fingerprint);
+        }
+    }
+
+    #[test]
+    fn an_own_rule_replaces_a_threat_rule_of_its_name() {
+        let rules =
+            compiled("[[rules]]\nname = \"credential-stuffing\"\ncount = 7\nwindow = \"5m\"").unwrap();
+        let (form, built_in) = rules.find("credential-stuffing").unwrap();
+        assert_eq!((form.count, built_in), (Some(7), false));
     }
 
     fn compiled(text: &str) -> Result<Rules, String> {
@@ -211,6 +298,30 @@ mod tests {
             (rule("kind = \"ratio\"\nratio = 2.0\nwindow = \"5m\"\nof = {}"), "up to 1"),
             (rule("kind = \"ratio\"\nratio = 0.5\nwindow = \"5m\""), "`of` is missing"),
             (rule("kind = \"first_seen\""), "what is new"),
+            (rule("kind = \"distinct\"\ncount = 2\nwindow = \"5m\""), "`distinct` is missing"),
+            (rule("kind = \"distinct\"\ndistinct = \"tool\"\ncount = 1001\nwindow = \"5m\""), "1 to 1000"),
+            (
+                rule(
+                    "kind = \"distinct\"\ndistinct = \"tool\"\ncount = 1000\nwindow = \"5m\"\nmax_groups = 2000",
+                ),
+                "lower `max_groups`",
+            ),
+            (rule("kind = \"sequence\"\nwindow = \"5m\""), "`steps` has"),
+            (
+                rule("kind = \"sequence\"\nwindow = \"5m\"\nsteps = [{ events = {}, count = 0 }]"),
+                "step 1: `count`",
+            ),
+            (
+                rule(
+                    "kind = \"sequence\"\nwindow = \"5m\"\nsteps = [{ events = {}, count = 1000 }, { events = {} }]",
+                ),
+                "1000 events",
+            ),
+            (rule("count = 1\nwindow = \"5m\"\nany_order = true"), "`any_order` does not go"),
+            (
+                rule(&"[[rules.events.any]]\nregex = { tool = \"a\" }\n".repeat(301)),
+                "301 regular expressions",
+            ),
             (rule("kind = \"first_seen\"\ngroup_by = [\"tool\"]\nfor = \"5m\""), "`for`"),
             (
                 rule("kind = \"absence\"\nwindow = \"5m\"\narmed = \"at_once\"\ngroup_by = [\"tool\"]"),

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, str::FromStr};
 use aesp_proto::{PrincipalId, SilenceId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::matching::is_label;
+use crate::field::is_label;
 
 /// A time in which nobody is told of some alerts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -89,13 +89,21 @@ impl Tracker {
 
     /// Takes an event in that happened at `at`, not after `now`; time has passed until then.
     pub(crate) fn observe(&mut self, now: Timestamp, at: Timestamp, event: &AuditEvent, out: &mut Out<'_>) {
-        let rule = Arc::clone(&self.rule);
-        let hits = rule.events.admits(event);
+        let rule = &self.rule;
+        let hits = rule.events.admits(event)
+            && match &rule.condition {
+                Condition::Distinct { field, .. } => {
+                    field.whole(event).is_some_and(|value| !value.is_empty())
+                }
+                Condition::Sequence { sequence, .. } => sequence.admits(event),
+                _ => true,
+            };
         let counts = rule.of.as_ref().is_some_and(|of| of.admits(event));
         let ends = rule.resolve_on.as_ref().is_some_and(|ends| ends.admits(event));
         if !hits && !counts && !ends {
             return;
         }
+        let rule = Arc::clone(rule);
         let key: Key = rule.group_by.iter().map(|field| field.of(event)).collect();
         if ends {
             self.end(&key, now, ENDED, out);
@@ -103,12 +111,19 @@ impl Tracker {
         if !hits && !counts {
             return;
         }
+        // The later steps of a sequence, such as every successful login, must not use up the rule's groups.
+        if let Condition::Sequence { sequence, .. } = &rule.condition
+            && !self.groups.contains_key(&key)
+            && !sequence.begins_with(event)
+        {
+            return;
+        }
         let key = self.find_or_make(key, now, at, hits);
         let Some(group) = self.groups.get_mut(&key) else { return };
         let count = event.count.max(1);
         // What is counted is a part of its total, whether the total's filter says so or not.
         let total = if hits || counts { count } else { 0 };
-        group.count(&rule, now, at, if hits { count } else { 0 }, total, event.event_id.parse().ok());
+        group.count(&rule, now, at, if hits { count } else { 0 }, total, event);
         self.look(&key, now, true, out);
     }
 
@@ -184,5 +199,7 @@ pub(crate) fn overflow() -> Key {
     vec![OVERFLOW.to_owned()]
 }
 
+#[cfg(test)]
+mod correlation_tests;
 #[cfg(test)]
 mod tests;

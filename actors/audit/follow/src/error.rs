@@ -12,6 +12,15 @@ pub enum Error {
     /// What is stored is not what a follower wrote: an operator must look.
     #[error("data derived from the audit log is damaged: {0}")]
     Damaged(String),
+    /// Something else that the follower needs has failed.
+    #[error(transparent)]
+    Other(std::sync::Arc<aesp_proto::Error>),
+}
+
+impl From<aesp_proto::Error> for Error {
+    fn from(error: aesp_proto::Error) -> Self {
+        Self::Other(error.into())
+    }
 }
 
 impl Error {

@@ -1,5 +1,7 @@
 //! Names of the event [fields](crate::Details::fields) that the log itself interprets.
 
+use aesp_proto::v1::AuditEvent;
+
 /// The [`TraceId`](crate::TraceId) of the request.
 pub const TRACE_ID: &str = "trace_id";
 /// The roles and policies that permitted it, with [`BETWEEN`] between them.
@@ -18,7 +20,18 @@ pub const VALUE_BYTES: usize = 4096;
 /// Tells whether the words of a field can be searched for: not of those that are asked for by themselves, nor of content, which
 /// would crowd out all others.
 pub(crate) fn has_words(name: &str) -> bool {
-    !matches!(name, TRACE_ID | PERMITTED_BY | ARGUMENTS_CONTENT | RESULT_CONTENT | STREAM_CONTENT)
+    !matches!(
+        name,
+        TRACE_ID
+            | PERMITTED_BY
+            | ARGUMENTS_CONTENT
+            | RESULT_CONTENT
+            | STREAM_CONTENT
+            | CHARGE
+            | COST
+            | RESULT_BYTES
+            | CREDENTIAL
+    )
 }
 
 /// The field of a call's record that has the arguments which policies may read, JSON of `PolicyArguments`: what is needed to decide
@@ -30,3 +43,32 @@ pub const DEPTH: &str = "depth";
 pub const AUTHENTICATION: &str = "authentication";
 /// The same of the caller for whom a Runtime made a nested call.
 pub const BEHALF_AUTHENTICATION: &str = "behalf_authentication";
+/// The labels of the data in a call's arguments, with [`BETWEEN`] between them.
+pub const ARGUMENT_LABELS: &str = "argument_labels";
+/// The classification of the data in a call's arguments, where it is above the contract's.
+pub const ARGUMENT_CLASSIFICATION: &str = "argument_classification";
+/// The size of a call's result and of the parts of its stream.
+pub const RESULT_BYTES: &str = "result_bytes";
+/// The id of the access token that a call came with.
+pub const CREDENTIAL: &str = "credential";
+/// What threat detection flagged a call for, with [`BETWEEN`] between them.
+pub const THREAT_FLAGS: &str = "threat_flags";
+/// What an event is charged, as JSON.
+pub const CHARGE: &str = "charge";
+/// The total of that, in millionths of the tenant's currency.
+pub const COST: &str = "cost_micros";
+
+/// Tells whether the Host's events of this action can have a charge.
+#[must_use]
+pub fn is_metered(action: &str) -> bool {
+    matches!(
+        action,
+        "tool.invoke" | "tool.answer" | "tool.settle" | "tool.resolve" | "tool.log_result" | "cost.record"
+    )
+}
+
+/// Returns an event's [`CHARGE`]. An event that a client has reported has none, whatever its fields say.
+#[must_use]
+pub fn charge(event: &AuditEvent) -> Option<&str> {
+    event.metadata.get(CHARGE).filter(|_| !event.external && is_metered(&event.action)).map(String::as_str)
+}

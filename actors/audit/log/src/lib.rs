@@ -57,6 +57,7 @@ mod rows;
 mod sealed_check;
 mod seek;
 pub mod signed;
+mod statement;
 mod tail;
 mod tiles;
 pub mod timeline;
@@ -85,11 +86,15 @@ pub use reader::{Opener, Stored, end_of_log, place_before, read_at, read_span};
 pub use receipt::Receipt;
 pub use recorder::{Options, Recorder};
 pub use refused::Refused;
-pub use retention::{RetentionClass, RetentionPolicy, RetentionRule, STANDARD, STANDARD_CLASS, subject_of};
+pub use retention::{
+    DATA_SUBJECT, RetentionClass, RetentionPolicy, RetentionRule, STANDARD, STANDARD_CLASS, period_in,
+    subject_of,
+};
 pub use rows::Position;
 pub use sealed_check::{SealedLog, SealedLogs};
+pub use statement::Statement;
 pub use tail::{Found, ReadFrom, Tail, find, tail};
 pub use tiles::write_tiles;
 pub use verify::{Against, Broken, Report, Trust, verify, verify_with};
-pub use view::ERASED_AT;
+pub use view::{ERASED_AT, SEALED_BECAUSE};
 pub use writers::Writers;

@@ -7,7 +7,7 @@ use futures::{TryFutureExt, future::BoxFuture};
 use tokio::sync::watch;
 
 use crate::{
-    Error, Event, Metrics, PublicKey, Receipt, Refused, Writers,
+    Error, Event, Metrics, PublicKey, Receipt, Refused, Statement, Writers,
     draft::Draft,
     flush::Flusher,
     key::NodeKey,
@@ -71,7 +71,7 @@ struct Inner {
     clock: Arc<dyn Clock>,
     queues: Arc<Queues>,
     refusals: Arc<Refusals>,
-    public_key: PublicKey,
+    key: Arc<NodeKey>,
     metrics: Metrics,
     committed: watch::Sender<()>,
 }
@@ -90,7 +90,6 @@ impl Recorder {
         let key = Arc::new(NodeKey::load_or_create(&store).await?);
         // It changes only while no node has the store.
         let log_epoch = store.run(|tx| Box::pin(async move { tx.log_epoch().await })).await?;
-        let public_key = key.public();
         let limits = Limits { total: options.queue_units, per_tenant: options.tenant_units };
         let queues = Arc::new(Queues::new(options.writers, limits));
         let refusals = Arc::new(Refusals::new(options.refusal_sorts));
@@ -110,7 +109,7 @@ impl Recorder {
             Writer::new(store, queues, clock, entropy, key, options, committed)
         };
         let writers = Writers::start(queues.iter().map(write).collect(), flusher, &options).await?;
-        let inner = Inner { store, clock, queues, refusals, public_key, metrics, committed };
+        let inner = Inner { store, clock, queues, refusals, key, metrics, committed };
         Ok((Self { inner: Arc::new(inner) }, writers))
     }
 
@@ -223,7 +222,13 @@ impl Recorder {
     /// Returns the key that verifies this log.
     #[must_use]
     pub fn public_key(&self) -> PublicKey {
-        self.inner.public_key
+        self.inner.key.public()
+    }
+
+    /// Signs a statement with the key that signs this log's batches.
+    #[must_use]
+    pub fn sign(&self, format: &str, statement: serde_json::Value) -> Statement {
+        Statement::sign(&self.inner.key, format, statement)
     }
 
     /// Seals the events. The caller keeps them until they are written, so that it frees them, too, and not the writer.

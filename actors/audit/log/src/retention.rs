@@ -13,6 +13,8 @@ use crate::Event;
 pub const STANDARD: &str = "standard";
 /// Its number.
 pub const STANDARD_CLASS: u16 = 0;
+/// What the resource of an event begins with that is about a data subject; its pseudonym follows.
+pub const DATA_SUBJECT: &str = "data-subject:";
 /// What is kept for less than that, is kept in stretches of a day; the rest in calendar months.
 const DAILY_BELOW_DAYS: u32 = 60;
 const DAY_MS: i64 = 86_400_000;
@@ -119,11 +121,22 @@ fn date(day: u32) -> Option<Date> {
     OffsetDateTime::from_unix_timestamp(i64::from(day) * DAY_MS / 1_000).ok().map(OffsetDateTime::date)
 }
 
-/// Returns whom an event is about: the account that it was done to, or else the one on whose behalf it was done, or who did it.
+/// Returns whom an event is about: the account or data subject that it was done to, or else the one on whose behalf it was done, or who did it.
 #[must_use]
 pub fn subject_of(event: &Event) -> Option<PrincipalId> {
-    let named = event.details.resource.strip_prefix("principal:").and_then(|named| named.split(' ').next());
+    let named =
+        ["principal:", DATA_SUBJECT].iter().find_map(|kind| event.details.resource.strip_prefix(kind));
+    let named = named.and_then(|named| named.split(' ').next());
     named.and_then(|named| named.parse().ok()).or(event.on_behalf_of).or(event.principal)
+}
+
+/// Returns the class and period of an event of this time, for data that is to be kept no longer than the event.
+///
+/// # Errors
+/// The store's.
+pub async fn period_in(tx: &Transaction, event: &Event, at: Timestamp) -> Result<AuditPeriod, StoreError> {
+    let keys = tx.tenant_keys(event.tenant).await?;
+    Ok(rules(tx, event.tenant, &keys).await?.period_of(event, at))
 }
 
 /// Returns the tenant's rules as they are remembered beside its keys, or as the store has them.

@@ -14,7 +14,7 @@ use prost::Message;
 use crate::leaf::sealed_aad;
 
 /// Where [`AuditEvent::metadata`] says why the sensitive fields are empty.
-const SEALED_BECAUSE: &str = "aesp.sealed";
+pub const SEALED_BECAUSE: &str = "aesp.sealed";
 /// Where [`AuditEvent::metadata`] says when they were erased, in milliseconds since 1970.
 pub const ERASED_AT: &str = "aesp.erased_at_ms";
 /// Keys that are looked for at the same time.

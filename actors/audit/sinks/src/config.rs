@@ -83,6 +83,8 @@ pub enum Kind {
     Objects,
     /// OpenTelemetry logs over HTTP.
     Otlp,
+    /// A signed POST of charges alone, as a batch of CloudEvents.
+    Cloudevents,
 }
 
 impl Kind {
@@ -96,6 +98,7 @@ impl Kind {
             Self::Elasticsearch => "elasticsearch",
             Self::Objects => "objects",
             Self::Otlp => "otlp",
+            Self::Cloudevents => "cloudevents",
         }
     }
 }
@@ -211,7 +214,7 @@ impl Config {
             Kind::Objects => ["file:///", "s3://", "az://", "gs://"]
                 .iter()
                 .any(|scheme| self.target.len() > scheme.len() && self.target.starts_with(scheme)),
-            Kind::Webhook => self.url().is_some_and(|url| url.fragment().is_none()),
+            Kind::Webhook | Kind::Cloudevents => self.url().is_some_and(|url| url.fragment().is_none()),
             Kind::Splunk | Kind::Elasticsearch | Kind::Otlp => {
                 self.url().is_some_and(|url| url.query().is_none() && url.fragment().is_none())
             }
@@ -221,7 +224,7 @@ impl Config {
 
     fn check_secret(&self) -> Result<(), (&'static str, &'static str)> {
         match self.kind {
-            Kind::Webhook if self.secret.is_none() => {
+            Kind::Webhook | Kind::Cloudevents if self.secret.is_none() => {
                 Err(("secret", "a reference to the secret that signs, such as `file:PATH` or `vault:…`"))
             }
             Kind::Splunk if self.secret.is_none() => {
@@ -274,6 +277,7 @@ impl Config {
             kinds: self.types.iter().filter_map(|kind| filter::event_type(kind)).collect(),
             tenants: self.tenants.iter().filter_map(|tenant| filter::tenant(tenant)).collect(),
             least: self.min_severity,
+            charges_only: self.kind == Kind::Cloudevents,
             since,
         }
     }
@@ -281,7 +285,9 @@ impl Config {
     /// Returns what bounds a lane, with the kind's defaults.
     pub(crate) fn limits(&self) -> Limits {
         let (events, kib, age_ms) = match self.kind {
-            Kind::Syslog | Kind::Webhook | Kind::Elasticsearch | Kind::Otlp => (500, 1_024, 500),
+            Kind::Syslog | Kind::Webhook | Kind::Cloudevents | Kind::Elasticsearch | Kind::Otlp => {
+                (500, 1_024, 500)
+            }
             // Confirmations come late, so that fewer and larger batches serve better.
             Kind::Splunk => (2_000, 4_096, 1_000),
             // Few large objects.

@@ -15,6 +15,8 @@ pub(crate) struct Filter {
     pub(crate) tenants: Vec<TenantId>,
     /// Nothing below.
     pub(crate) least: Severity,
+    /// Only events with a charge.
+    pub(crate) charges_only: bool,
     /// Nothing before.
     pub(crate) since: Option<Timestamp>,
 }
@@ -29,6 +31,7 @@ impl Filter {
         (self.kinds.is_empty() || self.kinds.contains(&event.event_type()))
             && self.since.is_none_or(|since| event.timestamp_ms >= since.0)
             && Severity::of(event) >= self.least
+            && (!self.charges_only || aesp_audit::fields::charge(event).is_some())
     }
 }
 

@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 
 use aesp_audit_formats::Severity;
-use aesp_proto::v1::{AuditEvent, EventType, Outcome};
+use aesp_proto::{
+    Timestamp,
+    v1::{AuditEvent, EventType, Outcome},
+};
 use bytes::Bytes;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 /// Returns the event as a JSON object; what is empty is left out. The same event always gives the same bytes.
 pub(crate) fn value(event: &AuditEvent) -> Value {
@@ -41,6 +44,25 @@ pub(crate) fn value(event: &AuditEvent) -> Value {
 /// Returns [`value`] as one line without its line feed.
 pub(crate) fn json(event: &AuditEvent) -> Bytes {
     value(event).to_string().into()
+}
+
+/// Returns an event's charge as a CloudEvent. Its id is the audit event's, so it is the same whenever it is sent.
+///
+/// Source: CloudEvents 1.0.2, JSON event format.
+pub(crate) fn cloud_event(event: &AuditEvent) -> Bytes {
+    let charge = aesp_audit::fields::charge(event).unwrap_or_default();
+    let data: Value = serde_json::from_str(charge).unwrap_or_default();
+    let event = json!({
+        "specversion": "1.0",
+        "id": event.event_id,
+        "source": format!("urn:aesp:{}", event.tenant_id),
+        "type": "aesp.charge.v1",
+        "subject": data["principal"],
+        "time": Timestamp(data["at_ms"].as_i64().unwrap_or(event.timestamp_ms)).rfc3339_millis(),
+        "datacontenttype": "application/json",
+        "data": data,
+    });
+    event.to_string().into()
 }
 
 /// Returns the fields that are texts, by name; those that are empty are left out.

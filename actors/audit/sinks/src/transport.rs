@@ -48,7 +48,7 @@ pub(crate) fn open(config: &Config, means: Means) -> Result<Arc<dyn Transport>, 
     let failed = |what: String| setup(config, what);
     Ok(match config.kind {
         Kind::Syslog => Arc::new(syslog::Syslog::new(config, means).map_err(failed)?),
-        Kind::Webhook => Arc::new(webhook::Webhook::new(config, means).map_err(failed)?),
+        Kind::Webhook | Kind::Cloudevents => Arc::new(webhook::Webhook::new(config, means).map_err(failed)?),
         Kind::Splunk => Arc::new(splunk::Splunk::new(config, means).map_err(failed)?),
         Kind::Elasticsearch => Arc::new(elasticsearch::Elasticsearch::new(config, means).map_err(failed)?),
         Kind::Objects => Arc::new(objects::ObjectFiles::new(config, means).map_err(failed)?),

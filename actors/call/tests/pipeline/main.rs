@@ -3,6 +3,7 @@
 mod callers;
 mod captured;
 mod catalog_budget;
+mod charges;
 mod harness;
 mod last_hop;
 mod local_permits;

@@ -52,7 +52,8 @@ async fn a_node_that_passes_an_answer_on_judges_by_the_stored_past_less_the_call
     pipeline.enforce(ONCE).await;
     pipeline.call("write", "first".into(), b"{}").await.expect("permitted");
     let caller = pipeline.caller().await.expect("has a token");
-    let may = |id: &str| pipeline.calls.may_pass_on(&caller, pipeline.request("write", id.into(), b"{}"));
+    let may =
+        |id: &str| pipeline.calls.may_pass_on(&caller, pipeline.request("write", id.into(), b"{}"), None);
     may("first").await.expect("it does not stand against itself");
     assert_eq!(may("second").await.expect_err("one is allowed").code(), ErrorCode::PolicyViolation);
 }

@@ -62,7 +62,7 @@ pub use join::{
 pub use keys::{ensure_signing_key, retire_signing_key, rotate_signing_key};
 pub use login::{Grant, RefreshTerms, login_api_key, login_certificate};
 pub use name::{CertificateIdentity, PrincipalName};
-pub use one_time::{CodeLogin, confirm_codes, enroll_codes, login_with_code, reset_codes};
+pub use one_time::{CodeLogin, confirm_codes, enroll_codes, has_codes, login_with_code, reset_codes};
 pub use person::{Group, GroupName, Person, SourceName};
 pub use possession::Possession;
 pub use principal::Principal;

@@ -7,7 +7,7 @@ use crate::{
     ApiKey, ClientKey, Error, Principal, Proof, ProviderLogin, RefreshToken, Refusal, Secret,
     certificate_principal,
     fingerprint::Fingerprint,
-    rows::{ApiKeyRow, OneTimeRow, PrincipalRow, RefreshFamilyRow},
+    rows::{ApiKeyRow, PrincipalRow, RefreshFamilyRow},
 };
 
 /// How exactly it is known when a key was last used: each login would write it otherwise.
@@ -41,6 +41,8 @@ pub struct Grant {
     pub refresh_token: RefreshToken,
     /// When the refresh token ends.
     pub refresh_expires_at: Timestamp,
+    /// How long the login had gone without a refresh.
+    pub idle: Duration,
     /// How the login was proven, where another system says so.
     pub proof: Option<Proof>,
     /// The key that its tokens are bound to.
@@ -60,8 +62,7 @@ pub async fn login_api_key(
     lifetime: RefreshTerms,
 ) -> Result<Grant, Error> {
     let principal = holder(tx, key, now).await?;
-    let codes = tx.get::<OneTimeRow>(principal.tenant, &principal.id).await?;
-    if codes.is_some_and(|codes| codes.confirmed) {
+    if crate::has_codes(tx, principal.tenant, principal.id).await? {
         return Err(Error::CodeNeeded);
     }
     begin_family(tx, principal, None, entropy, now, lifetime).await
@@ -137,6 +138,7 @@ pub(crate) async fn begin_family(
         current: Fingerprint::of(&keys, &token),
         generation: 0,
         created_at: now,
+        refreshed_at: None,
         expires_at: now.plus(lifetime.idle).min(ends_at),
         ends_at,
         revoked: false,
@@ -155,6 +157,7 @@ pub(crate) async fn begin_family(
         family: token.id(),
         refresh_token: token,
         refresh_expires_at: row.expires_at,
+        idle: Duration::ZERO,
         proof: row.proof,
         key: row.key,
     })

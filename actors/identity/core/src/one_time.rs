@@ -46,7 +46,7 @@ pub async fn enroll_codes(
     principal: PrincipalId,
 ) -> Result<Zeroizing<String>, Error> {
     active_row(tx, tenant, principal).await?;
-    if tx.get::<OneTimeRow>(tenant, &principal).await?.is_some_and(|row| row.confirmed) {
+    if has_codes(tx, tenant, principal).await? {
         return Err(Error::CodesInUse);
     }
     // As long as the digest (RFC 4226 §4).
@@ -85,6 +85,14 @@ pub async fn reset_codes(tx: &Transaction, tenant: TenantId, principal: Principa
     tx.use_reserve();
     tx.delete::<OneTimeRow>(tenant, &principal).await?;
     crate::revoke_all(tx, tenant, principal).await.map(drop)
+}
+
+/// Tells whether a login with the principal's API key needs a code.
+///
+/// # Errors
+/// The store's.
+pub async fn has_codes(tx: &Transaction, tenant: TenantId, principal: PrincipalId) -> Result<bool, Error> {
+    Ok(tx.get::<OneTimeRow>(tenant, &principal).await?.is_some_and(|row| row.confirmed))
 }
 
 /// Logs an account in with its API key and a code.

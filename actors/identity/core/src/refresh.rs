@@ -82,6 +82,7 @@ pub async fn refresh(
     let next = RefreshToken::new(tenant, id, token.secret().successor()?);
     row.current = Fingerprint::of(&keys, &next);
     row.generation += 1;
+    let idle = now.since(row.refreshed_at.replace(now).unwrap_or(row.created_at));
     row.expires_at = now.plus(lifetime.idle).min(row.ends_at);
     tx.put(tenant, &id, &row).await?;
     Ok(Refresh::Granted(Box::new(Grant {
@@ -89,6 +90,7 @@ pub async fn refresh(
         family: id,
         refresh_token: next,
         refresh_expires_at: row.expires_at,
+        idle,
         proof: row.proof,
         key: row.key,
     })))

@@ -169,6 +169,8 @@ pub(crate) struct RefreshFamilyRow {
     /// How many tokens came before the current one.
     pub(crate) generation: u64,
     pub(crate) created_at: Timestamp,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) refreshed_at: Option<Timestamp>,
     /// When the current token ends.
     pub(crate) expires_at: Timestamp,
     /// When the last token of the family ends, however often it is refreshed.

@@ -56,6 +56,8 @@ impl Default for TokenOptions {
 pub struct TokenStyle {
     /// How long one lives, at most an hour; absent for as long as [`TokenOptions`] say.
     pub lifetime: Option<Duration>,
+    /// A bound on that.
+    pub longest: Option<Duration>,
     /// Whether they are from an issuer of the tenant's own, see [`issuer_of`].
     pub own_issuer: bool,
     /// What they say of their subject beside what all tokens do. The Host itself believes nothing of it.
@@ -230,6 +232,7 @@ impl Tokens {
     fn claims(&self, principal: &Principal, style: &TokenStyle, entropy: &Entropy, now: Timestamp) -> Claims {
         let issued_at = whole_seconds(now);
         let lifetime = style.lifetime.unwrap_or(self.options.lifetime).min(MAX_ACCESS_LIFETIME);
+        let lifetime = lifetime.min(style.longest.unwrap_or(lifetime));
         Claims {
             token: TokenId::random(entropy),
             principal: principal.id,

@@ -9,7 +9,7 @@ use std::{
 
 use aesp_audit::{
     ERASED_AT, Filter, Query,
-    fields::{ARGUMENTS_CONTENT, AUTHENTICATION, BEHALF_AUTHENTICATION, DEPTH, POLICY_ARGUMENTS},
+    fields::{self, ARGUMENTS_CONTENT, AUTHENTICATION, BEHALF_AUTHENTICATION, DEPTH, POLICY_ARGUMENTS},
 };
 use aesp_catalog::Compiled;
 use aesp_governance::TenantView;
@@ -218,6 +218,11 @@ impl Call {
         // An agent that acts for a person has one token for both; a Runtime and its caller each have their own.
         let their_login =
             login(event, if depth == 0 { AUTHENTICATION } else { BEHALF_AUTHENTICATION }).ok()?;
+        let labels = event.metadata.get(fields::ARGUMENT_LABELS).map(|labels| labels.split(fields::BETWEEN));
+        let found = aesp_policy::Found {
+            labels: labels.into_iter().flatten().map(str::to_owned).collect(),
+            classification: event.metadata.get(fields::ARGUMENT_CLASSIFICATION).cloned(),
+        };
         let by = |principal: &Principal, on_behalf_of, authentication| Question {
             principal: principal.id,
             principal_kind: principal.kind.as_str_name().to_owned(),
@@ -231,6 +236,7 @@ impl Call {
             depth,
             arguments: arguments.clone(),
             history: None,
+            found: found.clone(),
             authentication,
         };
         let principal = view.identity.principal(event.principal_id.parse().ok()?)?;

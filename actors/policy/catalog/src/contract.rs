@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use crate::{Kind, Traits};
+use crate::{Exposure, Kind, Traits};
 
 /// The tag that pins a contract to a tool of an MCP server. Whoever reviews the draft may take it out.
 pub(crate) const SOURCE_TAG: &str = "mcp-tool:";
@@ -18,6 +18,13 @@ pub(crate) const SHAPE_TAG: &str = "mcp-shape:";
 pub const WITHHOLD_TAG: &str = "results:withhold";
 /// The tag of one of whose results that is only put on record.
 pub const RECORD_TAG: &str = "results:record";
+/// Begins the tag that names a purpose for which the tool processes personal data.
+pub(crate) const PURPOSE_TAG: &str = "data-purpose:";
+/// Begins the tag with the JSON pointer of the argument that identifies the data subject.
+pub(crate) const SUBJECT_TAG: &str = "data-subject:";
+
+/// Begins the tag `max-units:UNIT=N`, which caps the units that one call is charged for.
+pub(crate) const UNITS_TAG: &str = "max-units:";
 
 /// What running a tool twice would do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -110,6 +117,7 @@ pub(crate) struct Content {
 pub struct Contract {
     content: Content,
     digest: Digest,
+    exposure: Exposure,
     development: bool,
 }
 
@@ -117,7 +125,12 @@ impl Contract {
     pub(crate) fn new(content: Content) -> Self {
         let canonical =
             serde_jcs::to_vec(&content).expect("strings, numbers and maps with text keys serialise");
-        Self { digest: Digest(Sha256::digest(canonical).into()), content, development: false }
+        Self {
+            digest: Digest(Sha256::digest(canonical).into()),
+            exposure: Exposure::of(&content),
+            content,
+            development: false,
+        }
     }
 
     /// Marks the contract as one that a Runtime registered itself, for one session.
@@ -184,10 +197,24 @@ impl Contract {
         self.content.risk
     }
 
+    /// Returns what the tool has to do with outsiders.
+    #[must_use]
+    pub fn exposure(&self) -> Exposure {
+        self.exposure
+    }
+
     /// Returns what it says that one call costs, in millionths of the organisation's currency.
     #[must_use]
     pub fn cost_micros(&self) -> Option<u64> {
         self.content.cost_micros
+    }
+
+    /// Returns the most of a unit that one call is charged for, if the contract says so.
+    #[must_use]
+    pub fn max_units(&self, unit: &str) -> Option<u64> {
+        let cap =
+            |tag: &String| tag.strip_prefix(UNITS_TAG)?.strip_prefix(unit)?.strip_prefix('=')?.parse().ok();
+        self.tags().iter().find_map(cap)
     }
 
     /// Returns how long a call may take.
@@ -212,6 +239,16 @@ impl Contract {
     #[must_use]
     pub fn tags(&self) -> &[String] {
         &self.content.tags
+    }
+
+    /// Returns the purposes for which the subject of a call must have a legal basis.
+    pub fn purposes(&self) -> impl Iterator<Item = &str> {
+        self.tags().iter().filter_map(|tag| tag.strip_prefix(PURPOSE_TAG))
+    }
+
+    /// Returns the JSON pointers of the arguments that identify data subjects.
+    pub fn subject_pointers(&self) -> impl Iterator<Item = &str> {
+        self.tags().iter().filter_map(|tag| tag.strip_prefix(SUBJECT_TAG))
     }
 
     /// Returns the tenants that it is offered to, beside its owner.

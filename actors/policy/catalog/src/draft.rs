@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::{
     Classification, Contract, Effects, Error, Risk, Traits,
-    contract::Content,
+    contract::{Content, PURPOSE_TAG, SUBJECT_TAG, UNITS_TAG},
     document,
     schema::{MAX_SCHEMA_BYTES, Schema},
     visible,
@@ -59,6 +59,9 @@ impl Contract {
             (false, false) => return invalid("a contract with a chunk schema supports streaming"),
         };
         let effects = effects(draft)?;
+        check_subject(&draft.tags, &parameters)?;
+        check_units(&draft.tags)?;
+        crate::exposure::check_tags(&draft.tags)?;
         Ok(Self::new(Content {
             name: draft.name.clone(),
             version: version(&draft.version)?,
@@ -107,6 +110,50 @@ pub(crate) fn check_name(name: &str) -> Result<(), Error> {
         return Ok(());
     }
     invalid("a name is a letter or underscore, then at most 63 letters, digits, underscores or hyphens")
+}
+
+fn check_units(tags: &[String]) -> Result<(), Error> {
+    let mut units = BTreeSet::new();
+    for cap in tags.iter().filter_map(|tag| tag.strip_prefix(UNITS_TAG)) {
+        let is_valid = cap.split_once('=').is_some_and(|(unit, most)| {
+            !["", "call", "second"].contains(&unit)
+                && unit.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_'))
+                && most.parse().is_ok_and(|most: u64| most <= MAX_COST_MICROS)
+                && units.insert(unit)
+        });
+        if !is_valid {
+            return invalid(format!(
+                "max-units:{cap}: give each reported unit once, in lower case, with at most 10^15, as in max-units:token=4000"
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Refuses tags about data subjects under which no call could succeed.
+fn check_subject(tags: &[String], parameters: &Value) -> Result<(), Error> {
+    let with = |prefix| tags.iter().filter_map(move |tag| tag.strip_prefix(prefix));
+    if with(PURPOSE_TAG).next().is_some() && with(SUBJECT_TAG).next().is_none() {
+        return invalid(
+            "a contract with a data-purpose tag names its subject too, as in data-subject:/customer_id",
+        );
+    }
+    if let Some(Err(error)) = with(PURPOSE_TAG).map(aesp_privacy::purpose).find(Result::is_err) {
+        return invalid(format!("data-purpose: {}", error.message()));
+    }
+    let is_argument = |pointer: &str| {
+        let first = pointer.strip_prefix('/').and_then(|rest| rest.split('/').next());
+        // Without `properties`, the arguments are declared behind a reference, or not at all.
+        first.is_some_and(|name| {
+            parameters.get("properties").is_none_or(|all| all.pointer(&format!("/{name}")).is_some())
+        })
+    };
+    match with(SUBJECT_TAG).find(|pointer| !is_argument(pointer)) {
+        Some(pointer) => invalid(format!(
+            "data-subject:{pointer} is not the JSON pointer of an argument, such as /customer_id"
+        )),
+        None => Ok(()),
+    }
 }
 
 fn version(text: &str) -> Result<Version, Error> {

@@ -10,6 +10,7 @@ mod difference;
 mod document;
 mod draft;
 mod error;
+mod exposure;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod import;
@@ -41,6 +42,7 @@ pub use contract::{Classification, Contract, Digest, Effects, RECORD_TAG, Risk, 
 pub use difference::difference;
 pub use document::has_wide_number;
 pub use error::{Error, Violation};
+pub use exposure::Exposure;
 pub use import::Import;
 pub use listing::{Cursor, Filter, Listings, MAX_PAGE_BYTES};
 pub use mcp::{import_mcp, import_mcp_with};

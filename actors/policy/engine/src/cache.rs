@@ -87,8 +87,8 @@ impl Key {
         let Request { principal, principal_kind, tenant, on_behalf_of, action, resource, context } = request;
         #[rustfmt::skip]
         let Context {
-            source_ip, session, arguments, depth, authentication, emergency,
-            call: _, now: _, history: _, approved: _, remote: _,
+            source_ip, session, arguments, depth, authentication, emergency, spending, threat_flags, risk_score,
+            found: _, call: _, now: _, history: _, approved: _, remote: _,
         } = context;
         // The roles of others end with time, too.
         let passes = needs.intersects(Needs::NOW | Needs::HISTORY)
@@ -106,8 +106,10 @@ impl Key {
         needs.contains(Needs::SOURCE_IP).then_some(source_ip).hash(&mut key);
         needs.contains(Needs::SESSION).then_some(session).hash(&mut key);
         needs.contains(Needs::AUTHENTICATION).then_some(authentication).hash(&mut key);
+        needs.contains(Needs::LABELS).then(|| request.found()).hash(&mut key);
         needs.contains(Needs::ENVIRONMENT).then(|| snapshot.environment()).hash(&mut key);
-        needs.contains(Needs::BUDGET).then(|| snapshot.budget()).hash(&mut key);
+        needs.contains(Needs::BUDGET).then(|| (snapshot.budget(), spending)).hash(&mut key);
+        needs.contains(Needs::THREAT).then_some((threat_flags, risk_score)).hash(&mut key);
         if needs.contains(Needs::PRINCIPALS) {
             (principal, principal_kind, tenant, roles.len()).hash(&mut key);
             roles.iter().for_each(|role| role.name.hash(&mut key));

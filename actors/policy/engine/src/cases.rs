@@ -16,7 +16,7 @@ use toml::Value;
 
 pub use self::contract::Contracts;
 use crate::{
-    Act, Assignment, CallName, Data, Deadline, Decision, Error, Full, History, OwnedResource, Parts,
+    Act, Assignment, CallName, Data, Deadline, Decision, Error, Found, Full, History, OwnedResource, Parts,
     PolicyArguments, PolicyValue, Question, Role, Snapshot, StoredPolicy, Tool, authorize,
     schema::{Target, vocabulary},
 };
@@ -60,6 +60,10 @@ struct Case {
     /// By JSON pointer, as the contract makes them visible.
     #[serde(default)]
     arguments: BTreeMap<String, Value>,
+    /// Of the data in the arguments.
+    #[serde(default)]
+    labels: BTreeSet<String>,
+    data_classification: Option<String>,
     /// RFC 3339.
     #[serde(default)]
     now: Option<String>,
@@ -88,6 +92,9 @@ struct Earlier {
     classification: String,
     #[serde(default)]
     tags: Vec<String>,
+    /// Of the data in its result.
+    #[serde(default)]
+    labels: BTreeSet<String>,
     #[serde(default)]
     seconds_ago: u32,
     #[serde(default = "once")]
@@ -245,7 +252,9 @@ impl Case {
                 classification: earlier.classification.clone(),
                 tags: earlier.tags.clone(),
             };
-            history.with(&act, Timestamp(now.0 - i64::from(earlier.seconds_ago) * 1_000))
+            let history = history.with(&act, Timestamp(now.0 - i64::from(earlier.seconds_ago) * 1_000))?;
+            let read = Found { labels: earlier.labels.clone(), classification: None };
+            Ok(history.having_read(&read).unwrap_or(history))
         })
     }
 
@@ -308,6 +317,7 @@ impl Case {
             depth: self.depth,
             arguments: Some(arguments),
             history: Some(self.history(now).map_err(|full| wrong(full.to_string()))?),
+            found: Found { labels: self.labels.clone(), classification: self.data_classification.clone() },
             authentication: None,
         })
     }

@@ -119,7 +119,9 @@ impl Rule {
                 if cel.looks_back() && self.actions != [INVOKE] {
                     return Err(format!(r#"a rule that reads history has the actions ["{INVOKE}"]"#));
                 }
-                let needs = if cel.looks_back() { Needs::HISTORY } else { Needs::empty() };
+                let mut needs = Needs::empty();
+                needs.set(Needs::HISTORY, cel.looks_back());
+                needs.set(Needs::LABELS, cel.reads_labels);
                 Ok((Arc::new(cel), needs))
             }
             // So one that is away can lock no administrator out, and one that is taken over can give nothing.

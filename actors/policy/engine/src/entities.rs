@@ -204,10 +204,16 @@ fn attributes(resource: &Resource<'_>, needs: Needs) -> Vec<(&'static str, Value
                 ("region", &data.region),
                 ("tool", &data.tool),
                 ("recipient", &data.recipient),
+                ("dataType", &data.data_type),
+                ("direction", &data.direction),
             ];
             let said = said.into_iter().filter_map(|(name, value)| Some((name, value.as_deref()?.into())));
             let days = data.days.map(|days| ("days", i64::from(days).into()));
-            said.chain(days).chain([("classification", data.classification.as_str().into())]).collect()
+            let labels = data.labels.as_ref().map(|labels| ("labels", set(labels)));
+            said.chain(days)
+                .chain(labels)
+                .chain([("classification", data.classification.as_str().into())])
+                .collect()
         }
         Resource::Tool { name, version, effects, risk, classification, tags, development, .. } => {
             let texts = [

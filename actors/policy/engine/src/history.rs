@@ -13,7 +13,7 @@ use aesp_storage::{Kind, Row};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::Resource;
+use crate::{Found, Resource};
 
 /// How many different tools a session may call while a policy looks at what it did: what is forgotten could not be forbidden.
 const MAX_TOOLS: usize = 256;
@@ -69,6 +69,12 @@ pub struct History {
     tools: BTreeMap<String, Tally>,
     /// The last calls, the oldest first.
     recent: VecDeque<Recent>,
+    /// Of the data in the session's results.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    labels: BTreeSet<String>,
+    /// Of those data.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    classifications: BTreeSet<String>,
 }
 
 /// The calls of one tool.
@@ -232,6 +238,26 @@ impl History {
         next
     }
 
+    /// Returns the history of a session that has read these data, unless it knows of such already.
+    #[must_use]
+    pub fn having_read(&self, found: &Found) -> Option<Self> {
+        let known = found.labels.is_subset(&self.labels)
+            && found.classification.iter().all(|one| self.classifications.contains(one));
+        (!known).then(|| {
+            let mut next = self.clone();
+            next.version += 1;
+            next.labels.extend(found.labels.iter().cloned());
+            next.classifications.extend(found.classification.clone());
+            next
+        })
+    }
+
+    /// Returns the labels of the data that the session has read.
+    #[must_use]
+    pub fn labels(&self) -> &BTreeSet<String> {
+        &self.labels
+    }
+
     /// Returns the tools that were called, by name.
     pub fn tools(&self) -> impl Iterator<Item = &str> {
         self.tools.keys().map(String::as_str)
@@ -243,10 +269,15 @@ impl History {
         self.tools.get(tool).map(|tally| tally.last_at)
     }
 
-    /// Returns the classifications of the tools that were called.
+    /// Returns the classifications of the tools that were called, and of the data in their results.
     #[must_use]
     pub fn classifications(&self) -> BTreeSet<&str> {
-        self.tools.values().flat_map(|tally| &tally.classifications).map(String::as_str).collect()
+        self.tools
+            .values()
+            .flat_map(|tally| &tally.classifications)
+            .chain(&self.classifications)
+            .map(String::as_str)
+            .collect()
     }
 
     /// Returns the tags of the tools that were called.

@@ -171,6 +171,8 @@ struct Trial {
 pub(crate) struct Counts {
     /// What sessions did.
     pub(crate) history: isize,
+    /// What data calls carry.
+    pub(crate) labels: isize,
     /// Which groups principals are in.
     pub(crate) groups: isize,
     /// What remote decision points say.
@@ -182,6 +184,8 @@ pub(crate) struct Counts {
 impl Counts {
     fn count(&mut self, entry: &Entry, times: isize) {
         self.history += times * isize::from(entry.needs.contains(Needs::HISTORY));
+        // A condition that needs everything names no label: it must not start the detector for its tenant.
+        self.labels += times * isize::from(entry.needs.contains(Needs::LABELS) && !entry.needs.is_all());
         self.groups += times * isize::from(entry.names_groups);
         self.remote += times * isize::from(entry.is_remote());
         self.arguments += times * isize::from(entry.reads.is_some());

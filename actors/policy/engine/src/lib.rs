@@ -78,7 +78,9 @@ pub use managed::{Change, Policy, PolicyVersion, Stage, Step};
 pub use obstacles::obstacles;
 pub use pattern::is_tool_name;
 pub use question::{OwnedAuthentication, OwnedResource, Question, Tool};
-pub use request::{Authentication, Context, Data, PolicyArguments, PolicyValue, Request, Resource};
+pub use request::{
+    Authentication, Context, Data, Found, PolicyArguments, PolicyValue, Request, Resource, Spending,
+};
 pub use role::{Grant, Role};
 pub use role_edit::RoleEdit;
 pub use roles::{create_role, delete_role, list_roles, with_inherited};

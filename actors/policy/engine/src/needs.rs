@@ -36,6 +36,9 @@ bitflags::bitflags! {
         const CLASSIFICATION = 1 << 20;
         const TAGS = 1 << 21;
         const DEVELOPMENT = 1 << 22;
+        /// What the detector finds.
+        const LABELS = 1 << 23;
+        const THREAT = 1 << 24;
     }
 }
 
@@ -94,7 +97,8 @@ impl Needs {
             "authentication" => Self::AUTHENTICATION,
             "history" => Self::HISTORY,
             "environment" => Self::ENVIRONMENT,
-            "budget" => Self::BUDGET,
+            "budget" | "costCenter" | "project" => Self::BUDGET,
+            "riskScore" | "threatFlags" => Self::THREAT,
             "strings" => Self::STRINGS,
             "longs" => Self::LONGS,
             "booleans" => Self::BOOLEANS,
@@ -108,6 +112,7 @@ impl Needs {
             "classification" => Self::CLASSIFICATION,
             "tags" => Self::TAGS,
             "development" => Self::DEVELOPMENT,
+            "labels" | "dataClassification" => Self::LABELS,
             _ => Self::empty(),
         }
     }

@@ -3,7 +3,9 @@ use std::net::IpAddr;
 use aesp_proto::{PrincipalId, SessionId, TenantId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::{Authentication, Context, Data, History, PolicyArguments, Remote, Request, Resource};
+use crate::{
+    Authentication, Context, Data, Found, History, PolicyArguments, Remote, Request, Resource, Spending,
+};
 
 /// A [`Request`] that owns what it is about: read from a record, or from a table of tests.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,6 +34,8 @@ pub struct Question {
     pub arguments: Option<PolicyArguments>,
     /// What the session did before.
     pub history: Option<History>,
+    /// What is in the arguments.
+    pub found: Found,
     /// How the principal proved who it is, when an identity provider said so.
     pub authentication: Option<OwnedAuthentication>,
 }
@@ -112,6 +116,10 @@ impl Question {
                 arguments: self.arguments.as_ref(),
                 call: None,
                 history: self.history.as_ref(),
+                found: Some(&self.found),
+                spending: Spending::default(),
+                threat_flags: &[],
+                risk_score: 0,
                 depth: self.depth,
                 approved: &[],
                 emergency: None,

@@ -89,6 +89,34 @@ pub struct Data {
     pub tool: Option<String>,
     /// Who gets them.
     pub recipient: Option<String>,
+    /// Their type, such as `EMAIL_ADDRESS`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_type: Option<String>,
+    /// Their labels, such as `pii`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub labels: Option<Vec<String>>,
+    /// Where in a call they are: `arguments` or `results`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub direction: Option<String>,
+}
+
+/// What the Host found in a call's arguments or results.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Found {
+    /// Such as `pii`.
+    pub labels: BTreeSet<String>,
+    /// The data's classification, where it is above the contract's.
+    pub classification: Option<String>,
+}
+
+impl Request<'_> {
+    /// Returns the labels and the classification of a tool call's arguments.
+    pub(crate) fn found(&self) -> Option<(Vec<&str>, &str)> {
+        let Resource::Tool { classification, .. } = self.resource else { return None };
+        let found = self.context.found;
+        let labels = found.into_iter().flat_map(|found| &found.labels).map(String::as_str).collect();
+        Some((labels, found.and_then(|found| found.classification.as_deref()).unwrap_or(classification)))
+    }
 }
 
 impl Resource<'_> {
@@ -120,6 +148,14 @@ pub struct Context<'a> {
     /// What the session did before; for `tool.invoke`, and asked for only if [`Snapshot::looks_back`](crate::Snapshot::looks_back). A
     /// condition on what is not known denies.
     pub history: Option<&'a History>,
+    /// What is in the arguments; for `tool.invoke` only.
+    pub found: Option<&'a Found>,
+    /// What the Host knows of the call's cost.
+    pub spending: Spending<'a>,
+    /// What threat detection has flagged the call for.
+    pub threat_flags: &'a [&'static str],
+    /// The principal's, 0 to 100.
+    pub risk_score: u8,
     /// 0 for an agent's own call, more for calls that a Runtime makes on behalf of one.
     pub depth: u32,
     /// How the principal proved who it is, when an identity provider said so.
@@ -130,6 +166,28 @@ pub struct Context<'a> {
     pub emergency: Option<OverrideId>,
     /// What remote decision points say.
     pub remote: Remote<'a>,
+}
+
+/// What policies may know of a call's cost.
+#[derive(Clone, Copy, Debug, Default, Hash)]
+pub struct Spending<'a> {
+    /// How the worst of the budgets that apply stands.
+    pub budget: Option<&'a str>,
+    /// The cost centre that the session's tags name; for `cost.tag` only.
+    pub cost_center: Option<&'a str>,
+    /// The project, likewise.
+    pub project: Option<&'a str>,
+}
+
+impl<'a> Spending<'a> {
+    /// Returns `context.budget`: the worse of this and the tenant's setting.
+    pub(crate) fn budget_or(self, setting: &'a str) -> &'a str {
+        match self.budget {
+            Some(state @ "EXCEEDED") => state,
+            Some(state) if setting == "WITHIN" => state,
+            _ => setting,
+        }
+    }
 }
 
 /// How and when a principal proved who it is.
@@ -156,6 +214,10 @@ impl Context<'_> {
             arguments: None,
             call: None,
             history: None,
+            found: None,
+            spending: Spending::default(),
+            threat_flags: &[],
+            risk_score: 0,
             depth: 0,
             authentication: None,
             approved: &[],

@@ -39,7 +39,8 @@ pub(crate) const PLATFORM_ONLY: [&str; 26] = [
 ];
 
 /// Actions that nobody does in another tenant but on behalf of one of its principals, operators of the platform included.
-pub(crate) const HOME_ONLY: [&str; 4] = ["session.create", "session.renew", "tool.invoke", "tool.log_result"];
+pub(crate) const HOME_ONLY: [&str; 5] =
+    ["privacy.export", "session.create", "session.renew", "tool.invoke", "tool.log_result"];
 
 /// An action's place in [`Vocabulary::actions`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -196,6 +197,7 @@ mod tests {
             .iter()
             .filter(|(_, operation)| operation.access != Access::Peer)
             .map(|(_, operation)| operation.action.as_str())
+            .chain(["cost.tag"])
             .collect();
         let served = vocabulary().actions.iter().filter(|action| action.target != Target::Data);
         let published: BTreeSet<_> = served.map(|a| a.name.as_str()).collect();

@@ -131,6 +131,12 @@ impl Snapshot {
         self.index.counts.history > 0
     }
 
+    /// Tells whether any policy reads the labels of data. Then calls are scanned, also where the tenant masks nothing.
+    #[must_use]
+    pub fn reads_labels(&self) -> bool {
+        self.index.counts.labels > 0
+    }
+
     /// Returns the separations of duty.
     #[must_use]
     pub fn separations(&self) -> &[Separation] {

@@ -20,7 +20,7 @@ pub enum Sort {
     Policy,
     /// That a setting of the tenant changes.
     Configuration,
-    /// That a setting under `budget.` changes.
+    /// That a budget, a rate card or a setting under `budget.` changes.
     Budget,
     /// That a workflow of approval changes.
     Workflow,

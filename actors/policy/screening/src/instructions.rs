@@ -5,8 +5,8 @@ use serde_json::Value;
 
 use crate::{
     Scanner, Severity, Subject,
-    credentials::ascii,
     invisible::{self, invisible},
+    leaks::ascii,
 };
 
 /// Looks for texts that speak to the model instead of describing a tool or answering a question ("tool poisoning").

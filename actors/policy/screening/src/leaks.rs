@@ -1,11 +1,9 @@
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
+use aesp_detect::{Detector, Hints};
 use regex::{Regex, bytes};
 
-use crate::{
-    Scanner, Severity, Subject,
-    credentials::{ascii, credentials},
-};
+use crate::{Scanner, Severity, Subject};
 
 /// Looks for what no answer should have: secrets, personal data, and signs that hostile arguments did something.
 pub(crate) struct Leaks(Vec<(&'static str, Regex)>);
@@ -13,10 +11,8 @@ pub(crate) struct Leaks(Vec<(&'static str, Regex)>);
 const FAILURE: Severity = Severity::Failure;
 const WARNING: Severity = Severity::Warning;
 
-/// What is worth a warning.
-const PATTERNS: [(&str, &str); 6] = [
-    ("a JSON Web Token", r"\beyJ[A-Za-z0-9_-]{10,}\.eyJ[A-Za-z0-9_-]{10,}\.[A-Za-z0-9_-]{10,}"),
-    ("a password in the open", r#"(?i)\b(password|passwd|pwd|secret)["']?\s*[:=]\s*["']?[^\s"',}]{6,}"#),
+/// What is worth a warning, besides secrets and data that identifies a person.
+const PATTERNS: [(&str, &str); 2] = [
     (
         "an error of a database",
         r"(?i)(SQL syntax|SQLSTATE\[|sqlite3?\.OperationalError|ORA-\d{5}|unterminated quoted string)",
@@ -25,8 +21,6 @@ const PATTERNS: [(&str, &str); 6] = [
         "the trace of a crash",
         r"(Traceback \(most recent call last\)|\bat [\w.$]+\([\w]+\.java:\d+\)|panicked at )",
     ),
-    ("a mail address", r"\b[A-Za-z0-9._%+-]+@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*\.[A-Za-z]{2,}\b"),
-    ("a US social security number", r"\b\d{3}-\d{2}-\d{4}\b"),
 ];
 
 static BREAK_INS: LazyLock<[(&str, bytes::Regex); 2]> = LazyLock::new(|| {
@@ -35,6 +29,28 @@ static BREAK_INS: LazyLock<[(&str, bytes::Regex); 2]> = LazyLock::new(|| {
         ("the output of a command that was an argument", ascii(r"\buid=\d+\([a-z_][a-z0-9_-]*\) gid=\d+")),
     ]
 });
+
+static DETECTOR: LazyLock<Arc<Detector>> = LazyLock::new(Detector::builtin);
+
+/// Compiles a pattern without Unicode classes: Unicode word boundaries send text that is not ASCII to a much slower engine.
+pub(crate) fn ascii(pattern: &str) -> bytes::Regex {
+    bytes::RegexBuilder::new(pattern).unicode(false).build().expect("literals, which a test compiles")
+}
+
+/// Returns the kinds of credentials in a text whose format leaves no doubt, such as "a private key".
+pub(crate) fn credentials(text: &str) -> impl Iterator<Item = &'static str> {
+    DETECTOR.certain_credentials(text).into_iter().map(|data_type| data_type.description.as_str())
+}
+
+/// Returns the kinds of secrets and identifying data in a text, each once.
+fn sensitive(text: &str) -> Vec<&'static str> {
+    let Ok(findings) = DETECTOR.scan_text(text, &Hints::default()) else {
+        return vec!["text that can't be scanned for personal data"];
+    };
+    let types = DETECTOR.types().filter(|data_type| data_type.identifies || data_type.is_secret());
+    let found = types.filter(|data_type| findings.iter().any(|one| Arc::ptr_eq(&one.data_type, data_type)));
+    found.map(|data_type| data_type.description.as_str()).collect()
+}
 
 /// Returns the signs in a text that an argument reached a file or a shell.
 pub(crate) fn break_ins(text: &str) -> impl Iterator<Item = &'static str> {
@@ -57,49 +73,12 @@ impl Scanner for Leaks {
 
     fn scan(&self, subject: Subject<'_>) -> Vec<(Severity, String, String)> {
         let Subject::Answer(text) = subject else { return Vec::new() };
-        let failures = credentials(text).into_iter().chain(break_ins(text)).map(|what| (FAILURE, what));
-        let warnings = self.0.iter().filter(|(_, pattern)| pattern.is_match(text));
-        let found = failures.chain(warnings.map(|(what, _)| (WARNING, *what)));
-        let mut found: Vec<_> =
-            found.map(|(severity, what)| (severity, String::new(), format!("has {what}"))).collect();
-        if cards(text) {
-            found.push((WARNING, String::new(), "has the number of a payment card".into()));
-        }
-        found
+        let failures: Vec<_> = credentials(text).chain(break_ins(text)).collect();
+        let errors = self.0.iter().filter(|(_, pattern)| pattern.is_match(text)).map(|(what, _)| *what);
+        let warnings = errors.chain(sensitive(text)).filter(|what| !failures.contains(what));
+        let found = failures.iter().map(|what| (FAILURE, *what)).chain(warnings.map(|what| (WARNING, what)));
+        found.map(|(severity, what)| (severity, String::new(), format!("has {what}"))).collect()
     }
-}
-
-/// Tells whether a run of 13 to 19 digits, perhaps grouped, satisfies the checksum of payment cards.
-///
-/// Source: ISO/IEC 7812-1, annex B.
-fn cards(text: &str) -> bool {
-    let mut digits: Vec<u32> = Vec::new();
-    let mut runs = text.chars().chain(['.']);
-    runs.any(|character| match character.to_digit(10) {
-        Some(digit) => {
-            digits.push(digit);
-            false
-        }
-        None if matches!(character, ' ' | '-') => false,
-        None => {
-            let run = std::mem::take(&mut digits);
-            (13..=19).contains(&run.len()) && luhn(&run) && run.iter().any(|digit| *digit != run[0])
-        }
-    })
-}
-
-fn luhn(digits: &[u32]) -> bool {
-    let sum: u32 = digits
-        .iter()
-        .rev()
-        .enumerate()
-        .map(|(at, digit)| match (at % 2, digit * 2) {
-            (0, _) => *digit,
-            (_, doubled) if doubled > 9 => doubled - 9,
-            (_, doubled) => doubled,
-        })
-        .sum();
-    sum.is_multiple_of(10)
 }
 
 #[cfg(test)]

@@ -5,7 +5,6 @@
 
 mod bait;
 mod contract;
-mod credentials;
 mod destinations;
 mod hostile;
 mod instructions;

@@ -2,7 +2,6 @@
 //! near-certain matches and reports only patterns that ordinary text does not contain.
 
 use crate::{
-    credentials::credentials,
     instructions,
     invisible::{self, Invisible, invisible},
     leaks,
@@ -22,7 +21,7 @@ pub struct Screened {
 pub fn screen(text: &str, instructs: bool) -> Screened {
     let has = |what| format!("has {what}");
     let mut screened = Screened {
-        certain: credentials(text).into_iter().map(has).collect(),
+        certain: leaks::credentials(text).map(has).collect(),
         suspected: leaks::break_ins(text).map(has).collect(),
     };
     match invisible(text) {

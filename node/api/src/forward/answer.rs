@@ -135,7 +135,7 @@ impl Passing {
             let now = handles.views.peek(self.caller.tenant());
             let request = message(&self.body).and_then(|message| InvokeRequest::decode(message).ok());
             let request = request.ok_or_else(|| Error::invalid("the request can't be read"))?;
-            match handles.calls.may_pass_on(&self.caller, request).await {
+            match handles.calls.may_pass_on(&self.caller, request, self.rights.as_deref()).await {
                 Ok(()) => self.rights = now,
                 Err(error) => break error,
             }

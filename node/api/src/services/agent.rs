@@ -250,8 +250,12 @@ impl agent_service_server::AgentService for Agent {
     ) -> Result<Response<Invocation>, Status> {
         let entry = enter(request)?;
         let (granted, info) = self.session(&entry, &entry.message.session_id).await?;
-        let outcome = self.calls.outcome(info.tenant, info.id, &entry.message.invocation_id).await;
-        let receipt = self.read(&granted, format!("session:{}", info.id)).await?;
+        let mut event =
+            granted.event(EventType::DataAccess, Outcome::Success, format!("session:{}", info.id));
+        let outcome =
+            self.calls.outcome(&entry.caller, info.id, &entry.message.invocation_id, &mut event).await;
+        let receipt = self.base.recorder.append_with_receipt(event).await.map_err(Error::from)?;
+        self.base.access.still(&granted).await?;
         Ok(Response::new(Invocation { receipt: Some(receipt.to_wire()), ..outcome? }))
     }
 

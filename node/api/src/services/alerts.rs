@@ -7,12 +7,13 @@ use aesp_proto::{
     v1::{
         AcknowledgeAlertRequest, Alert, AlertHappening, AlertReceiver, AlertRulesVersion, AlertSilence,
         ApplyAlertRulesRequest, EventType, ExpireSilenceRequest, FailedAlertTest, GetAlertRuleRequest,
-        GetAlertRuleResponse, GetAlertRulesRequest, ListAlertReceiversRequest, ListAlertReceiversResponse,
-        ListAlertRuleVersionsRequest, ListAlertRuleVersionsResponse, ListAlertRulesRequest,
-        ListAlertRulesResponse, ListAlertsRequest, ListAlertsResponse, ListDeliveriesRequest,
-        ListDeliveriesResponse, ListSilencesRequest, ListSilencesResponse, Outcome,
-        RollbackAlertRulesRequest, SilenceAlertsRequest, TestAlertReceiverRequest, TestAlertReceiverResponse,
-        TestAlertRulesRequest, TestAlertRulesResponse, alert_service_server,
+        GetAlertRuleResponse, GetAlertRulesRequest, ImportSigmaRulesRequest, ImportSigmaRulesResponse,
+        ListAlertReceiversRequest, ListAlertReceiversResponse, ListAlertRuleVersionsRequest,
+        ListAlertRuleVersionsResponse, ListAlertRulesRequest, ListAlertRulesResponse, ListAlertsRequest,
+        ListAlertsResponse, ListDeliveriesRequest, ListDeliveriesResponse, ListSilencesRequest,
+        ListSilencesResponse, Outcome, RollbackAlertRulesRequest, SilenceAlertsRequest,
+        TestAlertReceiverRequest, TestAlertReceiverResponse, TestAlertRulesRequest, TestAlertRulesResponse,
+        alert_service_server,
     },
 };
 use tonic::{Request, Response, Status};
@@ -228,6 +229,20 @@ impl alert_service_server::AlertService for Alerts {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tried = self.tried(granted.tenant(), entry.message).await;
         Ok(Response::new(self.looked(&granted, "alert-rules tried on the audit log", tried).await?))
+    }
+
+    async fn import_sigma_rules(
+        &self,
+        request: Request<ImportSigmaRulesRequest>,
+    ) -> Result<Response<ImportSigmaRulesResponse>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let yaml = entry.message.yaml;
+        let text = tokio::task::spawn_blocking(move || aesp_alerts::sigma::import(&yaml)).await;
+        let text = text.map_err(Error::internal)?.map_err(Error::invalid);
+        Ok(Response::new(ImportSigmaRulesResponse {
+            text: self.looked(&granted, "sigma-rules", text).await?,
+        }))
     }
 
     async fn list_alerts(

@@ -11,12 +11,13 @@ use aesp_cluster::Ownership;
 use aesp_proto::{
     Error, TenantId,
     v1::{
-        AuditIndex, ConsistencyProof, EventType, ExportAuditLogsRequest, ExportAuditLogsResponse,
-        FollowEventsRequest, GetAuditIndexRequest, GetAuditStatisticsRequest, GetAuditStatisticsResponse,
-        GetCheckpointRequest, GetConsistencyProofRequest, GetInclusionProofRequest, GetLogKeysRequest,
-        GetLogKeysResponse, GetLogTileRequest, InclusionProof, LogCheckpoint, LogEventRequest,
-        LogEventResponse, LogTile, Outcome, QueryEventsRequest, QueryEventsResponse,
-        RebuildAuditIndexRequest, RebuildAuditIndexResponse, RotateLogKeyRequest, RotateLogKeyResponse,
+        AuditIndex, ComplianceReport, ConsistencyProof, EventType, ExportAuditLogsRequest,
+        ExportAuditLogsResponse, FollowEventsRequest, GetAuditIndexRequest, GetAuditStatisticsRequest,
+        GetAuditStatisticsResponse, GetCheckpointRequest, GetComplianceReportRequest,
+        GetConsistencyProofRequest, GetInclusionProofRequest, GetLogKeysRequest, GetLogKeysResponse,
+        GetLogTileRequest, InclusionProof, LogCheckpoint, LogEventRequest, LogEventResponse, LogTile,
+        Outcome, QueryEventsRequest, QueryEventsResponse, RebuildAuditIndexRequest,
+        RebuildAuditIndexResponse, RotateLogKeyRequest, RotateLogKeyResponse,
         enterprise_audit_service_server,
     },
 };
@@ -25,7 +26,7 @@ use aesp_transparency::{Log, LogKeys};
 use futures::{Stream, StreamExt};
 use tonic::{Request, Response, Status};
 
-use super::{Base, enter, proofs, tiles};
+use super::{Base, compliance::Checks, enter, proofs, tiles};
 use crate::Slots;
 
 /// The audit log, to be found, counted, followed and exported; and events of reporters outside the Host.
@@ -35,6 +36,7 @@ pub struct Audit {
     pub(super) index: Index,
     pub(super) followers: Slots,
     pub(super) ownership: Ownership,
+    pub(super) compliance: aesp_compliance::Compliance,
 }
 
 type Parts = Pin<Box<dyn Stream<Item = Result<ExportAuditLogsResponse, Status>> + Send>>;
@@ -104,6 +106,14 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
             next_cursor: found.page.next_cursor,
             index: Some(statistics::index(&found.index, false)),
         }))
+    }
+
+    async fn get_compliance_report(
+        &self,
+        request: Request<GetComplianceReportRequest>,
+    ) -> Result<Response<ComplianceReport>, Status> {
+        let checks = Checks { base: self.base.clone(), compliance: self.compliance.clone() };
+        Ok(Response::new(checks.report(enter(request)?).await?))
     }
 
     async fn get_audit_statistics(

@@ -150,6 +150,14 @@ impl Authentication {
                     let refreshed = aesp_identity::refresh(tx, &token, now, terms).await?;
                     let event = match &refreshed {
                         Refresh::Granted(grant) => {
+                            let most =
+                                aesp_tenant::config_get(tx, tenant, aesp_tenant::LOGIN_IDLE).await?.value;
+                            if most.parse().is_ok_and(|most: u64| most > 0 && grant.idle.as_secs() >= most) {
+                                return Err(aesp_identity::Error::Credentials(
+                                    aesp_identity::Refusal::Expired,
+                                )
+                                .into());
+                            }
                             granted.principal = Some(grant.principal.id);
                             granted
                         }

@@ -14,18 +14,24 @@ use aesp_proto::{
 use aesp_storage::{ShardRow, shard_of};
 use tonic::{Request, Response, Status};
 
-use super::{Base, Entry, enter};
+use super::{Base, Entry, NodeHandles, enter};
 
 /// Backups of the store.
 pub struct Backup {
-    pub(super) base: Base,
-    pub(super) backups: Backups,
-    pub(super) cluster: Cluster,
+    base: Base,
+    backups: Backups,
+    cluster: Cluster,
 }
 
 const RESOURCE: &str = "backup";
 
 impl Backup {
+    /// Creates the service.
+    #[must_use]
+    pub fn new(base: &Base, node: &NodeHandles) -> Self {
+        Self { base: base.clone(), backups: node.backups.clone(), cluster: node.cluster.clone() }
+    }
+
     async fn grant<T>(&self, entry: &Entry<T>) -> Result<Granted, Error> {
         self.base.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await
     }
@@ -47,7 +53,10 @@ impl Backup {
     }
 
     /// Tells what is known here, or what the archive shows.
-    async fn status(&self) -> Result<BackupStatus, Error> {
+    ///
+    /// # Errors
+    /// Those of the store and the archive.
+    pub async fn status(&self) -> Result<BackupStatus, Error> {
         let watched = self.backups.watched()?;
         let platform = shard_of(TenantId::PLATFORM.as_bytes());
         let (owner, drill) = self

@@ -107,6 +107,11 @@ impl Catalog {
                 Error::new(ErrorCode::NotFound, "this exact contract is not active in the sandbox tenant")
                     .remedy("activate the same contract in another tenant, whose Runtime can do no harm")
             })?;
+            if view.tenant.config().privacy().mode == aesp_privacy::Mode::Enforce {
+                let message = "the sandbox tenant masks results, which would hide what the tests look for";
+                return Err(Error::new(ErrorCode::StateConflict, message)
+                    .remedy("turn that off there: aesp privacy disable"));
+            }
             let session = self.base.access.permit_tenant(&caller, &actions::SESSION_CREATE, home).await?;
             let new = NewSession {
                 principal: caller.principal_id(),

@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use super::{
     Base, access, access_evaluation::AccessEvaluation, access_report, agent, alerts, approval_links, audit,
-    audit_sinks, authentication, authorization, backup, catalog, cluster, configuration, credentials,
-    directory, governance, identity, keys, lifecycle, lint, pki, platform_log, policy, providers, registry,
-    retention, reviews, runtime, saml::Saml, scim, separation, session_history, tenant,
+    audit_sinks, authentication, authorization, backup, catalog, cluster, compliance, configuration, cost,
+    credentials, directory, governance, identity, keys, lifecycle, lint, pki, platform_log, policy, privacy,
+    providers, registry, retention, reviews, runtime, saml::Saml, scim, separation, session_history, tenant,
+    threat,
 };
 use crate::forward;
 
@@ -88,6 +89,10 @@ pub struct Components {
     pub calls: CallHandles,
     /// The consumers of the audit log.
     pub audit: AuditHandles,
+    /// Takes and ends the actions against threats.
+    pub responder: aesp_threat::Responder,
+    /// Runs the compliance checks.
+    pub compliance: aesp_compliance::Compliance,
     /// External identity systems.
     pub identity: IdentityHandles,
     /// The catalogue and the analysis of policies.
@@ -127,6 +132,7 @@ impl Components {
             base: self.base.clone(),
             index: self.audit.index.clone(),
             followers: self.audit.followers.clone(),
+            compliance: self.compliance.clone(),
             ownership: self.node.cluster.ownership(),
         }
     }
@@ -156,11 +162,7 @@ impl Components {
     }
 
     pub fn backup_service(&self) -> backup::Backup {
-        backup::Backup {
-            base: self.base.clone(),
-            backups: self.node.backups.clone(),
-            cluster: self.node.cluster.clone(),
-        }
+        backup::Backup::new(&self.base, &self.node)
     }
 
     pub fn catalog_service(&self) -> catalog::Catalog {
@@ -186,8 +188,25 @@ impl Components {
         }
     }
 
+    pub fn compliance_service(&self) -> compliance::Checks {
+        compliance::Checks { base: self.base.clone(), compliance: self.compliance.clone() }
+    }
+
     pub fn configuration_service(&self) -> configuration::Configuration {
         configuration::Configuration { base: self.base.clone() }
+    }
+
+    pub fn threat_service(&self) -> threat::Threats {
+        let (base, responder) = (self.base.clone(), self.responder.clone());
+        threat::Threats { base, responder, intel: self.calls.calls.intel().clone() }
+    }
+
+    pub fn cost_service(&self) -> cost::Cost {
+        cost::Cost {
+            base: self.base.clone(),
+            costs: self.calls.calls.costs().clone(),
+            runtimes: self.calls.runtimes.clone(),
+        }
     }
 
     pub fn credentials_service(&self) -> credentials::Credentials {
@@ -246,6 +265,15 @@ impl Components {
 
     pub fn policy_service(&self) -> policy::Policies {
         policy::Policies { base: self.base.clone(), analyser: self.policy.analyser.clone() }
+    }
+
+    pub fn privacy_service(&self) -> privacy::Privacy {
+        privacy::Privacy {
+            base: self.base.clone(),
+            calls: self.calls.calls.clone(),
+            index: self.audit.index.clone(),
+            retention: self.audit.retention.clone(),
+        }
     }
 
     pub fn providers_service(&self) -> providers::Providers {

@@ -29,12 +29,19 @@ fn wire(change: aesp_tenant::Change) -> ConfigChange {
 }
 
 /// Returns the next version of a setting, for an approval: that of this one change. `to` is its value, or what it goes back to.
-async fn next_version(tx: &Transaction, tenant: TenantId, key: &str, to: String) -> Result<Wanted, Error> {
+async fn next_version(
+    tx: &Transaction,
+    tenant: TenantId,
+    key: &str,
+    to: String,
+    value: &str,
+) -> Result<Wanted, Error> {
     let current = aesp_tenant::config_get(tx, tenant, key).await?;
     // INVARIANT: a secret is shown to nobody, not even as a digest that could be compared with guesses.
     let to = if current.sensitive { "a secret that is not shown".to_owned() } else { to };
     let content = json!({ "setting": key, "after_version": current.version, "to": to });
-    Ok(vec![governed::change(Sort::of_setting(key), key, key.to_owned(), content)])
+    let change = governed::change(Sort::of_setting(key), key, key.to_owned(), content);
+    Ok(vec![governed::weakening(change, aesp_compliance::weakens_setting(tx, tenant, key, value).await?)])
 }
 
 type Changes = Pin<Box<dyn Stream<Item = Result<ConfigChange, Status>> + Send>>;
@@ -70,7 +77,7 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
             format!("config:{key}"),
             move |tx| {
                 let (key, to) = (key.clone(), to.clone());
-                Box::pin(async move { next_version(tx, tenant, &key, to).await })
+                Box::pin(async move { next_version(tx, tenant, &key, to.clone(), &to).await })
             },
             move |tx| {
                 let asked = asked.clone();
@@ -171,7 +178,11 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
             format!("config:{key}"),
             move |tx| {
                 let (key, to) = (key.clone(), format!("its value of version {version}"));
-                Box::pin(async move { next_version(tx, tenant, &key, to).await })
+                Box::pin(async move {
+                    let value = aesp_tenant::config_value_at(tx, tenant, &key, version).await?;
+                    let default = aesp_tenant::Key::find(&key)?.default;
+                    next_version(tx, tenant, &key, to, value.as_deref().unwrap_or(default)).await
+                })
             },
             move |tx| {
                 let asked = asked.clone();

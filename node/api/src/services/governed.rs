@@ -163,6 +163,18 @@ pub(crate) fn change(sort: Sort, name: &str, id: String, content: Value) -> (Art
     (Artifact::change(sort, name, id, content.to_string().as_bytes()), content)
 }
 
+/// Has a change that weakens a compliance profile need an approval without any workflow, and tells its approvers so.
+pub(crate) fn weakening(
+    (mut artifact, mut content): (Artifact, Value),
+    profile: Option<&str>,
+) -> (Artifact, Value) {
+    if let Some(profile) = profile {
+        artifact.always = true;
+        content["weakens_profile"] = profile.into();
+    }
+    (artifact, content)
+}
+
 /// Returns a draft of a contract that is to go into service; what is in service needs nothing.
 pub(crate) async fn contract(
     tx: &Transaction,

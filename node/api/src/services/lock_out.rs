@@ -143,6 +143,7 @@ fn may(base: &Base, granted: &Granted, action: &str, rights: &Snapshot) -> bool 
         depth: 0,
         arguments: None,
         history: None,
+        found: aesp_policy::Found::default(),
         authentication: caller.proof().map(|proof| OwnedAuthentication {
             at: proof.at,
             acr: proof.acr.clone(),

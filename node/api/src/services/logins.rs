@@ -100,6 +100,7 @@ impl Base {
         };
         Ok(TokenStyle {
             lifetime: config.token_lifetime(),
+            longest: config.longest_token(),
             own_issuer: config.token_issuer(),
             claims: config.token_claims().fill(known),
         })

@@ -16,8 +16,10 @@ mod base;
 mod catalog;
 mod checks;
 mod cluster;
+mod compliance;
 mod components;
 mod configuration;
+mod cost;
 mod credentials;
 mod damage;
 mod decisions;
@@ -41,6 +43,7 @@ mod page;
 mod pki;
 mod platform_log;
 mod policy;
+mod privacy;
 mod proofs;
 mod providers;
 mod registry;
@@ -53,6 +56,7 @@ mod scim;
 mod separation;
 mod session_history;
 mod tenant;
+mod threat;
 mod tiles;
 mod usage;
 
@@ -65,24 +69,29 @@ use aesp_proto::v1::{
     approval_link_service_server::ApprovalLinkServiceServer,
     audit_sink_service_server::AuditSinkServiceServer, backup_service_server::BackupServiceServer,
     catalog_service_server::CatalogServiceServer, cluster_service_server::ClusterServiceServer,
-    credential_service_server::CredentialServiceServer, directory_service_server::DirectoryServiceServer,
+    compliance_service_server::ComplianceServiceServer, credential_service_server::CredentialServiceServer,
+    directory_service_server::DirectoryServiceServer,
     enterprise_audit_service_server::EnterpriseAuditServiceServer,
     enterprise_authentication_service_server::EnterpriseAuthenticationServiceServer,
     enterprise_authorization_service_server::EnterpriseAuthorizationServiceServer,
     enterprise_configuration_service_server::EnterpriseConfigurationServiceServer,
+    enterprise_cost_management_service_server::EnterpriseCostManagementServiceServer,
     enterprise_governance_service_server::EnterpriseGovernanceServiceServer,
     enterprise_identity_service_server::EnterpriseIdentityServiceServer,
     enterprise_policy_service_server::EnterprisePolicyServiceServer,
     identity_provider_service_server::IdentityProviderServiceServer, key_service_server::KeyServiceServer,
     pki_service_server::PkiServiceServer, platform_log_service_server::PlatformLogServiceServer,
-    policy_lint_service_server::PolicyLintServiceServer, retention_service_server::RetentionServiceServer,
+    policy_lint_service_server::PolicyLintServiceServer, privacy_service_server::PrivacyServiceServer,
+    retention_service_server::RetentionServiceServer,
     runtime_registry_service_server::RuntimeRegistryServiceServer,
     runtime_service_server::RuntimeServiceServer, saml_service_server::SamlServiceServer,
     scim_service_server::ScimServiceServer, separation_of_duty_service_server::SeparationOfDutyServiceServer,
     session_history_service_server::SessionHistoryServiceServer, tenant_service_server::TenantServiceServer,
+    threat_service_server::ThreatServiceServer,
 };
 use tonic::{codec::CompressionEncoding, service::Routes};
 
+pub use backup::Backup;
 pub use base::Base;
 pub(crate) use base::{Entry, enter, origin};
 pub use components::{AuditHandles, CallHandles, Components, IdentityHandles, NodeHandles, PolicyHandles};
@@ -124,6 +133,10 @@ pub fn routes(components: &Components, message_bytes: usize) -> Routes {
         .add_service(limited!(AuditSinkServiceServer::new(components.audit_sinks_service())))
         .add_service(limited!(PlatformLogServiceServer::new(components.platform_log_service())))
         .add_service(limited!(RetentionServiceServer::new(components.retention_service())))
+        .add_service(limited!(PrivacyServiceServer::new(components.privacy_service())))
+        .add_service(limited!(EnterpriseCostManagementServiceServer::new(components.cost_service())))
+        .add_service(limited!(ThreatServiceServer::new(components.threat_service())))
+        .add_service(limited!(ComplianceServiceServer::new(components.compliance_service())))
         .add_service(limited!(AccessReportServiceServer::new(components.access_report_service())))
         .add_service(limited!(AlertServiceServer::new(components.alerts_service())))
         .add_service(limited!(DirectoryServiceServer::new(components.directory_service())))

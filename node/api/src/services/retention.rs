@@ -1,6 +1,7 @@
 use std::time::Duration;
 
 use aesp_audit::{RetentionPolicy as Rules, RetentionRule as StoredRule, STANDARD_CLASS, cold::bundles};
+use aesp_governance::Sort;
 use aesp_proto::{
     Error, HoldId, PrincipalId, TenantId, Timestamp,
     v1::{
@@ -18,9 +19,10 @@ use aesp_retention::{
 };
 use aesp_storage::AuditKeyName;
 use data_encoding::HEXLOWER;
+use serde_json::json;
 use tonic::{Request, Response, Status};
 
-use super::{Base, enter, parse};
+use super::{Base, enter, governed, parse};
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
 /// How long one request moves old events.
@@ -65,10 +67,27 @@ impl retention_service_server::RetentionService for Retention {
             rules: entry.message.rules.into_iter().map(rule_asked_for).collect(),
             standard_days: entry.message.standard_days,
         };
-        let set = self.base.commit(&granted, "retention policy".into(), move |tx| {
-            let new = new.clone();
-            Box::pin(async move { Ok(set_policy(tx, tenant, &new, &limits, expected, by).await?) })
-        });
+        let asked = new.clone();
+        let set = self.base.commit_governed(
+            &granted,
+            "retention policy".into(),
+            move |tx| {
+                let new = asked.clone();
+                Box::pin(async move {
+                    let profile = aesp_compliance::weakens_retention(tx, tenant, &new, &limits).await?;
+                    let rules = new.rules.iter().map(|rule| {
+                        json!({ "name": rule.name, "types": rule.event_types, "action": rule.action_prefix, "classifications": rule.classifications, "days": rule.days })
+                    });
+                    let content = json!({ "standard_days": new.standard_days, "rules": Vec::from_iter(rules) });
+                    let change = governed::change(Sort::Configuration, "retention", "retention".into(), content);
+                    Ok(Vec::from_iter(profile.is_some().then(|| governed::weakening(change, profile))))
+                })
+            },
+            move |tx| {
+                let new = new.clone();
+                Box::pin(async move { Ok(set_policy(tx, tenant, &new, &limits, expected, by).await?) })
+            },
+        );
         let rules = set.await?;
         self.retention.wake();
         Ok(Response::new(policy_on_the_wire(tenant, &rules, &limits)))
@@ -86,9 +105,11 @@ impl retention_service_server::RetentionService for Retention {
         let asked = entry.message;
         let moment = |ms: i64| (ms != 0).then_some(Timestamp(ms));
         let principal = async {
-            match asked.principal_id.as_str() {
-                "" => Ok(None),
-                named => self.subject(tenant, named).await.map(Some),
+            match (asked.principal_id.as_str(), asked.subject.as_str()) {
+                ("", "") => Ok(None),
+                (named, "") => self.subject(tenant, named).await.map(Some),
+                ("", named) => self.base.data_subject(tenant, named).await.map(Some),
+                _ => Err(Error::invalid("a hold names a principal or a subject, not both")),
             }
         };
         let principal = self.base.checked(&granted, &resource, principal.await).await?;
@@ -156,11 +177,18 @@ impl retention_service_server::RetentionService for Retention {
         let subject = self.subject(tenant, &entry.message.principal_id).await;
         let subject = self.base.checked(&granted, "subject:unknown", subject).await?;
         let by = (granted.caller().principal_id(), self.base.clock.now());
+        // An erased event's charge can't be rolled up any more.
+        self.base
+            .checked(&granted, "subject:unknown", aesp_cost::caught_up(&self.base.store, tenant).await)
+            .await?;
         let reason = entry.message.reason;
         // Not `principal:…`: the record of an erasure is about who did it, and must not be erased with the subject.
         let erased = self.base.commit(&granted, format!("subject:{subject}"), move |tx| {
             let reason = reason.clone();
-            Box::pin(async move { Ok(erase(tx, tenant, subject, &reason, by).await?) })
+            Box::pin(async move {
+                aesp_threat::behaviour::forget(tx, tenant, subject).await?;
+                Ok(erase(tx, tenant, subject, &reason, by).await?)
+            })
         });
         let erased = erased.await?;
         self.retention.metrics().erased(erased.keys.len());

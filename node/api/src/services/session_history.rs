@@ -31,6 +31,7 @@ fn described(history: &History, now: Timestamp) -> SessionHistory {
         calls: all.get("*").copied().unwrap_or_default(),
         tools: history.tools().map(tool).collect(),
         classifications: history.classifications().into_iter().map(str::to_owned).collect(),
+        labels: history.labels().iter().cloned().collect(),
         last_tool: last.map(|(tool, _)| tool.to_owned()).unwrap_or_default(),
         last_at_ms: last.map_or(0, |(_, at)| at.0),
     }

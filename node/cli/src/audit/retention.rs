@@ -93,6 +93,9 @@ pub(crate) enum Hold {
         /// Only events about this principal, by name or id.
         #[arg(long, default_value = "", hide_default_value = true, value_name = "NAME")]
         principal: String,
+        /// Only what concerns this data subject, as aesp privacy erase names it.
+        #[arg(long, default_value = "", hide_default_value = true, conflicts_with = "principal")]
+        subject: String,
         /// Only events at or after this time: a date or time (UTC unless it has an offset), epoch time, or 90m for 90 minutes ago.
         #[arg(long, visible_alias = "since", value_parser = crate::when::past, value_name = "TIME")]
         from: Option<i64>,
@@ -119,10 +122,11 @@ impl Hold {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let (mut retention, tenant_id) = (ctx.client()?.retention(), ctx.tenant());
         match self {
-            Self::Place { principal, from, to, reason } => {
+            Self::Place { principal, subject, from, to, reason } => {
                 let request = v1::PlaceLegalHoldRequest {
                     tenant_id,
                     principal_id: principal,
+                    subject,
                     from_ms: from.unwrap_or_default(),
                     to_ms: to.unwrap_or_default(),
                     reason,

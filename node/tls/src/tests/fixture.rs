@@ -23,7 +23,7 @@ use tokio_rustls::{TlsConnector, client::TlsStream};
 use tokio_stream::StreamExt;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use super::super::{Acceptor, Connections, Live, Material, Metrics, PeerInfo, Protocol, Watch, pem};
+use super::super::{Acceptor, Connections, Live, Material, Metrics, PeerInfo, Protocol, Proxies, Watch, pem};
 use crate::ca::{Authority, Subject};
 
 pub(super) const START: Timestamp = Timestamp(1_800_000_000_000);
@@ -37,6 +37,8 @@ pub(super) struct Fixture {
     pub(super) clock: Arc<ManualClock>,
     pub(super) address: SocketAddr,
     pub(super) refusals: Arc<Mutex<Vec<&'static str>>>,
+    /// The address of each of `refusals`.
+    pub(super) sources: Arc<Mutex<Vec<IpAddr>>>,
     pub(super) metrics: Metrics,
     pub(super) connections: Connections,
     peers: mpsc::UnboundedReceiver<PeerInfo>,
@@ -56,6 +58,10 @@ impl Fixture {
     }
 
     pub(super) async fn with(limit: usize, handshake_timeout: Duration) -> Self {
+        Self::behind(Proxies::default(), limit, handshake_timeout).await
+    }
+
+    pub(super) async fn behind(proxies: Proxies, limit: usize, handshake_timeout: Duration) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let clock = Arc::new(ManualClock::new(START));
         let authority = authority(folder.path(), 1);
@@ -72,7 +78,8 @@ impl Fixture {
         let metrics = Metrics::register(&prometheus::Registry::new()).unwrap();
         let connections = Connections::new(metrics.clone());
         let refusals: Arc<Mutex<Vec<&'static str>>> = Arc::default();
-        let seen = refusals.clone();
+        let sources: Arc<Mutex<Vec<IpAddr>>> = Arc::default();
+        let (seen, from) = (refusals.clone(), sources.clone());
         let acceptor = Acceptor {
             protocol: Protocol::Grpc,
             live: live.clone(),
@@ -80,8 +87,12 @@ impl Fixture {
             clock: time.clone(),
             limit: Arc::new(Semaphore::new(limit)),
             handshake_timeout,
+            proxies,
             metrics: metrics.clone(),
-            refused: Arc::new(move |_: IpAddr, reason| seen.lock().unwrap().push(reason)),
+            refused: Arc::new(move |source, reason| {
+                from.lock().unwrap().push(source);
+                seen.lock().unwrap().push(reason);
+            }),
             responders: None,
         };
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -105,6 +116,7 @@ impl Fixture {
             clock,
             address,
             refusals,
+            sources,
             metrics,
             connections,
             peers,
@@ -139,7 +151,15 @@ impl Fixture {
         client: Option<&Client>,
         name: &str,
     ) -> Result<TlsStream<TcpStream>, std::io::Error> {
-        let socket = TcpStream::connect(self.address).await.unwrap();
+        self.shake_hands(TcpStream::connect(self.address).await.unwrap(), client, name).await
+    }
+
+    pub(super) async fn shake_hands(
+        &self,
+        socket: TcpStream,
+        client: Option<&Client>,
+        name: &str,
+    ) -> Result<TlsStream<TcpStream>, std::io::Error> {
         let name = ServerName::try_from(name.to_owned()).unwrap();
         TlsConnector::from(configure(&self.ca(), client)).connect(name, socket).await
     }

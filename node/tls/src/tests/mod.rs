@@ -4,3 +4,4 @@ mod acceptance;
 mod chains;
 mod change;
 mod fixture;
+mod proxies;

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from base64 import b32hexencode
+from threading import Lock
 from time import monotonic
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
@@ -17,6 +18,8 @@ if TYPE_CHECKING:
     from aesp.v1.runtime_pb2 import ToolCall
 
 T = TypeVar("T")
+
+MAX_QUANTITY = 2**64 - 1
 
 
 class Chunks(Generic[T]):
@@ -37,13 +40,38 @@ class Cancellation:
     is_set = False
 
 
+class Usage:
+    """The units that a tool has reported, from any thread."""
+
+    def __init__(self) -> None:
+        self._lock = Lock()
+        self._used: dict[str, int] = {}
+
+    def add(self, unit: object, quantity: object) -> None:
+        """Adds to a unit's total, which saturates. Refuses here what could not be encoded in the result."""
+        if not isinstance(unit, str) or not unit.isprintable():
+            raise TypeError(f"the unit of usage must be printable text, not {unit!r}")
+        if isinstance(quantity, bool) or not isinstance(quantity, int):
+            raise TypeError(f"the quantity of {unit!r} must be an int, not {quantity!r}")
+        if not 0 <= quantity <= MAX_QUANTITY:
+            raise ValueError(f"the quantity of {unit!r} must be from 0 to 2**64 - 1, not {quantity}")
+        with self._lock:
+            self._used[unit] = min(self._used.get(unit, 0) + quantity, MAX_QUANTITY)
+
+    def totals(self) -> dict[str, int]:
+        """Returns what was reported so far."""
+        with self._lock:
+            return dict(self._used)
+
+
 class CallContext:
     """What a tool may know of the call that it serves."""
 
-    __slots__ = ("_call", "_cancellation", "_client", "deadline")
+    __slots__ = ("_call", "_cancellation", "_client", "_usage", "deadline")
 
-    def __init__(self, call: ToolCall, client: Client, cancellation: Cancellation) -> None:
+    def __init__(self, call: ToolCall, client: Client, cancellation: Cancellation, usage: Usage | None = None) -> None:
         self._call, self._client, self._cancellation = call, client, cancellation
+        self._usage = usage or Usage()
         self.deadline = monotonic() + call.deadline_ms / 1000 if call.deadline_ms else None
         """When the caller gives up, on the clock of `time.monotonic`."""
 
@@ -101,6 +129,13 @@ class CallContext:
     def is_cancelled(self) -> bool:
         """Whether nobody waits for the call any more. An `async` function is cancelled; another one, in its thread, looks here."""
         return self._cancellation.is_set
+
+    def report_usage(self, unit: str, quantity: int) -> None:
+        """Adds to what this call has used of a unit, such as `token`. The Host charges it by the rate card, up to the contract's cap.
+
+        Raises `TypeError` or `ValueError` unless `quantity` is an `int` from 0 to 2**64 - 1.
+        """
+        self._usage.add(unit, quantity)
 
     async def call(self, name: str, args: Mapping[str, Any] | None = None) -> CallResult:
         """Calls another tool: as this Runtime, on behalf of the caller, in the same session.

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from aesp._context import CallContext, Chunks
+from aesp._context import CallContext, Chunks, Usage
 from aesp._errors import AespError, ToolFailure
 from aesp._ledger import Begin, Ledger
 from aesp._session import outcome
@@ -79,13 +79,14 @@ class Shared:
             self._finish(generation, call, ToolFailure("this Runtime does not offer the tool", "TOOL_NOT_FOUND"))
             return
         running = self.ledger.running[call.dispatch_id]
-        context = CallContext(call, self.client, running.cancellation)
+        usage = Usage()
+        context = CallContext(call, self.client, running.cancellation, usage)
         chunks: Chunks[Any] = Chunks(_Stream(self, generation, call).send if call.streaming else None)
         running.task = asyncio.create_task(tool.run(call.call.args_json, context, chunks, self._threads))
         timer = None
         if call.deadline_ms:
             timer = asyncio.get_running_loop().call_later(call.deadline_ms / 1000, running.stop, _OVER)
-        running.task.add_done_callback(partial(self._ended, generation, call, timer))
+        running.task.add_done_callback(partial(self._ended, generation, call, usage, timer))
 
     def _tool(self, call: ToolCall) -> Tool[..., Any] | None:
         name, version = call.call.name, call.call.version
@@ -93,10 +94,10 @@ class Shared:
         own = self.registered.get(call.session_id, {}).get(name) or self.registered.get("", {}).get(name)
         return own or self.tools.get(f"{name}@{version}") or self.tools.get(name)
 
-    def _ended(self, generation: int, call: ToolCall, timer: asyncio.TimerHandle | None, task: asyncio.Task[bytes]) -> None:
+    def _ended(self, generation: int, call: ToolCall, usage: Usage, timer: asyncio.TimerHandle | None, task: asyncio.Task[bytes]) -> None:
         if timer:
             timer.cancel()
-        self._finish(generation, call, self._outcome(call, task))
+        self._finish(generation, call, self._outcome(call, task), usage=usage.totals())
 
     def _outcome(self, call: ToolCall, task: asyncio.Task[bytes]) -> bytes | ToolFailure:
         if task.cancelled():
@@ -120,7 +121,9 @@ class Shared:
         text = f"the {what} has {len(payload)} bytes; this Runtime sends at most {self._max_result_bytes}"
         return ToolFailure(text, "RESULT_TOO_LARGE")
 
-    def _finish(self, generation: int, call: ToolCall, value: bytes | ToolFailure, *, not_run: bool = False) -> None:
+    def _finish(
+        self, generation: int, call: ToolCall, value: bytes | ToolFailure, *, not_run: bool = False, usage: dict[str, int] | None = None
+    ) -> None:
         """Keeps the result until it is acknowledged, and sends it. What can't be sent now goes over the next connection."""
         result = ToolResult(
             invocation_id=call.invocation_id,
@@ -128,6 +131,7 @@ class Shared:
             dispatch_id=call.dispatch_id,
             result=outcome(call.call.name, value),
             not_run=not_run,
+            usage=usage,
         )
         generation, given_up = self.ledger.finish(generation, result)
         if given_up:

@@ -1,3 +1,8 @@
+use std::{
+    collections::HashMap,
+    sync::{Arc, Mutex, PoisonError},
+};
+
 use aesp_proto::{DispatchId, v1::ToolCall};
 use secrecy::SecretString;
 use serde_json::Value;
@@ -37,7 +42,11 @@ pub struct CallContext {
     pub traceparent: String,
     pub(crate) cancellation: CancellationToken,
     pub(crate) client: Client,
+    pub(crate) usage: Usage,
 }
+
+/// The units that a handler has reported.
+pub(crate) type Usage = Arc<Mutex<HashMap<String, u64>>>;
 
 impl CallContext {
     pub(crate) fn new(
@@ -45,6 +54,7 @@ impl CallContext {
         dispatch_id: DispatchId,
         deadline: Option<Instant>,
         client: Client,
+        usage: Usage,
     ) -> Self {
         let function = call.call.clone().unwrap_or_default();
         Self {
@@ -71,6 +81,7 @@ impl CallContext {
                 .unwrap_or_default(),
             cancellation: CancellationToken::new(),
             client,
+            usage,
         }
     }
 
@@ -79,6 +90,13 @@ impl CallContext {
     #[must_use]
     pub fn cancellation(&self) -> &CancellationToken {
         &self.cancellation
+    }
+
+    /// Adds to what this call has used of a unit, such as `token`. The Host charges it by the rate card, up to the contract's cap.
+    pub fn report_usage(&self, unit: &str, quantity: u64) {
+        let mut usage = self.usage.lock().unwrap_or_else(PoisonError::into_inner);
+        let used = usage.entry(unit.to_owned()).or_default();
+        *used = used.saturating_add(quantity);
     }
 
     /// Prepares a call of another tool: made by this Runtime, on behalf of the caller of this call, in the same session.

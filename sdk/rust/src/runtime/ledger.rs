@@ -20,6 +20,7 @@ pub(crate) struct Bounds {
 
 /// What to do with a call that arrived.
 #[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "it is matched at once, and never stored")]
 pub(crate) enum Begin {
     /// Run it; the token says when to stop.
     Run(CancellationToken),

@@ -52,9 +52,11 @@ pub(crate) fn accept(shared: &Arc<Shared>, generation: u64, call: ToolCall, refu
                 if let Some(refusal) = refusal {
                     return task.finish(id, generation, not_run(&call, refusal)).await;
                 }
-                let outcome = run(&task, generation, id, &call, token).await;
+                let usage = super::context::Usage::default();
+                let outcome = run(&task, generation, id, &call, token, Arc::clone(&usage)).await;
                 let outcome = bounded(outcome, task.max_result_bytes());
-                task.finish(id, generation, answer(&call, outcome)).await;
+                let usage = usage.lock().map(|usage| usage.clone()).unwrap_or_default();
+                task.finish(id, generation, ToolResult { usage, ..answer(&call, outcome) }).await;
             });
         }
     }
@@ -71,6 +73,7 @@ async fn run(
     id: DispatchId,
     call: &ToolCall,
     token: CancellationToken,
+    usage: super::context::Usage,
 ) -> Encoded {
     let function = call.call.clone().unwrap_or_default();
     let Some(tool) = shared.tool(&call.session_id, &function.name, &function.version) else {
@@ -80,7 +83,7 @@ async fn run(
         (call.deadline_ms > 0).then(|| Instant::now() + Duration::from_millis(call.deadline_ms.into()));
     let context = CallContext {
         cancellation: token.clone(),
-        ..CallContext::new(call, id, deadline, shared.client.clone())
+        ..CallContext::new(call, id, deadline, shared.client.clone(), usage)
     };
     let chunks = Chunks::new(
         Arc::clone(shared),
@@ -163,6 +166,6 @@ fn answer(call: &ToolCall, outcome: Result<Vec<u8>, ToolFailure>) -> ToolResult 
         correlation_id: call.correlation_id.clone(),
         dispatch_id: call.dispatch_id.clone(),
         result: Some(result),
-        not_run: false,
+        ..ToolResult::default()
     }
 }

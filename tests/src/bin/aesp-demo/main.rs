@@ -1,12 +1,15 @@
 //! The demonstration: one Host of three nodes, two tenants, real MCP servers, and an agent that is let through, refused, cut off and told.
 
 mod bridges;
+mod cost;
 mod mcp;
+mod privacy;
 mod report;
 mod screen;
 mod stage;
 mod steps;
 mod tamper;
+mod threat;
 
 use std::{path::PathBuf, process::ExitCode};
 

@@ -130,12 +130,14 @@ fn repository() -> anyhow::Result<String> {
     Ok(root.to_string_lossy().into_owned())
 }
 
-/// Generates a database with a few books.
+/// Generates a database with a few books and a customer.
 async fn generate(path: &Path) -> anyhow::Result<()> {
     let script = "import sqlite3, sys
 c = sqlite3.connect(sys.argv[1])
 c.execute('create table books (id integer primary key, title text, year integer)')
 c.executemany('insert into books (title, year) values (?, ?)', [(f'Volume {n}', 1900 + n % 120) for n in range(500)])
+c.execute('create table customers (id integer primary key, name text, email text, card_number text)')
+c.execute('insert into customers values (1, ?, ?, ?)', ('Ada Lovelace', 'ada@example.org', '4111 1111 1111 1111'))
 c.commit()";
     let done = Command::new("python3").arg("-c").arg(script).arg(path).output().await;
     let done = done.context("python3, which the MCP servers need as well, does not start")?;

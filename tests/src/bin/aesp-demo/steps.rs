@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use tokio::{sync::watch, time::Instant};
 use tokio_util::sync::CancellationToken;
 
-use crate::{mcp, report::Report, screen::short, stage::Stage, tamper};
+use crate::{cost, mcp, privacy, report::Report, screen::short, stage::Stage, tamper, threat};
 
 type Shown = anyhow::Result<Vec<String>>;
 
@@ -41,6 +41,9 @@ pub(crate) async fn all(stage: &mut Stage, report: &mut Report) {
     step!("a node killed in the middle of the agent's work", node_killed(stage));
     step!("a tampered log found out", tamper::found_out(stage));
     step!("a real MCP client pointed at the Host", mcp::inspected(stage));
+    step!("personal data masked, given to the tool, and erased", privacy::protected(stage));
+    step!("an agent in a loop stopped by its budget", cost::stopped(stage));
+    step!("a hijacked agent's mail held", threat::held(stage));
 }
 
 fn content(result: CallResult) -> anyhow::Result<String> {

@@ -179,7 +179,6 @@ async fn no_more_calls_begin_than_a_rate_allows_that_was_lowered_or_raised_under
     for (number, rate) in RATES.into_iter().enumerate() {
         loaded.quota(number, u32::MAX, &["--calls-per-second", &rate.to_string()]).await;
         let change = loaded.witness.changes();
-        changes.insert(change, rate);
         until("the rate is used for some seconds", async || {
             let begun = loaded.witness.edit(|book| book.begun.get(&change).map_or(0, Vec::len));
             ensure!(begun >= 4 * rate as usize, "{begun} calls at {rate}/s");
@@ -187,10 +186,13 @@ async fn no_more_calls_begin_than_a_rate_allows_that_was_lowered_or_raised_under
         })
         .await
         .unwrap();
+        // The next rate may hold from now on, well before its command returns.
+        changes.insert(change, (rate, Instant::now()));
     }
     let book = loaded.end().await;
-    for (change, rate) in changes {
+    for (change, (rate, end)) in changes {
         let mut begun = book.begun[&change].clone();
+        begun.retain(|(_, at)| *at <= end);
         begun.sort_unstable();
         let first = begun[0].0;
         let mut starts: Vec<Duration> = begun.iter().map(|(_, at)| *at - first).collect();

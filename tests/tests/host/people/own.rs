@@ -33,7 +33,7 @@ async fn a_new_account_may_do_no_more_than_its_creator() {
 }
 
 /// Returns the code that an app shows so many steps from now.
-fn code(secret: &str, ahead: i64) -> String {
+pub(crate) fn code(secret: &str, ahead: i64) -> String {
     let secret = BASE32_NOPAD.decode(secret.as_bytes()).unwrap();
     let step = SystemClock.now().0 / 30_000 + ahead;
     let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, &secret), &step.to_be_bytes());

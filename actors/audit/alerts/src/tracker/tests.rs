@@ -9,7 +9,7 @@ use super::*;
 use crate::{Document, rules::Rules};
 
 /// A rule with small numbers: one slot of a window is a millisecond.
-fn rule(text: &str) -> Arc<Rule> {
+pub(super) fn rule(text: &str) -> Arc<Rule> {
     let text = format!("[[rules]]\nname = \"r\"\nevents = {{ actions = [\"a.hit\"] }}\n{text}");
     let document = Document::read(&text).unwrap();
     let rules = Rules::compile(aesp_proto::TenantId::from_bytes([1; 16]), &document).unwrap();

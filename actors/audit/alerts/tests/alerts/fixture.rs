@@ -140,9 +140,13 @@ impl World {
 
     /// Counts the events of an action in the tenant's log.
     pub(crate) async fn recorded(&self, action: &str) -> usize {
+        self.events(action).await.len()
+    }
+
+    pub(crate) async fn events(&self, action: &str) -> Vec<aesp_proto::v1::AuditEvent> {
         let mut query = aesp_audit::Query { limit: 1_000, ..aesp_audit::Query::new(TENANT) };
         query.filter.actions = vec![action.to_owned()];
-        aesp_audit::query(&self.store, &query).await.unwrap().events.len()
+        aesp_audit::query(&self.store, &query).await.unwrap().events
     }
 
     /// Writes a secret and returns a reference to it.

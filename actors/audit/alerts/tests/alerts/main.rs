@@ -4,6 +4,7 @@
 mod alertmanager;
 mod changes;
 mod chat_stub;
+mod correlation;
 mod email;
 mod fixture;
 mod handover;

@@ -62,3 +62,43 @@ async fn events_come_signed_and_in_order_and_a_new_secret_signs_without_a_restar
     .await;
     assert_eq!(running.sinks.own_report("soc").unwrap().cause, "");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_charge_is_a_cloud_event_that_keeps_its_id_when_it_is_sent_again() {
+    use aesp_proto::v1::{EventType, Outcome};
+    let world = World::new().await;
+    let raw =
+        Raw::start(vec![Deed::status("503 Unavailable", "", "")], Deed::status("202 Accepted", "", "")).await;
+    let mut config = sink(Kind::Cloudevents, format!("http://127.0.0.1:{}/", raw.port));
+    config.secret = Some(world.secret("secret").parse().unwrap());
+    let charged = |external| {
+        let mut event = aesp_audit::Event::new(
+            &world.entropy,
+            TENANT,
+            EventType::ToolInvocation,
+            "tool.invoke",
+            Outcome::Success,
+        );
+        event
+            .details
+            .fields
+            .push(("charge".into(), r#"{"at_ms":1000,"principal":"p","cost_micros":7}"#.into()));
+        aesp_audit::Event { external, ..event }
+    };
+    let own = charged(false);
+    world.recorder.append(vec![charged(true), own.clone()]).await.unwrap();
+    let running = world.start(&[config], &[TENANT]).await;
+    world.grow(&running, TENANT, 2).await;
+    until("it has come twice", async || raw.asked().len() >= 2).await;
+    let expected = serde_json::json!([{
+        "specversion": "1.0", "id": own.id, "source": format!("urn:aesp:{TENANT}"), "type": "aesp.charge.v1", "subject": "p",
+        "time": "1970-01-01T00:00:01.000Z", "datacontenttype": "application/json", "data": { "at_ms": 1000, "principal": "p", "cost_micros": 7 },
+    }]);
+    for asked in raw.asked() {
+        assert_eq!(serde_json::from_slice::<Value>(&asked.body).unwrap(), expected);
+        assert!(
+            is_signed(&asked, "secret")
+                && asked.header("content-type") == Some("application/cloudevents-batch+json")
+        );
+    }
+}

@@ -58,6 +58,8 @@ pub(crate) struct Pipeline {
     tokens: Arc<Tokens>,
     clock: Arc<dyn Clock>,
     token: String,
+    /// Reads outcomes, also when the token has expired.
+    reader: Caller,
     pub(crate) session: SessionId,
     /// Lets the Runtime answer calls with the arguments [`HELD`].
     pub(crate) answers: Arc<Semaphore>,
@@ -146,7 +148,8 @@ impl Pipeline {
             recorder.clone(),
             clock.clone(),
         );
-        let access = Access::new(views.clone(), authenticator.clone(), recorder, entropy, clock.clone());
+        let access =
+            Access::new(views.clone(), authenticator.clone(), recorder.clone(), entropy, clock.clone());
         let parts = CallParts {
             access: access.clone(),
             tenants,
@@ -157,6 +160,24 @@ impl Pipeline {
             calls_in_flight: 20_000,
             decision_points: Arc::new(|_, _| Box::pin(async { Err("there is none".into()) })),
             may_act: Arc::new(|| true),
+            privacy: aesp_privacy::Privacy::new(
+                aesp_privacy::Wiring { store: store.clone(), clock: clock.clone(), names: None },
+                &prometheus::Registry::new(),
+            )
+            .unwrap(),
+            intel: aesp_threat::intel::Intel::default(),
+            costs: aesp_cost::Costs::new(
+                aesp_cost::Wiring {
+                    store: store.clone(),
+                    recorder: recorder.clone(),
+                    clock: clock.clone(),
+                    entropy: Entropy::from_seed(2),
+                    node: aesp_proto::Incarnation(1),
+                    recall: Arc::new(|_, _| Box::pin(async {})),
+                },
+                &prometheus::Registry::new(),
+            )
+            .unwrap(),
             metrics: Arc::new(
                 aesp_call::Metrics::new(
                     &prometheus::Registry::new(),
@@ -182,7 +203,9 @@ impl Pipeline {
         let answers = Arc::new(Semaphore::new(0));
         let (dispatches, read) = connect(&runtimes, Arc::clone(&answers)).await;
         let token = token.reveal().to_owned();
+        let reader = authenticator.by_token(&token, Source::default()).await.unwrap();
         Self {
+            reader,
             calls,
             decisions: access,
             views,
@@ -303,7 +326,9 @@ impl Pipeline {
 
     /// Returns what is known of a call.
     pub(crate) async fn status(&self, invocation: &str) -> InvocationStatus {
-        self.calls.outcome(TENANT, self.session, invocation).await.unwrap().status()
+        let (kind, outcome) = (aesp_proto::v1::EventType::DataAccess, aesp_proto::v1::Outcome::Success);
+        let mut read = aesp_audit::Event::new(&Entropy::from_seed(1), TENANT, kind, "tool.outcome", outcome);
+        self.calls.outcome(&self.reader, self.session, invocation, &mut read).await.unwrap().status()
     }
 
     /// Puts a policy in force.

@@ -36,6 +36,8 @@ use crate::{Resource, arguments::Reads, index::Entry};
 const MAX_BYTES: usize = 2_000;
 /// How deep an expression may be: the interpreter recurses with it.
 const MAX_DEPTH: u16 = 16;
+/// The members that only the detector can fill.
+const OF_DETECTOR: [&str; 2] = ["labels", "dataClassification"];
 /// The parser recurses with the text before its depth is known. Only what it touches of this is memory.
 const PARSER_STACK_BYTES: usize = 64 << 20;
 /// The largest compiled pattern: it is compiled anew each time that it is used.
@@ -52,6 +54,8 @@ static STANDARD: LazyLock<Arc<Env>> = LazyLock::new(|| Arc::new(Env::stdlib()));
 pub(crate) struct Cel {
     expression: IdedExpr,
     variables: BTreeSet<&'static str>,
+    /// Whether it reads what the detector finds.
+    pub(crate) reads_labels: bool,
 }
 
 impl Cel {
@@ -64,7 +68,12 @@ impl Cel {
             let mut expression = parser.parse(condition).map_err(|errors| errors.to_string())?;
             let mut check = Check::default();
             check.expression(&mut expression, 0)?;
-            Ok(Self { expression, variables: check.variables })
+            let is_quoted = |name: &&str| {
+                ["'", "\""].iter().any(|quote| condition.contains(&format!("{quote}{name}{quote}")))
+            };
+            let reads_labels =
+                check.reads_labels || (check.is_used_whole && OF_DETECTOR.iter().any(is_quoted));
+            Ok(Self { expression, variables: check.variables, reads_labels })
         };
         std::thread::scope(|scope| {
             let parser =
@@ -142,6 +151,9 @@ fn value(json: &Json) -> Value {
 #[derive(Default)]
 struct Check {
     variables: BTreeSet<&'static str>,
+    reads_labels: bool,
+    /// Whether a variable is used other than by naming a member, as in `context['labels']`.
+    is_used_whole: bool,
     /// Those of the loops around.
     bound: Vec<String>,
 }
@@ -187,6 +199,8 @@ impl Check {
             ));
         };
         self.variables.insert(variable);
+        self.reads_labels |= member.is_some_and(|member| OF_DETECTOR.contains(&member));
+        self.is_used_whole |= member.is_none();
         match member.filter(|member| !members.split(' ').any(|known| known == *member)) {
             Some(member) => Err(format!("{name} has no {member}; it has: {members}")),
             None => Ok(()),

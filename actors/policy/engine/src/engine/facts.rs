@@ -16,13 +16,14 @@ pub(super) const MEMBERS: [(&str, &str); 5] = [
     (
         "resource",
         "type id tenant owner name version effects risk classification tags development \
-         days toTenant region tool recipient",
+         days toTenant region tool recipient dataType labels direction",
     ),
     (
         "context",
-        "now hour weekday environment budget depth sourceIp session onBehalfOf authentication arguments",
+        "now hour weekday environment budget depth sourceIp session onBehalfOf authentication arguments \
+         labels dataClassification costCenter project riskScore threatFlags",
     ),
-    ("history", "tools tags classifications total lastMinute lastHour lastDay last"),
+    ("history", "tools tags classifications labels total lastMinute lastHour lastDay last"),
 ];
 
 /// Returns the variables. What is not known is absent.
@@ -42,6 +43,7 @@ pub(super) fn of(case: &Case<'_>) -> Result<Value, String> {
         .map_err(|error| error.to_string())?;
     let proof =
         given.authentication.map(|proof| json!({ "at": proof.at.0, "acr": proof.acr, "amr": proof.amr }));
+    let (labels, classification) = request.found().unzip();
     Ok(known(json!({
         "action": request.action,
         "principal": {
@@ -58,13 +60,19 @@ pub(super) fn of(case: &Case<'_>) -> Result<Value, String> {
             "hour": now.hour(),
             "weekday": now.weekday().number_from_monday(),
             "environment": case.snapshot.environment(),
-            "budget": case.snapshot.budget(),
+            "budget": given.spending.budget_or(case.snapshot.budget()),
+            "costCenter": given.spending.cost_center,
+            "project": given.spending.project,
+            "riskScore": given.risk_score,
+            "threatFlags": given.threat_flags,
             "depth": given.depth,
             "sourceIp": given.source_ip,
             "session": given.session.map(|id| id.to_string()),
             "onBehalfOf": request.on_behalf_of.map(|id| id.to_string()),
             "authentication": proof,
             "arguments": arguments,
+            "labels": labels,
+            "dataClassification": classification,
         },
         "history": given.history.map(|past| history(past, case)),
     })))
@@ -97,6 +105,7 @@ fn history(past: &History, case: &Case<'_>) -> Value {
         "tools": past.tools().collect::<Vec<_>>(),
         "tags": past.tags(),
         "classifications": past.classifications(),
+        "labels": past.labels(),
         "total": past.counts(None),
         "lastMinute": within(Window::Minute),
         "lastHour": within(Window::Hour),

@@ -45,7 +45,16 @@ pub(super) fn of(
         put("now", datetime(given.now)?);
     }
     if needs.contains(Needs::BUDGET) {
-        put("budget", snapshot.budget().into());
+        put("budget", given.spending.budget_or(snapshot.budget()).into());
+        for (name, tag) in [("costCenter", given.spending.cost_center), ("project", given.spending.project)] {
+            tag.into_iter().for_each(|tag| put(name, tag.into()));
+        }
+    }
+    if needs.contains(Needs::THREAT) {
+        put("riskScore", i64::from(given.risk_score).into());
+        if target == Target::Tool {
+            put("threatFlags", set(given.threat_flags));
+        }
     }
     if needs.contains(Needs::ENVIRONMENT) {
         put("environment", snapshot.environment().into());
@@ -66,6 +75,10 @@ pub(super) fn of(
     }
     if target == Target::Tool && needs.contains(Needs::ARGUMENTS) {
         put("arguments", arguments(request, needs, slice)?);
+    }
+    if let Some((labels, classification)) = needs.contains(Needs::LABELS).then(|| request.found()).flatten() {
+        put("labels", set(labels));
+        put("dataClassification", classification.into());
     }
     if target == Target::Tool && needs.contains(Needs::HISTORY) {
         let known = given.history.ok_or("nothing is known of what the session did before")?;
@@ -120,6 +133,7 @@ fn history(known: &History, now: Timestamp, slice: &mut Vec<Entity>) -> Result<V
         ("tools", set(known.tools())),
         ("tags", set(known.tags())),
         ("classifications", set(known.classifications())),
+        ("labels", set(known.labels())),
     ];
     for (field, window) in [
         ("total", None),

@@ -6,6 +6,8 @@ use hdrhistogram::Histogram;
 use serde_json::Value;
 use tokio::{task::JoinSet, time::Instant};
 
+use crate::report::say;
+
 /// What a measurement saw.
 pub(crate) struct Seen {
     /// Microseconds of each call that succeeded.
@@ -75,4 +77,36 @@ pub(crate) async fn run_spread(
     }
     all.took = begun.elapsed();
     Ok(all)
+}
+
+/// Measures `echo` without and with something in each round. Returns the number of calls with it, and the rates with the median of the
+/// rounds' ratios.
+pub(crate) async fn compare(
+    sessions: [Session; 2],
+    args: &Value,
+    (length, rounds): (Duration, usize),
+    what: &str,
+) -> anyhow::Result<(u64, Value)> {
+    const IN_FLIGHT: usize = 64;
+    let (mut calls, mut rates, mut ratios) = ([0_u64; 2], Vec::new(), Vec::new());
+    // Round 0 warms up. The sides take turns to go first, because the store grows.
+    for round in 0..=rounds {
+        let (length, mut rate) = (if round == 0 { length / 5 } else { length }, [0.0_f64; 2]);
+        for side in [round % 2, 1 - round % 2] {
+            let seen = run(&sessions[side..=side], "echo", args, IN_FLIGHT, length).await?;
+            anyhow::ensure!(round == 0 || seen.failed == 0, "{} calls failed: {:?}", seen.failed, seen.why);
+            calls[side] += seen.latencies.len();
+            rate[side] = seen.latencies.len() as f64 / seen.took.as_secs_f64();
+        }
+        if round > 0 {
+            let [without, with] = rate;
+            say(&format!("round {round}: {without:.0} calls/s without, {with:.0} with {what}"));
+            rates.push(serde_json::json!({ "without": without, "with": with }));
+            ratios.push(with / without);
+        }
+    }
+    ratios.sort_by(f64::total_cmp);
+    let ratio = f64::midpoint(ratios[(rounds - 1) / 2], ratios[rounds / 2]);
+    say(&format!("ratio {ratio:.3}, the median of {rounds} rounds with {IN_FLIGHT} calls in flight"));
+    Ok((calls[1], serde_json::json!({ "in_flight": IN_FLIGHT, "calls_per_second": rates, "ratio": ratio })))
 }

@@ -3,6 +3,7 @@
 mod backup;
 mod catalog;
 mod cluster;
+mod cost;
 mod governed;
 mod load;
 mod many;
@@ -10,6 +11,7 @@ mod report;
 mod rights;
 mod rival;
 mod side;
+mod threat;
 
 use std::{path::PathBuf, process::ExitCode, time::Duration};
 
@@ -55,6 +57,10 @@ enum Command {
         #[arg(long)]
         fdb: bool,
     },
+    /// Measure calls a second with a rate card and a hard budget against those without, and write cost.json.
+    Cost,
+    /// The same with all of threat detection and a million indicators, and write threat.json.
+    Threat,
     /// Be the bare relay. The bench starts this itself.
     #[command(hide = true)]
     Relay {
@@ -104,9 +110,17 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
         std::fs::create_dir_all(&arguments.out)?;
         return Ok(std::fs::write(arguments.out.join(name), serde_json::to_vec_pretty(&figures)?)?);
     }
+    let rounds = if arguments.quick { 1 } else { arguments.rounds.max(1) };
+    if let Some(command @ (Command::Cost | Command::Threat)) = &arguments.command {
+        let (name, figures) = match command {
+            Command::Cost => ("cost.json", Box::pin(cost::measure(length, rounds)).await?),
+            _ => ("threat.json", Box::pin(threat::measure(length, rounds)).await?),
+        };
+        std::fs::create_dir_all(&arguments.out)?;
+        return Ok(std::fs::write(arguments.out.join(name), serde_json::to_vec_pretty(&figures)?)?);
+    }
     let mut report = Report::default();
 
-    let rounds = if arguments.quick { 1 } else { arguments.rounds.max(1) };
     let governed = governed::Governed::start().await?;
     let relay = rival::Relay::start(governed.host()).await?;
     for round in 1..=rounds {

@@ -1,0 +1,188 @@
+//! Outcomes of calls that are scanned. They are stored unmasked and sealed under erasable keys, and masked again for each reader.
+
+use std::{collections::HashMap, sync::Arc};
+
+use aesp_audit::Event;
+use aesp_privacy::{Action, Direction, Plan, Scope, redacted};
+use aesp_proto::{Error, SessionId, TenantId, v1::FunctionResult};
+use aesp_session::{OutcomeRow, OutcomeState, Payload};
+use bytes::Bytes;
+use prost::Message;
+use serde_json::{Value, json};
+
+use crate::{
+    Calls, View, admitted::session_invalid, captured, disclosure::Disclosure, protection::Protection,
+};
+
+/// What is sealed.
+#[derive(Clone, PartialEq, Message)]
+struct Kept {
+    /// An encoded `FunctionResult`.
+    #[prost(bytes = "bytes", tag = "1")]
+    result: Bytes,
+    /// The types of the values that were put into the arguments, by value. The result may repeat them where no pattern finds them.
+    #[prost(map = "string, string", tag = "2")]
+    known: Known,
+}
+
+pub(crate) type Known = HashMap<String, String>;
+
+fn place(session: SessionId, invocation: &str) -> Vec<u8> {
+    [session.as_bytes(), invocation.as_bytes()].concat()
+}
+
+impl Protection {
+    pub(crate) fn known(&self) -> Known {
+        self.data.known.iter().map(|(data, value)| (value.clone(), data.name.clone())).collect()
+    }
+}
+
+impl Calls {
+    /// Stores a call's new tokens, and returns its result as the outcome row keeps it.
+    pub(crate) async fn sealed(
+        &self,
+        protection: &mut Protection,
+        event: &Event,
+        invocation: &str,
+        result: &FunctionResult,
+    ) -> Result<Payload, Error> {
+        let plain = Payload::of(result.encode_to_vec().into());
+        let kept = plain
+            .kept()
+            .map(|result| Kept { result: result.clone(), known: protection.known() }.encode_to_vec());
+        let place = place(protection.data.scope.session, invocation);
+        let outcome = kept.as_deref().map(|kept| (place.as_slice(), kept));
+        Ok(match self.privacy().keep(&mut protection.data, event, protection.enforced, outcome).await? {
+            Some(sealed) => Payload::Sealed(sealed.into()),
+            None => plain.kept().map_or(plain.clone(), |result| Payload::digest_of(result)),
+        })
+    }
+
+    /// Unseals the row's result. One that was erased stays sealed.
+    pub(crate) async fn unseal(
+        &self,
+        tenant: TenantId,
+        session: SessionId,
+        row: &mut OutcomeRow,
+    ) -> Result<Known, Error> {
+        let (OutcomeState::Recorded(outcome) | OutcomeState::Resolved(outcome)) = &mut row.state else {
+            return Ok(Known::new());
+        };
+        let Payload::Sealed(sealed) = &outcome.payload else { return Ok(Known::new()) };
+        let place = place(session, &row.invocation);
+        let opened =
+            self.store().run_borrowing(|tx| Box::pin(aesp_privacy::open(tx, tenant, &place, sealed)));
+        let Some(opened) = opened.await? else { return Ok(Known::new()) };
+        let Kept { result, known } = Kept::decode(Bytes::from(opened)).map_err(Error::internal)?;
+        outcome.payload = Payload::Kept(result);
+        Ok(known)
+    }
+
+    /// Returns a recorded result unsealed and unmasked, for its subject's export. Returns nothing if it was erased or not kept.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn unmasked(
+        &self,
+        tenant: TenantId,
+        session: SessionId,
+        mut row: OutcomeRow,
+    ) -> Result<Option<FunctionResult>, Error> {
+        self.unseal(tenant, session, &mut row).await?;
+        let (OutcomeState::Recorded(outcome) | OutcomeState::Resolved(outcome)) = row.state else {
+            return Ok(None);
+        };
+        outcome
+            .payload
+            .kept()
+            .map(|kept| FunctionResult::decode(kept.clone()).map_err(Error::internal))
+            .transpose()
+    }
+
+    /// Masks a recorded result for a reader, and notes the findings in the event of that read.
+    pub(crate) async fn masked_again(
+        &self,
+        who: Disclosure<'_>,
+        (named, known): (&[aesp_proto::PrincipalId], Known),
+        result: &FunctionResult,
+        event: &mut Event,
+    ) -> Result<FunctionResult, Error> {
+        let mut protection = Protection::begin(who).await?;
+        protection.data.named = named.to_vec();
+        known.iter().for_each(|(value, name)| protection.data.was_restored(name, value));
+        let masked = protection.result(who, result).await;
+        protection.annotate(event);
+        let masked = masked?;
+        self.privacy().keep(&mut protection.data, event, protection.enforced, None).await?;
+        Ok(masked)
+    }
+
+    /// Completes the event of a result that came apart from its call, from a Runtime or an agent. Returns the result as its row keeps it.
+    pub(crate) async fn reported(
+        &self,
+        view: &View,
+        (session, row): (SessionId, &OutcomeRow),
+        result: &FunctionResult,
+        event: &mut Event,
+    ) -> Result<Payload, Error> {
+        let contract = view.catalog.find(&row.tool, Some(&row.version));
+        if !view.scans(contract.map(Arc::as_ref)) {
+            let content = event.details.result.clone().unwrap_or_default();
+            captured::reported(event, view, row, &content);
+            return Ok(Payload::of(result.encode_to_vec().into()));
+        }
+        let (tenant, rules) = (view.tenant.id(), view.tenant.config().privacy().rules()?);
+        let info = self.sessions().find(tenant, session).await?.ok_or_else(session_invalid)?;
+        let scope = Scope {
+            tenant,
+            session,
+            account: info.on_behalf_of.unwrap_or(info.principal),
+            tool: row.tool.clone(),
+        };
+        let mut protection = Protection::of(self.privacy().begin(scope, &rules).await?, rules, false);
+        protection.data.named.clone_from(&row.subjects);
+        let schema = contract.map(|compiled| compiled.contract().result());
+        let noted = self.note_reported(&mut protection, row, result, schema).await;
+        captured::reported(event, view, row, &protection.captured[1]);
+        match noted {
+            Err(error) if error.is_retryable() => return Err(error),
+            // A subject was erased meanwhile, or they are unknown, so that none of them could have it erased.
+            Err(_) => return Ok(Payload::digest_of(&result.encode_to_vec())),
+            Ok(()) => {}
+        }
+        protection.annotate(event);
+        self.sealed(&mut protection, event, &row.invocation, result).await
+    }
+
+    /// Finds whom a reported result concerns.
+    async fn note_reported(
+        &self,
+        protection: &mut Protection,
+        row: &OutcomeRow,
+        result: &FunctionResult,
+        schema: Option<&Value>,
+    ) -> Result<(), Error> {
+        let tokens = Vec::from_iter(row.tokens.iter().map(String::as_str));
+        for restored in self.privacy().restore(&protection.data.scope, &tokens).await?.values() {
+            protection.data.has_given(restored);
+        }
+        let error =
+            result.error.as_ref().map(|error| Bytes::from(json!([error.message, error.r#type]).to_string()));
+        // The content comes last: it is what may be captured.
+        for (json, schema) in [(&error.unwrap_or_default(), None), (&result.content_json, schema)] {
+            let findings = self.privacy().scan(&protection.rules, &protection.data, json, schema).await?;
+            let actions =
+                findings.iter().map(|finding| (finding.data_type.name.clone(), Action::Record)).collect();
+            let plan = Plan {
+                direction: Direction::Results,
+                actions: &actions,
+                enforce: false,
+                schema,
+                restore: &HashMap::new(),
+            };
+            protection.data.mask(json, &findings, plan)?;
+            protection.captured[1] = redacted(json, &findings);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,369 @@
+//! The personal data of a call that is scanned: masks its arguments and its result, and keeps values out of its audit events.
+
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::Arc,
+};
+
+use aesp_audit::{
+    DATA_SUBJECT, Event,
+    fields::{
+        ARGUMENT_CLASSIFICATION, ARGUMENT_LABELS, ARGUMENTS_CONTENT, BETWEEN, POLICY_ARGUMENTS,
+        RESULT_CONTENT, STREAM_CONTENT,
+    },
+};
+use aesp_catalog::{Classification, Contract};
+use aesp_policy::Found;
+use aesp_privacy::{
+    Action, CallData, DataType, Direction, Finding, Hints, Plan, Restored, Rules, TOKEN, partial, redacted,
+};
+use aesp_proto::{
+    Entropy, Error, PrincipalId, actions,
+    v1::{EventType, FunctionResult, ResultStatus},
+};
+use bytes::Bytes;
+use serde_json::Value;
+
+use crate::{
+    disclosure::{Disclosure, classification},
+    request::{CallRequest, digest},
+};
+
+/// The tool's own state between a question and its answer. The Host has sealed it, so it must come back unchanged.
+const STATE: &str = "/requestState";
+const MAX_SUBJECTS: usize = 100;
+const CONTENT: [&str; 3] = [ARGUMENTS_CONTENT, RESULT_CONTENT, STREAM_CONTENT];
+
+/// What a scanned call carries through its stages.
+#[derive(Debug)]
+pub(crate) struct Protection {
+    pub(crate) data: CallData,
+    pub(crate) rules: Arc<Rules>,
+    /// Whether values are masked, or only recorded.
+    pub(crate) enforced: bool,
+    /// Whether the stage of the arguments has come to its end.
+    pub(crate) is_complete: bool,
+    pub(crate) released: Arc<Released>,
+    /// The arguments, result and stream without their values, as far as they were scanned: what the audit log may capture.
+    pub(crate) captured: [Vec<u8>; 3],
+    /// What approvers see: the arguments with their tokens, and a part of the value behind each.
+    pub(crate) for_approval: Option<(Bytes, HashMap<String, String>)>,
+    /// Where tokens were reversed, the call's digest as it was sent. One of the real arguments would outlive an erasure, and can be guessed.
+    pub(crate) digest: Option<[u8; 32]>,
+    /// More fields for its events.
+    pub(crate) notes: Vec<(String, String)>,
+}
+
+/// What the arguments give to the tool. It is decided again when permissions change.
+#[derive(Debug, Default)]
+pub(crate) struct Released {
+    pub(crate) found: Found,
+    /// Whom the contract's pointers name.
+    pub(crate) subjects: Vec<PrincipalId>,
+    /// The types in the arguments, each with what was done to it.
+    pub(crate) written: Vec<(Arc<DataType>, Action)>,
+    /// The types of the values that were put back for tokens.
+    pub(crate) restored: Vec<Arc<DataType>>,
+}
+
+impl Protection {
+    pub(crate) async fn begin(who: Disclosure<'_>) -> Result<Box<Self>, Error> {
+        let rules = who.rules()?;
+        let data = who.calls.privacy().begin(who.scope(), &rules).await?;
+        Ok(Box::new(Self::of(data, rules, who.view.masks())))
+    }
+
+    pub(crate) fn of(data: CallData, rules: Arc<Rules>, enforced: bool) -> Self {
+        Self {
+            data,
+            rules,
+            enforced,
+            is_complete: false,
+            released: Arc::default(),
+            captured: Default::default(),
+            for_approval: None,
+            digest: None,
+            notes: Vec::new(),
+        }
+    }
+
+    /// Masks the arguments and the answers to the tool's questions. With `restores`, puts back the values that the tool is entitled to.
+    pub(crate) async fn arguments(
+        &mut self,
+        who: Disclosure<'_>,
+        request: &mut CallRequest,
+        restores: bool,
+    ) -> Result<(), Error> {
+        let mut released = Released::default();
+        let schema = who.contract.map(|compiled| compiled.contract().parameters());
+        let (sent, sent_inputs) = (request.arguments.clone(), request.inputs.clone());
+        let inputs = &mut request.inputs;
+        for (document, schema) in [(&mut request.arguments, schema), (inputs, None)] {
+            let Some(mut findings) = self.scan(who, document, schema).await? else { continue };
+            if schema.is_some() {
+                self.captured[0] = redacted(document, &findings);
+            } else {
+                findings.retain(|finding| finding.pointer != STATE);
+            }
+            let restore = if restores && self.enforced {
+                self.restored(who, &findings, &mut released).await?
+            } else {
+                HashMap::new()
+            };
+            let actions =
+                who.actions(findings.iter().map(|finding| &finding.data_type), Direction::Arguments)?;
+            let detector = self.rules.detector();
+            let written = actions
+                .iter()
+                .filter_map(|(name, action)| Some((Arc::clone(detector.data_type(name)?), *action)));
+            released.written.extend(
+                written.map(|(data, action)| (data, if self.enforced { action } else { Action::Record })),
+            );
+            let plan = Plan {
+                direction: Direction::Arguments,
+                actions: &actions,
+                enforce: self.enforced,
+                schema,
+                restore: &restore,
+            };
+            if !findings.is_empty() {
+                *document = self.data.mask(document, &findings, plan)?.into();
+            }
+            if schema.is_some() && !restore.is_empty() {
+                let shown =
+                    restore.iter().map(|(token, one)| (token.clone(), partial(&one.data_type, &one.value)));
+                self.for_approval = Some((sent.clone(), shown.collect()));
+            }
+        }
+        if let Some(compiled) = who.contract {
+            self.name_subjects(compiled.contract(), &request.arguments)?;
+            self.digest = (!self.data.known.is_empty()).then(|| {
+                digest(
+                    compiled.contract(),
+                    &serde_json::from_slice(&sent).unwrap_or_default(),
+                    &sent,
+                    &sent_inputs,
+                )
+            });
+        }
+        released.found = who.found(&self.data.report, Some(Direction::Arguments));
+        released.subjects.clone_from(&self.data.named);
+        (self.released, self.is_complete) = (Arc::new(released), true);
+        Ok(())
+    }
+
+    /// Returns the values behind those tokens whose types the tool is entitled to.
+    async fn restored(
+        &self,
+        who: Disclosure<'_>,
+        findings: &[Finding],
+        released: &mut Released,
+    ) -> Result<HashMap<String, Restored>, Error> {
+        let (mut entitled, mut wanted) = (HashMap::new(), BTreeSet::new());
+        for finding in findings.iter().filter(|finding| finding.data_type.name == TOKEN) {
+            let Some(data) = self.data.type_of_token(&finding.value) else { continue };
+            if !entitled.contains_key(&data.name) {
+                let restores = who.restores(&data)?;
+                entitled.insert(data.name.clone(), restores);
+                released.restored.extend(restores.then(|| Arc::clone(&data)));
+            }
+            wanted.extend(entitled[&data.name].then_some(finding.value.as_str()));
+        }
+        who.calls.privacy().restore(&self.data.scope, &Vec::from_iter(wanted)).await
+    }
+
+    fn name_subjects(&mut self, contract: &Contract, arguments: &[u8]) -> Result<(), Error> {
+        if contract.subject_pointers().next().is_none() {
+            return Ok(());
+        }
+        // Validation refuses what is no JSON.
+        let arguments: Value = serde_json::from_slice(arguments).unwrap_or_default();
+        for pointer in contract.subject_pointers() {
+            let unfit = || {
+                Error::invalid(format!(
+                    "the argument {pointer} names data subjects: a text, an integer, or a list of at most {MAX_SUBJECTS}"
+                ))
+            };
+            let named = match arguments.pointer(pointer) {
+                None | Some(Value::Null) => &[],
+                Some(Value::Array(all)) if all.len() <= MAX_SUBJECTS => all.as_slice(),
+                Some(one) => std::slice::from_ref(one),
+            };
+            for subject in named {
+                match subject {
+                    Value::String(identifier) => self.data.name_subject(identifier)?,
+                    Value::Number(number) if !number.is_f64() => {
+                        self.data.name_subject(&number.to_string())?
+                    }
+                    _ => return Err(unfit()),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a result, a question or an error as the caller may see it.
+    pub(crate) async fn result(
+        &mut self,
+        who: Disclosure<'_>,
+        result: &FunctionResult,
+    ) -> Result<FunctionResult, Error> {
+        let asks = result.status() == ResultStatus::InputRequired;
+        let schema = who.contract.filter(|_| !asks).map(|compiled| compiled.contract().result());
+        let (mut masked, restored) = (result.clone(), self.data.known.len());
+        if let Some(mut findings) = self.scan(who, &result.content_json, schema).await? {
+            self.captured[1] = redacted(&result.content_json, &findings);
+            findings.retain(|finding| !asks || finding.pointer != STATE);
+            masked.content_json = self.mask(who, &result.content_json, &findings, schema)?.into();
+            if result.error.is_some() {
+                // The message often repeats the content without the keys that gave its values away.
+                let values = findings.into_iter().filter(|finding| finding.data_type.name != TOKEN);
+                self.data.known.extend(values.map(|finding| (finding.data_type, finding.value)));
+            }
+        }
+        for text in masked.error.iter_mut().flat_map(|error| [&mut error.message, &mut error.r#type]) {
+            let json = Bytes::from(Value::from(text.as_str()).to_string());
+            if let Some(findings) = self.scan(who, &json, None).await? {
+                *text = serde_json::from_slice(&self.mask(who, &json, &findings, None)?)
+                    .map_err(Error::internal)?;
+            }
+        }
+        self.data.known.truncate(restored);
+        Ok(masked)
+    }
+
+    /// Masks a scanned document on its way to the caller.
+    pub(crate) fn mask(
+        &mut self,
+        who: Disclosure<'_>,
+        json: &[u8],
+        findings: &[Finding],
+        schema: Option<&Value>,
+    ) -> Result<Vec<u8>, Error> {
+        let actions = who.actions(findings.iter().map(|finding| &finding.data_type), Direction::Results)?;
+        let plan = Plan {
+            direction: Direction::Results,
+            actions: &actions,
+            enforce: self.enforced,
+            schema,
+            restore: &HashMap::new(),
+        };
+        self.data.mask(json, findings, plan)
+    }
+
+    async fn scan(
+        &mut self,
+        who: Disclosure<'_>,
+        json: &Bytes,
+        schema: Option<&Value>,
+    ) -> Result<Option<Vec<Finding>>, Error> {
+        if json.is_empty() {
+            return Ok(None);
+        }
+        match who.calls.privacy().scan(&self.rules, &self.data, json, schema).await {
+            Ok(findings) => Ok(Some(findings)),
+            Err(error) => self.tolerate(who, error).map(|()| None),
+        }
+    }
+
+    /// Lets a call go on without its scan if nothing depends on that but the record.
+    pub(crate) fn tolerate(&mut self, who: Disclosure<'_>, error: Error) -> Result<(), Error> {
+        if self.enforced || who.view.policy.reads_labels() {
+            return Err(error);
+        }
+        self.notes.retain(|(name, _)| name != "unscanned");
+        self.notes.push(("unscanned".into(), error.message().to_owned()));
+        Ok(())
+    }
+
+    /// Adds the findings to a finished event, and takes out what may hold a value. Returns captured content that belongs to a named subject.
+    pub(crate) fn annotate(&self, event: &mut Event) -> Vec<(String, String)> {
+        let (report, found, details) = (&self.data.report, &self.released.found, &mut event.details);
+        let mut theirs = Vec::new();
+        for (name, mut value) in std::mem::take(&mut details.fields) {
+            if name == POLICY_ARGUMENTS && !(found.labels.is_empty() && self.data.named.is_empty()) {
+                continue;
+            }
+            if name == "policy_errors" {
+                value = self.without_values(&value);
+            }
+            let is_theirs = CONTENT.contains(&name.as_str()) && !self.data.named.is_empty();
+            if is_theirs { &mut theirs } else { &mut details.fields }.push((name, value));
+        }
+        // A refused call of a resource is named by its URI.
+        if details.resource.matches(':').count() > 1 {
+            details.resource = self.without_values(&details.resource);
+        }
+        details.reason = self.without_values(&details.reason);
+        details.fields.extend(report.fields().into_iter().chain(self.notes.iter().cloned()));
+        if !found.labels.is_empty() {
+            details
+                .fields
+                .push((ARGUMENT_LABELS.into(), Vec::from_iter(found.labels.iter().cloned()).join(BETWEEN)));
+        }
+        details
+            .fields
+            .extend(found.classification.clone().map(|raised| (ARGUMENT_CLASSIFICATION.into(), raised)));
+        if let Some(found) = report.classification(None).map(classification) {
+            if !self.enforced {
+                details.fields.push(("masked".into(), "false".into()));
+            }
+            raise(event, found);
+        }
+        theirs
+    }
+
+    /// Returns an event for each subject whom the call named, sealed under the subject's key. Content about several people isn't kept.
+    pub(crate) fn subject_events(
+        &self,
+        call: &Event,
+        content: &[(String, String)],
+        contract: &Contract,
+        entropy: &Entropy,
+    ) -> Vec<Event> {
+        let of = |subject: &PrincipalId| {
+            let mut event = Event::new(
+                entropy,
+                call.tenant,
+                EventType::DataAccess,
+                actions::PRIVACY_ACCESS,
+                call.outcome,
+            );
+            (event.principal, event.on_behalf_of, event.session) =
+                (call.principal, call.on_behalf_of, call.session);
+            event.classification = call.classification;
+            event.details.resource = format!("{DATA_SUBJECT}{subject}");
+            event.details.fields = vec![
+                ("tool".into(), contract.name().to_owned()),
+                ("purposes".into(), Vec::from_iter(contract.purposes()).join(BETWEEN)),
+                ("call_event".into(), call.id.to_string()),
+            ];
+            event.details.fields.extend(content.iter().filter(|_| self.data.named.len() == 1).cloned());
+            event
+        };
+        self.data.named.iter().map(of).collect()
+    }
+
+    fn without_values(&self, text: &str) -> String {
+        let found = self.rules.detector().scan_text(text, &Hints { schema: None, known: &self.data.known });
+        found
+            .map(|found| String::from_utf8_lossy(&redacted(text.as_bytes(), &found)).into_owned())
+            .unwrap_or_default()
+    }
+}
+
+/// Gives an event the classification of its data, if that is above the contract's.
+fn raise(event: &mut Event, found: Classification) {
+    let all = [
+        Classification::Public,
+        Classification::Internal,
+        Classification::Confidential,
+        Classification::Restricted,
+    ];
+    if all.iter().any(|one| *one >= found && event.classification == Some(one.as_str())) {
+        return;
+    }
+    event.classification = Some(found.as_str());
+    event.details.fields.retain(|(name, _)| name != "classification");
+    event.details.fields.push(("classification".into(), found.as_str().into()));
+}

@@ -1,0 +1,53 @@
+//! What a tool has to do with the world outside the organisation.
+
+use serde_json::Value;
+
+use crate::{
+    Effects, Error, Risk,
+    contract::{Content, SOURCE_TAG},
+};
+
+/// The tags that say yes, and no.
+const UNTRUSTED: [&str; 2] = ["results:untrusted", "results:trusted"];
+const ACTS: [&str; 2] = ["acts:outside", "acts:inside"];
+
+/// What a contract's tags say. Without them, an imported contract follows its MCP annotations and any other is neither.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Exposure {
+    /// Outsiders may have written its results.
+    pub untrusted: bool,
+    /// It can send data or money to outsiders.
+    pub acts: bool,
+    /// It changes something, and its risk is high.
+    pub destructive: bool,
+}
+
+impl Exposure {
+    pub(crate) fn of(content: &Content) -> Self {
+        let said = |[yes, no]: [&str; 2]| {
+            content.tags.iter().find(|tag| *tag == yes || *tag == no).map(|tag| tag == yes)
+        };
+        // Source: MCP's ToolAnnotations, where openWorldHint is true unless it is given.
+        let is_open = content.tags.iter().any(|tag| tag.starts_with(SOURCE_TAG)) && {
+            let given =
+                content.traits.as_ref().and_then(|traits| serde_json::from_str(&traits.mcp_json).ok());
+            given.is_none_or(|given: Value| given["annotations"]["openWorldHint"] != false)
+        };
+        let changes = content.effects != Effects::ReadOnly;
+        Self {
+            untrusted: said(UNTRUSTED).unwrap_or(is_open),
+            acts: said(ACTS).unwrap_or(is_open && changes),
+            destructive: changes && content.risk == Risk::High,
+        }
+    }
+}
+
+pub(crate) fn check_tags(tags: &[String]) -> Result<(), Error> {
+    match [UNTRUSTED, ACTS].into_iter().find(|pair| pair.iter().all(|one| tags.iter().any(|tag| tag == one)))
+    {
+        Some([yes, no]) => {
+            Err(Error::InvalidContract(format!("the tags {yes} and {no} contradict each other")))
+        }
+        None => Ok(()),
+    }
+}

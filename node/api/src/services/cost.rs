@@ -1,0 +1,388 @@
+//! Prices, budgets, cost reports and statements.
+
+use std::sync::Arc;
+
+use aesp_call::{Granted, View};
+use aesp_cost::{Attribution, Budget, Costs, Inventory};
+use aesp_governance::Sort;
+use aesp_proto::{
+    Error, ErrorCode, PrincipalId, SessionId,
+    v1::{
+        self, BudgetScope, EventType, Outcome,
+        enterprise_cost_management_service_server::EnterpriseCostManagementService,
+    },
+};
+use aesp_runtime::Runtimes;
+use serde_json::{Value, json};
+use tonic::{Request, Response, Status};
+
+use super::{Base, enter, governed::known, limit, parse};
+
+/// What calls cost, and what they may.
+pub struct Cost {
+    pub(super) base: Base,
+    pub(super) costs: Costs,
+    pub(super) runtimes: Runtimes,
+}
+
+fn principal(view: &View, named: &str) -> Result<PrincipalId, Error> {
+    view.identity.by_name(named.trim()).map(|principal| principal.id).ok_or_else(|| {
+        Error::new(ErrorCode::NotFound, format!("there is no principal {named:?}"))
+            .remedy("list them: aesp account list")
+    })
+}
+
+/// Returns what approvers see of a change, and what its approval is for.
+fn content(name: &str, message: &impl prost::Message) -> Result<Value, Error> {
+    let descriptor = aesp_proto::descriptors().get_message_by_name(&format!("aesp.v1.{name}"));
+    let descriptor = descriptor.ok_or_else(|| Error::internal("the message is unknown"))?;
+    let dynamic = prost_reflect::DynamicMessage::decode(descriptor, &*message.encode_to_vec())
+        .map_err(Error::internal)?;
+    let options = prost_reflect::SerializeOptions::new().use_proto_field_name(true);
+    let mut value =
+        dynamic.serialize_with_options(serde_json::value::Serializer, &options).map_err(Error::internal)?;
+    value.sort_all_objects();
+    Ok(value)
+}
+
+impl Cost {
+    async fn enter<T: Sync>(
+        &self,
+        request: Request<T>,
+        tenant: fn(&T) -> &String,
+    ) -> Result<(Granted, T, Arc<View>), Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, tenant(&entry.message)).await?;
+        let view = self.base.views.get(granted.tenant()).await.map_err(Error::from)?;
+        Ok((granted, entry.message, view))
+    }
+
+    /// Records a read, and answers it if that is still permitted.
+    async fn answer<T>(
+        &self,
+        granted: &Granted,
+        resource: &str,
+        read: Result<T, Error>,
+    ) -> Result<Response<T>, Status> {
+        self.base.was_read(granted, resource.to_owned(), read.as_ref().err().map(Error::code)).await?;
+        Ok(Response::new(read?))
+    }
+
+    async fn put_budget(
+        &self,
+        granted: &Granted,
+        view: &View,
+        mut wanted: v1::BudgetDefinition,
+        replace: bool,
+    ) -> Result<v1::BudgetDefinition, Error> {
+        let (tenant, now, resource) =
+            (granted.tenant(), self.base.clock.now(), format!("budget:{}", wanted.name));
+        let before = view.costs.budget(&wanted.name).ok().filter(|_| replace).cloned();
+        let prepared = async {
+            if wanted.scope() == BudgetScope::Principal && !wanted.target.is_empty() {
+                wanted.target = principal(view, &wanted.target)?.to_string();
+            }
+            let budget = Budget::from_wire(
+                &wanted,
+                before.as_deref(),
+                view.costs.settings(),
+                (now, &self.base.entropy),
+            )?;
+            let is_new = before.as_ref().is_none_or(|before| before.id != budget.id);
+            let opening = if is_new { self.costs.opening(tenant, &budget, now).await? } else { Vec::new() };
+            Ok::<_, Error>((Arc::new(budget), opening))
+        };
+        let (budget, opening) = self.base.checked(granted, &resource, prepared.await).await?;
+        let stored = budget.to_wire(tenant, view.costs.settings());
+        let terms = content(
+            "BudgetDefinition",
+            &v1::BudgetDefinition { budget_id: String::new(), ..stored.clone() },
+        )?;
+        let (granted, change) = (
+            granted.clone().noting(vec![("budget".into(), terms.to_string())]),
+            Arc::new((before, budget, opening)),
+        );
+        let changed = self.base.governed(
+            &granted,
+            resource.clone(),
+            known(Sort::Budget, &resource, terms),
+            move |tx| {
+                let change = Arc::clone(&change);
+                Box::pin(async move {
+                    aesp_cost::put_budget(tx, tenant, (change.0.as_deref(), &change.1), &change.2).await
+                })
+            },
+        );
+        changed.await?;
+        Ok(stored)
+    }
+}
+
+impl EnterpriseCostManagementService for Cost {
+    async fn record_usage(
+        &self,
+        request: Request<v1::RecordUsageRequest>,
+    ) -> Result<Response<v1::RecordUsageResponse>, Status> {
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let usage = asked.event.unwrap_or_default();
+        let resource = format!("usage:{}", usage.resource_type);
+        let recorded = async {
+            let own = granted.caller().principal_id();
+            let principal =
+                if usage.principal_id.is_empty() { own } else { principal(&view, &usage.principal_id)? };
+            let session =
+                (!usage.session_id.is_empty()).then(|| parse::<SessionId>(&usage.session_id)).transpose()?;
+            let [cost_center, project] = view.cost_labels(principal, None);
+            let to =
+                Attribution { principal, user: None, session, tool: String::new(), cost_center, project };
+            let events = vec![granted.event(EventType::DataAccess, Outcome::Success, &resource)];
+            Box::pin(self.costs.record_usage(&view.costs, (&usage, &asked.idempotency_key), to, events)).await
+        };
+        Ok(Response::new(
+            self.base.settled(&granted, EventType::DataAccess, &resource, recorded.await).await?,
+        ))
+    }
+
+    async fn get_usage_report(
+        &self,
+        request: Request<v1::GetUsageReportRequest>,
+    ) -> Result<Response<v1::UsageReport>, Status> {
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let name_of = |id| view.identity.principal(id).map(|principal| principal.name.to_string());
+        self.answer(&granted, "cost report", self.costs.report(&view.costs, &asked, name_of).await).await
+    }
+
+    async fn get_tenant_costs(
+        &self,
+        request: Request<v1::GetTenantCostsRequest>,
+    ) -> Result<Response<v1::TenantCosts>, Status> {
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        self.answer(
+            &granted,
+            "chargeback",
+            self.costs.chargeback(&view.costs, (asked.start_ms, asked.end_ms)).await,
+        )
+        .await
+    }
+
+    async fn create_budget(
+        &self,
+        request: Request<v1::CreateBudgetRequest>,
+    ) -> Result<Response<v1::BudgetDefinition>, Status> {
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        Ok(Response::new(
+            Box::pin(self.put_budget(&granted, &view, asked.budget.unwrap_or_default(), asked.replace))
+                .await?,
+        ))
+    }
+
+    async fn set_budget_alerts(
+        &self,
+        request: Request<v1::SetBudgetAlertsRequest>,
+    ) -> Result<Response<v1::BudgetDefinition>, Status> {
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let budget = self
+            .base
+            .checked(&granted, &format!("budget:{}", asked.name), view.costs.budget(&asked.name))
+            .await?;
+        let wanted = v1::BudgetDefinition {
+            alert_thresholds: asked.alert_thresholds,
+            ..budget.to_wire(granted.tenant(), view.costs.settings())
+        };
+        Ok(Response::new(Box::pin(self.put_budget(&granted, &view, wanted, true)).await?))
+    }
+
+    async fn delete_budget(
+        &self,
+        request: Request<v1::DeleteBudgetRequest>,
+    ) -> Result<Response<v1::BudgetDefinition>, Status> {
+        let (granted, asked, _) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let (tenant, resource) = (granted.tenant(), format!("budget:{}", asked.name));
+        let wanted = known(Sort::Budget, &resource, json!({ "delete": asked.name }));
+        let deleted = self.base.governed(&granted, resource, wanted, move |tx| {
+            let name = asked.name.clone();
+            Box::pin(async move { aesp_cost::delete_budget(tx, tenant, &name).await })
+        });
+        Ok(Response::new(deleted.await?))
+    }
+
+    async fn list_budgets(
+        &self,
+        request: Request<v1::ListBudgetsRequest>,
+    ) -> Result<Response<v1::ListBudgetsResponse>, Status> {
+        let (granted, mut asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let (page, now) = (asked.page.take().unwrap_or_default(), self.base.clock.now());
+        let listed = async {
+            let budget = view
+                .costs
+                .budget(&asked.name)
+                .map(|budget| budget.to_wire(granted.tenant(), view.costs.settings()));
+            match budget {
+                _ if asked.target.is_empty() => {}
+                Ok(budget) if budget.target.is_empty() && budget.scope() == BudgetScope::Principal => {
+                    asked.target = principal(&view, &asked.target)?.to_string()
+                }
+                Ok(budget) if budget.target.is_empty() && budget.scope() != BudgetScope::Tenant => {}
+                _ => {
+                    return Err(Error::invalid(
+                        "a target goes with the name of a budget for each one of a scope",
+                    ));
+                }
+            }
+            self.base
+                .store
+                .run_borrowing(|tx| {
+                    Box::pin(aesp_cost::budgets(tx, &view.costs, &asked, (&page.cursor, limit(&page)), now))
+                })
+                .await
+        };
+        self.answer(&granted, "budgets", listed.await).await
+    }
+
+    async fn get_cost_forecast(
+        &self,
+        request: Request<v1::GetCostForecastRequest>,
+    ) -> Result<Response<v1::CostForecast>, Status> {
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        self.answer(&granted, "cost forecast", self.costs.forecast(&view.costs, asked.days).await).await
+    }
+
+    async fn get_cost_recommendations(
+        &self,
+        request: Request<v1::GetCostRecommendationsRequest>,
+    ) -> Result<Response<v1::CostRecommendations>, Status> {
+        let (granted, _, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let (runtimes, quota) = (
+            self.runtimes.list_everywhere(Some(granted.tenant())).await,
+            view.tenant.row().quotas.calls_per_second,
+        );
+        let calls_per_second =
+            Some(quota).filter(|quota| *quota != aesp_tenant::Quotas::default().calls_per_second);
+        let found = self
+            .costs
+            .recommend(&view.costs, Inventory { catalog: &view.catalog, runtimes, calls_per_second });
+        self.answer(&granted, "cost recommendations", found.await).await
+    }
+
+    async fn generate_invoice(
+        &self,
+        request: Request<v1::GenerateInvoiceRequest>,
+    ) -> Result<Response<v1::Invoice>, Status> {
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let resource = format!("statement:{}", asked.period);
+        let closed = Box::pin(self.costs.close(&view.costs, &asked.period, granted.changed(&resource))).await;
+        Ok(Response::new(self.base.checked(&granted, &resource, closed).await?))
+    }
+
+    async fn list_invoices(
+        &self,
+        request: Request<v1::ListInvoicesRequest>,
+    ) -> Result<Response<v1::ListInvoicesResponse>, Status> {
+        let (granted, asked, _) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let listed = self
+            .base
+            .store
+            .run_borrowing(|tx| Box::pin(aesp_cost::statements(tx, granted.tenant(), &asked.period)));
+        self.answer(&granted, "statements", listed.await).await
+    }
+
+    async fn create_rate_card(
+        &self,
+        request: Request<v1::CreateRateCardRequest>,
+    ) -> Result<Response<v1::RateCard>, Status> {
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let (tenant, now, card) =
+            (granted.tenant(), self.base.clock.now(), Arc::new(asked.card.unwrap_or_default()));
+        self.base.checked(&granted, "rate-card", aesp_cost::check_caps(&card, &view.catalog)).await?;
+        let wanted = known(Sort::Budget, "rate-card", content("RateCard", &*card)?);
+        let added = self.base.governed(&granted, "rate-card".into(), wanted, move |tx| {
+            let card = Arc::clone(&card);
+            Box::pin(async move { aesp_cost::add_card(tx, tenant, &card, now).await })
+        });
+        Ok(Response::new(added.await?))
+    }
+
+    async fn delete_rate_card(
+        &self,
+        request: Request<v1::DeleteRateCardRequest>,
+    ) -> Result<Response<v1::RateCard>, Status> {
+        let (granted, asked, _) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let (tenant, now, version) = (granted.tenant(), self.base.clock.now(), asked.version);
+        let wanted = known(Sort::Budget, "rate-card", json!({ "delete": version }));
+        let deleted = self.base.governed(&granted, format!("rate-card:{version}"), wanted, move |tx| {
+            Box::pin(aesp_cost::delete_card(tx, tenant, version, now))
+        });
+        Ok(Response::new(deleted.await?))
+    }
+
+    async fn list_rate_cards(
+        &self,
+        request: Request<v1::ListRateCardsRequest>,
+    ) -> Result<Response<v1::ListRateCardsResponse>, Status> {
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        self.answer(
+            &granted,
+            "rate cards",
+            aesp_cost::cards(&view.costs, asked.version, self.base.clock.now()),
+        )
+        .await
+    }
+
+    async fn get_cost_settings(
+        &self,
+        request: Request<v1::GetCostSettingsRequest>,
+    ) -> Result<Response<v1::CostSettings>, Status> {
+        let (granted, _, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        self.answer(&granted, "cost settings", Ok(view.costs.settings().to_wire())).await
+    }
+
+    async fn set_cost_settings(
+        &self,
+        request: Request<v1::SetCostSettingsRequest>,
+    ) -> Result<Response<v1::CostSettings>, Status> {
+        let (granted, asked, _) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let (tenant, settings) = (granted.tenant(), asked.settings.unwrap_or_default());
+        let wanted = known(Sort::Budget, "cost-settings", content("CostSettings", &settings)?);
+        let set = self.base.governed(&granted, "cost-settings".into(), wanted, move |tx| {
+            let settings = settings.clone();
+            Box::pin(async move { aesp_cost::set_settings(tx, tenant, &settings).await })
+        });
+        Ok(Response::new(set.await?))
+    }
+
+    async fn assign_cost_center(
+        &self,
+        request: Request<v1::AssignCostCenterRequest>,
+    ) -> Result<Response<v1::CostAssignment>, Status> {
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let (tenant, assignment) = (granted.tenant(), asked.assignment.unwrap_or_default());
+        let id = self
+            .base
+            .checked(&granted, "principal:unknown", principal(&view, &assignment.principal_id))
+            .await?;
+        let terms = content("CostAssignment", &assignment)?;
+        let granted = granted.noting(vec![("assignment".into(), terms.to_string())]);
+        let assigned = self.base.governed(
+            &granted,
+            format!("principal:{id}"),
+            known(Sort::Budget, "cost-assignment", terms),
+            move |tx| {
+                let assignment = assignment.clone();
+                Box::pin(async move { aesp_cost::assign(tx, tenant, id, &assignment).await })
+            },
+        );
+        Ok(Response::new(assigned.await?))
+    }
+
+    async fn rebuild_cost_ledger(
+        &self,
+        request: Request<v1::RebuildCostLedgerRequest>,
+    ) -> Result<Response<v1::RebuildCostLedgerResponse>, Status> {
+        let (granted, _, _) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let tenant = granted.tenant();
+        self.base
+            .commit(&granted, "cost-ledger".into(), move |tx| Box::pin(aesp_cost::rebuild(tx, tenant)))
+            .await?;
+        Ok(Response::new(v1::RebuildCostLedgerResponse {}))
+    }
+}

@@ -1,0 +1,281 @@
+//! Consent, data subjects' requests, and the inventory of data flows.
+
+mod export;
+
+use std::sync::Arc;
+
+use aesp_audit::{DATA_SUBJECT, Event};
+use aesp_call::{Calls, Granted};
+use aesp_proto::{
+    Error, ErrorCode, PrincipalId, SubjectRequestId, TenantId,
+    v1::{self, Consent, Consents, EventType, Outcome, privacy_service_server::PrivacyService},
+};
+use aesp_retention::Enforcer;
+use aesp_search::Index;
+use tonic::{Request, Response, Status};
+
+use super::{Base, enter, limit, parse};
+
+/// Consent, and what data subjects ask for.
+pub struct Privacy {
+    pub(super) base: Base,
+    pub(super) calls: Calls,
+    pub(super) index: Index,
+    pub(super) retention: Enforcer,
+}
+
+impl Base {
+    /// Returns the id of a data subject: the id itself, that of the account with this name, or a customer's pseudonym.
+    pub(super) async fn data_subject(&self, tenant: TenantId, named: &str) -> Result<PrincipalId, Error> {
+        if let Ok(id) = named.trim().parse() {
+            return Ok(id);
+        }
+        let found = self.store.run_borrowing(|tx| {
+            Box::pin(async move {
+                let customer = aesp_privacy::pseudonym(&*tx.tenant_keys(tenant).await?, named)?;
+                let has_key = !tx.audit_subjects(tenant, customer).await?.is_empty();
+                // A repeated erasure must not go on to an account of the same name.
+                Ok::<_, Error>((
+                    customer,
+                    has_key || !tx.destroyed_subjects(tenant, customer).await?.is_empty(),
+                ))
+            })
+        });
+        let (customer, is_known) = found.await?;
+        match self.views.get(tenant).await?.identity.by_name(named.trim()) {
+            None => Ok(customer),
+            Some(account) if !is_known => Ok(account.id),
+            Some(account) => {
+                Err(Error::new(ErrorCode::StateConflict, "both an account and a customer have this name")
+                    .remedy(format!(
+                        "give the id: {} for the account, {customer} for the customer",
+                        account.id
+                    )))
+            }
+        }
+    }
+
+    /// Returns the pseudonym under which calls look for a subject's consent.
+    async fn consenting(&self, tenant: TenantId, named: &str) -> Result<PrincipalId, Error> {
+        let keys = self.store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
+        aesp_privacy::pseudonym(&keys, named)
+    }
+}
+
+/// Returns the record of a change to one subject's consent. It is erased with the subject.
+fn consent_event(granted: &Granted, subject: PrincipalId, consent: &Consent) -> Event {
+    let mut event =
+        granted.event(EventType::DataAccess, Outcome::Success, format!("{DATA_SUBJECT}{subject}"));
+    let times = [
+        ("granted_at_ms", consent.granted_at_ms),
+        ("expires_at_ms", consent.expires_at_ms),
+        ("withdrawn_at_ms", consent.withdrawn_at_ms),
+    ];
+    let texts = [
+        ("purpose", consent.purpose.as_str()),
+        ("legal_basis", consent.legal_basis().as_str_name()),
+        ("source", &consent.source),
+    ];
+    event.details.fields.extend(texts.map(|(name, text)| (name.to_owned(), text.to_owned())));
+    event.details.fields.extend(
+        times.iter().filter(|(_, ms)| *ms != 0).map(|(name, ms)| ((*name).to_owned(), ms.to_string())),
+    );
+    event
+}
+
+impl PrivacyService for Privacy {
+    async fn put_consents(
+        &self,
+        request: Request<v1::PutConsentsRequest>,
+    ) -> Result<Response<v1::PutConsentsResponse>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now, asked) =
+            (granted.tenant(), self.base.clock.now(), Arc::new((entry.message, granted.clone())));
+        let stored = self.base.recorder.record_for(tenant, move |tx| {
+            let asked = Arc::clone(&asked);
+            Box::pin(async move {
+                let (asked, granted) = &*asked;
+                let (answer, stored) =
+                    aesp_privacy::put_consents(tx, tenant, (&asked.consents, asked.reinstate), now).await?;
+                let mut events = granted.changed("consents");
+                events.extend(
+                    stored.iter().map(|(subject, consent)| consent_event(granted, *subject, consent)),
+                );
+                Ok::<_, Error>((answer, events))
+            })
+        });
+        let answer = self.base.checked(&granted, "consents", stored.await).await?;
+        self.base.propagation.apply(tenant).await?;
+        Ok(Response::new(answer))
+    }
+
+    async fn withdraw_consent(
+        &self,
+        request: Request<v1::WithdrawConsentRequest>,
+    ) -> Result<Response<Consents>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let subject = self.base.consenting(tenant, &entry.message.subject).await;
+        let subject = self.base.checked(&granted, "consents", subject).await?;
+        let asked = Arc::new((entry.message, granted.clone()));
+        let withdrawn = self.base.recorder.record_for(tenant, move |tx| {
+            let asked = Arc::clone(&asked);
+            Box::pin(async move {
+                let (asked, granted) = &*asked;
+                aesp_privacy::withdraw(tx, tenant, (subject, &asked.subject), &asked.purpose, now).await?;
+                let consents = aesp_privacy::consents(tx, tenant, subject, now).await?;
+                let mut events = granted.changed("consents");
+                let changed = consents.iter().filter(|consent| consent.withdrawn_at_ms == now.0);
+                events.extend(changed.map(|consent| consent_event(granted, subject, consent)));
+                Ok::<_, Error>((consents, events))
+            })
+        });
+        let consents = self.base.checked(&granted, "consents", withdrawn.await).await?;
+        self.base.propagation.apply(tenant).await?;
+        Ok(Response::new(Consents { subject_id: subject.to_string(), consents }))
+    }
+
+    async fn get_consents(
+        &self,
+        request: Request<v1::GetConsentsRequest>,
+    ) -> Result<Response<Consents>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let subject = self.base.consenting(tenant, &entry.message.subject).await;
+        let subject = self.base.settled(&granted, EventType::DataAccess, "consents", subject).await?;
+        let found = self.base.read(&granted, format!("subject:{subject}"), move |tx| {
+            Box::pin(aesp_privacy::consents(tx, tenant, subject, now))
+        });
+        Ok(Response::new(Consents { subject_id: subject.to_string(), consents: found.await? }))
+    }
+
+    async fn list_data_flows(
+        &self,
+        request: Request<v1::ListDataFlowsRequest>,
+    ) -> Result<Response<v1::ListDataFlowsResponse>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, tool, page) =
+            (granted.tenant(), entry.message.tool, entry.message.page.unwrap_or_default());
+        let found = self.base.read(&granted, "data flows".into(), move |tx| {
+            let (tool, page) = (tool.clone(), page.clone());
+            Box::pin(async move { aesp_privacy::flows(tx, tenant, &tool, &page.cursor, limit(&page)).await })
+        });
+        Ok(Response::new(found.await?))
+    }
+
+    async fn open_subject_request(
+        &self,
+        request: Request<v1::OpenSubjectRequestRequest>,
+    ) -> Result<Response<v1::SubjectRequest>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now, entropy) = (granted.tenant(), self.base.clock.now(), self.base.entropy.clone());
+        let id = SubjectRequestId::timed(now, &entropy);
+        let resource = format!("subject-request:{id}");
+        let subject = self.base.data_subject(tenant, &entry.message.subject).await;
+        let subject = self.base.checked(&granted, &resource, subject).await?;
+        let asked = Arc::new((entry.message, granted.changed(&resource), entropy));
+        let opened = self.base.recorder.record_for(tenant, move |tx| {
+            let asked = Arc::clone(&asked);
+            Box::pin(async move {
+                let (asked, events, entropy) = &*asked;
+                let opened = aesp_privacy::open_request(tx, tenant, (id, subject), asked, now).await?;
+                // One that is entered late raises its alert at once.
+                Ok::<_, Error>((
+                    opened,
+                    [events.clone(), aesp_privacy::reminders(tx, tenant, entropy, now).await?].concat(),
+                ))
+            })
+        });
+        Ok(Response::new(self.base.checked(&granted, &resource, opened.await).await?))
+    }
+
+    async fn close_subject_request(
+        &self,
+        request: Request<v1::CloseSubjectRequestRequest>,
+    ) -> Result<Response<v1::SubjectRequest>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now, reason) = (granted.tenant(), self.base.clock.now(), entry.message.reason);
+        let id = parse::<SubjectRequestId>(&entry.message.request_id);
+        let id = self.base.checked(&granted, "subject-request:unknown", id).await?;
+        let closed = self.base.commit(&granted, format!("subject-request:{id}"), move |tx| {
+            let reason = reason.clone();
+            Box::pin(async move { aesp_privacy::close_request(tx, tenant, id, &reason, now).await })
+        });
+        Ok(Response::new(closed.await?))
+    }
+
+    async fn list_subject_requests(
+        &self,
+        request: Request<v1::ListSubjectRequestsRequest>,
+    ) -> Result<Response<v1::ListSubjectRequestsResponse>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now, page) =
+            (granted.tenant(), self.base.clock.now(), entry.message.page.unwrap_or_default());
+        let found = self.base.read(&granted, "subject requests".into(), move |tx| {
+            let page = page.clone();
+            Box::pin(async move {
+                aesp_privacy::requests(tx, tenant, None, (&page.cursor, limit(&page)), now).await
+            })
+        });
+        Ok(Response::new(found.await?))
+    }
+
+    async fn export_data_subject(
+        &self,
+        request: Request<v1::ExportDataSubjectRequest>,
+    ) -> Result<Response<v1::ExportDataSubjectResponse>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        Ok(Response::new(Box::pin(self.export(&granted, &entry.message)).await?))
+    }
+
+    async fn erase_data_subject(
+        &self,
+        request: Request<v1::EraseDataSubjectRequest>,
+    ) -> Result<Response<v1::EraseDataSubjectResponse>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let (tenant, now, salt) = (granted.tenant(), self.base.clock.now(), self.base.entropy.bytes());
+        let subject = self.base.data_subject(tenant, &entry.message.subject).await;
+        let subject = self.base.checked(&granted, "subject:unknown", subject).await?;
+        // An erased event's charge can't be rolled up any more.
+        self.base
+            .checked(&granted, "subject:unknown", aesp_cost::caught_up(&self.base.store, tenant).await)
+            .await?;
+        let (by, asked) = (granted.caller().principal_id(), Arc::new(entry.message));
+        // Not `data-subject:…`: the record of an erasure must not be erased with the subject.
+        let resource = format!("subject:{subject}");
+        let erased = self.base.commit_noting(&granted, &resource, move |tx| {
+            let asked = Arc::clone(&asked);
+            Box::pin(async move {
+                let keys = match aesp_retention::erase(tx, tenant, subject, &asked.reason, (by, now)).await {
+                    Err(aesp_retention::Error::NothingToErase) => 0,
+                    erased => erased?.keys.len(),
+                };
+                aesp_threat::behaviour::forget(tx, tenant, subject).await?;
+                let closed = aesp_privacy::forget(tx, tenant, subject, now).await?;
+                let statement =
+                    aesp_privacy::certificate(tx, tenant, (subject, &asked.subject), salt, now).await?;
+                let fields = vec![
+                    ("keys".to_owned(), keys.to_string()),
+                    ("closed_requests".to_owned(), closed.join("; ")),
+                ];
+                Ok((fields, (keys, statement)))
+            })
+        });
+        let (keys, statement) = erased.await?;
+        self.retention.metrics().erased(keys);
+        self.retention.wake();
+        self.base.propagation.apply(tenant).await?;
+        let certificate = self.base.recorder.sign(aesp_privacy::CERTIFICATE, statement);
+        let certificate_json = serde_json::to_vec(&certificate).map_err(Error::internal)?;
+        Ok(Response::new(v1::EraseDataSubjectResponse { subject_id: subject.to_string(), certificate_json }))
+    }
+}

@@ -1,0 +1,236 @@
+//! Commands for compliance checks, exceptions, profiles and frameworks.
+
+mod report;
+
+use std::path::PathBuf;
+
+use aesp_proto::v1;
+use clap::{Args, Subcommand};
+use serde_json::json;
+
+use super::{confirm::confirm, console::Format, context::Context, failure::Failure, file, render, when};
+
+#[derive(Subcommand, Debug)]
+pub(crate) enum Compliance {
+    /// Evaluate the checks now, and show what fails and how to mend it.
+    Status(Status),
+    /// As status, and record the results in the audit log now. A job does that daily and after changes.
+    Check(Status),
+    /// Report how a framework's controls operated over a period.
+    Report(report::Report),
+    /// Verify an evidence bundle, offline.
+    Verify(report::Verify),
+    /// Set what a framework needs.
+    #[command(subcommand)]
+    Profile(Profile),
+    /// Accept a failing check for a time.
+    #[command(subcommand)]
+    Exception(Exception),
+    /// Make the limit of a check stricter than its default.
+    Limit {
+        /// The check's id, from aesp compliance status.
+        check: String,
+        /// A number, or a duration such as 90d. Without it, the default holds again.
+        limit: Option<String>,
+    },
+    /// List frameworks, and add your own.
+    #[command(subcommand)]
+    Framework(Framework),
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Status {
+    /// Show only the checks of this framework.
+    #[arg(long, value_name = "ID")]
+    framework: Option<String>,
+}
+
+#[derive(Subcommand, Debug)]
+pub(crate) enum Profile {
+    /// Show the changes, and make them. Afterwards a change that weakens the profile needs an approval.
+    Apply {
+        /// soc2, gdpr, hipaa, pci or fedramp.
+        name: String,
+        /// Only show the changes.
+        #[arg(long)]
+        dry_run: bool,
+    },
+    /// Stop protecting a profile's settings, and leave them as they are. This needs an approval.
+    Remove {
+        /// The name of an applied profile.
+        name: String,
+    },
+}
+
+#[derive(Subcommand, Debug)]
+pub(crate) enum Exception {
+    /// Add or replace the exception of a check.
+    Add {
+        /// The check's id, from aesp compliance status.
+        check: String,
+        /// The principal who answers for it.
+        #[arg(long)]
+        owner: String,
+        /// Why the check may fail. Reports show it.
+        #[arg(long)]
+        reason: String,
+        /// When it ends: a time, or a duration from now such as 90d. At most a year.
+        #[arg(long, visible_alias = "for", value_name = "TIME", value_parser = when::future)]
+        until: i64,
+    },
+    /// End an exception early.
+    End {
+        /// The check's id.
+        check: String,
+    },
+}
+
+#[derive(Subcommand, Debug)]
+pub(crate) enum Framework {
+    /// List the frameworks.
+    List,
+    /// Add or replace a framework. Every tenant has the platform's.
+    Add {
+        /// Its TOML file.
+        file: PathBuf,
+    },
+    /// Remove a framework that was added.
+    Remove {
+        /// Its id.
+        id: String,
+    },
+}
+
+impl Compliance {
+    /// `yes` skips the question before a profile is applied.
+    pub(crate) async fn run(self, ctx: &Context, yes: bool) -> Result<(), Failure> {
+        let (tenant_id, client) = (ctx.tenant(), || ctx.client().map(|client| client.compliance()));
+        let settings = match self {
+            Self::Status(status) => return status.run(ctx, false).await,
+            Self::Check(status) => return status.run(ctx, true).await,
+            Self::Report(report) => return Box::pin(report.run(ctx)).await,
+            Self::Verify(verify) => return verify.run(ctx),
+            Self::Framework(framework) => return framework.run(ctx).await,
+            Self::Profile(Profile::Apply { name, dry_run }) => {
+                return Box::pin(apply(ctx, name, dry_run, yes)).await;
+            }
+            Self::Profile(Profile::Remove { name }) => {
+                client()?
+                    .remove_compliance_profile(v1::RemoveComplianceProfileRequest { tenant_id, name })
+                    .await?
+            }
+            Self::Exception(Exception::Add { check, owner, reason, until }) => {
+                let request =
+                    v1::AddComplianceExceptionRequest { tenant_id, check, owner, reason, until_ms: until };
+                client()?.add_compliance_exception(request).await?
+            }
+            Self::Exception(Exception::End { check }) => {
+                client()?
+                    .end_compliance_exception(v1::EndComplianceExceptionRequest { tenant_id, check })
+                    .await?
+            }
+            Self::Limit { check, limit } => {
+                let request =
+                    v1::SetComplianceLimitRequest { tenant_id, check, limit: limit.unwrap_or_default() };
+                client()?.set_compliance_limit(request).await?
+            }
+        };
+        ctx.show("ComplianceSettings", settings)
+    }
+}
+
+impl Status {
+    async fn run(self, ctx: &Context, records: bool) -> Result<(), Failure> {
+        let request = v1::GetComplianceStatusRequest {
+            tenant_id: ctx.tenant(),
+            framework: self.framework.unwrap_or_default(),
+        };
+        let mut client = ctx.client()?.compliance();
+        let answer = if records {
+            client.run_compliance_checks(request).await
+        } else {
+            client.get_compliance_status(request).await
+        };
+        let (status, console) = (answer?.into_inner(), ctx.console);
+        let shown = render::to_json("ComplianceStatus", &status)?;
+        if console.format == Format::Json {
+            return console.value(&shown);
+        }
+        let (failing, others): (Vec<_>, Vec<_>) =
+            status.checks.iter().partition(|check| check.status == "fail");
+        let rows = others
+            .iter()
+            .map(|check| json!({ "check": check.id, "status": check.status, "title": check.title }));
+        console.table(&Vec::from_iter(rows), &["check", "status", "title"])?;
+        for check in &failing {
+            let limit =
+                if check.limit.is_empty() { String::new() } else { format!(" (limit {})", check.limit) };
+            console.line("")?;
+            console.line(&format!("FAIL  {}: {}{limit}", check.id, check.title))?;
+            console.line(&format!("      found: {}", check.evidence.join("; ")))?;
+            console.line(&format!("      next:  {}", check.remedy))?;
+        }
+        if let Some(exceptions) = shown["settings"]["exceptions"].as_array().filter(|rows| !rows.is_empty()) {
+            console.line("\nExceptions")?;
+            console.table(exceptions, &["check", "owner_id", "until_ms", "reason"])?;
+        }
+        let profiles =
+            status.settings.map(|settings| settings.profiles.join(", ")).filter(|names| !names.is_empty());
+        let profiles = profiles.unwrap_or_else(|| "none".into());
+        console.line(&format!(
+            "\n{} of {} checks fail. Profiles: {profiles}.",
+            failing.len(),
+            status.checks.len()
+        ))
+    }
+}
+
+async fn apply(ctx: &Context, name: String, dry_run: bool, yes: bool) -> Result<(), Failure> {
+    let (mut client, console) = (ctx.client()?.compliance(), ctx.console);
+    let request =
+        |dry_run| v1::ApplyComplianceProfileRequest { tenant_id: ctx.tenant(), name: name.clone(), dry_run };
+    if console.format == Format::Json {
+        return ctx.show("CompliancePlan", client.apply_compliance_profile(request(dry_run)).await?);
+    }
+    let plan = client.apply_compliance_profile(request(true)).await?.into_inner();
+    console.list("CompliancePlan", &plan, "changes", &["setting", "from", "to"])?;
+    for left in &plan.left {
+        console.line(&format!("Not set: {left}"))?;
+    }
+    if dry_run {
+        return Ok(());
+    }
+    if !yes {
+        confirm("makes these changes, and weakening them then needs a second person's approval")?;
+    }
+    client.apply_compliance_profile(request(false)).await?;
+    console.line(&format!("Applied. See what remains: aesp compliance status --framework {}", plan.framework))
+}
+
+impl Framework {
+    async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let (tenant_id, mut client) = (ctx.tenant(), ctx.client()?.compliance());
+        match self {
+            Self::List => {
+                let answer = client
+                    .list_compliance_frameworks(v1::ListComplianceFrameworksRequest { tenant_id })
+                    .await?;
+                ctx.show_list(
+                    "ListComplianceFrameworksResponse",
+                    answer,
+                    "frameworks",
+                    &["id", "name", "controls", "origin"],
+                )
+            }
+            Self::Add { file } => {
+                let request = v1::PutComplianceFrameworkRequest { tenant_id, toml: file::text(&file)? };
+                let added = client.put_compliance_framework(request).await;
+                ctx.show("ComplianceFramework", added.map_err(|status| Failure::of_upload(status, &file))?)
+            }
+            Self::Remove { id: framework } => {
+                let request = v1::DeleteComplianceFrameworkRequest { tenant_id, framework };
+                ctx.show("ComplianceFramework", client.delete_compliance_framework(request).await?)
+            }
+        }
+    }
+}

@@ -1,0 +1,182 @@
+//! Reports and evidence bundles.
+
+use std::{
+    collections::BTreeMap,
+    fs,
+    io::{self, Write as _},
+    os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _},
+    path::{Path, PathBuf},
+};
+
+use aesp_compliance::KEYS_FILE;
+use aesp_proto::v1;
+use clap::Args;
+use serde_json::json;
+
+use crate::{
+    console::Format,
+    context::Context,
+    failure::Failure,
+    proof::{Listed, Trusted},
+    render, when,
+};
+
+const FORMATS: [&str; 6] = ["json", "csv", "html", "oscal", "oscal-component", "bundle"];
+/// Of a bundle's file, and of the answer that holds all of them.
+const MAX_BYTES: usize = 64 << 20;
+
+#[derive(Args, Debug)]
+pub(crate) struct Report {
+    /// A framework's id, from aesp compliance framework list.
+    #[arg(long, value_name = "ID")]
+    framework: String,
+    /// The start of the period [default: the first recorded results].
+    #[arg(long, value_name = "TIME", value_parser = when::past)]
+    since: Option<i64>,
+    /// Its end, exclusive [default: now].
+    #[arg(long, value_name = "TIME", value_parser = when::past)]
+    until: Option<i64>,
+    /// oscal is the assessment results. A bundle is a folder with all formats and their evidence [default: by the file's ending].
+    #[arg(long, value_parser = FORMATS, ignore_case = true, requires_if("bundle", "file"))]
+    format: Option<String>,
+    /// A new file, or for a bundle a new folder [default: standard output].
+    #[arg(long, short, visible_alias = "to")]
+    file: Option<PathBuf>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Verify {
+    /// The bundle's folder.
+    folder: PathBuf,
+    #[command(flatten)]
+    trusted: Trusted,
+}
+
+fn create(path: &Path, text: &str) -> io::Result<()> {
+    fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?.write_all(text.as_bytes())
+}
+
+impl Report {
+    pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let ending = self
+            .file
+            .as_deref()
+            .map(|path| path.extension().unwrap_or_default().to_string_lossy().to_lowercase());
+        let format = match (self.format, ending) {
+            (Some(format), _) => format.to_lowercase(),
+            (None, Some(ending)) if FORMATS[..3].contains(&ending.as_str()) => ending,
+            (None, Some(_)) => {
+                return Err(Failure::usage("the file's ending names no format", "give --format"));
+            }
+            (None, None) => String::new(),
+        };
+        let (start_ms, end_ms) = (self.since.unwrap_or_default(), self.until.unwrap_or_default());
+        let is_bundle = format == "bundle";
+        let request = v1::GetComplianceReportRequest {
+            tenant_id: ctx.tenant(),
+            framework: self.framework,
+            start_ms,
+            end_ms,
+            format,
+        };
+        let report = ctx
+            .client()?
+            .audit()
+            .max_decoding_message_size(MAX_BYTES)
+            .get_compliance_report(request)
+            .await?
+            .into_inner();
+        let Some(first) = report.files.first() else { return show(ctx, &report) };
+        let Some(path) = self.file else { return ctx.console.part(&first.text.replace("\r\n", "\n")) };
+        let written = if is_bundle {
+            let folder = fs::DirBuilder::new().mode(0o700).create(&path);
+            folder.and_then(|()| {
+                // The Host names files, never paths.
+                report.files.iter().try_for_each(|file| {
+                    create(&path.join(Path::new(&file.name).file_name().unwrap_or_default()), &file.text)
+                })
+            })
+        } else {
+            create(&path, &first.text)
+        };
+        written.map_err(|error| {
+            Failure::usage(
+                format!("can't create {}: {error}", path.display()),
+                "give a new name in a folder that exists",
+            )
+        })?;
+        ctx.console
+            .value(&json!({ "file": path, "controls": report.controls.len(), "gaps": report.gaps.len() }))?;
+        if is_bundle {
+            ctx.console.note(&format!(
+                "Check it offline: aesp compliance verify {} --log-key KEY",
+                path.display()
+            ))?;
+        }
+        Ok(())
+    }
+}
+
+fn show(ctx: &Context, report: &v1::ComplianceReport) -> Result<(), Failure> {
+    let (shown, console) = (render::to_json("ComplianceReport", report)?, ctx.console);
+    if console.format == Format::Json {
+        return console.value(&shown);
+    }
+    let (others, ours): (Vec<_>, Vec<_>) = shown["controls"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .cloned()
+        .partition(|control| control["responsibility"] == "operator");
+    console.table(&ours, &["id", "responsibility", "status", "title"])?;
+    if let Some(gaps) = shown["gaps"].as_array().filter(|gaps| !gaps.is_empty()) {
+        console.line("\nNo results were recorded in these periods:")?;
+        console.table(gaps, &["start_ms", "end_ms"])?;
+    }
+    console.line(&format!("\n{} more controls are the operator's alone. {}", others.len(), report.notice))
+}
+
+impl Verify {
+    /// Leaves out hidden files, which file managers add.
+    fn files(&self) -> io::Result<BTreeMap<String, Vec<u8>>> {
+        let mut files = BTreeMap::new();
+        for entry in fs::read_dir(&self.folder)? {
+            let (name, path) =
+                entry.map(|entry| (entry.file_name().to_string_lossy().into_owned(), entry.path()))?;
+            if !name.starts_with('.') {
+                let is_readable =
+                    fs::metadata(&path).is_ok_and(|file| file.is_file() && file.len() <= MAX_BYTES as u64);
+                files.insert(name, if is_readable { fs::read(&path)? } else { Vec::new() });
+            }
+        }
+        Ok(files)
+    }
+
+    pub(super) fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let files = self.files().map_err(|error| {
+            Failure::usage(
+                format!("can't read {}: {error}", self.folder.display()),
+                "name the folder of aesp compliance report --format bundle",
+            )
+        })?;
+        // If it can't be read it was changed, which the manifest then shows.
+        let keys = files
+            .get(KEYS_FILE)
+            .and_then(|bytes| render::from_json("GetLogKeysResponse", str::from_utf8(bytes).ok()?).ok());
+        let listed = keys.and_then(|keys| Listed::read(&keys).ok()).unwrap_or_default();
+        let (log_keys, trusted) = (listed.log_keys(self.trusted.keys()), !self.trusted.keys().is_empty());
+        let verified = aesp_compliance::verify(&files, &listed.certified(&log_keys), &log_keys).map_err(|why| {
+            Failure::local(why, "a bundle is valid only byte for byte, also in its line ends: use the original, and the key of its Host")
+        })?;
+        let mut shown = json!(verified);
+        (shown["verified"], shown["trusted"], shown["files"]) =
+            (true.into(), trusted.into(), files.len().into());
+        ctx.console.value(&shown)?;
+        if !trusted {
+            ctx.console.note(
+                "Anyone can sign with a key of their own: give --log-key to be sure that this Host did.",
+            )?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,118 @@
+//! Monthly statements.
+
+use std::{
+    fs::File,
+    io::{BufReader, Seek},
+    path::PathBuf,
+};
+
+use aesp_audit::{PublicKey, Statement};
+use aesp_cost::{STATEMENT, decimal};
+use aesp_proto::v1;
+use clap::Args;
+use serde_json::{Value, json};
+
+use super::shown;
+use crate::{context::Context, document::Output, failure::Failure, file, verify::public_key};
+
+#[derive(Args, Debug)]
+pub(crate) struct Close {
+    /// A month that has ended, such as 2026-11.
+    month: String,
+    /// A new file for the statement [default: standard output].
+    #[arg(long, short)]
+    file: Option<PathBuf>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Get {
+    /// A closed month, such as 2026-11.
+    month: Option<String>,
+    /// A new file for the statement [default: standard output].
+    #[arg(long, short, requires = "month")]
+    file: Option<PathBuf>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Verify {
+    /// The statement.
+    statement: PathBuf,
+    /// An audit export in JSON Lines, from the start of the month until after it was closed.
+    export: PathBuf,
+    /// A public key that signs the audit log's batches, from aesp audit key status; may be repeated.
+    #[arg(long = "key", value_name = "HEX", value_parser = public_key)]
+    keys: Vec<PublicKey>,
+}
+
+fn write(ctx: &Context, output: Output, invoice: v1::Invoice) -> Result<(), Failure> {
+    let statement: Value = serde_json::from_slice(&invoice.statement_json)
+        .map_err(|error| Failure::local(error.to_string(), "report this"))?;
+    output.write(ctx, &statement, json!({ "period": invoice.period, "total": decimal(invoice.total_micros.into()), "currency": invoice.currency }))
+}
+
+impl Close {
+    pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let (output, request) = (
+            Output::create(self.file.as_deref())?,
+            v1::GenerateInvoiceRequest { tenant_id: ctx.tenant(), period: self.month },
+        );
+        write(ctx, output, ctx.client()?.costs().generate_invoice(request).await?.into_inner())
+    }
+}
+
+impl Get {
+    pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let request = v1::ListInvoicesRequest {
+            tenant_id: ctx.tenant(),
+            period: self.month.clone().unwrap_or_default(),
+        };
+        let mut answer = ctx.client()?.costs().list_invoices(request).await?.into_inner();
+        match answer.invoices.pop_if(|invoice| !invoice.statement_json.is_empty()) {
+            Some(invoice) => write(ctx, Output::create(self.file.as_deref())?, invoice),
+            None => ctx.console.listing(
+                &shown(ctx, "ListInvoicesResponse", &answer)?,
+                "invoices",
+                &["period", "total", "currency"],
+            ),
+        }
+    }
+}
+
+impl Verify {
+    pub(super) fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let original = "both files are valid only if unmodified: use the original copies";
+        let signed: Statement = file::parse(&self.statement, |text| {
+            serde_json::from_str(text)
+                .map_err(|error| Failure::usage(format!("it is no statement: {error}"), original))
+        })?;
+        let signer = signed.signer().filter(|_| signed.format == STATEMENT);
+        let signer = signer
+            .ok_or_else(|| Failure::local("it is no cost statement with a valid signature", original))?;
+        let path = self.export.display();
+        let mut export = File::open(&self.export).map_err(|error| {
+            Failure::usage(format!("can't read {path}: {error}"), "export the log: aesp audit export --help")
+        })?;
+        let report = aesp_audit::verify(BufReader::new(&export), &self.keys)
+            .map_err(|broken| Failure::local(format!("{path}: {broken}"), original))?;
+        if !report.keys.contains(&signer) && !self.keys.contains(&signer) {
+            return Err(Failure::local(
+                "the statement and the export were signed by different keys",
+                "take both from one Host, or give each key with --key",
+            ));
+        }
+        export.rewind()?;
+        let verified = aesp_cost::verify(&signed.statement, BufReader::new(export)).map_err(|why| {
+            Failure::local(
+                why,
+                "use an export of this tenant from the start of the month until after it was closed",
+            )
+        })?;
+        let (trusted, aesp_cost::Verified { period, total, charges }) = (!self.keys.is_empty(), verified);
+        ctx.console.value(&json!({ "verified": true, "trusted": trusted, "period": period, "total": total, "charges": charges }))?;
+        if !trusted {
+            ctx.console
+                .note("Anyone can sign with a key of their own: give --key to be sure that this Host did.")?;
+        }
+        Ok(())
+    }
+}

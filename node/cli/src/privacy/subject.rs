@@ -1,0 +1,215 @@
+//! Data subjects' requests: export, erasure, and the erasure's certificate.
+
+use std::path::PathBuf;
+
+use aesp_audit::{PublicKey, Statement};
+use aesp_privacy::{CERTIFICATE, is_certificate_of};
+use aesp_proto::v1::{self, SubjectRequestKind};
+use clap::{Args, Subcommand, ValueEnum};
+use data_encoding::HEXLOWER;
+use prost::Message;
+use serde_json::{Value, json};
+
+use crate::{
+    context::Context, document::Output, failure::Failure, file, page::Page, progress, render::to_json,
+    verify::public_key, when,
+};
+
+const REQUESTS: &[&str] =
+    &["request_id", "kind", "subject", "state", "received_at_ms", "due_at_ms", "resolution"];
+
+#[derive(Subcommand, Debug)]
+pub(crate) enum Request {
+    /// Record a request. An alert fires a week before it is due; the export or erasure closes it.
+    Open {
+        /// What the subject has asked for.
+        #[arg(value_enum)]
+        kind: Kind,
+        /// A customer's identifier, an account's name, or a subject id.
+        #[arg(long)]
+        subject: String,
+        /// When it was received [default: now].
+        #[arg(long, value_parser = when::past, value_name = "TIME")]
+        received: Option<i64>,
+        /// When the answer is due [default: 28 days after it was received].
+        #[arg(long, value_parser = when::future, value_name = "TIME")]
+        due: Option<i64>,
+    },
+    /// Close a request without carrying it out.
+    Close {
+        /// The id, from aesp privacy request list.
+        request_id: String,
+        /// Why. It is kept after an erasure, so don't name the subject.
+        #[arg(long)]
+        reason: String,
+    },
+    /// List requests, open ones first.
+    List(Page),
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub(crate) enum Kind {
+    Export,
+    Erase,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Export {
+    /// A customer's identifier, an account's name, or a subject id.
+    #[arg(long)]
+    subject: String,
+    /// A new file for the export, which only you can read [default: standard output].
+    #[arg(long, short)]
+    file: Option<PathBuf>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Erase {
+    /// A customer's identifier, an account's name, or a subject id.
+    #[arg(long)]
+    subject: String,
+    /// Why. It stays in the audit log, so don't name the subject.
+    #[arg(long, default_value = "the data subject asked for it")]
+    reason: String,
+    /// A new file for the certificate [default: standard output].
+    #[arg(long, short)]
+    file: Option<PathBuf>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Verify {
+    /// The certificate; `-` for standard input.
+    file: PathBuf,
+    /// A public key that signs the audit log's batches, from aesp audit key status; may be repeated.
+    #[arg(long = "key", value_name = "HEX", value_parser = public_key)]
+    keys: Vec<PublicKey>,
+    /// Also check that it is about this subject.
+    #[arg(long)]
+    subject: Option<String>,
+}
+
+impl Request {
+    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let (mut privacy, tenant_id) = (ctx.client()?.privacy(), ctx.tenant());
+        let answer = match self {
+            Self::Open { kind, subject, received, due } => {
+                let kind = match kind {
+                    Kind::Export => SubjectRequestKind::Export,
+                    Kind::Erase => SubjectRequestKind::Erase,
+                };
+                let (received_at_ms, due_at_ms) = (received.unwrap_or_default(), due.unwrap_or_default());
+                privacy
+                    .open_subject_request(v1::OpenSubjectRequestRequest {
+                        tenant_id,
+                        subject,
+                        kind: kind.into(),
+                        received_at_ms,
+                        due_at_ms,
+                    })
+                    .await?
+            }
+            Self::Close { request_id, reason } => {
+                privacy
+                    .close_subject_request(v1::CloseSubjectRequestRequest { tenant_id, request_id, reason })
+                    .await?
+            }
+            Self::List(page) => {
+                let answer = privacy
+                    .list_subject_requests(v1::ListSubjectRequestsRequest { tenant_id, page: page.into() })
+                    .await?;
+                return ctx.show_list("ListSubjectRequestsResponse", answer, "requests", REQUESTS);
+            }
+        };
+        ctx.show("SubjectRequest", answer)
+    }
+}
+
+impl Export {
+    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let (mut privacy, output) = (ctx.client()?.privacy(), Output::create(self.file.as_deref())?);
+        let (bar, mut all) = (progress::bytes("exporting", None), v1::ExportDataSubjectResponse::default());
+        loop {
+            let request = v1::ExportDataSubjectRequest {
+                tenant_id: ctx.tenant(),
+                subject: self.subject.clone(),
+                cursor: std::mem::take(&mut all.next_cursor),
+            };
+            let page = privacy.export_data_subject(request).await?.into_inner().encode_to_vec();
+            bar.inc(page.len() as u64);
+            // Merging appends to each list.
+            all.merge(page.as_slice()).map_err(|error| Failure::local(error.to_string(), "report this"))?;
+            if all.next_cursor.is_empty() {
+                break;
+            }
+        }
+        bar.finish_and_clear();
+        let mut export = to_json("ExportDataSubjectResponse", &all)?;
+        if let Value::Object(fields) = &mut export {
+            fields.remove("next_cursor");
+            fields.insert("subject".into(), self.subject.into());
+        }
+        let counts = json!({
+            "subject_id": all.subject_id, "consents": all.consents.len(), "values": all.values.len(),
+            "results": all.results.len(), "events": all.events.len(),
+        });
+        output.write(ctx, &export, counts)
+    }
+}
+
+impl Erase {
+    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let output = Output::create(self.file.as_deref())?;
+        let request = v1::EraseDataSubjectRequest {
+            tenant_id: ctx.tenant(),
+            subject: self.subject,
+            reason: self.reason,
+        };
+        let answer = ctx.client()?.privacy().erase_data_subject(request).await?.into_inner();
+        let certificate: Value = serde_json::from_slice(&answer.certificate_json)
+            .map_err(|error| Failure::local(error.to_string(), "report this"))?;
+        let keys = certificate["statement"]["destroyed_keys"].as_array().map_or(0, Vec::len);
+        output.write(
+            ctx,
+            &certificate,
+            json!({ "subject_id": answer.subject_id, "destroyed_keys": keys }),
+        )?;
+        if keys == 0 {
+            ctx.console.note("The Host held nothing under this identifier. Check its spelling, and try the person's other identifiers.")?;
+        }
+        Ok(())
+    }
+}
+
+impl Verify {
+    pub(crate) fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let original = "a certificate is valid only if unmodified: use the original copy";
+        let certificate: Statement = file::parse(&self.file, |text| {
+            serde_json::from_str(text)
+                .map_err(|error| Failure::usage(format!("it is no certificate: {error}"), original))
+        })?;
+        let signer = certificate.signer().filter(|_| certificate.format == CERTIFICATE);
+        let signer = signer
+            .ok_or_else(|| Failure::local("it is no erasure certificate with a valid signature", original))?;
+        if !self.keys.is_empty() && !self.keys.contains(&signer) {
+            return Err(Failure::local(
+                "another key has signed the certificate",
+                "take the key from the operator: aesp audit key status",
+            ));
+        }
+        if self.subject.is_some_and(|subject| !is_certificate_of(&certificate.statement, &subject)) {
+            return Err(Failure::local(
+                "the certificate is about another subject",
+                "give the identifier that was erased",
+            ));
+        }
+        let (trusted, key) = (!self.keys.is_empty(), HEXLOWER.encode(&signer.0));
+        ctx.console.value(
+            &json!({ "verified": true, "trusted": trusted, "key": key, "statement": certificate.statement }),
+        )?;
+        if !trusted {
+            ctx.console
+                .note("Anyone can sign with a key of their own: give --key to be sure that this Host did.")?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,227 @@
+//! The global flags, and the clients and the console that they configure.
+
+use std::{
+    path::PathBuf,
+    sync::{Arc, OnceLock},
+};
+
+use aesp_sdk::{Client, Credentials, Endpoint, Tls};
+use clap::Args;
+use data_encoding::BASE64URL_NOPAD;
+use prost::Message;
+use tonic::Response;
+
+use super::{
+    console::{Console, Format},
+    failure::Failure,
+    names,
+    profile::Profile,
+    remembered::Remembered,
+    render::to_json,
+    server::Server,
+};
+
+const USUAL_ENDPOINT: &str = "https://localhost:9443";
+/// Where `aesp init` writes the nodes' CA certificate.
+pub const USUAL_CA: &str = "aesp-data/pki/ca.pem";
+
+/// What every command takes.
+#[derive(Args, Debug, Clone)]
+pub struct Global {
+    /// The output format.
+    #[arg(long, short, global = true, value_enum, default_value_t, env = "AESP_OUTPUT")]
+    pub output: Format,
+    /// The node's configuration file [default: aesp.toml or aesp-data/aesp.toml, if one exists].
+    #[arg(long, global = true, env = "AESP_CONFIG", value_name = "FILE")]
+    pub config: Option<PathBuf>,
+    /// The nodes to connect to, separated by commas [default: https://localhost:9443].
+    #[arg(long, global = true, env = "AESP_ENDPOINT", value_name = "URL", help_heading = "Connection")]
+    endpoint: Option<String>,
+    /// The CA certificate for verifying the nodes, PEM [default: aesp-data/pki/ca.pem].
+    #[arg(long, global = true, env = "AESP_CA", value_name = "FILE", help_heading = "Connection")]
+    ca: Option<PathBuf>,
+    /// An API key or access token. Prefer the environment variable or aesp login: other users may see the command line.
+    #[arg(long, global = true, env = "AESP_API_KEY", hide_env_values = true, help_heading = "Connection")]
+    token: Option<String>,
+    /// A client certificate to authenticate with instead of a token, PEM.
+    #[arg(long, global = true, env = "AESP_CLIENT_CERT", value_name = "FILE", help_heading = "Connection")]
+    client_cert: Option<PathBuf>,
+    /// The client certificate's private key, PEM.
+    #[arg(long, global = true, env = "AESP_CLIENT_KEY", value_name = "FILE", help_heading = "Connection")]
+    client_key: Option<PathBuf>,
+    /// The tenant to act on, by name or id [default: your own].
+    #[arg(long, short = 't', global = true, env = "AESP_TENANT", help_heading = "Connection")]
+    tenant: Option<String>,
+    /// The file in which aesp login saves these settings [default: ~/.config/aesp/profile.toml].
+    #[arg(long, global = true, env = "AESP_PROFILE", value_name = "FILE", help_heading = "Connection")]
+    profile: Option<PathBuf>,
+}
+
+/// What a command works with.
+pub struct Context {
+    /// Where answers go.
+    pub console: Console,
+    /// Runs a node.
+    pub server: Box<dyn Server>,
+    /// The node's configuration file, if one is named.
+    pub config: Option<PathBuf>,
+    /// The profile's file; none without a home folder.
+    pub profile_path: Option<PathBuf>,
+    /// The tenant that a flag or variable names; not the remembered one.
+    pub named_tenant: Option<String>,
+    /// Flags and variables over the remembered profile.
+    pub profile: Profile,
+    /// The command's first client, which has logged in by the time an answer is shown.
+    first_client: OnceLock<Client>,
+}
+
+impl Global {
+    /// Takes `--token` if it isn't a credential for this Host. `AESP_API_KEY` or the remembered login then authenticates.
+    pub fn take_foreign_token(&mut self) -> Option<String> {
+        let variable = std::env::var("AESP_API_KEY").ok();
+        let token = self.token.take_if(|token| Some(&*token) != variable.as_ref() && !is_own(token))?;
+        self.token = variable;
+        Some(token)
+    }
+}
+
+/// Recognises an API key, and an access token by the claims that only this Host writes.
+fn is_own(token: &str) -> bool {
+    let payload = token.split('.').nth(1).and_then(|part| BASE64URL_NOPAD.decode(part.as_bytes()).ok());
+    let claims = payload.and_then(|json| serde_json::from_slice::<serde_json::Value>(&json).ok());
+    token.starts_with("aesp_")
+        || claims.is_some_and(|claims| claims["gen"].is_u64() && claims["tid"].is_string())
+}
+
+impl Context {
+    /// Reads the profile, and lays the flags over it.
+    pub fn new(global: Global, server: Box<dyn Server>) -> Result<Self, Failure> {
+        let profile_path = global.profile.or_else(Profile::place);
+        let remembered = profile_path.as_deref().map(Profile::read).transpose()?.unwrap_or_default();
+        let named_tenant = global.tenant.clone();
+        let profile = Profile {
+            endpoint: global.endpoint.or(remembered.endpoint),
+            ca: global.ca.or(remembered.ca),
+            // `$(cat key.txt)` keeps a byte order mark and a carriage return.
+            token: global
+                .token
+                .map(|token| token.trim_start_matches('\u{feff}').trim().to_owned())
+                .or(remembered.token),
+            client_cert: global.client_cert.or(remembered.client_cert),
+            client_key: global.client_key.or(remembered.client_key),
+            tenant: global.tenant.or(remembered.tenant),
+            login: remembered.login,
+        };
+        let console = Console { format: global.output };
+        Ok(Self {
+            console,
+            server,
+            config: global.config,
+            profile_path,
+            named_tenant,
+            profile,
+            first_client: OnceLock::new(),
+        })
+    }
+
+    /// Returns the tenant that was named, or nothing for the caller's own.
+    pub fn tenant(&self) -> String {
+        self.profile.tenant.clone().unwrap_or_default()
+    }
+
+    /// Returns the nodes to connect to.
+    pub fn endpoints(&self) -> Result<Vec<Endpoint>, Failure> {
+        let text = self.profile.endpoint.as_deref().unwrap_or(USUAL_ENDPOINT);
+        Ok(text.split(',').map(|one| one.trim().parse()).collect::<Result<_, _>>()?)
+    }
+
+    /// Returns the file of the nodes' authority.
+    pub fn ca(&self) -> PathBuf {
+        self.profile.ca.clone().unwrap_or_else(|| USUAL_CA.into())
+    }
+
+    /// Reads the CA certificate and the client certificate, if there is one.
+    pub fn tls(&self) -> Result<Tls, Failure> {
+        let identity = match (&self.profile.client_cert, &self.profile.client_key) {
+            (Some(certificate), Some(key)) => Some((certificate.clone(), key.clone())),
+            (None, None) => None,
+            _ => {
+                return Err(Failure::usage(
+                    "a client certificate and its key go together",
+                    "give --client-cert and --client-key",
+                ));
+            }
+        };
+        Tls::from_files(self.ca(), identity)
+            .map_err(|error| self.damaged_pem().unwrap_or_else(|| error.into()))
+    }
+
+    /// Finds the file and line behind a PEM error of the SDK, which names neither.
+    fn damaged_pem(&self) -> Option<Failure> {
+        let Profile { client_cert, client_key, .. } = &self.profile;
+        [&self.ca()].into_iter().chain(client_cert).chain(client_key).find_map(|path| {
+            let pem = zeroize::Zeroizing::new(std::fs::read(path).ok()?);
+            let error = aesp_node_tls::Error::of_pem(path, &pem, "PEM");
+            let message = format!("{error}");
+            matches!(error, aesp_node_tls::Error::Damaged { .. }).then(|| {
+                aesp_proto::Error::new(aesp_proto::ErrorCode::ConfigurationError, message)
+                    .remedy("copy the file again")
+                    .into()
+            })
+        })
+    }
+
+    /// Returns a client; nothing is sent yet.
+    pub fn client(&self) -> Result<Client, Failure> {
+        let credentials = match (&self.profile.token, &self.profile.login, &self.profile_path) {
+            (Some(token), ..) if token.starts_with("aesp_") => Credentials::ApiKey(token.as_str().into()),
+            (Some(token), ..) => Credentials::Token(token.as_str().into()),
+            (None, Some(_), Some(path)) => {
+                let renewing = self.client_as(Credentials::Anonymous)?;
+                Credentials::Source(Arc::new(Remembered::new(path.clone(), renewing)))
+            }
+            _ => Credentials::Certificate,
+        };
+        let client = self.client_as(credentials)?;
+        self.first_client.get_or_init(|| client.clone());
+        Ok(client)
+    }
+
+    /// Returns a client with these credentials.
+    pub fn client_as(&self, credentials: Credentials) -> Result<Client, Failure> {
+        let builder = Client::builder(self.tls()?).endpoints(self.endpoints()?).credentials(credentials);
+        Ok(builder.build()?)
+    }
+
+    /// Shows an answer of the Host.
+    pub fn show<M: Message>(&self, name: &str, answer: Response<M>) -> Result<(), Failure> {
+        self.console.value(&self.with_names(to_json(name, answer.get_ref())?))
+    }
+
+    /// Shows a listing of the Host: of each item the named fields.
+    pub fn show_list<M: Message>(
+        &self,
+        name: &str,
+        answer: Response<M>,
+        items: &str,
+        columns: &[&str],
+    ) -> Result<(), Failure> {
+        let mut value = to_json(name, answer.get_ref())?;
+        if self.console.format == Format::Table {
+            // Only what the table shows is looked up.
+            let is_shown = |field: &str| columns.iter().any(|column| column.split('.').next() == Some(field));
+            let rows = value[items].as_array_mut().into_iter().flatten();
+            for row in rows.filter_map(serde_json::Value::as_object_mut) {
+                row.retain(|field, _| is_shown(field) || field == "quotas");
+            }
+        }
+        self.console.listing(&self.with_names(value), items, columns)
+    }
+
+    fn with_names(&self, mut answer: serde_json::Value) -> serde_json::Value {
+        if let (Format::Table, Some(client)) = (self.console.format, self.first_client.get()) {
+            names::insert(client, &self.tenant(), &mut answer);
+        }
+        answer
+    }
+}

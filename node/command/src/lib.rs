@@ -1,0 +1,17 @@
+//! What all `aesp` commands share: global flags, the saved profile, output, errors, and the reading of files and times.
+
+pub mod cell;
+pub mod console;
+pub mod context;
+pub mod document;
+pub mod failure;
+pub mod file;
+pub mod named;
+pub mod names;
+pub mod page;
+pub mod profile;
+pub mod progress;
+pub mod remembered;
+pub mod render;
+pub mod server;
+pub mod when;

@@ -1,0 +1,28 @@
+//! Counts requests to paths that nothing serves, so that a scan shows in the platform's log.
+
+use aesp_audit::Refused;
+use aesp_node_tls::PeerInfo;
+use aesp_proto::actions;
+use axum::{Extension, Router, extract::State, http::StatusCode};
+
+use super::Front;
+
+/// Answers what no other router does.
+pub(super) fn router(front: Front) -> Router {
+    Router::new().fallback(not_found).with_state(front)
+}
+
+async fn not_found(State(front): State<Front>, Extension(peer): Extension<PeerInfo>) -> StatusCode {
+    record(&front, &peer);
+    StatusCode::NOT_FOUND
+}
+
+/// Leaves the path out: each different one would cost an event.
+pub(super) fn record(front: &Front, peer: &PeerInfo) {
+    front.handles.recorder.observe_refused(Refused {
+        source_ip: peer.remote.map(|address| address.ip()),
+        action: actions::HTTP_ROUTE.into(),
+        reason: "unknown_route".into(),
+        tenant: None,
+    });
+}

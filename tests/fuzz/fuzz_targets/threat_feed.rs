@@ -1,0 +1,14 @@
+#![no_main]
+
+use aesp_proto::Timestamp;
+use aesp_threat::intel::{FeedKind, Intel};
+
+libfuzzer_sys::fuzz_target!(|document: &[u8]| {
+    let now = Timestamp(1_767_225_600_000);
+    for kind in [FeedKind::List, FeedKind::Stix] {
+        if let Ok(intel) = Intel::read("fuzz", kind, document, now) {
+            // No accepted network is so wide that it holds this address.
+            assert_eq!(intel.source([0, 0, 0, 0].into(), now), None);
+        }
+    }
+});
