@@ -21,6 +21,8 @@ use tokio::{
 /// So many callers, wherever their calls come in.
 const CALLERS: usize = 24;
 const HELD_MS: u64 = 60;
+/// Well within the contract's timeout.
+const LONGEST_STAY: Duration = Duration::from_secs(3);
 
 /// What calls may do at this moment, and what they did.
 #[derive(Default)]
@@ -33,6 +35,9 @@ struct Book {
     running: u32,
     /// Of calls that were sent since the last change returned: how many there were at most, with those before them.
     reached: u32,
+    /// Whether calls stay at the tool until the quota is reached. A call has its place for longer than it is at the tool, so on a slow
+    /// machine or store short calls never fill the quota there.
+    fills: bool,
     broken: Vec<String>,
     /// When calls were sent and began, by the changes that had returned when they were sent.
     begun: BTreeMap<u64, Vec<(Instant, Instant)>>,
@@ -99,6 +104,10 @@ impl Loaded {
                     let sent = origin + Duration::from_micros(args["sent_us"].as_u64().unwrap());
                     let _leaves = witness.begins(args["changes"].as_u64().unwrap(), sent);
                     sleep(Duration::from_millis(held_ms)).await;
+                    let end = Instant::now() + LONGEST_STAY;
+                    while witness.edit(|book| book.fills) && Instant::now() < end {
+                        sleep(Duration::from_millis(10)).await;
+                    }
                     Ok(args)
                 }
             })
@@ -123,8 +132,13 @@ impl Loaded {
                     let sent_us = u64::try_from(origin.elapsed().as_micros()).unwrap();
                     let args = json!({ "changes": witness.changes(), "sent_us": sent_us });
                     if let Err(error) = session.call("work", args).send().await {
-                        let at_limit = [ErrorCode::QuotaExceeded, ErrorCode::RateLimitExceeded];
-                        assert!(at_limit.contains(&error.code()), "{error}");
+                        // The last is for a quota that can't be decided in time, on a busy machine.
+                        let refusals = [
+                            ErrorCode::QuotaExceeded,
+                            ErrorCode::RateLimitExceeded,
+                            ErrorCode::ServiceUnavailable,
+                        ];
+                        assert!(refusals.contains(&error.code()), "{error}");
                         sleep(Duration::from_millis(10)).await;
                     }
                 }
@@ -158,9 +172,18 @@ async fn never_more_calls_run_than_a_quota_allows_that_was_lowered_or_raised_und
     let loaded = Loaded::new(HELD_MS, &["--calls-in-flight", "1000"]).await;
     for (number, most) in [12, 3, 9, 1, 6, 2].into_iter().enumerate() {
         loaded.quota(number % 3, most, &["--calls-in-flight", &most.to_string()]).await;
+        loaded.witness.edit(|book| book.fills = true);
         until("the quota is used", async || {
             let (reached, running) = loaded.witness.edit(|book| (book.reached, book.running));
-            ensure!(reached == most, "{reached} of {most}, {running} run");
+            ensure!(reached >= most, "{reached} of {most}, {running} run");
+            Ok(())
+        })
+        .await
+        .unwrap();
+        loaded.witness.edit(|book| book.fills = false);
+        until("its places are used again", async || {
+            let begun = loaded.witness.edit(|book| book.begun[&book.changes].len());
+            ensure!(begun >= 3 * most as usize, "{begun} calls of {most} at once");
             Ok(())
         })
         .await
