@@ -4,12 +4,11 @@
 use std::time::Duration;
 
 use aesp_sdk::{CallStream, Error, ErrorCode, Session, v1};
-use aesp_tests::{Contract, Trio, scrape, soon, until};
-use anyhow::ensure;
+use aesp_tests::{Contract, Trio, scrape, soon};
 use serde_json::json;
 use tokio::{sync::watch, time::timeout};
 
-use crate::support::{DENIALS, Gate, refused};
+use crate::support::{DENIALS, Gate, freeze, refused};
 
 const WITHHELD: &str = "aesp_forwarded_requests_total{outcome=\"withheld\"}";
 const ASKED_AGAIN: &str = "aesp_forward_retries_total{reason=\"rights\"}";
@@ -102,15 +101,7 @@ async fn a_gateway_asks_again_under_new_rights_cancels_and_admits_what_it_does_n
     refused(soon("the call ends", running).await.unwrap().unwrap(), &[ErrorCode::Cancelled]);
 
     // The link to a stopped owner takes the request, and falls silent.
-    trio.nodes[0].process().freeze();
-    // Its other threads serve on until the one that got the signal has had its turn.
-    let status = format!("/proc/{}/status", trio.nodes[0].process().id());
-    until("the owner stands still", async || {
-        ensure!(std::fs::read_to_string(&status)?.contains("State:\tT"), "it runs");
-        Ok(())
-    })
-    .await
-    .unwrap();
+    freeze(&mut trio.nodes[0]).await;
     let request = v1::DestroySessionRequest { session_id: own.id().into(), force: true };
     let mut agent = session.client().agent();
     let heard = soon("the gateway gives up", agent.destroy_session(request)).await.unwrap();

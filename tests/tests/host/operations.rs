@@ -8,7 +8,7 @@ use anyhow::ensure;
 use serde_json::Value;
 use tokio::time::{interval, timeout};
 
-use crate::load::Load;
+use crate::{load::Load, support::freeze};
 
 /// How long the removal of a silent node may take: its lease and some more.
 const PATIENCE: Duration = Duration::from_secs(12);
@@ -126,18 +126,8 @@ async fn removed(host: &Host, name: &str) -> bool {
 #[tokio::test]
 async fn a_stopped_node_is_removed_and_ends_when_it_goes_on() {
     let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
-    let mut gone = false;
-    // Stopped within a commit it keeps the embedded engine's lock, and the others wait: then it goes on, and is stopped again.
-    for _ in 0..5 {
-        trio.nodes[1].process().freeze();
-        gone = removed(&trio.nodes[0], "n2").await;
-        if gone {
-            break;
-        }
-        trio.nodes[1].process().thaw();
-        balanced(&trio.administrator, 3).await.unwrap();
-    }
-    assert!(gone, "it was never removed");
+    freeze(&mut trio.nodes[1]).await;
+    assert!(removed(&trio.nodes[0], "n2").await, "it was never removed");
     recorded(&trio.nodes[0], "cluster.node_died", "").await;
     let left = balanced(&trio.nodes[0].administrator().unwrap(), 2).await.unwrap();
     assert!(named(&left, "n2").is_none(), "{left:?}");

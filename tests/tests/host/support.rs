@@ -1,7 +1,8 @@
 use std::sync::Arc;
 
 use aesp_sdk::{Error, ErrorCode, RuntimeBuilder};
-use aesp_tests::{Account, Host, World};
+use aesp_tests::{Account, Host, World, on_foundationdb, until};
+use anyhow::ensure;
 use tokio::{
     process::Command,
     sync::{Notify, Semaphore},
@@ -95,4 +96,29 @@ impl Gate {
     pub(crate) fn open(&self) {
         self.open.notify_one();
     }
+}
+
+/// Stops a node between two commits. Stopped within one, it would keep LMDB's write lock, and the other nodes would lose their leases.
+#[expect(unsafe_code, reason = "takes the store's write lock, as a node does")]
+pub(crate) async fn freeze(node: &mut Host) {
+    let store = (!on_foundationdb()).then(|| {
+        let mut options = heed::EnvOpenOptions::new();
+        options.map_size(1 << 30);
+        // SAFETY: only LMDB changes the file.
+        unsafe { options.open(node.site().folder().join("data/store")).unwrap() }
+    });
+    let _lock = store.as_ref().map(|store| store.write_txn().unwrap());
+    node.process().freeze();
+    let threads = format!("/proc/{}/task", node.process().id());
+    until("every thread of the node stands still", async || {
+        for thread in std::fs::read_dir(&threads)? {
+            ensure!(
+                std::fs::read_to_string(thread?.path().join("status"))?.contains("State:\tT"),
+                "one runs"
+            );
+        }
+        Ok(())
+    })
+    .await
+    .unwrap();
 }
