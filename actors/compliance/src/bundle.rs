@@ -103,9 +103,13 @@ impl Compliance {
         let (log, deadline) = (Log::new(self.wiring.store.clone(), tenant), Instant::now() + SEALED_WITHIN);
         let (note, lines) = loop {
             match prove(&log, &samples).await {
-                // The newest events aren't sealed yet.
-                Err(LogError::Empty | LogError::UnknownEvent | LogError::Impossible(_))
-                    if Instant::now() < deadline => {}
+                // The newest events aren't sealed yet, or were sealed after the checkpoint was read.
+                Err(
+                    LogError::Empty
+                    | LogError::UnknownEvent
+                    | LogError::Impossible(_)
+                    | LogError::BeyondEnd { .. },
+                ) if Instant::now() < deadline => {}
                 proved => break proved?,
             }
             sleep(Duration::from_millis(250)).await;
