@@ -122,6 +122,7 @@ mod tests {
                 "FinishLogin",
                 "GetClusterAuthorities",
                 "GetNames",
+                "GetPermittedActions",
                 "GetPlatformLogTile",
                 "GetSamlForm",
                 "GetSamlMetadata",

@@ -13,9 +13,10 @@ use aesp_proto::{
         AuthenticateServiceAccountRequest, AuthenticateUserRequest, BeginLoginRequest, BeginLoginResponse,
         EndProviderLoginRequest, EnrollOneTimeCodesRequest, EnrollOneTimeCodesResponse, EventType,
         ExchangeTokenRequest, FinishLoginRequest, FinishLoginResponse, GetNamesRequest, GetNamesResponse,
-        GetSigningKeysRequest, GetSigningKeysResponse, GetUserPermissionsRequest, GetUserPermissionsResponse,
-        GetUserRolesRequest, GetUserRolesResponse, LogoutRequest, LogoutResponse, Outcome,
-        RefreshTokenRequest, RevokeTokenRequest, RevokeTokenResponse, RotateSigningKeyRequest, TokenResponse,
+        GetPermittedActionsRequest, GetPermittedActionsResponse, GetSigningKeysRequest,
+        GetSigningKeysResponse, GetUserPermissionsRequest, GetUserPermissionsResponse, GetUserRolesRequest,
+        GetUserRolesResponse, LogoutRequest, LogoutResponse, Outcome, RefreshTokenRequest,
+        RevokeTokenRequest, RevokeTokenResponse, RotateSigningKeyRequest, TokenResponse,
         ValidateTokenRequest, ValidateTokenResponse, WhoAmIRequest, WhoAmIResponse,
         authenticate_user_request::Method, enterprise_authentication_service_server,
     },
@@ -291,6 +292,15 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         let caller = myself(&self.base.authenticator, &self.lease, &request).await?;
         let names = Box::pin(self.base.names(&caller, request.into_inner())).await?;
         Ok(Response::new(GetNamesResponse { names }))
+    }
+
+    async fn get_permitted_actions(
+        &self,
+        request: Request<GetPermittedActionsRequest>,
+    ) -> Result<Response<GetPermittedActionsResponse>, Status> {
+        let caller = myself(&self.base.authenticator, &self.lease, &request).await?;
+        let actions = Box::pin(self.base.permitted(&caller, request.into_inner())).await?;
+        Ok(Response::new(GetPermittedActionsResponse { actions }))
     }
 
     async fn enroll_one_time_codes(

@@ -40,6 +40,7 @@ mod names;
 mod one_time_codes;
 mod overrides;
 mod page;
+mod permitted;
 mod pki;
 mod platform_log;
 mod policy;

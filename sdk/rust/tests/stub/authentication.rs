@@ -120,6 +120,12 @@ impl EnterpriseAuthenticationService for Authentication {
     async fn get_names(&self, _: Request<GetNamesRequest>) -> Result<Response<GetNamesResponse>, Status> {
         unused()
     }
+    async fn get_permitted_actions(
+        &self,
+        _: Request<GetPermittedActionsRequest>,
+    ) -> Result<Response<GetPermittedActionsResponse>, Status> {
+        unused()
+    }
     async fn exchange_token(
         &self,
         _: Request<ExchangeTokenRequest>,
