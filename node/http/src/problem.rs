@@ -55,6 +55,7 @@ fn body(error: &Error, status: StatusCode) -> Value {
     let optional = [
         ("next", error.remediation().map(Value::from)),
         ("decision_id", error.decision_id().map(Value::from)),
+        ("details", (!details.details.is_empty()).then(|| json!(details.details))),
         ("retry_after_ms", (details.retry_after_ms > 0).then(|| Value::from(details.retry_after_ms))),
     ];
     for (name, value) in optional {

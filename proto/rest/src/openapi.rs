@@ -165,6 +165,7 @@ fn problem() -> Json {
             "correlation_id": { "type": "string", "description": "Names the request in the Host's log" },
             "next": { "type": "string", "description": "What to do" },
             "decision_id": { "type": "string", "description": "Names the decision that refused" },
+            "details": { "type": "object", "additionalProperties": { "type": "string" }, "description": "Values for programs, such as approval_id" },
             "retry_after_ms": { "type": "integer", "description": "When the same request may succeed" },
         },
     })
