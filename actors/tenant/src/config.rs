@@ -176,6 +176,12 @@ impl Config {
         self.token_lifetime
     }
 
+    /// Returns after how long without use a login ends, if the tenant has said so.
+    #[must_use]
+    pub fn login_idle(&self) -> Option<Duration> {
+        self.login_idle
+    }
+
     /// Returns how long an access token may live, so that a client in use refreshes it before its login counts as idle.
     #[must_use]
     pub fn longest_token(&self) -> Option<Duration> {

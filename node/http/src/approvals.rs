@@ -12,6 +12,7 @@ use aesp_proto::{
         approval_link_service_client::ApprovalLinkServiceClient,
     },
 };
+use askama::Template;
 use axum::{
     Extension, Router,
     extract::{DefaultBodyLimit, Path, State},
@@ -23,7 +24,7 @@ use axum::{
 use super::{
     Front,
     inside::AsClient,
-    page::{escape, page},
+    page::{Notice, page},
 };
 
 /// A comment is at most 4 KiB, written in more.
@@ -49,7 +50,7 @@ async fn ask(
     Path(token): Path<String>,
 ) -> Response {
     match links(&front, &headers, &peer).read_approval_link(ReadApprovalLinkRequest { token }).await {
-        Ok(link) => page(StatusCode::OK, &question(&link.into_inner())),
+        Ok(link) => page(StatusCode::OK, &Question { link: link.into_inner() }),
         Err(status) => problem(&Error::from_status(&status)),
     }
 }
@@ -69,47 +70,20 @@ async fn decide(
     match links(&front, &headers, &peer).decide_by_link(DecideByLinkRequest { token, comments }).await {
         Ok(link) => {
             let link = link.into_inner();
-            let what = if link.decision == "APPROVE" { "approved" } else { "rejected" };
-            let body = format!(
-                "<h1>You have {what} it</h1><p>{} {}</p><p>The request is {} now.</p>",
-                escape(&link.artifact_type),
-                escape(&link.artifact_id),
-                escape(&link.status.to_lowercase())
-            );
-            page(StatusCode::OK, &body)
+            let title =
+                if link.decision == "APPROVE" { "You have approved it" } else { "You have rejected it" };
+            let what = format!("{} {}", link.artifact_type, link.artifact_id);
+            let now = format!("The request is {} now.", link.status.to_lowercase());
+            page(StatusCode::OK, &Notice { title, problem: "", lines: &[&what, &now] })
         }
         Err(status) => problem(&Error::from_status(&status)),
     }
 }
 
-fn question(link: &ApprovalLink) -> String {
-    let decides = link.decision == "APPROVE";
-    let (verb, button) = if decides { ("agree to", "Approve") } else { ("refuse", "Reject") };
-    let mut body = format!(
-        "<h1>Do you {verb} this?</h1><p>{} asks in {}, and you decide as {}.</p><p><strong>{} {}</strong></p>",
-        escape(&link.requester_name),
-        escape(&link.tenant_name),
-        escape(&link.approver_name),
-        escape(&link.artifact_type),
-        escape(&link.artifact_id),
-    );
-    if !link.justification.is_empty() {
-        body.push_str(&format!("<p>{}</p>", escape(&link.justification)));
-    }
-    body.push_str(&format!("<pre><code>{}</code></pre>", escape(&link.content)));
-    if link.status == "PENDING" {
-        // Without an action it is sent to this page's own address.
-        body.push_str(&format!(
-            "<form method=\"post\"><label for=\"comments\">Comment</label>\
-             <input id=\"comments\" name=\"comments\" maxlength=\"1000\"><button>{button}</button></form>"
-        ));
-    } else {
-        body.push_str(&format!(
-            "<p>There is nothing to decide: it is {}.</p>",
-            escape(&link.status.to_lowercase())
-        ));
-    }
-    body
+#[derive(Template)]
+#[template(path = "question.html")]
+struct Question {
+    link: ApprovalLink,
 }
 
 fn problem(error: &Error) -> Response {
@@ -118,11 +92,10 @@ fn problem(error: &Error) -> Response {
         _ if error.is_retryable() => StatusCode::SERVICE_UNAVAILABLE,
         _ => StatusCode::FORBIDDEN,
     };
-    let next = error.remediation().map(|next| format!("<p>{}</p>", escape(next))).unwrap_or_default();
-    let text = escape(error.message());
+    let next = error.remediation();
     page(
         status,
-        &format!("<h1>This link decides nothing</h1><p class=\"problem\" role=\"alert\">{text}</p>{next}"),
+        &Notice { title: "This link decides nothing", problem: error.message(), lines: next.as_slice() },
     )
 }
 
@@ -142,9 +115,9 @@ mod tests {
             status: "PENDING".into(),
             ..ApprovalLink::default()
         };
-        let shown = question(&link);
+        let shown = Question { link: link.clone() }.to_string();
         assert!(!shown.contains("<script") && shown.contains("<button>Approve</button>"), "{shown}");
-        let over = question(&ApprovalLink { status: "APPROVED".into(), ..link });
+        let over = Question { link: ApprovalLink { status: "APPROVED".into(), ..link } }.to_string();
         assert!(!over.contains("<button>"), "{over}");
     }
 }

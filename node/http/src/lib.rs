@@ -7,6 +7,8 @@
 mod address;
 mod approvals;
 mod authzen;
+mod console;
+mod cookies;
 mod inside;
 mod login;
 mod mcp;
@@ -27,7 +29,8 @@ use aesp_identity::Tokens;
 use aesp_node_api::{Others, guard::Guard};
 use aesp_node_config::Config;
 use aesp_node_tls::PeerInfo;
-use aesp_proto::{Clock, Entropy};
+use aesp_oauth::Seal;
+use aesp_proto::{Clock, Entropy, Error, TenantId};
 use aesp_storage::Store;
 use axum::{
     Router,
@@ -92,6 +95,14 @@ impl Front {
             conversations: Conversations::default(),
         }
     }
+
+    /// Returns the key for what browsers and OAuth clients keep for the Host. Every node has the same.
+    async fn seal(&self) -> Result<Seal, Error> {
+        let store = &self.handles.store;
+        let keys = store
+            .run(|tx| Box::pin(async move { Ok::<_, Error>(tx.tenant_keys(TenantId::PLATFORM).await?) }));
+        Ok(Seal::new(&*keys.await?))
+    }
 }
 
 /// Returns the routes of every door.
@@ -104,7 +115,7 @@ pub fn router(front: Front, config: &Config, registry: &Registry) -> anyhow::Res
     let rest = rest::router(front.clone(), config.limits.message_bytes as usize);
     let oauth = oauth::router(front.clone(), config, registry)?;
     let doors = tiles.merge(rest).merge(oauth).merge(scim::router(front.clone()));
-    let doors = doors.merge(authzen::router(front.clone()));
+    let doors = doors.merge(authzen::router(front.clone())).merge(console::router(front.clone()));
     let doors = doors.merge(approvals::router(front.clone())).merge(unknown_route::router(front.clone()));
     Ok(doors
         .merge(mcp::router(front, config, registry)?)

@@ -1,5 +1,6 @@
-//! The layout and headers shared by the Host's HTML pages.
+//! Answers with the Host's HTML pages. Their templates, in `templates/`, escape every value.
 
+use askama::Template;
 use axum::{
     http::{HeaderValue, StatusCode, header},
     response::{Html, IntoResponse, Response},
@@ -8,17 +9,20 @@ use axum::{
 /// Nothing of others, no scripts, and nobody frames it.
 pub(super) const POLICY: &str =
     "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; frame-ancestors 'none'";
-const STYLE: &str = "body{font:16px/1.5 system-ui,sans-serif;max-width:26rem;margin:4rem auto;padding:0 1rem;color:#1a1a1a}\
-h1{font-size:1.3rem}label{display:block;margin:1rem 0 .25rem}input{width:100%;box-sizing:border-box;padding:.5rem;font:inherit}\
-button{margin-top:1rem;padding:.5rem 1rem;font:inherit}fieldset{border:1px solid #ccc;border-radius:.4rem;margin:1.5rem 0;padding:1rem}\
-.problem{color:#a00}code{overflow-wrap:anywhere}";
 
-/// Makes a page of what stands between its tags.
-pub(super) fn page(status: StatusCode, body: &str) -> Response {
-    let html = format!(
-        "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">\
-         <title>AESP Host</title><style>{STYLE}</style>{body}</html>"
-    );
+/// A page that only tells something.
+#[derive(Template)]
+#[template(path = "notice.html")]
+pub(super) struct Notice<'a> {
+    pub(super) title: &'a str,
+    /// Empty if nothing went wrong.
+    pub(super) problem: &'a str,
+    pub(super) lines: &'a [&'a str],
+}
+
+/// Answers with a page.
+pub(super) fn page(status: StatusCode, template: &impl Template) -> Response {
+    let Ok(html) = template.render() else { return StatusCode::INTERNAL_SERVER_ERROR.into_response() };
     let mut response = (status, Html(html)).into_response();
     let headers = response.headers_mut();
     headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
@@ -26,20 +30,4 @@ pub(super) fn page(status: StatusCode, body: &str) -> Response {
     headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     response
-}
-
-/// Makes a text that is one in HTML as well.
-pub(super) fn escape(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
-        match c {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '"' => out.push_str("&quot;"),
-            '\'' => out.push_str("&#39;"),
-            c => out.push(c),
-        }
-    }
-    out
 }

@@ -24,7 +24,7 @@ use tokio::time::timeout;
 use tonic::{Status, Streaming, client::Grpc};
 
 use super::{
-    Front,
+    Front, console,
     inside::AsClient,
     problem::{described, problem, problem_as},
     unknown_route,
@@ -35,7 +35,7 @@ const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 /// The document is that of the build, which may be another one after an upgrade.
 const DOCUMENT_CACHE: &str = "public, max-age=300";
 /// The RPCs that need no permission and still a caller, who may come with an API key as everywhere else.
-const NEED_A_CALLER: [&str; 2] = ["/WhoAmI", "/GetNames"];
+const NEED_A_CALLER: [&str; 3] = ["/WhoAmI", "/GetNames", "/GetPermittedActions"];
 
 /// Serves the RPCs, to requests of at most `message_bytes`.
 pub(super) fn router(front: Front, message_bytes: usize) -> Router {
@@ -59,7 +59,7 @@ async fn document(State(rest): State<Rest>) -> Response {
 }
 
 async fn serve(State(rest): State<Rest>, Extension(peer): Extension<PeerInfo>, request: Request) -> Response {
-    let (parts, body) = request.into_parts();
+    let (mut parts, body) = request.into_parts();
     let found = match rest.api.find(&parts.method, parts.uri.path()) {
         Ok(found) => found,
         Err(refusal) => {
@@ -69,6 +69,9 @@ async fn serve(State(rest): State<Rest>, Extension(peer): Extension<PeerInfo>, r
             return refused(refusal, &parts.method);
         }
     };
+    if let Err(error) = console::authorize(&rest.front, &mut parts.headers).await {
+        return problem(&error);
+    }
     // A stranger costs little.
     let needs_caller = NEED_A_CALLER.iter().any(|rpc| found.route.grpc_path().as_str().ends_with(rpc));
     let (services, most) = if found.route.is_public() && !needs_caller {

@@ -194,5 +194,5 @@ fn hidden_fields(page: &str) -> String {
 
 fn attribute(html: &str, name: &str) -> Option<String> {
     let rest = html.split_once(name)?.1;
-    Some(rest.strip_prefix('"')?.split('"').next()?.replace("&amp;", "&"))
+    Some(rest.strip_prefix('"')?.split('"').next()?.replace("&amp;", "&").replace("&#38;", "&"))
 }

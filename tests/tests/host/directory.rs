@@ -5,7 +5,7 @@ use std::{fs, time::Duration};
 
 use aesp_sdk::{CallResult, Client, Credentials, Error, ErrorCode, Session, v1};
 use aesp_tests::{
-    HOUR, Host, Trio, balanced,
+    HOUR, Host, Rest, Trio, balanced,
     command::json_of,
     ldap::{Ldap, PASSWORD, domain_group, domain_user, group, person},
     peers, soon, until,
@@ -164,6 +164,29 @@ async fn who_leaves_a_group_of_active_directory_or_is_disabled_loses_the_right_o
         disable: "dn: CN=bob,CN=Users,DC=ad,DC=test\nchangetype: modify\nreplace: userAccountControl\nuserAccountControl: 514\n".into(),
     };
     loses_everywhere(&ldap, changes).await;
+}
+
+#[tokio::test]
+async fn a_person_logs_in_to_the_console_with_a_password() {
+    let ldap = match Ldap::open(&(person("ann") + &group("agents", &["uid=ann"]))).await {
+        Ok(ldap) => ldap,
+        Err(error) => return peers::skip(&error.to_string()),
+    };
+    let site = Site::new(&ldap).await;
+    let post = |node: usize, path| {
+        let browser = Rest::stranger(&site.trio.nodes[node]).unwrap();
+        browser.request(reqwest::Method::POST, path).header("x-aesp-console", "1")
+    };
+    let log_in = async |password| {
+        let login = json!({ "by": "password", "tenant": "acme", "username": "ann", "password": password });
+        post(0, "/console/session").json(&login).send().await.unwrap()
+    };
+    assert_eq!(log_in("wrong").await.status(), 401);
+    let answer = log_in(PASSWORD).await;
+    let (cookie, _) = answer.headers()["set-cookie"].to_str().unwrap().split_once(';').unwrap();
+    let me = post(1, "/v1/rpc/EnterpriseAuthenticationService/WhoAmI").header("cookie", cookie);
+    let me: serde_json::Value = me.json(&json!({})).send().await.unwrap().json().await.unwrap();
+    assert_eq!(me["principal"]["persons"][0]["name"], "ann", "{me}");
 }
 
 #[tokio::test]

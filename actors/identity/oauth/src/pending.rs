@@ -13,8 +13,8 @@ const LIFE: Duration = Duration::from_secs(600);
 /// that nobody else's login can be its answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pending {
-    /// What the client wants.
-    pub request: AuthorizationRequest,
+    /// What the client wants; none for a login to the console.
+    pub request: Option<AuthorizationRequest>,
     /// Whose identity provider it is, by name or id.
     pub tenant: String,
     /// Which.

@@ -29,7 +29,11 @@ impl Seal {
     }
 
     /// Seals a value for one purpose.
-    pub(crate) fn seal(&self, purpose: &str, value: &impl Serialize) -> String {
+    ///
+    /// # Panics
+    /// If the value is not plain data that serialises as JSON.
+    #[must_use]
+    pub fn seal(&self, purpose: &str, value: &impl Serialize) -> String {
         let mut text = serde_json::to_vec(value).expect("plain data serialises");
         let nonce = self.0.seal_in_place_append_tag(Aad::from(purpose.as_bytes()), &mut text);
         let nonce = nonce.expect("far below the limits of the algorithm");
@@ -37,7 +41,8 @@ impl Seal {
     }
 
     /// Opens what was sealed for this purpose; anything else is nothing.
-    pub(crate) fn open<T: DeserializeOwned>(&self, purpose: &str, text: &str) -> Option<T> {
+    #[must_use]
+    pub fn open<T: DeserializeOwned>(&self, purpose: &str, text: &str) -> Option<T> {
         if text.len() > MAX_TEXT_BYTES {
             return None;
         }

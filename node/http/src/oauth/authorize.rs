@@ -14,14 +14,19 @@ use aesp_proto::{
 use axum::{
     Extension,
     extract::{RawQuery, State},
-    http::{HeaderMap, HeaderValue, header},
+    http::{HeaderMap, StatusCode},
     response::{IntoResponse, Redirect, Response},
 };
 
 use super::{
-    Server,
+    Authentication, Server,
     page::{self, Page},
     told,
+};
+use crate::{
+    Front, console,
+    cookies::{cookie, set},
+    inside::AsClient,
 };
 
 /// Ties what is sent to a page that this browser was shown: a page of somebody else can't send it (SameSite=Strict).
@@ -66,26 +71,35 @@ pub(super) async fn log_in(
             Err(status) => door.show(&request, query, Error::from_status(&status).message()),
         };
     }
-    let tenant = sent.get("tenant").unwrap_or_default().trim().to_owned();
-    let code_verifier = code_verifier(&door.front.handles.entropy);
+    let named = |name| sent.get(name).unwrap_or_default();
+    let at = (named("tenant"), named("provider"));
+    match leave_for_provider(&door.front, &mut authentication, at, Some(request.clone())).await {
+        Ok((address, pending)) => (pending, Redirect::to(&address)).into_response(),
+        Err(error) => door.show(&request, query, error.message()),
+    }
+}
+
+/// Begins a login at a tenant's identity provider, for a client or else for the console. Returns where the browser goes, and its cookie.
+pub(crate) async fn leave_for_provider(
+    front: &Front,
+    authentication: &mut Authentication<AsClient>,
+    (tenant, provider): (&str, &str),
+    request: Option<AuthorizationRequest>,
+) -> Result<(String, HeaderMap), Error> {
+    let (tenant, code_verifier) = (tenant.trim().to_owned(), code_verifier(&front.handles.entropy));
     let begin = BeginLoginRequest {
         tenant_id: tenant.clone(),
-        provider: sent.get("provider").unwrap_or_default().trim().to_owned(),
-        redirect_uri: callback(&door.issuer),
+        provider: provider.trim().to_owned(),
+        redirect_uri: callback(front.handles.tokens.issuer()),
         code_challenge: code_challenge(&code_verifier),
     };
-    match authentication.begin_login(begin).await {
-        Ok(begun) => {
-            let begun = begun.into_inner();
-            let (provider, state) = (begun.provider, begun.state);
-            let pending = Pending { request, tenant, provider, state, code_verifier };
-            let value = pending.seal(&seal, door.front.handles.clock.now());
-            let mut response = Redirect::to(&begun.authorization_url).into_response();
-            set(&mut response, LOGIN, &value, "Lax; Max-Age=600");
-            response
-        }
-        Err(status) => door.show(&request, query, Error::from_status(&status).message()),
-    }
+    let begun =
+        authentication.begin_login(begin).await.map_err(|status| Error::from_status(&status))?.into_inner();
+    let pending = Pending { request, tenant, provider: begun.provider, state: begun.state, code_verifier };
+    let value = pending.seal(&front.seal().await?, front.handles.clock.now());
+    let mut headers = HeaderMap::new();
+    set(&mut headers, LOGIN, &value, "Lax; Max-Age=600");
+    Ok((begun.authorization_url, headers))
 }
 
 /// Takes the answer of an identity provider.
@@ -97,7 +111,7 @@ pub(super) async fn come_back(
 ) -> Response {
     let taken = async {
         let answer = Parameters::read(&query.unwrap_or_default())?;
-        let seal = door.seal().await.map_err(|error| told(&error))?;
+        let seal = door.front.seal().await.map_err(|error| told(&error))?;
         let state = answer.need("state")?;
         let brought = cookie(&headers, LOGIN).unwrap_or_default();
         let pending = Pending::open(brought, state, &seal, door.front.handles.clock.now())?;
@@ -108,9 +122,12 @@ pub(super) async fn come_back(
         Err(refusal) => return page::problem(&refusal.description),
     };
     let text = |name: &str| answer.get(name).unwrap_or_default().to_owned();
+    let refuse = |refusal: Refusal| match &pending.request {
+        Some(request) => Redirect::to(&request.refuse(&door.issuer, &refusal)).into_response(),
+        None => page::problem(&refusal.description),
+    };
     if let Some(word) = answer.get("error") {
-        let refusal = Refusal::new(ErrorKind::AccessDenied, format!("the identity provider says {word}"));
-        return Redirect::to(&pending.request.refuse(&door.issuer, &refusal)).into_response();
+        return refuse(Refusal::new(ErrorKind::AccessDenied, format!("the identity provider says {word}")));
     }
     let finish = FinishLoginRequest {
         tenant_id: pending.tenant,
@@ -124,21 +141,21 @@ pub(super) async fn come_back(
     };
     let finished = door.authentication(&headers, &peer).finish_login(finish).await;
     let mut response = match finished.map(|finished| finished.into_inner().tokens) {
-        Ok(Some(tokens)) => door.grant(&pending.request, &seal, tokens),
+        Ok(Some(tokens)) => match &pending.request {
+            Some(request) => door.grant(request, &seal, tokens),
+            None => console::arrive(&door.front, tokens).await.unwrap_or_else(|error| refuse(told(&error))),
+        },
         Ok(None) => page::problem("the identity provider has not ended the login"),
-        Err(status) => {
-            let refusal = told(&Error::from_status(&status));
-            Redirect::to(&pending.request.refuse(&door.issuer, &refusal)).into_response()
-        }
+        Err(status) => refuse(told(&Error::from_status(&status))),
     };
-    set(&mut response, LOGIN, "", "Lax; Max-Age=0");
+    set(response.headers_mut(), LOGIN, "", "Lax; Max-Age=0");
     response
 }
 
 impl Server {
     /// Reads what a client wants; what is wrong with it is told to a client of the person's own machine, and to the person if it is none.
     async fn request(&self, query: &str) -> Result<(AuthorizationRequest, Seal), Box<Response>> {
-        let seal = self.seal().await.map_err(|error| super::problem(&error))?;
+        let seal = self.front.seal().await.map_err(|error| super::problem(&error))?;
         let parameters = Parameters::read(query).map_err(|refusal| page::problem(&refusal.description))?;
         let client = match parameters.need("client_id") {
             Ok(id) if names_document(id) => Box::pin(self.documents.find(id)).await,
@@ -171,8 +188,8 @@ impl Server {
             token: &token,
             problem,
         };
-        let mut response = page.show();
-        set(&mut response, PAGE, &token, "Strict");
+        let mut response = crate::page::page(StatusCode::OK, &page);
+        set(response.headers_mut(), PAGE, &token, "Strict");
         response
     }
 
@@ -186,16 +203,4 @@ impl Server {
 fn is_of_this_machine(address: &str) -> bool {
     let host = Url::parse(address).ok().and_then(|url| url.host_str().map(str::to_owned));
     host.is_some_and(|host| matches!(host.as_str(), "localhost" | "127.0.0.1" | "[::1]"))
-}
-
-fn cookie<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
-    let all = headers.get_all(header::COOKIE).iter().filter_map(|value| value.to_str().ok());
-    let mut pairs = all.flat_map(|value| value.split(';')).filter_map(|pair| pair.trim().split_once('='));
-    pairs.find(|(key, _)| *key == name).map(|(_, value)| value)
-}
-
-fn set(response: &mut Response, name: &str, value: &str, same_site: &str) {
-    let cookie = format!("{name}={value}; Path=/; Secure; HttpOnly; SameSite={same_site}");
-    let cookie = HeaderValue::try_from(cookie).expect("letters, digits and signs of cookies");
-    response.headers_mut().append(header::SET_COOKIE, cookie);
 }

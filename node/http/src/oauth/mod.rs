@@ -15,9 +15,9 @@ use std::sync::Arc;
 use aesp_mcp::Threshold;
 use aesp_node_config::Config;
 use aesp_node_tls::PeerInfo;
-use aesp_oauth::{Error as Refusal, ErrorKind, Registration, RegistrationRequest, Seal};
+use aesp_oauth::{Error as Refusal, ErrorKind, Registration, RegistrationRequest};
 use aesp_proto::{
-    Error, ErrorCode, TenantId,
+    Error, ErrorCode,
     v1::{
         EndProviderLoginRequest,
         enterprise_authentication_service_client::EnterpriseAuthenticationServiceClient as Authentication,
@@ -34,6 +34,7 @@ use axum::{
 use prometheus::Registry;
 use serde_json::json;
 
+pub(crate) use self::authorize::leave_for_provider;
 use self::documents::Documents;
 use super::{Front, inside::AsClient, problem::problem, with_slashes};
 
@@ -72,15 +73,6 @@ pub(super) fn router(front: Front, config: &Config, registry: &Registry) -> anyh
 }
 
 impl Server {
-    async fn seal(&self) -> Result<Seal, Error> {
-        let keys = self
-            .front
-            .handles
-            .store
-            .run(|tx| Box::pin(async move { Ok::<_, Error>(tx.tenant_keys(TenantId::PLATFORM).await?) }));
-        Ok(Seal::new(&*keys.await?))
-    }
-
     /// Returns the authentication service as the client itself would reach it.
     fn authentication(&self, headers: &HeaderMap, peer: &PeerInfo) -> Authentication<AsClient> {
         Authentication::new(self.front.inside.as_client(headers, peer))
@@ -107,7 +99,7 @@ async fn register(State(door): State<Arc<Server>>, body: Bytes) -> Response {
     let Ok(asked) = serde_json::from_slice::<RegistrationRequest>(&body) else {
         return refused(&Refusal::new(ErrorKind::InvalidRequest, "a registration is a JSON object"));
     };
-    let seal = match door.seal().await {
+    let seal = match door.front.seal().await {
         Ok(seal) => seal,
         Err(error) => return problem(&error),
     };

@@ -107,7 +107,7 @@ impl Server {
         peer: &PeerInfo,
         shown: &Parameters,
     ) -> Result<Value, Refusal> {
-        let seal = self.seal().await.map_err(|error| told(&error))?;
+        let seal = self.front.seal().await.map_err(|error| told(&error))?;
         let shown = Redemption {
             code: shown.need("code")?,
             client_id: shown.need("client_id")?,

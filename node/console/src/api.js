@@ -1,0 +1,71 @@
+// The REST API. Routes are written as in the OpenAPI document, and their types are generated from it.
+import { events, json, Problem, send } from "./http.js";
+import { param } from "./route.js";
+import { ended, renew } from "./session.js";
+
+/** @typedef {keyof Api.Routes} Route */
+/** @typedef {{ [R in Route]: "tenant_id" extends keyof Api.Routes[R][0] ? R : never }[Route]} TenantRoute */
+
+/**
+ * @param {string} route
+ * @param {object} request
+ * @param {AbortSignal} [signal]
+ */
+async function ask(route, request, signal) {
+  const fields = new Map(Object.entries(request).filter(([, value]) => value !== undefined && value !== ""));
+  const [method = "", template = ""] = route.split(" ");
+  const path = template.replace(/\{(\w+)\}/g, (_, name) => {
+    const value = String(fields.get(name) ?? "");
+    // The browser would take these for another route.
+    if (/^\.{0,2}$/.test(value)) throw new Error(`"${value}" is not a valid ${name}`);
+    fields.delete(name);
+    return encodeURIComponent(value);
+  });
+  const query = new URLSearchParams([...fields].flatMap(([name, value]) => [value].flat().map((one) => [name, String(one)])));
+  const hasBody = method === "POST" || method === "PUT";
+  const once = () =>
+    hasBody ? send(method, path, Object.fromEntries(fields), signal) : send(method, `${path}?${query}`, undefined, signal);
+  const unknown = (/** @type {unknown} */ error) =>
+    error instanceof Problem && error.told.status === 401 && error.told.code !== "MFA_REQUIRED";
+  try {
+    return await once();
+  } catch (error) {
+    if (!unknown(error)) throw error;
+  }
+  // The token may have expired while the computer slept.
+  await renew();
+  return once().catch((error) => {
+    if (unknown(error)) ended(error);
+    throw error;
+  });
+}
+
+/**
+ * Asks what concerns no tenant, or the caller's own.
+ * @template {Route} R
+ * @param {R} route
+ * @param {Api.Routes[R][0]} [request]
+ * @returns {Promise<Api.Routes[R][1]>}
+ */
+export const host = async (route, request) => json(await ask(route, request ?? {}));
+
+/**
+ * Asks about the tenant that is shown.
+ * @template {TenantRoute} R
+ * @param {R} route
+ * @param {Api.Routes[R][0]} [request]
+ * @returns {Promise<Api.Routes[R][1]>}
+ */
+export const api = async (route, request) => json(await ask(route, { tenant_id: param("tenant"), ...request }));
+
+/**
+ * Opens a stream about the tenant that is shown.
+ * @template {TenantRoute} R
+ * @param {R} route
+ * @param {Api.Routes[R][0]} request
+ * @param {AbortSignal} [signal]
+ * @returns {AsyncGenerator<Api.Routes[R][1]>}
+ */
+export async function* stream(route, request, signal) {
+  yield* events(await ask(route, { tenant_id: param("tenant"), ...request }, signal));
+}

@@ -1,0 +1,68 @@
+// Numbers, money, times and the API's constants, as people read them. Times are in the browser's time zone.
+import { html } from "./html.js";
+
+export const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
+
+const numbers = new Intl.NumberFormat();
+const times = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
+
+/** @param {number} value */
+export const number = (value) => numbers.format(value);
+
+/** @param {number[]} values */
+export const sum = (values) => values.reduce((total, value) => total + value, 0);
+
+/**
+ * @param {number} micros
+ * @param {string} currency
+ */
+export function money(micros, currency) {
+  // A price may be a fraction of a cent, and must not look free.
+  const digits = micros !== 0 && Math.abs(micros) < 10_000 ? { maximumFractionDigits: 6 } : {};
+  return (micros / 1e6).toLocaleString(undefined, currency ? { style: "currency", currency, ...digits } : digits);
+}
+
+/**
+ * Reads an amount of money exactly. "1,000" is a thousand to some and one to others, so it is refused.
+ * @param {string} text
+ */
+export function micros(text) {
+  const [, whole, fraction = ""] = /^(\d{1,9})(?:\.(\d{1,6}))?$/.exec(text) ?? [];
+  if (!whole) throw new Error("write the amount with digits and a decimal point only, such as 1500.50");
+  return Number(whole + fraction.padEnd(6, "0"));
+}
+
+/** @param {number} ms */
+export const moment = (ms) => times.format(ms);
+
+/**
+ * @param {number} ms
+ * @param {string} never What 0 means.
+ */
+export const time = (ms, never = "never") => (ms ? html`<time datetime=${new Date(ms).toISOString()}>${moment(ms)}</time>` : never);
+
+/**
+ * Turns OUTCOME_DENIED into "denied", and end_session into "end session".
+ * @param {string} constant
+ */
+export const words = (constant) =>
+  constant
+    .replace(/^(OUTCOME|EVENT|PRINCIPAL|APPROVAL_STATUS|BUDGET_SCOPE|BUDGET_PERIOD|SUBJECT_REQUEST_KIND)_/, "")
+    .replaceAll("_", " ")
+    .toLowerCase();
+
+/** @param {string} text */
+export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/**
+ * Names the characters that would hide or reorder an outsider's text.
+ * @param {string} text
+ */
+export const visible = (text) =>
+  text.replace(/(?![\t\n]|\r\n)[\p{Cc}\p{Cf}]/gu, (hidden) => `⟨U+${hidden.codePointAt(0)?.toString(16).toUpperCase().padStart(4, "0")}⟩`);
+
+/**
+ * Splits a list that a person typed.
+ * @param {string} text
+ */
+export const items = (text) => text.split(/[\s,;]+/).filter(Boolean);

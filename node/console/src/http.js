@@ -1,0 +1,73 @@
+// Requests to the node that served the page, and whether it answers.
+import { Store } from "./html.js";
+import { parse } from "./json.js";
+
+export const connected = new Store(true);
+
+/** A refusal, as the Host tells it. */
+export class Problem extends Error {
+  /** @param {Partial<Api.Problem>} told */
+  constructor(told) {
+    super(told.detail);
+    this.told = told;
+  }
+
+  /** Whether the same request may succeed later by itself. */
+  get passes() {
+    return [0, 502, 503, 504].includes(this.told.status ?? 0);
+  }
+}
+
+/**
+ * Sends a request with the login's cookie. The header tells the Host that no other site made it.
+ * @param {string} method
+ * @param {string} url
+ * @param {unknown} [body]
+ * @param {AbortSignal} [signal]
+ */
+export async function send(method, url, body, signal) {
+  const headers = { "x-aesp-console": "1", "content-type": "application/json" };
+  const response = await fetch(url, { method, headers, signal, body: JSON.stringify(body), cache: "no-store" }).catch((error) => {
+    if (signal?.aborted) throw error;
+  });
+  if (response?.headers.get("content-type") === "application/problem+json") {
+    connected.set(true);
+    throw new Problem(await response.json());
+  }
+  // Any other failure comes from the network or a load balancer.
+  connected.set(response?.ok ?? false);
+  if (response?.ok) return response;
+  const next = method === "GET" ? "the page tries again by itself" : "check whether it was done before you repeat it";
+  throw new Problem({ status: 0, detail: "the Host does not answer", next });
+}
+
+/** @param {Response} response */
+export const json = async (response) => parse(await response.text());
+
+/**
+ * Yields the data of each server-sent event, until the one named `end`.
+ * @param {Response} response
+ */
+export async function* events(response) {
+  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+  const broken = new Problem({ status: 0, detail: "the connection broke off", next: "try again" });
+  for (let rest = ""; ; ) {
+    const part = await reader?.read().catch(() => undefined);
+    if (!part || part.done) throw broken;
+    const blocks = part.value.split("\n\n");
+    // Only a line feed at the seam can end an event there, so a long event isn't searched again and again.
+    blocks.splice(0, 1, ...(part.value[0] === "\n" ? (rest + blocks[0]).split("\n\n") : [rest + blocks[0]]));
+    rest = blocks.pop() ?? "";
+    for (const block of blocks) {
+      const field = (/** @type {string} */ name) =>
+        block
+          .split("\n")
+          .find((line) => line.startsWith(name))
+          ?.slice(name.length);
+      const [name, data] = [field("event: "), field("data: ")];
+      if (name === "end") return;
+      if (name === "error") throw new Problem(parse(data ?? "{}"));
+      if (data) yield parse(data);
+    }
+  }
+}

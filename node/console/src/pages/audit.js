@@ -1,0 +1,162 @@
+import { api, stream } from "../api.js";
+import { DAY, HOUR, moment, words } from "../format.js";
+import { html } from "../html.js";
+import { Problem } from "../http.js";
+import { bytes } from "../json.js";
+import { here, param, route } from "../route.js";
+import { action, filters } from "../ui/form.js";
+import { card, link, problem, save } from "../ui/layout.js";
+import { load, paged } from "../ui/load.js";
+import { useEffect, useState } from "../vendor/hooks.js";
+import { showEvent } from "./event.js";
+import { count, eventTable, histogram } from "./events.js";
+
+const RANGES = new Map(Object.entries({ "1h": HOUR, "24h": DAY, "7d": 7 * DAY, "30d": 30 * DAY, all: 0 }));
+const TYPES = [
+  ...["TOOL_INVOCATION", "AUTHORIZATION", "AUTHENTICATION", "SECURITY_ALERT", "EVENT_POLICY_VIOLATION"],
+  ...["CONFIGURATION_CHANGE", "DATA_ACCESS", "SESSION_CREATED", "SESSION_DESTROYED", "SYSTEM_EVENT"],
+];
+const LIVE_ROWS = 200;
+
+/** @param {string[]} names */
+const choices = (names) => ({ "": "any", ...Object.fromEntries(names.map((name) => [name, words(name)])) });
+
+/** @type {import("../ui/form.js").Field[]} */
+const FIELDS = [
+  { name: "text", label: "Text", type: "search" },
+  { name: "outcome", label: "Outcome", options: choices(["OUTCOME_SUCCESS", "OUTCOME_FAILURE", "OUTCOME_DENIED"]) },
+  { name: "type", label: "Type", options: choices(TYPES) },
+  { name: "action", label: "Action" },
+  { name: "tool", label: "Tool" },
+  { name: "principal", label: "Principal" },
+  { name: "session", label: "Session" },
+  { name: "correlation", label: "Correlation id" },
+];
+
+/** Returns the filter of the address, as the API takes it. */
+async function filter() {
+  const one = (/** @type {string} */ name) => (param(name) ? [param(name)] : []);
+  const named = param("principal") && !param("principal").startsWith("prn_");
+  const principal = named && (await api("GET /v1/principals/{principal_id}", { principal_id: param("principal") }));
+  return {
+    "filter.text": param("text"),
+    "filter.outcomes": /** @type {Api.Outcome[]} */ (one("outcome")),
+    "filter.event_types": /** @type {Api.EventType[]} */ (one("type")),
+    "filter.actions": one("action"),
+    "filter.tools": one("tool"),
+    "filter.principal_ids": principal ? [principal.principal_id] : one("principal"),
+    "filter.session_ids": one("session"),
+    "filter.correlation_ids": one("correlation"),
+  };
+}
+
+/** Returns the time range of the address. Later pages of a list keep the first one's start, which their cursor belongs to. */
+function range() {
+  const [from, until, length] = [Number(param("from")), Number(param("until")), RANGES.get(param("range") || "24h")];
+  if (length === undefined || !(from >= 0 && until >= 0)) throw new Error("the time range in the address can't be read");
+  if (until) return { start_ms: from, end_ms: until };
+  return { start_ms: (param("cursor") && Number(param("start"))) || (length && Date.now() - length), end_ms: 0 };
+}
+
+const exportLog = () =>
+  action({
+    label: "Export",
+    needs: "audit.export",
+    about:
+      "JSON Lines has every event of the time range with its proofs, for aesp audit verify. The other formats apply the filters, and come with a signed manifest.",
+    fields: [
+      {
+        name: "format",
+        label: "Format",
+        options: { CSV: "CSV", JSON_LINES: "JSON Lines with proofs", OCSF: "OCSF", CEF: "CEF", SYSLOG: "Syslog" },
+      },
+    ],
+    run: async (value) => {
+      const format = /** @type {Api.AuditFormat} */ (`AUDIT_FORMAT_${value("format")}`);
+      const proofs = format === "AUDIT_FORMAT_JSON_LINES";
+      const [parts, manifest] = [/** @type {Blob[]} */ ([]), /** @type {string[]} */ ([])];
+      for await (const part of stream("GET /v1/audit/events:export", { format, ...range(), ...(proofs ? {} : await filter()) })) {
+        parts.push(new Blob([bytes(part.json_lines || part.data)]));
+        if (part.manifest_line) manifest.push(`${part.manifest_line.trimEnd()}\n`);
+      }
+      const name = `audit.${proofs ? "jsonl" : value("format").toLowerCase()}`;
+      save(name, parts);
+      if (manifest.length) save(`${name}.manifest`, manifest);
+    },
+  });
+
+function search() {
+  const options = { "1h": "last hour", "24h": "last 24 hours", "7d": "last 7 days", "30d": "last 30 days", all: "all time" };
+  const [from, until] = [Number(param("from")), Number(param("until"))];
+  const narrowed = from >= 0 && until > 0 && until < 8e15 && from < until;
+  const chart = load(
+    async () => {
+      const asked = range();
+      return { ...asked, counts: await count({ ...asked, ...(await filter()), group_by: ["AUDIT_GROUP_HOUR", "AUDIT_GROUP_OUTCOME"] }) };
+    },
+    ({ counts, start_ms, end_ms }) =>
+      counts.length > 0 && histogram(counts, start_ms, end_ms || Date.now(), (from, until) => here({ from, until })),
+    { address: here({ start: "" }) },
+  );
+  const events = paged(
+    async (page) => {
+      const asked = range();
+      const found = await api("GET /v1/audit/events", { ...page, ...asked, ...(await filter()), newest_first: true });
+      return { ...found, keep: { start: asked.start_ms } };
+    },
+    ({ events }) => eventTable(events, "No events match. Widen the time range, or remove a filter."),
+  );
+  const title = narrowed ? html`${moment(from)} to ${moment(until)} ${link(here({ from: "", until: "" }), "Clear")}` : "Events";
+  return html`
+    ${filters(narrowed ? FIELDS : [...FIELDS, { name: "range", label: "Time", value: "24h", options }])}
+    ${card(title, html`${chart}${events}`, exportLog())}`;
+}
+
+/** Shows events as they are committed. After a lost connection it goes on from its cursor, at any node. */
+function Tail() {
+  const [events, setEvents] = useState(/** @type {Api.AuditEvent[]} */ ([]));
+  const [error, setError] = useState(/** @type {unknown} */ (undefined));
+  const [paused, setPaused] = useState(/** @type {Api.AuditEvent[] | undefined} */ (undefined));
+  useEffect(() => {
+    const stop = new AbortController();
+    let [cursor, start_ms] = ["", Date.now()];
+    const follow = async () => {
+      try {
+        for await (const part of stream("GET /v1/audit/events:follow", { ...(await filter()), cursor, start_ms }, stop.signal)) {
+          [cursor, start_ms] = [part.cursor, 0];
+          setError(undefined);
+          // The names of a page are read, and that is an event too.
+          const shown = part.events.filter((event) => event.resource !== "names");
+          if (shown.length) setEvents((old) => [...shown.reverse(), ...old].slice(0, LIVE_ROWS));
+        }
+      } catch (error) {
+        if (stop.signal.aborted) return;
+        // A stream ends with its access token, and the next request has a new one.
+        const expired = error instanceof Problem && error.told.status === 401;
+        if (!expired) setError(error);
+        if (!expired && !(error instanceof Problem && error.passes)) return;
+      }
+      setTimeout(() => stop.signal.aborted || follow(), 1000);
+    };
+    setEvents([]);
+    follow();
+    return () => stop.abort();
+  }, [route.value]);
+  const toggle = html`<button type="button" onClick=${() => setPaused(paused ? undefined : events)}>${paused ? "Resume" : "Pause"}</button>`;
+  return card(
+    `The last ${LIVE_ROWS} events`,
+    html`${error && problem(error)}${eventTable(paused ?? events, "Waiting for events. They appear as they are recorded.")}`,
+    toggle,
+  );
+}
+
+/** @type {import("../main.js").Page} */
+export const audit = {
+  title: "Audit",
+  about: "Every call, decision and change, in a log that can be proved.",
+  views: {
+    search: { label: "Search", needs: "audit.query", show: search },
+    live: { label: "Live", needs: "audit.query", show: () => html`${filters(FIELDS)}<${Tail} />` },
+    event: { needs: "audit.query", show: showEvent },
+  },
+};

@@ -1,0 +1,157 @@
+import { api, host } from "../api.js";
+import { number, sum, time } from "../format.js";
+import { html } from "../html.js";
+import { meter } from "../ui/chart.js";
+import { action } from "../ui/form.js";
+import { badge, card, facts, note, table, text } from "../ui/layout.js";
+import { load } from "../ui/load.js";
+
+const LIVE = { every: 10_000 };
+
+/** @param {Api.ClusterNode} node */
+const drain = ({ name, incarnation }) =>
+  action({
+    label: "Drain",
+    title: `Drain ${name}`,
+    needs: "cluster.operate",
+    tone: "danger",
+    about: "The node hands over its shards, and only forwards requests until it is restarted.",
+    shows: true,
+    run: async () => {
+      const { shards_left } = await host("POST /v1/cluster/nodes/{node}:drain", { node: String(incarnation) });
+      return html`<p>${shards_left ? `It still owns ${shards_left} shards, and goes on handing them over.` : "It owns no shards, and can be stopped."}</p>`;
+    },
+  });
+
+/** @param {Api.ClusterStatus} status */
+const nodes = ({ nodes }) =>
+  table(
+    nodes,
+    [
+      ["Node", (one) => html`${text(one.name)}${note([one.datacenter, one.zone, one.endpoint].filter(Boolean).join(" · "))}`],
+      ["State", (one) => badge(one.damaged || one.alive === false || one.lease_age_ms > one.lease_ms ? "unavailable" : one.state)],
+      ["Shards", (one) => html`${one.shards}${meter(one.shards, sum(nodes.map((node) => node.shards)))}`, "wide"],
+      ["Sessions", (one) => one.sessions, "number"],
+      ["Calls", (one) => one.calls, "number"],
+      ["Runtimes", (one) => one.runtimes, "number"],
+      ["Version", (one) => one.version],
+      ["Actions", (one) => one.state === "serving" && nodes.length > 1 && drain(one), "buttons"],
+    ],
+    "No node answers.",
+  );
+
+/** @param {Api.ClusterStatus} status */
+const jobs = ({ nodes }) =>
+  table(
+    nodes
+      .flatMap((node) => node.jobs.map((job) => ({ ...job, node: node.name })))
+      .sort((a, b) => Number(!a.error) - Number(!b.error) || a.name.localeCompare(b.name)),
+    [
+      ["Job", (job) => html`${text(job.name)}${note(job.error)}`, "wide"],
+      ["Node", (job) => job.node],
+      ["State", (job) => badge(job.error ? "failed" : job.lag_ms ? "overdue" : "healthy")],
+      ["Failures", (job) => job.failures, "number"],
+      ["Last success", (job) => time(job.last_success_at_ms, "not yet")],
+    ],
+    "No node has told of its jobs.",
+  );
+
+/** @param {Api.ConnectedRuntime} runtime */
+const drainRuntime = ({ runtime_id }) =>
+  action({
+    label: "Drain",
+    title: `Drain ${runtime_id}`,
+    needs: "runtime.drain",
+    tone: "danger",
+    about: "It finishes its calls and leaves.",
+    run: () => host("POST /v1/runtimes/{runtime_id}:drain", { runtime_id, reason: "drained in the console" }),
+  });
+
+/** @param {Api.ListRuntimesResponse} found */
+const runtimes = ({ runtimes }) =>
+  table(
+    runtimes,
+    [
+      ["Runtime", (one) => html`${text(one.runtime_id)}${note(`${one.language} ${one.version}`)}`, "wide"],
+      ["State", (one) => badge(one.state)],
+      ["Tools", (one) => one.tools.length, "number"],
+      ["Running calls", (one) => one.outstanding, "number"],
+      ["Connected", (one) => time(one.connected_at_ms)],
+      ["Actions", drainRuntime, "buttons"],
+    ],
+    "No Runtime serves this tenant. Start the bridge for your MCP servers: aesp runtime mcp",
+  );
+
+/** @param {Api.ListAuditSinksResponse} found */
+const sinks = ({ sinks }) =>
+  table(
+    sinks,
+    [
+      ["Sink", (one) => html`${text(one.name)}${note(`${one.kind} · ${one.target}`)}`, "wide"],
+      ["State", (one) => html`${badge(one.trouble ? "failed" : "healthy")}${note(one.trouble)}`],
+      ["Lag, ms", (one) => one.lag_ms, "number"],
+      ["Delivered", (one) => sum(one.nodes.map((node) => node.delivered)), "number"],
+      ["Refused", (one) => sum(one.nodes.map((node) => node.refused)), "number"],
+    ],
+    "No sinks. Add one to the nodes' configuration to send audit events to your SIEM.",
+  );
+
+/** @param {[Api.BackupStatus, Api.ListBackupsResponse]} both */
+function backups([status, { backups }]) {
+  const drill = status.last_drill;
+  const about = facts([
+    ["Archive", status.target],
+    ["Trouble", status.trouble],
+    ["Restorable to", time(status.restorable_to_ms, "nothing yet")],
+    ["Last drill", drill ? html`${badge(drill.passed ? "pass" : "fail")} ${time(drill.at_ms)}` : "never"],
+  ]);
+  const rows = table(
+    backups,
+    [
+      ["Taken", (one) => time(one.taken_at_ms)],
+      ["Rows", (one) => one.rows, "number"],
+      ["Size", (one) => `${number(Math.ceil(one.bytes / 1000))} kB`, "number"],
+    ],
+    "No snapshot yet.",
+  );
+  return card(
+    "Backups",
+    html`${about}${rows}`,
+    action({ label: "Back up now", needs: "backup.operate", run: () => host("POST /v1/backups") }),
+  );
+}
+
+const status = () => host("GET /v1/cluster");
+
+/** @type {import("../main.js").Page} */
+export const cluster = {
+  title: "Cluster",
+  about: "The nodes, and what runs on and around them.",
+  views: {
+    nodes: { label: "Nodes", needs: "cluster.read", show: () => card("Nodes", load(status, nodes, LIVE)) },
+    runtimes: {
+      label: "Runtimes",
+      needs: "runtime.list",
+      show: () =>
+        card(
+          "Runtimes",
+          load(() => api("GET /v1/runtimes"), runtimes, LIVE),
+        ),
+    },
+    jobs: { label: "Jobs", needs: "cluster.read", show: () => card("Background jobs", load(status, jobs, LIVE)) },
+    sinks: {
+      label: "Sinks",
+      needs: "sink.read",
+      show: () =>
+        card(
+          "Audit sinks",
+          load(() => host("GET /v1/audit/sinks"), sinks, LIVE),
+        ),
+    },
+    backups: {
+      label: "Backups",
+      needs: "backup.read",
+      show: () => load(() => Promise.all([host("GET /v1/backups/status"), host("GET /v1/backups")]), backups, LIVE),
+    },
+  },
+};

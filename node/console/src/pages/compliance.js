@@ -1,0 +1,141 @@
+import { api } from "../api.js";
+import { DAY, time } from "../format.js";
+import { html } from "../html.js";
+import { me } from "../me.js";
+import { param, to } from "../route.js";
+import { action, filters } from "../ui/form.js";
+import { badge, card, code, link, list, note, save, table, text } from "../ui/layout.js";
+import { load } from "../ui/load.js";
+import { eventLink } from "./events.js";
+
+const ORDER = ["fail", "gap", "excepted", "pass", "by_design", "not_applicable", "not_assessed"];
+
+/** @param {string[]} states */
+const statusFilter = (states) => ({
+  name: "status",
+  label: "Status",
+  options: { "": "any", ...Object.fromEntries(states.map((state) => [state, state.replace("_", " ")])) },
+});
+
+/**
+ * Applies the filter, and puts the worst first.
+ * @template {{ status: string }} T
+ * @param {T[]} all
+ */
+const chosen = (all) =>
+  all.filter((one) => [one.status, ""].includes(param("status"))).sort((a, b) => ORDER.indexOf(a.status) - ORDER.indexOf(b.status));
+
+/** @param {Api.ComplianceCheck} check */
+const except = ({ id, title }) =>
+  action({
+    label: "Accept",
+    title: `Accept for a time: ${title}`,
+    needs: "compliance.configure",
+    about: "Reports show the exception with its owner and reason.",
+    fields: [
+      { name: "reason", label: "Reason", required: true },
+      { name: "owner", label: "Owner", required: true, value: param("tenant") ? "" : me.name },
+      { name: "days", label: "For", options: { 7: "7 days", 30: "30 days", 90: "90 days" } },
+    ],
+    run: (value) =>
+      api("POST /v1/compliance/exceptions", {
+        check: id,
+        owner: value("owner"),
+        reason: value("reason"),
+        until_ms: Date.now() + Number(value("days")) * DAY,
+      }),
+  });
+
+/** @param {Api.ComplianceStatus} status */
+function checks({ checks, recorded_at_ms }) {
+  const record = action({
+    label: "Record results",
+    needs: "compliance.check",
+    about: "This runs the checks and writes the results to the audit log, as the daily job does.",
+    run: () => api("POST /v1/compliance:check"),
+  });
+  const rows = table(
+    chosen(checks),
+    [
+      ["Status", (one) => badge(one.status)],
+      ["Check", (one) => html`${text(one.title)}${note(one.platform ? `${one.id} · of the platform` : one.id)}`, "wide"],
+      [
+        "Evidence",
+        (one) => html`${list(one.evidence)}${one.status === "fail" && html`<div>To mend it: ${code(one.remedy)}</div>`}`,
+        "wide",
+      ],
+      ["Actions", (one) => one.status === "fail" && except(one), "buttons"],
+    ],
+    "No check has this status.",
+  );
+  return card("Checks, as of now", html`<p class="note">Last recorded: ${time(recorded_at_ms)}</p>${rows}`, record);
+}
+
+const frameworks = () =>
+  load(
+    () => api("GET /v1/compliance/frameworks"),
+    (found) =>
+      table(
+        found.frameworks,
+        [
+          ["Framework", (one) => link(to(["compliance", "framework", one.id]), one.name), "wide"],
+          ["From", (one) => one.origin],
+          ["Controls", (one) => one.controls, "number"],
+        ],
+        "No frameworks.",
+      ),
+  );
+
+/** @param {string} framework */
+function controls(framework) {
+  const asked = () => ({ framework, start_ms: Number(param("days")) ? Date.now() - Number(param("days")) * DAY : 0 });
+  const download = action({
+    label: "Download report",
+    fields: [{ name: "format", label: "Format", options: { html: "HTML", csv: "CSV", json: "JSON", oscal: "OSCAL" } }],
+    run: async (value) => {
+      for (const file of (await api("GET /v1/compliance/report", { ...asked(), format: value("format") })).files)
+        save(file.name, [file.text]);
+    },
+  });
+  const show = (/** @type {Api.ComplianceReport} */ report) => {
+    const evidence = (/** @type {string} */ id) => {
+      const check = report.checks.find((one) => one.id === id);
+      const last = check?.periods.at(-1);
+      return html`<div>${badge(check?.status ?? "gap")} ${last?.event_id ? eventLink(last.event_id, check?.title) : text(check?.title ?? id)}</div>`;
+    };
+    const rows = table(
+      chosen(report.controls),
+      [
+        ["Status", (one) => badge(one.status)],
+        ["Control", (one) => html`<strong>${text(one.id)}</strong> ${text(one.title)}${note(one.note)}`, "wide"],
+        ["Whose", (one) => one.responsibility],
+        ["Evidence", (one) => one.checks.map(evidence), "wide"],
+      ],
+      "No control has this status.",
+    );
+    const period = html`<p>${time(report.start_ms)} to ${time(report.end_ms)}. Recorded results: ${report.runs}. Gaps: ${report.gaps.length}.</p>`;
+    return card(text(report.name), html`${period}${note(report.notice)}${rows}`, download);
+  };
+  const days = {
+    name: "days",
+    label: "Time",
+    options: { "": "since the first results", 30: "last 30 days", 90: "last 90 days", 365: "last 365 days" },
+  };
+  return html`${filters([statusFilter(ORDER), days])}${load(() => api("GET /v1/compliance/report", asked()), show)}`;
+}
+
+/** @type {import("../main.js").Page} */
+export const compliance = {
+  title: "Compliance",
+  about: "Which controls operate, with evidence from the audit log.",
+  views: {
+    checks: {
+      label: "Checks",
+      needs: "compliance.read",
+      show: () =>
+        html`${filters([statusFilter(["fail", "excepted", "pass", "not_applicable"])])}${load(() => api("GET /v1/compliance"), checks)}`,
+    },
+    frameworks: { label: "Frameworks", needs: "compliance.read", show: () => card("Frameworks", frameworks()) },
+    framework: { needs: "compliance.read", show: controls },
+  },
+};

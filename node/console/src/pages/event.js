@@ -1,0 +1,135 @@
+// One audit event: what happened, why it was decided so, and the proof that it is in the log.
+import { api } from "../api.js";
+import { MINUTE, number, time, words } from "../format.js";
+import { html } from "../html.js";
+import { bytes } from "../json.js";
+import { may } from "../me.js";
+import { hex, idHex, verify } from "../proof.js";
+import { param, to } from "../route.js";
+import { badge, card, code, columns, empty, facts, inline, link, list, note } from "../ui/layout.js";
+import { load } from "../ui/load.js";
+import { who } from "../ui/names.js";
+import { eventLink, eventsLink } from "./events.js";
+
+/** @param {string} id */
+async function find(id) {
+  // An id begins with the time at which it was made, shortly before the event's own.
+  const [at, made] = [Number(param("at")), Number.parseInt(idHex(id).slice(0, 12), 16)];
+  const window = at ? { start_ms: at, end_ms: at + 1 } : { start_ms: made - 1000, end_ms: made + 2 * MINUTE };
+  for (let cursor = ""; window.start_ms > 0; ) {
+    const page = await api("GET /v1/audit/events", { ...window, limit: 1000, cursor });
+    const event = page.events.find((event) => event.event_id === id);
+    if (event || !page.next_cursor) return event;
+    cursor = page.next_cursor;
+  }
+  return undefined;
+}
+
+/** Events name a policy by its id. */
+const policies = async () => (may("policy.list") ? (await api("GET /v1/policies", { limit: 1000 })).policies : []);
+
+/**
+ * @param {Api.AuditEvent} event
+ * @param {Api.Policy[]} known
+ */
+function decision({ outcome, reason, metadata, policy_violations, decision_id, revision }, known) {
+  const rule = (/** @type {string} */ source) => {
+    const policy = known.find((one) => source.startsWith(one.policy_id));
+    return policy ? link(to(["access", "policy", policy.name]), policy.name + source.slice(policy.policy_id.length)) : source;
+  };
+  const permits = metadata.permitted_by?.split("; ") ?? [];
+  let summary = permits.length ? "It was permitted, and no policy forbade it." : "The event names no role or policy.";
+  if (outcome === "OUTCOME_DENIED")
+    summary = policy_violations.length ? "A policy forbade it." : "The Host refused it, for the reason below.";
+  return html`
+    <p>${summary}</p>
+    ${facts([
+      ["Reason", reason],
+      ["Permitted by", inline(permits.map(rule))],
+      ["Forbidden by", inline(policy_violations.map(rule))],
+      ["Obligations", metadata.obligations],
+      ["Policies saw", code(metadata.policy_arguments ?? "")],
+      ["Decision", code(decision_id)],
+      ["Revision of rights", revision > 0 && number(revision)],
+    ])}`;
+}
+
+/** @param {Api.AuditEvent} event */
+async function prove(event) {
+  const { keys } = await api("GET /v1/audit/keys");
+  // A new event is sealed within a second or two.
+  for (let tries = 1; ; tries++) {
+    const proof = await api("GET /v1/audit/proofs/inclusion", { event_id: event.event_id }).catch((error) => {
+      if (tries === 8 || Date.now() - event.timestamp_ms > MINUTE) throw error;
+    });
+    if (proof)
+      return {
+        proof,
+        ...(await verify(
+          event,
+          proof,
+          keys.map((key) => key.public_key),
+        )),
+      };
+    await new Promise((later) => setTimeout(later, 700));
+  }
+}
+
+/** @param {Awaited<ReturnType<typeof prove>>} checked */
+function verdict({ proof, leaf, path, key }) {
+  const step = (/** @type {unknown} */ holds, /** @type {string} */ claim) => html`${badge(holds ? "pass" : "fail")} ${claim}`;
+  const holds = leaf && path && key;
+  return html`
+    <p class="verdict ${holds ? "good" : "bad"}" role="status">
+      ${holds ? "Verified in this browser" : "Verification failed. Don't trust this event, and tell your security team."}
+    </p>
+    ${list([
+      step(leaf, "The leaf has this event's id, time, action, outcome, principals, session and decision."),
+      step(
+        path,
+        `Its ${proof.path.length} hashes lead from leaf ${number(proof.leaf_index)} to the root of a checkpoint of ${number(proof.size)} events.`,
+      ),
+      step(key, "A key of the log has signed that checkpoint."),
+    ])}
+    ${key && facts([["Log key", code(hex(bytes(key)))]])}
+    ${note("The key comes from the Host: compare it with the copy that you keep elsewhere. The other fields are encrypted in the leaf, so a browser can't check them.")}`;
+}
+
+/** @param {Api.AuditEvent} event */
+function show(event) {
+  const { metadata, session_id } = event;
+  const what = facts([
+    ["Time", time(event.timestamp_ms)],
+    ["Type", words(event.event_type)],
+    ["Principal", who(event.principal_id)],
+    ["On behalf of", who(event.on_behalf_of)],
+    ["Resource", event.resource],
+    ["Session", session_id && link(to(["security", "session", session_id]), session_id)],
+    ["Source", [event.source_ip, event.user_agent].filter(Boolean).join(" · ")],
+    ["Risk", event.risk_score > 0 && number(event.risk_score)],
+    ["Correlation id", event.correlation_id && eventsLink({ correlation: event.correlation_id, range: "all" }, event.correlation_id)],
+    ["Occurrences", event.count > 1 && number(event.count)],
+    ["Reported", event.external && "from outside the Host"],
+    ["Event id", code(event.event_id)],
+  ]);
+  /** @type {Array<[string, import("../html.js").View]>} */
+  const fields = Object.entries(metadata).map(([name, value]) => [name, name === "source_event" ? eventLink(value, value) : code(value)]);
+  const proof = may("audit.prove") ? load(() => prove(event), verdict) : empty("You need the permission audit.prove to verify it.");
+  return html`
+    ${card(html`${code(event.action)} ${badge(event.outcome)}`, what)}
+    ${columns(
+      card(
+        "Decision",
+        load(policies, (known) => decision(event, known)),
+      ),
+      card("Inclusion proof", proof),
+    )}
+    ${fields.length > 0 && card("Fields", facts(fields.sort(([a], [b]) => a.localeCompare(b))))}`;
+}
+
+/** @param {string} id */
+export const showEvent = (id) =>
+  load(
+    () => find(id),
+    (event) => (event ? show(event) : empty("This tenant's log has no such event. Check the link, or search for it.")),
+  );

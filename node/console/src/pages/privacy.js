@@ -1,0 +1,119 @@
+import { api } from "../api.js";
+import { time, words } from "../format.js";
+import { html } from "../html.js";
+import { pretty } from "../json.js";
+import { param } from "../route.js";
+import { action, filters } from "../ui/form.js";
+import { badge, card, code, inline, note, save, table } from "../ui/layout.js";
+import { paged } from "../ui/load.js";
+import { who } from "../ui/names.js";
+
+const inventory = () =>
+  paged(
+    (page) => api("GET /v1/privacy/inventory", { ...page, tool: param("tool") }),
+    ({ flows }) =>
+      table(
+        flows,
+        [
+          ["Tool", (flow) => flow.tool],
+          ["Data", (flow) => code(flow.data_type)],
+          ["Labels", (flow) => inline(flow.labels)],
+          ["In", (flow) => flow.direction],
+          ["Caller", (flow) => who(flow.principal_id)],
+          ["The Host did", (flow) => badge(flow.action)],
+          ["Last seen (UTC)", (flow) => new Date(flow.last_day_ms).toLocaleDateString(undefined, { dateStyle: "medium", timeZone: "UTC" })],
+        ],
+        "No personal data was found. Calls are scanned after: aesp privacy enable",
+      ),
+  );
+
+/** @param {Api.SubjectRequest} request */
+const exportData = ({ subject, request_id }) =>
+  action({
+    label: "Export",
+    title: `Export the data of ${subject}`,
+    needs: "privacy.export",
+    about: "This saves all that the Host holds about the subject, unmasked, and closes the request.",
+    run: async () => {
+      const pages = [await api("POST /v1/privacy/exports", { subject })];
+      for (let cursor = pages[0]?.next_cursor; cursor; cursor = pages.at(-1)?.next_cursor)
+        pages.push(await api("POST /v1/privacy/exports", { subject, cursor }));
+      const lists = /** @type {const} */ (["consents", "requests", "values", "results", "events"]).map((name) => [
+        name,
+        pages.flatMap((page) => /** @type {unknown[]} */ (page[name])),
+      ]);
+      save(`${request_id}.json`, [pretty({ subject_id: pages[0]?.subject_id, account: pages[0]?.account, ...Object.fromEntries(lists) })]);
+    },
+  });
+
+/** @param {Api.SubjectRequest} request */
+const erase = ({ subject, request_id }) =>
+  action({
+    label: "Erase",
+    title: `Erase the data of ${subject}`,
+    needs: "privacy.erase",
+    tone: "danger",
+    about: "This destroys the subject's key, and can't be undone. You get a signed certificate.",
+    run: async () => {
+      const { certificate } = await api("POST /v1/privacy/erasures", { subject, reason: `request ${request_id}` });
+      save(`${request_id}-certificate.json`, [pretty(certificate)]);
+    },
+  });
+
+/** @param {Api.SubjectRequest} request */
+const decline = ({ request_id }) =>
+  action({
+    label: "Decline",
+    title: "Close the request without carrying it out",
+    needs: "privacy.request",
+    fields: [{ name: "reason", label: "Reason", required: true }],
+    run: (value) => api("POST /v1/privacy/requests/{request_id}/close", { request_id, reason: value("reason") }),
+  });
+
+const record = () =>
+  action({
+    label: "Record a request",
+    needs: "privacy.request",
+    tone: "primary",
+    fields: [
+      { name: "subject", label: "Subject", required: true, hint: "What tools know the person by, such as an e-mail address." },
+      { name: "kind", label: "Asks for", options: { SUBJECT_REQUEST_KIND_EXPORT: "an export", SUBJECT_REQUEST_KIND_ERASE: "an erasure" } },
+    ],
+    run: (value) =>
+      api("POST /v1/privacy/requests", { subject: value("subject"), kind: /** @type {Api.SubjectRequestKind} */ (value("kind")) }),
+  });
+
+const requests = () =>
+  paged(
+    (page) => api("GET /v1/privacy/requests", page),
+    (found) =>
+      table(
+        found.requests,
+        [
+          ["Subject", (one) => one.subject || "(erased)", "wide"],
+          ["Asks for", (one) => words(one.kind)],
+          ["State", (one) => html`${badge(one.state)}${note(one.resolution)}`],
+          ["Due", (one) => time(one.due_at_ms)],
+          [
+            "Actions",
+            (one) => one.state !== "closed" && [one.kind === "SUBJECT_REQUEST_KIND_ERASE" ? erase(one) : exportData(one), decline(one)],
+            "buttons",
+          ],
+        ],
+        "No requests. Record one when a person asks for their data, and its deadline is tracked.",
+      ),
+  );
+
+/** @type {import("../main.js").Page} */
+export const privacy = {
+  title: "Privacy",
+  about: "Which tools carry personal data, and what its subjects ask for.",
+  views: {
+    inventory: {
+      label: "Inventory",
+      needs: "privacy.read",
+      show: () => html`${filters([{ name: "tool", label: "Tool" }])}${card("Inventory", inventory())}`,
+    },
+    requests: { label: "Subjects' requests", needs: "privacy.read", show: () => card("Subjects' requests", requests(), record()) },
+  },
+};

@@ -1,0 +1,183 @@
+// One tool: its documentation, versions, usage and callers, a draft's changes, and a form to try it.
+import { api, host } from "../api.js";
+import { DAY, number, time } from "../format.js";
+import { html } from "../html.js";
+import { Problem } from "../http.js";
+import { pretty } from "../json.js";
+import { may } from "../me.js";
+import { param, to } from "../route.js";
+import { diff } from "../ui/diff.js";
+import { action, form } from "../ui/form.js";
+import { badge, block, card, code, columns, facts, inline, link, table, text } from "../ui/layout.js";
+import { load, paged } from "../ui/load.js";
+import { who } from "../ui/names.js";
+import { eventLink, eventsLink } from "./events.js";
+import { argumentsOf, fieldsOf, parameters } from "./schema.js";
+
+/** @typedef {Api.EnterpriseToolContract} Contract */
+
+/** Tags that only the bridge reads. */
+const FINGERPRINT = /^mcp-(tool|shape):/;
+
+/**
+ * Returns all that an administrator answers for in a contract, as text to compare.
+ * @param {Contract} contract
+ */
+function written({
+  approval_status,
+  approved_by,
+  approved_at,
+  digest,
+  share_percent,
+  retire_at_ms,
+  successor,
+  governance_metadata,
+  ...rest
+}) {
+  return pretty(rest);
+}
+
+/** @param {Contract} draft */
+const changes = (draft) =>
+  load(
+    () =>
+      api("GET /v1/contracts/{name}", { name: draft.name }).catch((error) => {
+        if (!(error instanceof Problem && error.told.status === 404)) throw error;
+      }),
+    (active) =>
+      card(active ? `Changes from ${active.contract_version}` : "A new tool", diff(active ? written(active) : "", written(draft))),
+  );
+
+/** @param {Contract} tool */
+function actions({ name, contract_version: version, digest, approval_status: status }) {
+  const activate = action({
+    label: "Activate",
+    title: `Activate ${name} ${version}`,
+    needs: "contract.activate",
+    tone: "primary",
+    about: "It becomes the version that agents get, exactly as it is shown here.",
+    run: () => api("POST /v1/contracts/{name}/versions/{version}:activate", { name, version, expected_digest: digest }),
+  });
+  const retire = action({
+    label: "Retire",
+    title: `Retire ${name} ${version}`,
+    needs: "contract.retire",
+    tone: "danger",
+    about: "Nobody can call this version afterwards, and its running calls are cancelled.",
+    fields: [{ name: "reason", label: "Reason", required: true }],
+    run: (value) => api("POST /v1/contracts/{name}/versions/{version}:retire", { name, version, reason: value("reason") }),
+  });
+  return status === "DRAFT" ? activate : status !== "RETIRED" && retire;
+}
+
+/** @param {string} name */
+const versions = (name) =>
+  load(
+    // By name, so that this name's versions come before those of longer names.
+    () => api("GET /v1/contracts", { name_prefix: name, limit: 200 }),
+    ({ contracts }) =>
+      table(
+        contracts.filter((one) => one.name === name),
+        [
+          ["Version", (one) => link(to(["tools", "tool", name], { version: one.contract_version }), one.contract_version)],
+          ["Status", (one) => badge(one.approval_status)],
+          ["Activated", (one) => time(one.approved_at, "")],
+          ["By", (one) => who(one.approved_by)],
+        ],
+        "It has no versions.",
+      ),
+  );
+
+/** @param {string} tool */
+const usage = (tool) =>
+  load(
+    () => api("POST /v1/rpc/CatalogService/GetToolUsage", { tool, start_ms: Date.now() - 7 * DAY }),
+    ({ tools: [used] }) => {
+      const calls = (/** @type {string} */ outcome, count = 0) =>
+        eventsLink({ action: "tool.invoke", tool, outcome, range: "7d" }, number(count));
+      return html`
+        ${facts([
+          ["State", badge(used?.state ?? "unused")],
+          ["Succeeded", calls("OUTCOME_SUCCESS", used?.succeeded)],
+          ["Failed", calls("OUTCOME_FAILURE", used?.failed)],
+          ["Denied", calls("OUTCOME_DENIED", used?.denied)],
+        ])}
+        ${table(
+          used?.versions ?? [],
+          [
+            ["Version", (one) => one.version],
+            ["Callers", (one) => one.callers, "number"],
+            ["Median, ms", (one) => one.median_ms, "number"],
+            ["p95, ms", (one) => one.p95_ms, "number"],
+            ["Off schema", (one) => one.schema_violations, "number"],
+            ["Answered, %", (one) => one.availability_percent, "number"],
+            ["Score", (one) => one.score, "number"],
+          ],
+          "Nobody has called it in the last 7 days.",
+        )}`;
+    },
+  );
+
+/** @param {string} id */
+const callers = (id) =>
+  paged(
+    (page) => {
+      const question = { subject: { type: "principal" }, action: "tool.invoke", resource: { type: "tool", id } };
+      return api("POST /v1/access:search", { ...page, question, sought: "ACCESS_SOUGHT_SUBJECT" });
+    },
+    ({ found }) => table(found, [["Principal", (one) => who(one.id)]], "Nobody. Give an agent a role that grants this tool."),
+  );
+
+/** @param {Contract} tool */
+function tryIt({ name, contract_version: version, parameters: schema }) {
+  const all = parameters(schema);
+  const run = async (/** @type {import("../ui/form.js").Values} */ value) => {
+    const args = argumentsOf(all, value);
+    // In one session and without a name, a call that had to be approved finds its approval when it is repeated.
+    const { session_id } = await host("POST /v1/sessions", { standing: true });
+    const { result, event_id } = await host("POST /v1/sessions/{session_id}/tools/{name}:call", {
+      session_id,
+      name,
+      version,
+      args,
+      unnamed: true,
+    });
+    return html`<p>${badge(result?.status ?? "")} ${eventLink(event_id, "Audit event")}</p>${block(pretty(result?.content ?? result?.error))}`;
+  };
+  return html`<p>This is a real call in your name, with all its effects.</p>${form(fieldsOf(all), { label: "Call", tone: "primary", shows: true, run })}`;
+}
+
+/** @param {Contract} tool */
+function show(tool) {
+  const inService = ["ACTIVE", "DEPRECATED"].includes(tool.approval_status);
+  const about = html`
+    <p class="prose">${text(tool.description)}</p>
+    ${facts([
+      ["Status", badge(tool.approval_status)],
+      ["Effects", badge(tool.effects)],
+      ["Risk", badge(tool.risk_assessment)],
+      ["Classification", tool.security_classification.toLowerCase()],
+      ["Tags", inline(tool.compliance_tags.filter((tag) => !FINGERPRINT.test(tag)))],
+      ["Timeout", `${number(tool.timeout_ms / 1000)} s`],
+      ["Successor", tool.successor],
+    ])}`;
+  const takes = table(
+    parameters(tool.parameters),
+    [
+      ["Name", (one) => code(one.name)],
+      ["Type", (one) => `${one.type}${one.required ? "" : ", optional"}`],
+      ["Description", (one) => one.description, "wide"],
+    ],
+    "It declares no parameters.",
+  );
+  return html`
+    ${card(text(`${tool.name} ${tool.contract_version}`), about, actions(tool))}
+    ${tool.approval_status === "DRAFT" && changes(tool)}
+    ${columns(card("Parameters", takes), inService && may("session.create") && card("Try it", tryIt(tool)))}
+    ${inService && may("contract.usage") && card("Usage and quality, last 7 days", usage(tool.name))}
+    ${columns(may("contract.list") && card("Versions", versions(tool.name)), inService && may("authorization.search") && card("Who can call this", callers(tool.name)))}`;
+}
+
+/** @param {string} name */
+export const showTool = (name) =>
+  load(() => api("GET /v1/contracts/{name}", { name, version: param("version"), allow_draft: !param("version") }), show);

@@ -1,0 +1,47 @@
+// The address after `#`: a path, and the filters. All that a page shows follows from it.
+import { Store } from "./html.js";
+
+/** @typedef {Record<string, string | number | undefined>} Params */
+
+function read() {
+  const url = new URL(`https://console/${location.hash.replace(/^#\/*/, "")}`);
+  const decode = (/** @type {string} */ part) => new URLSearchParams(`part=${part}`).get("part") ?? "";
+  return { path: url.pathname.slice(1).split("/").filter(Boolean).map(decode), params: Object.fromEntries(url.searchParams) };
+}
+
+export const route = new Store(read());
+addEventListener("hashchange", () => route.set(read()));
+
+/** @param {string} name */
+export const param = (name) => route.value.params[name] ?? "";
+
+/**
+ * Returns a link within the console. It stays in the tenant that is shown.
+ * @param {string[]} path
+ * @param {Params} params
+ */
+export function to(path, params = {}) {
+  const given = Object.entries({ tenant: param("tenant"), ...params }).filter(([, value]) => value);
+  const query = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
+  return `#/${path.map(encodeURIComponent).join("/")}${query && `?${query}`}`;
+}
+
+/**
+ * Returns a link to the first page of this list, with some filters changed.
+ * @param {Params} params
+ */
+export const here = (params) => to(route.value.path, { ...route.value.params, cursor: "", ...params });
+
+/** @param {string} link */
+export function go(link) {
+  location.hash = link;
+}
+
+/**
+ * Goes there, and leaves the present address out of the browser's history.
+ * @param {string} link
+ */
+export function replace(link) {
+  history.replaceState(null, "", link);
+  route.set(read());
+}

@@ -1,0 +1,50 @@
+// Shows principals by name. The names of one page are asked for together.
+import { api } from "../api.js";
+import { html, Store, useStore } from "../html.js";
+import { may } from "../me.js";
+import { param, to } from "../route.js";
+import { code, link, text } from "./layout.js";
+
+/** An id that was asked for and has no name yet, or none that the caller may read, has "". */
+const known = new Store(/** @type {Map<string, string>} */ (new Map()));
+/** @type {string[]} */
+const wanted = [];
+
+export const forgetNames = () => known.set(new Map());
+
+async function ask() {
+  const ids = wanted.splice(0, 1000);
+  if (wanted.length) setTimeout(ask);
+  try {
+    const { names } = await api("POST /v1/rpc/EnterpriseAuthenticationService/GetNames", { ids });
+    known.set(new Map([...known.value, ...Object.entries(names)]));
+  } catch {
+    for (const id of ids) known.value.delete(id);
+  }
+}
+
+/** @param {{ id: string, plain: boolean }} props */
+function Name({ id, plain }) {
+  const names = useStore(known);
+  if (!names.has(id) && names.set(id, "") && wanted.push(id) === 1) setTimeout(ask);
+  const name = names.get(id) || code(id);
+  // In another tenant, the principal may be one of the platform's.
+  const page =
+    may("principal.read") && !param("tenant") ? to(["access", "principal", id]) : may("audit.query") && to(["audit"], { principal: id });
+  return page && !plain ? link(page, name) : text(name);
+}
+
+/**
+ * @param {string} id A principal's id, with or without "principal:". Anything else is shown as it is.
+ * @param {boolean} plain Without a link.
+ */
+export function who(id, plain = false) {
+  const [, principal] = /^(?:principal:)?(prn_\w{26})$/.exec(id) ?? [];
+  return principal ? html`<${Name} id=${principal} plain=${plain} />` : text(id);
+}
+
+/**
+ * Replaces the ids of principals in a sentence with their names.
+ * @param {string} sentence
+ */
+export const named = (sentence) => sentence.split(/(prn_\w{26})/).map((part) => who(part, true));

@@ -1,0 +1,65 @@
+//! A login to the console, as its cookie holds it: sealed, so that no node stores it and every node can read it.
+
+use std::time::Duration;
+
+use aesp_oauth::Seal;
+use aesp_proto::{Error, Timestamp};
+use axum::http::HeaderMap;
+use serde::{Deserialize, Serialize};
+
+use crate::cookies::{cookie, set};
+
+const PURPOSE: &str = "console";
+const NAME: &str = "__Host-aesp-console";
+/// Browsers keep 4,096 bytes of a cookie, and a token with many claims is longer.
+const PART_BYTES: usize = 3_800;
+const MAX_PARTS: usize = 4;
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Login {
+    pub(super) access_token: String,
+    pub(super) refresh_token: String,
+    /// When half of the access token's life is over.
+    pub(super) refresh_at: Timestamp,
+    /// When the person last pressed a key or a button.
+    pub(super) active_at: Timestamp,
+    /// For how long it lasts after that.
+    pub(super) idle: Duration,
+}
+
+impl Login {
+    pub(super) fn read(headers: &HeaderMap, seal: &Seal) -> Option<Self> {
+        let parts = (0..MAX_PARTS).map_while(|part| cookie(headers, &name(part)));
+        seal.open(PURPOSE, &parts.collect::<String>())
+    }
+
+    pub(super) fn ends_at(&self) -> Timestamp {
+        self.active_at.plus(self.idle)
+    }
+
+    /// Returns the headers that set the cookie.
+    pub(super) fn write(&self, seal: &Seal) -> Result<HeaderMap, Error> {
+        let sealed = seal.seal(PURPOSE, self);
+        if sealed.len() > PART_BYTES * MAX_PARTS {
+            return Err(Error::invalid("the access token is too long for a browser's cookies")
+                .remedy("have the tenant put fewer claims into its tokens"));
+        }
+        Ok(headers(&sealed))
+    }
+}
+
+/// Returns the headers that set the cookie to a text, and remove the parts that it doesn't need.
+pub(super) fn headers(text: &str) -> HeaderMap {
+    let (mut headers, mut parts) = (HeaderMap::new(), text.as_bytes().chunks(PART_BYTES));
+    for part in 0..MAX_PARTS {
+        match parts.next() {
+            Some(value) => set(&mut headers, &name(part), &String::from_utf8_lossy(value), "Strict"),
+            None => set(&mut headers, &name(part), "", "Strict; Max-Age=0"),
+        }
+    }
+    headers
+}
+
+fn name(part: usize) -> String {
+    format!("{NAME}-{part}")
+}
