@@ -211,6 +211,7 @@ impl Dev {
         let (certificate, key) = (&ground.runtime.certificate, &ground.runtime.key);
         let agent_key = onboarded.and_then(|onboarded| onboarded.api_key.as_deref());
         let snippet = agent_key.map(|key| setup::snippet(&rest, ca, key)).transpose()?;
+        let console = format!("{rest}/console/#/login?token={}", ground.console_token);
         let mut environment = vec![
             ("AESP_ENDPOINT", endpoint),
             ("AESP_REST", rest),
@@ -228,7 +229,7 @@ impl Dev {
             tenant::write_whole(file, &exports)?;
         }
         if ctx.console.format == Format::Json {
-            let mut shown = json!({ "mode": "DEVELOPMENT", "tenant": tenant::TENANT });
+            let mut shown = json!({ "mode": "DEVELOPMENT", "tenant": tenant::TENANT, "console": console });
             shown["environment"] = environment.iter().map(|(name, value)| (*name, value.as_str())).collect();
             if let Some(Onboarded { imported, .. }) = onboarded {
                 shown["tools"] = setup::active(imported).collect();
@@ -242,6 +243,7 @@ impl Dev {
             tenant::TENANT
         ))?;
         ctx.console.line(&exports)?;
+        ctx.console.note(&format!("The console; this link logs in once:\n{console}\n"))?;
         if let (Some(Onboarded { imported, .. }), Some(snippet)) = (onboarded, snippet) {
             // What was refused is named, and the rest is served.
             drop(import::report(ctx, imported));

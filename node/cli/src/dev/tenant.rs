@@ -6,8 +6,8 @@ use aesp_node_ops::init::{Authority, Issued, Subject, TRUST_DOMAIN};
 use aesp_proto::{
     Clock, Entropy, Error, SystemClock,
     v1::{
-        CreateRoleRequest, CreateServiceAccountRequest, CreateTenantRequest, Grant, RegisterRuntimeRequest,
-        Role, SetConfigValueRequest,
+        AuthenticateServiceAccountRequest, CreateRoleRequest, CreateServiceAccountRequest,
+        CreateTenantRequest, Grant, RegisterRuntimeRequest, Role, SetConfigValueRequest,
     },
 };
 use aesp_sdk::Client;
@@ -26,6 +26,8 @@ const BUILT_IN: [&str; 4] = ["tenant-admin", "agent", "operator", "auditor"];
 pub(crate) struct Ground {
     /// Of an account that administers the tenant and calls its tools.
     pub(crate) api_key: String,
+    /// A refresh token of that account, for a link that logs in to the console once.
+    pub(crate) console_token: String,
     /// Of a Runtime that may fulfil every contract of the tenant.
     pub(crate) runtime: Issued,
 }
@@ -66,7 +68,10 @@ pub(crate) async fn prepare(administrator: &Client, pki: &Path) -> anyhow::Resul
     let account = administrator.identity().create_service_account(account).await.map_err(refused)?;
 
     let runtime = runtime(administrator, pki, RUNTIME, "runtime").await?;
-    Ok(Ground { api_key: account.into_inner().api_key, runtime })
+    let api_key = account.into_inner().api_key;
+    let login = AuthenticateServiceAccountRequest { api_key: api_key.clone() };
+    let login = administrator.authentication().authenticate_service_account(login).await.map_err(refused)?;
+    Ok(Ground { api_key, console_token: login.into_inner().refresh_token, runtime })
 }
 
 /// Registers a Runtime for the tenant, and makes its certificate in the files called `file`.

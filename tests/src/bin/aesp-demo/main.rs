@@ -50,7 +50,7 @@ async fn run(arguments: &Arguments) -> anyhow::Result<bool> {
     Box::pin(steps::all(&mut stage, &mut report)).await;
     report.count(&stage).await;
     report.write(&arguments.out)?;
-    report.show(&stage, &arguments.out);
+    report.show(&stage, &arguments.out, &stage.console_link().await?);
     if !arguments.once {
         screen::say("\nIt stays up until Ctrl-C.");
         tokio::signal::ctrl_c().await?;

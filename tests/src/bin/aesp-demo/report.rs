@@ -74,7 +74,7 @@ impl Report {
         Ok(())
     }
 
-    pub(crate) fn show(&self, stage: &Stage, folder: &Path) {
+    pub(crate) fn show(&self, stage: &Stage, folder: &Path, console: &str) {
         say("\nFigures");
         for step in &self.steps {
             say(&format!("  {:>6} ms  {}", step.ms, step.name));
@@ -86,6 +86,9 @@ impl Report {
             Some(step) => say(&format!("\nNOT as it should be: {step}")),
             None => say("\nEvery step came out as it should."),
         }
+        say(&format!(
+            "\nOpen the console; this link logs in once, after the browser's warning about the certificate\n  {console}"
+        ));
         say("\nTry next (while it is up)");
         say(&format!("  export AESP_ENDPOINT={} AESP_CA={}", stage.host.url(), stage.host.ca().display()));
         say(&format!("  export AESP_API_KEY={}", stage.host.administrator_key()));

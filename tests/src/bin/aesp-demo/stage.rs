@@ -1,6 +1,9 @@
 use std::{fs, path::Path, time::Duration};
 
-use aesp_sdk::{Credentials, Session, v1::Effects};
+use aesp_sdk::{
+    Credentials, Session,
+    v1::{AuthenticateServiceAccountRequest, Effects},
+};
 use aesp_tests::{Account, Contract, Host, Process, Site, Tenant, Worker, balanced, object, platform};
 use anyhow::{Context, ensure};
 use serde_json::json;
@@ -99,6 +102,16 @@ impl Stage {
         ];
         report.step("three nodes, tenants, contracts, Runtimes", begun, Ok(shown));
         Ok(Self { host, owner, third, repository, acme, globex, agent, session, stranger, bridges, worker })
+    }
+
+    /// Returns a link that logs in to the console once, as an administrator of acme who may also call its tools.
+    pub(crate) async fn console_link(&self) -> anyhow::Result<String> {
+        let acme = self.acme.through(self.host.administrator()?);
+        let api_key = acme.account("acme-admin", &["tenant-admin", "reader"]).await?.api_key;
+        let login = AuthenticateServiceAccountRequest { api_key };
+        let login = self.host.administrator()?.authentication().authenticate_service_account(login).await?;
+        let (port, token) = (self.host.https().port(), login.into_inner().refresh_token);
+        Ok(format!("https://localhost:{port}/console/#/login?token={token}"))
     }
 
     /// Ends the processes in order.
