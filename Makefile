@@ -26,7 +26,7 @@ NODES ?= 1,3
 # How many seeds `make simulate` runs.
 SEEDS ?= 300
 
-.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-large bench-directory bench-mcp bench-privacy fuzz coverage chaos chaos-short simulate advisories clean sdks compatible test-mcp-servers test-all test-rest rustdoc
+.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-console bench-large bench-directory bench-mcp bench-privacy fuzz coverage chaos chaos-short simulate advisories clean sdks console compatible test-mcp-servers test-all test-rest rustdoc
 
 help: ## Lists the commands.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
@@ -79,7 +79,7 @@ demo: setup ## Shows one governed tool call and its refusals on real tools. ONCE
 
 # Clippy is the compiler, so the code is compiled once for lints and tests. All these goals share that one incremental build. It has
 # no debug information: a panic names its line, a backtrace only functions.
-CHECKED = test test-all check debug unit sdks compatible chaos chaos-short simulate test-upgrade test-rest test-mcp-servers
+CHECKED = test test-all check debug unit sdks console compatible chaos chaos-short simulate test-upgrade test-rest test-mcp-servers
 $(CHECKED): export RUSTC_WORKSPACE_WRAPPER = clippy-driver
 $(CHECKED): export CLIPPY_ARGS = -Dwarnings
 $(CHECKED): export CARGO_INCREMENTAL = 1
@@ -90,6 +90,7 @@ test: ## Lint, unit, integration and real-counterpart tests and three minutes of
 	@scripts/beside debug counterparts style
 	$(MAKE) unit
 	@scripts/beside sdks compatible chaos-short
+	$(MAKE) console
 
 test-all: test ## Also the slow suites: rustdoc, REST fuzzing, popular MCP servers, an upgrade, long chaos and simulation.
 	$(MAKE) rustdoc test-rest test-mcp-servers test-upgrade chaos simulate
@@ -97,7 +98,7 @@ test-all: test ## Also the slow suites: rustdoc, REST fuzzing, popular MCP serve
 test-rest: debug counterparts ## Lints the OpenAPI document and fuzzes the REST interface against it.
 	cargo nextest run --workspace --tests --locked --run-ignored only rest_conformance::
 
-check: style unit sdks compatible chaos-short ## The same as `make test`, without the installation.
+check: style unit sdks console compatible chaos-short ## The same as `make test`, without the installation.
 
 style:
 	cargo fmt --all --check
@@ -119,6 +120,9 @@ unit: debug
 
 sdks: debug ## Lints and tests the SDKs of Python and TypeScript; the conformance of all is part of `unit`.
 	AESP_BINARY=$(CARGO_TARGET_DIR)/debug/aesp scripts/check-sdks
+
+console: debug ## Lints the console, checks its types against the REST API, and tests it in Chromium.
+	AESP_BINARY=$(CARGO_TARGET_DIR)/debug/aesp scripts/check-console
 
 compatible: debug ## Checks that no released RPC, field, route, command, flag, configuration key or metric is gone, or undocumented.
 	scripts/check-compatible $(CARGO_TARGET_DIR)/debug/aesp
@@ -146,6 +150,9 @@ bench-backup: setup ## Measures the RPO, what snapshots cost running calls, and 
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup
 	@[ -n "$${AESP_TEST_FDB_BIN:-}" ] || echo "SKIPPED: FoundationDB's backup; AESP_TEST_FDB_BIN names no folder with the server's programs (docs/operations/foundationdb.md)"
 	@[ -z "$${AESP_TEST_FDB_BIN:-}" ] || $(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup --fdb
+
+bench-console: build peers ## Measures the console's pages with 10,000 tools and a million events.
+	AESP_BINARY=$(CARGO_TARGET_DIR)/release/aesp node node/console/tools/bench.js
 
 bench-catalog: setup ## Measures import, activation and listing with 1,000 and 10,000 tools.
 	$(BENCH_BUILD)

@@ -1,0 +1,209 @@
+// Logins, rights, forged requests and faults.
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { homedir } from "node:os";
+import { after, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { gzipSync } from "node:zlib";
+import { Cluster, freePort, until } from "./cluster.js";
+import { HOSTILE, peer, populate } from "./tenant.js";
+import { launch, User } from "./user.js";
+
+const cluster = await Cluster.start(3);
+const acme = await populate(cluster);
+const browser = await launch();
+after(() => browser.close());
+
+const arrive = (t, node = 0) => User.arrive(t, browser, cluster.nodes[node].url);
+const visit = async (t, key = acme.admin.key, node = 0) => (await arrive(t, node)).logIn(key);
+const cookieOf = async (user) => (await user.page.context().cookies()).map(({ name, value }) => `${name}=${value}`).join("; ");
+const withCookie = (cookie, headers = { "x-aesp-console": "1" }) =>
+  cluster.request("POST /v1/rpc/EnterpriseAuthenticationService/WhoAmI", {}, "", { cookie, ...headers });
+
+test("the console is at most 250 kB gzipped", () => {
+  const folder = new URL("../src/", import.meta.url);
+  const files = readdirSync(folder, { recursive: true }).filter((name) => name.includes("."));
+  assert(files.reduce((total, name) => total + gzipSync(readFileSync(new URL(name, folder))).length, 0) <= 250_000);
+});
+
+test("the page can't write markup, ask other hosts or be framed, and serves no other files", async (t) => {
+  const user = await arrive(t);
+  await user.looksAt("Single sign-on");
+  await assert.rejects(
+    user.page.evaluate(() => Object.assign(document.body, { innerHTML: "<b></b>" })),
+    /TrustedHTML/,
+  );
+  user.faults.length = 0;
+  const policy = (await user.page.reload()).headers()["content-security-policy"];
+  for (const part of ["default-src 'none'", "connect-src 'self'", "frame-ancestors 'none'"]) assert(policy.includes(part), policy);
+  await assert.rejects(cluster.request("GET /console/..%2Ftest%2Fuser.js"), { status: 404 });
+  user.faults.length = 0;
+});
+
+test("the cookie is hidden from scripts, works only for the console's own requests, and ends with a logout", async (t) => {
+  const user = await visit(t);
+  const [{ httpOnly, secure, sameSite }] = await user.page.context().cookies();
+  assert.deepEqual([httpOnly, secure, sameSite], [true, true, "Strict"]);
+  const cookie = await cookieOf(user);
+  assert.equal((await withCookie(cookie)).principal.name, "dana");
+  await assert.rejects(withCookie(cookie, {}), { status: 401 });
+  await assert.rejects(withCookie(cookie, { "x-aesp-console": "1", "sec-fetch-site": "same-site" }), { status: 401 });
+  await assert.rejects(withCookie(cookie.slice(0, -2)), { status: 401 });
+  await assert.rejects(cluster.request("POST /console/session", { by: "key", api_key: acme.admin.key, code: "" }, ""), { status: 403 });
+  await user.act("Log out");
+  await user.sees("Single sign-on");
+  await assert.rejects(withCookie(cookie), { status: 401 });
+});
+
+test("a link logs in once", async (t) => {
+  const { refresh_token } = await cluster.request("POST /v1/auth/token", { api_key: acme.admin.key });
+  const [first, second] = [await arrive(t), await arrive(t)];
+  await first.open(`login?token=${refresh_token}`);
+  await first.sees("Calls by hour");
+  assert(!first.page.url().includes(refresh_token));
+  await second.open(`login?token=${refresh_token}`);
+  await second.sees("INVALID_CREDENTIALS");
+});
+
+test("a person logs in at the tenant's provider, and comes back to the same page", async (t) => {
+  const OIDC_PROVIDER =
+    process.env.AESP_OIDC_PROVIDER ??
+    `${process.env.AESP_PEERS_DIR ?? `${homedir()}/.cache/aesp`}/oidc/node_modules/oidc-provider/lib/index.js`;
+  const PORT = await freePort();
+  const issuer = `http://127.0.0.1:${PORT}`;
+  cluster.run("idp", process.execPath, [peer("oidc-provider.mjs")], {
+    OIDC_PROVIDER,
+    PORT,
+    CALLBACK: `${cluster.nodes[0].url}/oauth/callback`,
+  });
+  await until("the provider answers", () =>
+    fetch(`${issuer}/__people`, { method: "POST", body: JSON.stringify({ ann: { groups: ["eng"] } }) }),
+  );
+  writeFileSync(`${cluster.folder}/secret`, "s3cret", { mode: 0o600 });
+  const provider = { name: "idp", issuer, client_id: "aesp", client_secret: `file:${cluster.folder}/secret` };
+  await cluster.request("POST /v1/rpc/IdentityProviderService/PutIdentityProvider", { tenant_id: "acme", provider });
+  await acme.ask("POST /v1/rpc/EnterpriseAuthorizationService/AssignGroupRole", { group: "idp:eng", role: "approver" });
+  const user = await arrive(t);
+  await user.open(`approvals/approval/${acme.approval}`);
+  await user.fill({ Tenant: "acme" });
+  await user.press("Log in");
+  await user.looksAt("ann", "Exactly what is to be approved");
+  assert.deepEqual(await user.page.getByRole("navigation", { name: "Pages of the console" }).getByRole("link").allInnerTexts(), [
+    "Overview",
+    "Approvals",
+  ]);
+});
+
+test("a reader is offered no change, and causes no denial", async (t) => {
+  const reader = await acme.account("reader", ["auditor"]);
+  const user = await visit(t, reader.key);
+  const [incident] = (await acme.ask("GET /v1/incidents")).incidents;
+  const pages = ["tools", "tools/tool/office_echo", `security/incident/${incident.incident_id}`, `approvals/approval/${acme.approval}`];
+  for (const page of [
+    ...pages,
+    "access",
+    `access/principal/${acme.agent.id}`,
+    "access/roles",
+    "privacy/requests",
+    "cost/budgets",
+    "compliance",
+    "cluster",
+  ]) {
+    await user.open(page);
+    await user.page.reload();
+    await user.page.locator("main .card").first().waitFor();
+    await user.waitFor(user.page.locator(".loading").first(), "detached");
+    assert.deepEqual(
+      (await user.page.locator("main button").allInnerTexts()).filter((name) => name !== "Apply"),
+      [],
+      page,
+    );
+  }
+  assert.deepEqual((await acme.ask(`GET /v1/audit/events?principal_id=${reader.id}&outcome=OUTCOME_DENIED`)).events, []);
+});
+
+test("another tenant's addresses show nothing, and hostile ones stay text", async (t) => {
+  const user = await visit(t, (await acme.account("stranger", ["tenant-admin"], "globex")).key);
+  const [incident] = (await acme.ask("GET /v1/incidents")).incidents;
+  const [event] = (await acme.ask("GET /v1/audit/events?action=tool.invoke")).events;
+  const items = {
+    "security/incident": incident.incident_id,
+    "security/session": acme.session,
+    "audit/event": event.event_id,
+    "tools/tool": "office_echo",
+    "approvals/approval": acme.approval,
+    "access/principal": acme.agent.id,
+  };
+  for (const [page, id] of Object.entries(items)) {
+    for (const address of [`${page}/${id}`, `${page}/${id}?tenant=acme`, `${page}/${encodeURIComponent(HOSTILE)}`]) {
+      await user.open(address);
+      await user.page.reload();
+      await user.waitFor(user.page.locator("main :is(.problem, .empty)").first());
+      assert.doesNotMatch(await user.page.locator("main").innerText(), /clerk|collector|office_(read|mail)|Usage/, address);
+      assert.equal(await user.page.locator("#planted").count(), 0);
+    }
+  }
+  await user.open("tools/constructor");
+  await user.sees("There is no such page");
+  await assert.rejects(
+    cluster.request("GET /v1/contracts?tenant_id=acme", undefined, "", { cookie: await cookieOf(user), "x-aesp-console": "1" }),
+    { status: 403 },
+  );
+});
+
+test("a revoked user is out without doing anything", async (t) => {
+  const leaver = await acme.account("leaver", ["auditor"]);
+  const user = await visit(t, leaver.key, 1);
+  await user.sees("Calls by hour");
+  await acme.ask(`DELETE /v1/service-accounts/${leaver.id}`);
+  await user.sees("Log in");
+  assert.equal(await user.page.getByText("Calls by hour").count(), 0);
+});
+
+test("a proof fails if any part of it, or the event, was changed on the way", async (t) => {
+  const user = await visit(t);
+  const [event] = (await acme.ask("GET /v1/audit/events?action=tool.invoke")).events;
+  const flip = (base64) =>
+    Buffer.from(Buffer.from(base64, "base64").map((byte, at, all) => byte ^ (at === all.length - 1))).toString("base64");
+  const changes = [
+    ["proofs/inclusion", (proof) => ({ ...proof, leaf: flip(proof.leaf) })],
+    ["proofs/inclusion", (proof) => ({ ...proof, path: proof.path.with(0, flip(proof.path[0])) })],
+    ["proofs/inclusion", (proof) => ({ ...proof, leaf_index: proof.leaf_index + 1 })],
+    ["proofs/inclusion", (proof) => ({ ...proof, checkpoint: proof.checkpoint.replace(/\S+(?=\n$)/, flip) })],
+    ["events", (found) => ({ ...found, events: found.events.map((one) => ({ ...one, outcome: "OUTCOME_DENIED" })) })],
+    ["events", (found) => ({ ...found, events: found.events.map((one) => ({ ...one, principal_id: acme.admin.id })) })],
+  ];
+  await user.open(`audit/event/${event.event_id}`);
+  await user.sees("Verified in this browser");
+  for (const [path, change] of changes) {
+    await user.page.route(`**/v1/audit/${path}?*`, async (route) => {
+      const { pathname, search } = new URL(route.request().url());
+      await route.fulfill({ json: change(await acme.ask(`GET ${pathname}${search}`)) });
+    });
+    await user.page.reload();
+    await user.sees("Verification failed");
+    await user.page.unrouteAll();
+  }
+});
+
+test("a login lasts while its user is active, also in two tabs, and ends when they are idle", async (t) => {
+  await cluster.request("PUT /v1/config/logins.idle_seconds", { tenant_id: "globex", value: "12" });
+  const user = await visit(t, (await acme.account("dozer", ["auditor"], "globex")).key);
+  await (await user.page.context().newPage()).goto(user.page.url());
+  for (let second = 0; second < 15; second++) await user.page.keyboard.press("Shift").then(() => sleep(1000));
+  assert.equal(await user.page.getByRole("button", { name: "Log out" }).count(), 1);
+  const cookie = await cookieOf(user);
+  await user.sees("Single sign-on");
+  await assert.rejects(withCookie(cookie), { status: 401 });
+});
+
+test("a dead node is shown, and the login goes on at another", async (t) => {
+  const user = await visit(t, acme.admin.key, 2);
+  await user.sees("Calls by hour");
+  cluster.nodes[2].process.kill("SIGKILL");
+  await user.sees("The connection to the Host is lost", "Calls by hour");
+  // Cookies don't tell ports apart, so to the browser this is a load balancer's next choice.
+  user.url = cluster.nodes[1].url;
+  await user.open("tools");
+  await user.sees("office_echo");
+});
