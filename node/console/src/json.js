@@ -1,4 +1,4 @@
-// Reads and shows JSON without changing what it says.
+// Reads files and JSON, and shows JSON, without changing what they say.
 
 /** @type {{ rawJSON?: (text: string) => unknown }} */
 const { rawJSON } = /** @type {object} */ (JSON);
@@ -39,3 +39,17 @@ export function typed(text, what) {
 
 /** @param {string} base64 */
 export const bytes = (base64) => Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
+
+/**
+ * Reads a file as UTF-8, or as the UTF-16 that Windows PowerShell writes.
+ * @param {File} file
+ */
+export async function decode(file) {
+  const content = new Uint8Array(await file.arrayBuffer());
+  const encoding = { 255: "utf-16le", 254: "utf-16be" }[content[0] ?? 0] ?? "utf-8";
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(content);
+  } catch {
+    throw new Error(`${file.name} is not text in UTF-8; save it as that`);
+  }
+}

@@ -168,7 +168,7 @@ async fn who_leaves_a_group_of_active_directory_or_is_disabled_loses_the_right_o
 
 #[tokio::test]
 async fn a_person_logs_in_to_the_console_with_a_password() {
-    let ldap = match Ldap::open(&(person("ann") + &group("agents", &["uid=ann"]))).await {
+    let ldap = match Ldap::open(&(person("ann") + &person("bob") + &group("agents", &["uid=ann"]))).await {
         Ok(ldap) => ldap,
         Err(error) => return peers::skip(&error.to_string()),
     };

@@ -82,5 +82,5 @@ export function histogram(counts, from, until, href) {
     const title = `From ${titles.format(at)}: ${number(sum(values))} events, ${number(values[1] ?? 0)} failed, ${number(values[2] ?? 0)} denied`;
     return { values, title, label: labels.format(at), href: href(Math.max(at, from), Math.min(at + width, until)) };
   };
-  return bars(stacks.map(bar), { accent: "Succeeded", warn: "Failed", bad: "Denied" }, number);
+  return stacks.length > 1 && bars(stacks.map(bar), { accent: "Succeeded", warn: "Failed", bad: "Denied" }, number);
 }

@@ -1,5 +1,6 @@
 // Fields, filters, and actions that ask in a dialog before they run.
 import { html, Store, useStore } from "../html.js";
+import { decode } from "../json.js";
 import { may } from "../me.js";
 import { go, here, param } from "../route.js";
 import { useEffect, useId, useRef, useState } from "../vendor/hooks.js";
@@ -76,20 +77,6 @@ export function Form({ fields, buttons, children }) {
       <div class="actions">${offered.map((one, index) => html`<button class=${one.tone} data-index=${index}>${one.label}</button>`)}${children}</div>
       <div class="outcome" aria-live="polite">${outcome.shown}</div>
     </form>`;
-}
-
-/**
- * Reads a file as UTF-8, or as the UTF-16 that Windows PowerShell writes.
- * @param {File} file
- */
-async function decode(file) {
-  const content = new Uint8Array(await file.arrayBuffer());
-  const encoding = { 255: "utf-16le", 254: "utf-16be" }[content[0] ?? 0] ?? "utf-8";
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(content);
-  } catch {
-    throw new Error(`${file.name} is not text in UTF-8; save it as that`);
-  }
 }
 
 /**

@@ -29,8 +29,7 @@ pub(super) struct Login {
 
 impl Login {
     pub(super) fn read(headers: &HeaderMap, seal: &Seal) -> Option<Self> {
-        let parts = (0..MAX_PARTS).map_while(|part| cookie(headers, &name(part)));
-        seal.open(PURPOSE, &parts.collect::<String>())
+        seal.open(PURPOSE, &text(headers))
     }
 
     pub(super) fn ends_at(&self) -> Timestamp {
@@ -62,4 +61,30 @@ pub(super) fn headers(text: &str) -> HeaderMap {
 
 fn name(part: usize) -> String {
     format!("{NAME}-{part}")
+}
+
+fn text(headers: &HeaderMap) -> String {
+    (0..MAX_PARTS).map_while(|part| cookie(headers, &name(part))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::http::header;
+
+    use super::*;
+
+    #[test]
+    fn a_long_text_comes_back_whole_from_cookies_that_a_browser_keeps() {
+        for length in [0, 1, PART_BYTES, PART_BYTES + 1, PART_BYTES * MAX_PARTS] {
+            let sent: String = ('a'..='z').cycle().take(length).collect();
+            let mut brought = HeaderMap::new();
+            for set in headers(&sent).values().map(|value| value.to_str().unwrap()) {
+                assert!(set.len() <= 4_096);
+                if !set.ends_with("Max-Age=0") {
+                    brought.append(header::COOKIE, set.split(';').next().unwrap().parse().unwrap());
+                }
+            }
+            assert_eq!(text(&brought), sent);
+        }
+    }
 }
