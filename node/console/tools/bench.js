@@ -2,7 +2,8 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:http2";
-import { Cluster, until } from "../test/cluster.js";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Cluster } from "../test/cluster.js";
 import { tool } from "../test/tenant.js";
 import { launch, User } from "../test/user.js";
 
@@ -31,13 +32,23 @@ let sent = 0;
 async function caller() {
   while (sent < EVENTS) {
     const path = `/v1/sessions/${session_id}/tools/tool_${sent++ % TOOLS}:call`;
-    const request = connection.request({ ":method": "POST", ":path": path, authorization: `Bearer ${made.api_key}` });
-    await once(request.end('{"args": {"count": "x"}}').resume(), "close");
+    const request = connection.request({
+      ":method": "POST",
+      ":path": path,
+      "content-type": "application/json",
+      authorization: `Bearer ${made.api_key}`,
+    });
+    const [{ ":status": status }] = await once(request.end('{"args": {"count": "x"}}').resume(), "response");
+    if (status !== 400) throw new Error(`a call got ${status}`);
   }
 }
 await Promise.all(Array.from({ length: 200 }, caller));
 connection.close();
-await until("the index has caught up", async () => (await ask("GET /v1/audit/index")).events >= EVENTS);
+// The newest events are read from the log, and are indexed later.
+for (let indexed = 0; indexed < 0.99 * EVENTS; await sleep(5000)) {
+  indexed = (await ask("GET /v1/audit/index")).events;
+  console.log(`${indexed} events are indexed`);
+}
 
 const browser = await launch();
 const user = await (await User.arrive({ after() {} }, browser, cluster.nodes[0].url)).logIn(made.api_key);
