@@ -24,7 +24,7 @@ pub use self::{
     read::{Bundles, bundles},
 };
 pub(crate) use self::{
-    read::{get, range},
+    read::{end, get, range},
     seek::seek,
 };
 use crate::{Error, rows::COMMIT_BYTES};

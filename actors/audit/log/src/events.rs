@@ -5,7 +5,7 @@ use aesp_storage::{Range, Transaction};
 use bytes::Bytes;
 
 use crate::{
-    Error, cold,
+    Error, blocks, cold,
     rows::{self, Position},
 };
 
@@ -47,7 +47,7 @@ pub async fn last_until(
 ) -> Result<Option<Position>, Error> {
     let mut range = Range::prefix(&rows::events(tenant)).limit(1).reverse(true).snapshot(true);
     range.end = [rows::events(tenant).as_slice(), &until, &[0]].concat();
-    let last = tx.range_raw(range).await?;
+    let last = blocks::range(tx, range).await?;
     let place = |(key, _): &(Bytes, Bytes)| rows::position(key).ok_or(Error::Damaged("an event's key"));
     last.first().map(place).transpose()
 }

@@ -5,12 +5,12 @@ use std::sync::OnceLock;
 use aesp_merkle::{Checkpoint, Coordinates};
 use aesp_proto::TenantId;
 
-use crate::{PublicKey, Query, cursor, line, verify};
+use crate::{PublicKey, Query, blocks, cursor, line, verify};
 
 /// A true export, whose key the fuzzer does not have.
 const SAMPLE: &[u8] = include_bytes!("../../../../tests/fuzz/corpus/audit_export/sample.jsonl");
 
-/// Verifies the bytes as an export, and reads them as a cursor, as a checkpoint and as the path of a tile.
+/// Verifies the bytes as an export, and reads them as a block of events, as a cursor, as a checkpoint and as the path of a tile.
 ///
 /// # Panics
 /// If anything but the sample itself verifies under the sample's key, a note is believed that nobody signed, or a path is read that
@@ -21,6 +21,8 @@ pub fn audit_export(bytes: &[u8]) {
     }
     // Without a trusted key anybody may have made the export, but not one that breaks the verifier.
     drop(verify(bytes, &[]));
+    let copy = bytes::Bytes::copy_from_slice(bytes);
+    drop((blocks::split(copy.clone()), blocks::unpack((bytes::Bytes::new(), copy))));
     if let Ok(text) = str::from_utf8(bytes) {
         assert!(Checkpoint::open(text, key().0).is_err(), "nobody signed this checkpoint");
         drop(Checkpoint::glance(text));

@@ -32,6 +32,7 @@ pub mod fuzzing;
 #[cfg(test)]
 mod golden;
 
+pub mod blocks;
 pub mod cold;
 mod key;
 mod leaf;

@@ -1,7 +1,7 @@
 //! The log's stored rows. `AUDIT_WRITER` and `AUDIT_KEY` are typed. These are raw, because their exact bytes are hashed and
 //! their keys carry the commit's versionstamp:
 //!
-//! `tenant (16) | AUDIT_EVENT (2) | log epoch (4) | versionstamp (10) | index (2)` → the bytes of the leaf;
+//! `tenant (16) | AUDIT_EVENT (2) | log epoch (4) | versionstamp (10) | index (2)` → the bytes of the leaf, or a block (see `blocks`);
 //! `tenant (16) | AUDIT_BATCH (2) | log epoch (4) | versionstamp (10)` → an `AuditBatchProof`;
 //! `PLATFORM (16) | AUDIT_COMMIT (2) | log epoch (4) | versionstamp (10) | part (2)` → see `feed`.
 
@@ -16,7 +16,7 @@ pub(crate) const COMMIT_BYTES: usize = 14;
 /// Bytes of `log epoch | versionstamp | index`.
 pub(crate) const POSITION_BYTES: usize = 16;
 /// Bytes of what comes before them.
-const PREFIX_BYTES: usize = 18;
+pub(crate) const PREFIX_BYTES: usize = 18;
 
 /// Where an event stands in its tenant's log: log epoch, versionstamp, index. Orders as the log does.
 pub type Position = [u8; POSITION_BYTES];

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use crate::{
-    Error, cold,
+    Error, blocks, cold,
     rows::{self, Position},
 };
 
@@ -51,7 +51,7 @@ async fn read(
 ) -> Result<Vec<(Bytes, Bytes)>, Error> {
     match shelved {
         Some(tenant) => cold::range(tx, tenant, range).await,
-        None => Ok(tx.range_raw(range).await?),
+        None => blocks::range(tx, range).await,
     }
 }
 

@@ -5,7 +5,7 @@ use std::{
 };
 
 use aesp_audit::{
-    Event, Recorder,
+    Event, Position, Recorder, blocks,
     checkpoints::{self, Head, Kept},
     events, timeline,
 };
@@ -39,6 +39,8 @@ pub struct Options {
     pub bytes: usize,
     /// Of the checkpoints of such a time the last is kept; zero keeps all.
     pub keep_each: Duration,
+    /// Whether sealed events are packed into blocks, which release 0.1.0 can't read.
+    pub packs: bool,
 }
 
 impl Default for Options {
@@ -48,6 +50,7 @@ impl Default for Options {
             events: 4_096,
             bytes: 4_000_000,
             keep_each: Duration::from_secs(60),
+            packs: false,
         }
     }
 }
@@ -79,6 +82,19 @@ impl Sealer {
     ) -> Result<Self, Error> {
         LogKeys::ensure(&store, clock.now()).await?;
         Ok(Self { store, recorder, clock, entropy, metrics, options, damaged: Mutex::default() })
+    }
+
+    /// Packs in a transaction of its own: events that stay as they are cost only space, and must not hold up a checkpoint.
+    async fn pack(&self, tenant: TenantId, fence: Fence, last: Position) {
+        let packed = self.store.run(move |tx| {
+            Box::pin(async move {
+                fence.check(tx).await?;
+                blocks::pack(tx, tenant, last).await
+            })
+        });
+        if let Err(error) = packed.await {
+            warn!(%tenant, %error, "failed to pack sealed audit events");
+        }
     }
 
     /// Notes whether the log was found damaged; puts it on record when it is new.
@@ -119,12 +135,13 @@ impl Sealer {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Sealed {
     leaves: u64,
+    last: Option<Position>,
     next: Advance,
 }
 
 impl Sealed {
     fn nothing(next: Advance) -> Self {
-        Self { leaves: 0, next }
+        Self { leaves: 0, last: None, next }
     }
 }
 
@@ -158,6 +175,9 @@ impl Follower for Sealer {
                 timer.observe_duration();
                 self.metrics.leaves.inc_by(sealed.leaves);
                 self.metrics.checkpoints.inc();
+                if let Some(last) = sealed.last.filter(|_| self.options.packs) {
+                    self.pack(tenant, fence, last).await;
+                }
                 Ok(sealed.next)
             }
             Err(error) => {
@@ -237,7 +257,7 @@ impl Step {
         let state = State::new(log_id, (head.size, *last), self.now, behind, kept.note, chained);
         tx.put(self.tenant, &log_epoch, &state).await?;
         let next = if behind { Advance::More } else { Advance::AtEnd };
-        Ok(Sealed { leaves: found.len() as u64, next })
+        Ok(Sealed { leaves: found.len() as u64, last: Some(*last), next })
     }
 
     /// Tells whether the checkpoint of this step stands for that one as well.

@@ -1,32 +1,24 @@
-//! The bytes of a bundle: `aesp-audit-bundle-v1\n`, then a zstd frame of rows in the order of their keys, each `length of the key (1) |
-//! key | length of the value (4, big-endian) | value`.
+//! The bytes of a bundle: `aesp-audit-bundle-v1\n`, then a zstd frame of rows as [`blocks::join`] writes them.
 
 use aesp_merkle::sha256;
 use aesp_storage::Range;
-use bytes::{Buf, Bytes};
+use bytes::Bytes;
 use data_encoding::HEXLOWER;
 
 use super::Bundle;
-use crate::Error;
+use crate::{
+    Error,
+    blocks::{self, Row},
+};
 
 const MAGIC: &[u8] = b"aesp-audit-bundle-v1\n";
 const COMPRESSION: i32 = 9;
 /// The largest body that is unpacked.
 const BODY_BYTES: u64 = 64 << 20;
 
-type Row = (Bytes, Bytes);
-
 /// Packs rows, which must be in the order of their keys; returns the object and how many bytes were packed.
 pub(super) fn write(rows: &[Row]) -> Result<(Bytes, u64), Error> {
-    let mut body = Vec::new();
-    for (key, value) in rows {
-        let length = u8::try_from(key.len()).map_err(|_| Error::Damaged("a key of the log"))?;
-        let value_length = u32::try_from(value.len()).map_err(|_| Error::Damaged("a value of the log"))?;
-        body.push(length);
-        body.extend_from_slice(key);
-        body.extend_from_slice(&value_length.to_be_bytes());
-        body.extend_from_slice(value);
-    }
+    let body = blocks::join(rows)?;
     let packed =
         zstd::bulk::compress(&body, COMPRESSION).map_err(|_| Error::Damaged("a bundle can't be packed"))?;
     Ok(([MAGIC, packed.as_slice()].concat().into(), body.len() as u64))
@@ -49,7 +41,7 @@ impl Opened {
         let packed = object.strip_prefix(MAGIC).ok_or_else(|| damaged("is no bundle"))?;
         let size = usize::try_from(bundle.body_bytes.min(BODY_BYTES)).map_err(|_| damaged("is too large"))?;
         let body = zstd::bulk::decompress(packed, size).map_err(|_| damaged("can't be unpacked"))?;
-        let rows = rows(body.into()).ok_or_else(|| damaged("has a form that is not known"))?;
+        let rows = blocks::split(body.into()).ok_or_else(|| damaged("has a form that is not known"))?;
         Ok(Self { bytes: size + rows.len() * size_of::<Row>(), rows })
     }
 
@@ -68,25 +60,6 @@ impl Opened {
         let at = self.rows.binary_search_by(|(one, _)| one.as_ref().cmp(key)).ok()?;
         Some(self.rows[at].1.clone())
     }
-}
-
-fn rows(mut body: Bytes) -> Option<Vec<Row>> {
-    let mut rows: Vec<Row> = Vec::new();
-    while body.has_remaining() {
-        let length = usize::from(body.try_get_u8().ok()?);
-        let key = take(&mut body, length)?;
-        let length = usize::try_from(body.try_get_u32().ok()?).ok()?;
-        let value = take(&mut body, length)?;
-        if rows.last().is_some_and(|(before, _)| *before >= key) {
-            return None;
-        }
-        rows.push((key, value));
-    }
-    Some(rows)
-}
-
-fn take(body: &mut Bytes, length: usize) -> Option<Bytes> {
-    (length <= body.len()).then(|| body.split_to(length))
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use prost::Message;
 
 use super::{Bundle, bundle, read::end};
 use crate::{
-    Error,
+    Error, blocks,
     rows::{self, Commit, past_commit},
 };
 
@@ -54,7 +54,7 @@ pub async fn pack(
         let stop = past_commit(rows::events(tenant), &commit);
         // With what lies between: it is no writer's, and stays where it is found.
         let range = Range::new(start, stop.as_slice()).snapshot(true);
-        reads.push(async move { (batch, commit, tx.range_raw(range).await) });
+        reads.push(async move { (batch, commit, blocks::range(tx, range).await) });
         start = stop;
     }
     let mut reads = stream::iter(reads).buffered(AT_ONCE).boxed();
@@ -110,8 +110,7 @@ pub async fn settle(tx: &Transaction, tenant: TenantId, packed: &Packed) -> Resu
         return Ok(false);
     }
     tx.put(tenant, &packed.last, &packed.bundle).await?;
-    for prefix in [rows::events(tenant), rows::batches(tenant)] {
-        tx.clear_range_raw(&prefix, &past_commit(prefix.clone(), &packed.last))?;
-    }
+    blocks::clear_before(tx, &past_commit(rows::events(tenant), &packed.last)).await?;
+    tx.clear_range_raw(&rows::batches(tenant), &past_commit(rows::batches(tenant), &packed.last))?;
     Ok(true)
 }

@@ -6,15 +6,12 @@ use futures::future::join;
 use super::{Bundle, ColdArchive, bundle::Opened};
 use crate::{
     Error,
-    rows::{COMMIT_BYTES, Commit, past_commit},
+    blocks::{self, Row},
+    rows::{COMMIT_BYTES, Commit, PREFIX_BYTES, past_commit},
 };
 
 /// Rows of bundles that are read at once.
 const PAGE: usize = 64;
-/// Bytes before the place in a key of the log.
-const PREFIX_BYTES: usize = 18;
-
-type Row = (Bytes, Bytes);
 
 /// Bundles with the commits that they end with, in the order of the log.
 pub type Bundles = Vec<([u8; COMMIT_BYTES], Bundle)>;
@@ -38,7 +35,7 @@ pub async fn bundles(tx: &Transaction, tenant: TenantId) -> Result<Bundles, Stor
 }
 
 /// Returns the last commit on the shelf.
-pub(super) async fn end(tx: &Transaction, tenant: TenantId) -> Result<Option<Commit>, StoreError> {
+pub(crate) async fn end(tx: &Transaction, tenant: TenantId) -> Result<Option<Commit>, StoreError> {
     let last = tx.scan::<Bundle>(tenant, Scan { limit: 1, reverse: true, ..Scan::default() }).await?;
     Ok(last.first().map(|(last, _)| *last))
 }
@@ -48,7 +45,7 @@ pub(super) async fn end(tx: &Transaction, tenant: TenantId) -> Result<Option<Com
 /// # Errors
 /// The store's; [`Error::ColdArchive`] or [`Error::ColdArchiveDamaged`] if what is on the shelf can't be had.
 pub(crate) async fn range(tx: &Transaction, tenant: TenantId, range: Range) -> Result<Vec<Row>, Error> {
-    let (live, end) = join(tx.range_raw(range.clone()), end(tx, tenant)).await;
+    let (live, end) = join(blocks::range(tx, range.clone()), end(tx, tenant)).await;
     let (live, end) = (live?, end?);
     let Some(old) = end.and_then(|end| on_shelf(&range, &end)) else { return Ok(live) };
     if range.reverse {
@@ -66,12 +63,12 @@ pub(crate) async fn range(tx: &Transaction, tenant: TenantId, range: Range) -> R
     Ok(rows)
 }
 
-/// Reads one row, wherever it lies.
+/// Reads one event, wherever it lies.
 ///
 /// # Errors
 /// As [`range`].
 pub(crate) async fn get(tx: &Transaction, tenant: TenantId, key: &[u8]) -> Result<Option<Bytes>, Error> {
-    if let Some(value) = tx.get_raw(key).await? {
+    if let Some(value) = blocks::get(tx, key).await? {
         return Ok(Some(value));
     }
     let Some((_, bundle)) = from(tx, tenant, &place(key), 1).await?.pop() else { return Ok(None) };

@@ -177,3 +177,27 @@ async fn who_dies_between_the_object_and_the_rows_loses_nothing_and_two_do_not_m
     assert_eq!(world.events(Filter::default()).await.len(), 12);
     assert!(world.verified().await.trusted);
 }
+
+#[tokio::test]
+async fn a_block_of_which_only_a_part_is_old_is_split() {
+    let world = World::new().await;
+    let folder = tempfile::tempdir().unwrap();
+    let (archive, tenant) = (archive(folder.path()), world.tenant);
+    world.store.attach(Arc::new(cold_archive(&archive)));
+    for _ in 0..2 {
+        world.record(150).await;
+        world.clock.advance(DAY * 20);
+    }
+    let query = Query { limit: 1_000, ..Query::new(tenant) };
+    let first_page = async || aesp_audit::query(&world.store, &query).await.unwrap().events;
+    let (before, events) = (first_page().await, world.verified().await.events);
+    world
+        .run(move |tx| {
+            Box::pin(async move { Ok(aesp_audit::blocks::pack(tx, tenant, [u8::MAX; 16]).await?) })
+        })
+        .await
+        .unwrap();
+    assert!(rows(&world, Kind::AUDIT_EVENT).await < events as usize / 2);
+    assert_eq!(moved(&world, &archive).await.unwrap().events, events / 2);
+    assert_eq!((first_page().await, world.verified().await.events), (before, events));
+}

@@ -57,8 +57,13 @@ async fn look(world: &World, tenant: TenantId, seen: &Seen) {
 }
 
 async fn run(seed: u64, steps: Vec<Step>) {
-    const OPTIONS: Options =
-        Options { pace: Duration::ZERO, events: 16, bytes: 1_000_000, keep_each: Duration::ZERO };
+    const OPTIONS: Options = Options {
+        pace: Duration::ZERO,
+        events: 16,
+        bytes: 1_000_000,
+        keep_each: Duration::ZERO,
+        packs: false,
+    };
     let world = Arc::new(World::new(seed).await);
     let tenant = world.tenant().await;
     // The sealers' way to the store: slow, with conflicts, and commits of which nobody knows whether they landed.

@@ -12,8 +12,13 @@ use prost::Message;
 
 use crate::world::World;
 
-const SMALL: Options =
-    Options { pace: Duration::from_secs(1), events: 50, bytes: 1_000_000, keep_each: Duration::ZERO };
+const SMALL: Options = Options {
+    pace: Duration::from_secs(1),
+    events: 50,
+    bytes: 1_000_000,
+    keep_each: Duration::ZERO,
+    packs: false,
+};
 
 /// Seals a log of several tiles in many steps and checks every proof that it gives.
 async fn every_event_is_proven(world: &World) {
@@ -243,4 +248,31 @@ async fn a_restored_store_begins_another_log_that_names_the_old_ones_end() {
         page.await.unwrap().events.into_iter().find(|event| event.action == "store.restored").unwrap();
     assert_eq!(restored.metadata["last_checkpoint_origin"], old.origin);
     assert_eq!(restored.metadata["last_checkpoint_size"], "20");
+}
+
+#[tokio::test]
+async fn packed_events_are_proven_and_exported_as_before() {
+    let world = World::new(9).await;
+    let tenant = world.tenant().await;
+    let sealer = world.sealer(Options { events: 700, packs: true, ..SMALL }).await;
+    let (fence, mut leaves) = (world.take(1, tenant).await, Vec::new());
+    for events in [1, 900, 30, 1_500] {
+        world.record(tenant, events).await;
+        leaves = world.leaves(tenant).await;
+        world.seal(&sealer, tenant, fence).await;
+        assert_eq!(world.leaves(tenant).await, leaves);
+    }
+    let rows = world.rows(tenant, aesp_storage::Kind::AUDIT_EVENT).await;
+    assert!(rows.len() < leaves.len() / 3, "{} rows", rows.len());
+    let (size, root) = (leaves.len() as u64, Tree::new(leaves).root());
+    for index in (0..size).step_by(97) {
+        let proof = world.log(tenant).inclusion(Entry::Leaf(index), 0).await.unwrap();
+        assert_eq!(root_of_path(leaf_hash(&proof.leaf), index, size, &proof.path), Some(root));
+    }
+    assert_eq!(world.verify(&world.export(tenant).await).await.unwrap().events, size);
+
+    let (key, mut block) = rows[0].clone();
+    block.pop();
+    world.overwrite(key, Some(block)).await;
+    assert!(world.log(tenant).inclusion(Entry::Leaf(0), 0).await.is_err());
 }
