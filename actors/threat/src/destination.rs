@@ -137,6 +137,9 @@ impl Destination {
 
 /// Undoes percent-encoding, also where it was applied twice.
 fn decoded(text: &str) -> Cow<'_, str> {
+    if !text.contains('%') {
+        return text.into();
+    }
     match percent_decode_str(text).decode_utf8_lossy() {
         Cow::Owned(once) => percent_decode_str(&once).decode_utf8_lossy().into_owned().into(),
         same @ Cow::Borrowed(_) => same,

@@ -125,7 +125,9 @@ impl Frame {
         }
         let text = self.text();
         let text = text.trim_start_matches('\u{feff}');
-        if let Ok(batch) = serde_json::from_str::<Vec<Envelope>>(text) {
+        if text.trim_start().starts_with('[')
+            && let Ok(batch) = serde_json::from_str::<Vec<Envelope>>(text)
+        {
             return batch.into_iter().filter_map(Envelope::into_message).collect();
         }
         let Some((noise, json)) = text.find('{').map(|start| text.split_at(start)) else { return Vec::new() };
@@ -183,7 +185,8 @@ impl Outline {
 /// inside an emoji, and many clients can't read them.
 #[must_use]
 pub fn well_formed(json: &[u8]) -> Cow<'_, str> {
-    let mut text = String::from_utf8_lossy(json);
+    // The lossy conversion reads byte by byte.
+    let mut text = str::from_utf8(json).map_or_else(|_| String::from_utf8_lossy(json), Cow::Borrowed);
     let unit =
         |text: &str, at: usize| u16::from_str_radix(text.get(at..at + 6)?.strip_prefix("\\u")?, 16).ok();
     let mut at = 0;
