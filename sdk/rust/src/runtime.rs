@@ -4,6 +4,7 @@ mod builder;
 mod chunks;
 mod context;
 mod handle;
+mod in_process;
 mod lease;
 mod ledger;
 mod link;
@@ -30,7 +31,8 @@ use crate::{
     failure::ToolFailure,
     retry::backoff,
     runtime::{
-        link::{AskedToLeave, End, Link},
+        in_process::InProcess,
+        link::{AskedToLeave, End, Link, Transport},
         shared::{Shared, lock},
     },
     tls::{Stamp, Tls},
@@ -57,6 +59,7 @@ pub struct Runtime {
     tls: Tls,
     pace: Pace,
     enrolment: Option<Enrolment>,
+    in_process: Option<InProcess>,
 }
 
 /// How patiently a Runtime connects and leaves.
@@ -176,10 +179,13 @@ impl Runtime {
     async fn connect(&self, endpoint: &Endpoint, keeper: &mut Keeper) -> Result<(), Error> {
         // Before the files are read: a change during the read is seen afterwards.
         let shown = self.tls.stamp();
-        let connection = Connection::open(endpoint, &self.tls, self.pace.connect_timeout).await?;
+        let transport = match &self.in_process {
+            Some(node) => Transport::InProcess(node),
+            None => Transport::Tls(Connection::open(endpoint, &self.tls, self.pace.connect_timeout).await?),
+        };
         keeper.departing.retain(|leave| !leave.is_cancelled());
         let succeeded = keeper.departing.clone();
-        let link = Link::open(&self.shared, endpoint, &connection, keeper.generation, succeeded).await?;
+        let link = Link::open(&self.shared, endpoint, &transport, keeper.generation, succeeded).await?;
         let (generation, asking) = (keeper.generation, keeper.asking.clone());
         (keeper.newest, keeper.shown) = (link.leaves(), shown);
         keeper.generation += 1;

@@ -58,6 +58,11 @@ impl Tls {
         Ok(tls)
     }
 
+    /// Returns one with which no connection succeeds.
+    pub(crate) fn trusting_nobody() -> Result<Self, Error> {
+        Ok(Self(Source::Fixed(trusting(RootCertStore::empty(), None)?)))
+    }
+
     /// Returns the configuration for one new connection.
     pub(crate) fn config(&self) -> Result<Arc<ClientConfig>, Error> {
         match &self.0 {
@@ -109,6 +114,10 @@ fn configure(ca: &[u8], identity: Option<(&[u8], &[u8])>) -> Result<Arc<ClientCo
     for certificate in chain(ca, "the certificate authority")? {
         roots.add(certificate).map_err(|e| refused("the certificate authority can't be used").because(e))?;
     }
+    trusting(roots, identity)
+}
+
+fn trusting(roots: RootCertStore, identity: Option<(&[u8], &[u8])>) -> Result<Arc<ClientConfig>, Error> {
     let builder = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
         .with_protocol_versions(&[&TLS13])
         .map_err(Error::internal)?

@@ -8,12 +8,14 @@ use serde_json::Value;
 
 use crate::{
     client::Client,
+    credentials::Credentials,
     endpoint::Endpoint,
     enrolment::Enrolment,
     runtime::{
         Pace, Runtime,
         chunks::Chunks,
         context::CallContext,
+        in_process::InProcess,
         ledger::{Bounds, Ledger},
         shared::{Limits, Parts, Shared},
         tool::{Outcome, Tool},
@@ -39,6 +41,7 @@ pub struct RuntimeBuilder {
     entropy: Option<Entropy>,
     client: Option<Client>,
     enrolment: Option<Enrolment>,
+    in_process: Option<InProcess>,
 }
 
 impl fmt::Debug for RuntimeBuilder {
@@ -75,11 +78,16 @@ impl RuntimeBuilder {
             entropy: None,
             client: None,
             enrolment: None,
+            in_process: None,
         }
     }
 
     pub(crate) fn enrolled(self, enrolment: Enrolment) -> Self {
         Self { enrolment: Some(enrolment), ..self }
+    }
+
+    pub(crate) fn inside(self, node: InProcess) -> Self {
+        Self { in_process: Some(node), ..self }
     }
 
     /// Adds a node to connect to. Any one of them is enough.
@@ -230,7 +238,7 @@ impl RuntimeBuilder {
                 refused("no endpoint is given").remedy("name at least one node, as https://host:port")
             );
         }
-        if !self.tls.has_identity() {
+        if !self.tls.has_identity() && self.in_process.is_none() {
             return Err(refused("a Runtime needs a client certificate")
                 .remedy("give the certificate that an administrator registered for it"));
         }
@@ -238,9 +246,12 @@ impl RuntimeBuilder {
             return Err(refused(format!("the concurrency is not within 1 to {MAX_CONCURRENCY}")));
         }
         let entropy = self.entropy.unwrap_or_else(Entropy::from_system);
+        let credentials =
+            if self.in_process.is_some() { Credentials::Anonymous } else { Credentials::Certificate };
         let client = match self.client {
             Some(client) => client,
             None => Client::builder(self.tls.clone())
+                .credentials(credentials)
                 .endpoints(self.endpoints.iter().cloned())
                 .entropy(entropy.clone())
                 .connect_timeout(self.pace.connect_timeout)
@@ -270,6 +281,7 @@ impl RuntimeBuilder {
             tls: self.tls,
             pace: self.pace,
             enrolment: self.enrolment,
+            in_process: self.in_process,
         })
     }
 }

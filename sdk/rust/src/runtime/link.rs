@@ -12,20 +12,22 @@ use aesp_proto::{
         RejectedTool, RuntimeFrame, ToolCall, host_frame, runtime_frame::Frame,
     },
 };
+use futures::TryStreamExt;
 use tokio::{
     sync::mpsc,
     time::{Instant, MissedTickBehavior, interval, sleep, sleep_until},
 };
 use tokio_util::sync::CancellationToken;
-use tonic::Streaming;
 use tracing::{debug, info, warn};
 
 use self::held::HeldCalls;
+pub(crate) use self::open::Transport;
 use crate::{
     endpoint::Endpoint,
     failure::ToolFailure,
     retry::backoff,
     runtime::{
+        in_process::HostFrames,
         lease::{Beat, Lease},
         serve,
         shared::{Shared, lock, offered_as},
@@ -74,7 +76,7 @@ pub(crate) struct Link {
     generation: u64,
     endpoint: Endpoint,
     outgoing: mpsc::Sender<RuntimeFrame>,
-    incoming: Streaming<HostFrame>,
+    incoming: HostFrames,
     lease: Lease,
     heartbeat: Duration,
     asked: Option<Asked>,
@@ -125,7 +127,7 @@ impl Link {
             let leaving = self.leaving.is_some();
             let (leave_by, held_until) = (self.leave_by(), self.held.until());
             tokio::select! {
-                frame = self.incoming.message() => match frame {
+                frame = self.incoming.try_next() => match frame {
                     Ok(Some(frame)) => {
                         if let Some(end) = self.take(frame, events) {
                             return end;

@@ -3,22 +3,29 @@ use std::{sync::Arc, time::Duration};
 use aesp_proto::{
     DispatchId, Error,
     v1::{
-        AnnounceRuntimeResponse, DispatchReport, RuntimeFrame, host_frame, runtime_frame::Frame,
+        AnnounceRuntimeResponse, DispatchReport, HostFrame, RuntimeFrame, host_frame, runtime_frame::Frame,
         runtime_service_client::RuntimeServiceClient,
     },
 };
+use futures::{StreamExt, TryStreamExt};
 use tokio::{
     sync::mpsc,
     time::{Instant, timeout},
 };
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
+use tonic::Status;
 use tracing::info;
 
 use super::{Link, held::HeldCalls, lost, send};
 use crate::{
     endpoint::Endpoint,
-    runtime::{lease::Lease, shared::Shared, status::RuntimeState},
+    runtime::{
+        in_process::{HostFrames, InProcess},
+        lease::Lease,
+        shared::Shared,
+        status::RuntimeState,
+    },
     transport::Connection,
 };
 
@@ -27,32 +34,50 @@ const OUTGOING_FRAMES: usize = 1024;
 const DEFAULT_HEARTBEAT: Duration = Duration::from_secs(5);
 const MAX_FRAME_BYTES: usize = 65 << 20;
 
+/// What carries the frames.
+pub(crate) enum Transport<'a> {
+    Tls(Connection),
+    InProcess(&'a InProcess),
+}
+
+impl Transport<'_> {
+    /// Sends `frames` from now on. Returns what the Host sends, and the first of it apart.
+    async fn begin(
+        &self,
+        frames: ReceiverStream<RuntimeFrame>,
+    ) -> Result<(HostFrames, Option<HostFrame>), Error> {
+        let failed = |status: Status| match self {
+            Self::Tls(connection) if status.details().is_empty() => connection.broken().because(status),
+            _ => Error::from_status(&status),
+        };
+        let mut incoming = match self {
+            Self::Tls(connection) => {
+                let mut client = RuntimeServiceClient::new(connection.channel())
+                    .max_decoding_message_size(MAX_FRAME_BYTES)
+                    .max_encoding_message_size(MAX_FRAME_BYTES);
+                client.connect(frames).await.map_err(failed)?.into_inner().boxed()
+            }
+            Self::InProcess(InProcess(connect)) => connect(frames.boxed()).await?,
+        };
+        let first = incoming.try_next().await.map_err(failed)?;
+        Ok((incoming, first))
+    }
+}
+
 impl Link {
     /// Announces the Runtime over a fresh connection, and offers its tools. Then the connections that it succeeds may leave.
     pub(crate) async fn open(
         shared: &Arc<Shared>,
         endpoint: &Endpoint,
-        connection: &Connection,
+        transport: &Transport<'_>,
         generation: u64,
         succeeded: Vec<CancellationToken>,
     ) -> Result<Self, Error> {
         let (outgoing, frames) = mpsc::channel(OUTGOING_FRAMES);
         send(&outgoing, Frame::Announce(shared.announcement.clone()));
-        let mut client = RuntimeServiceClient::new(connection.channel())
-            .max_decoding_message_size(MAX_FRAME_BYTES)
-            .max_encoding_message_size(MAX_FRAME_BYTES);
-        let handshake = async {
-            let mut incoming = client.connect(ReceiverStream::new(frames)).await?.into_inner();
-            let first = incoming.message().await?;
-            Ok::<_, tonic::Status>((incoming, first))
-        };
-        let (incoming, first) = timeout(HANDSHAKE_LIMIT, handshake)
+        let (incoming, first) = timeout(HANDSHAKE_LIMIT, transport.begin(ReceiverStream::new(frames)))
             .await
-            .map_err(|_| lost("the Host did not answer the announcement"))?
-            .map_err(|status| match status.details().is_empty() {
-                true => connection.broken().because(status),
-                false => Error::from_status(&status),
-            })?;
+            .map_err(|_| lost("the Host did not answer the announcement"))??;
         let announced = match first.and_then(|frame| frame.frame) {
             Some(host_frame::Frame::Announced(announced)) => announced,
             Some(host_frame::Frame::Error(refusal)) => return Err(Error::from_details(refusal)),
