@@ -3,7 +3,7 @@ use std::time::Duration;
 use aesp_audit::{Recorder, Writers};
 use aesp_call::Calls;
 use aesp_cluster::Cluster;
-use aesp_node_api::forward::Forward;
+use aesp_node_guard::forward::Forward;
 use aesp_runtime::Runtimes;
 use aesp_supervision::Supervisor;
 use aesp_tenant::Tenants;

@@ -1,6 +1,7 @@
 //! The `aesp` binary: starts the components, connects them, and runs the listeners. The services, endpoints, configuration and command line
 //! are separate crates under `node/`.
 
+mod bridge;
 mod build;
 mod cluster;
 mod compliance;

@@ -144,6 +144,7 @@ impl Node {
         servers.spawn(listen::serve_https(
             listen::https_router(host.jwks).merge(host.https),
             incoming,
+            config.limits.streams_per_connection,
             proxies,
             accepting,
         ));

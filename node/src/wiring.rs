@@ -99,6 +99,9 @@ async fn start(
     jobs::start(&node.jobs, &components.base);
     let endpoints = endpoints::build(&node, config, &components)?;
     let membership = membership::serve(&node, config, &components, prepared.member, endpoints.owner).await?;
+    if let Some(bridge) = &config.bridge {
+        crate::bridge::start(bridge, &components, node.cluster.lease(), &node.jobs)?;
+    }
 
     let Foundation { cluster, recorder, root, jobs, closing, registry, .. } = node;
     let (tokens, lease, supervisor, log) =

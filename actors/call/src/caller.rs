@@ -110,6 +110,11 @@ impl Caller {
         &self.source
     }
 
+    /// Makes what the request does part of this trace.
+    pub fn join_trace(&mut self, trace: TraceContext) {
+        Arc::make_mut(&mut self.source).trace = Some(trace);
+    }
+
     /// Tells whether the login had a second factor, by its methods (RFC 8176) or its SAML context.
     #[must_use]
     pub fn has_second_factor(&self) -> bool {

@@ -87,27 +87,30 @@ impl Running<'_> {
         let reservation = permitted.reservation.take_if(|_| !matches!(ending, Ending::Unknown(_)));
         let (bill, admitted) =
             (Bill::of(reservation, ended, &used, &mut event), &permitted.validated.admitted);
-        let posting = bill.posting.clone();
+        let (posting, keeps) = (bill.posting.clone(), intended.is_some() || permitted.keeps_outcome());
         match ending {
             Ending::Answered(mut result) => {
                 // Nothing checks what a Runtime writes there, and no name would pass for a failure that the Host found.
                 permitted.validated.contract.contract().name().clone_into(&mut result.name);
                 let settled = if result.error.is_none() { Settled::Succeeded } else { Settled::Failed };
-                let admitted = &mut permitted.validated.admitted;
-                let payload = match &mut admitted.protection {
-                    Some(protection) => {
-                        Box::pin(calls.sealed(
-                            protection,
-                            &event,
-                            admitted.request.invocation.as_str(),
-                            &result,
-                        ))
-                        .await?
-                    }
-                    None => Payload::of(result.encode_to_vec().into()),
+                let row = if keeps {
+                    let admitted = &mut permitted.validated.admitted;
+                    let invocation = admitted.request.invocation.as_str();
+                    let payload = match &mut admitted.protection {
+                        Some(protection) => {
+                            Box::pin(calls.sealed(protection, &event, invocation, &result)).await?
+                        }
+                        None => Payload::of(result.encode_to_vec().into()),
+                    };
+                    Some(answer_row(
+                        calls,
+                        permitted,
+                        dispatch,
+                        Outcome { settled, payload, event: Some(id) },
+                    ))
+                } else {
+                    None
                 };
-                let row =
-                    answer_row(calls, permitted, dispatch, Outcome { settled, payload, event: Some(id) });
                 let (under, events) = ((fence, memory, posting), vec![event]);
                 let receipt = calls.write(under, (tenant, session), row, events, intended).await?;
                 bill.mark_committed(calls);
@@ -127,7 +130,7 @@ impl Running<'_> {
             Ending::Failed(error) => {
                 let payload = Payload::of(host_failure(&error).encode_to_vec().into());
                 let outcome = Outcome { settled: Settled::Failed, payload, event: Some(id) };
-                let row = answer_row(calls, permitted, dispatch, outcome);
+                let row = keeps.then(|| answer_row(calls, permitted, dispatch, outcome));
                 calls.write((fence, memory, posting), (tenant, session), row, vec![event], intended).await?;
                 bill.mark_committed(calls);
                 Err(error)
@@ -255,23 +258,32 @@ fn answer_row(calls: &Calls, permitted: &Permitted, dispatch: DispatchId, outcom
 }
 
 impl Calls {
-    /// Writes a call's row with its events, under the session's fence. What its intent named is nobody's any more. Returns the receipt
+    /// Writes a call's row, if it has one, with its events, under the session's fence. What its intent named is nobody's any more. Returns the receipt
     /// of the last event.
     pub(crate) async fn write(
         &self,
         (fence, memory, posting): (Fence, Option<Memory>, Option<Posting>),
         (tenant, session): (TenantId, SessionId),
-        row: OutcomeRow,
+        row: Option<OutcomeRow>,
         events: Vec<Event>,
         intended: Option<DispatchId>,
     ) -> Result<Option<Receipt>, Error> {
-        let row = Arc::new(row);
+        let row = row.map(Arc::new);
         let recorded = self
             .recorder()
             .record_with_receipt(tenant, events, move |tx| {
-                let (row, memory, posting) = (Arc::clone(&row), memory.clone(), posting.clone());
+                let (row, memory, posting) = (row.clone(), memory.clone(), posting.clone());
                 Box::pin(async move {
-                    let written = aesp_session::write_first_outcome(tx, fence, tenant, session, &row);
+                    let written = async {
+                        if let Some(row) = &row {
+                            return aesp_session::write_first_outcome(tx, fence, tenant, session, row).await;
+                        }
+                        // Together, so that the fence and the event's keys come in one round.
+                        let (fenced, keys) = join(fence.check(tx), tx.tenant_keys(tenant)).await;
+                        fenced?;
+                        keys?;
+                        Ok(true)
+                    };
                     let past = remember(tx, tenant, session, memory.as_ref());
                     let (written, past, posted) = join3(written, past, post(tx, posting.as_ref())).await;
                     past?;

@@ -66,6 +66,9 @@ impl Permitted {
             // The intent's own transaction looks for an earlier attempt.
             return Ok(Reserved::Run(self, running));
         }
+        if !self.keeps_outcome() {
+            return Ok(Reserved::Run(self, running));
+        }
         match self.earlier(calls).await {
             Ok(None) => Ok(Reserved::Run(self, running)),
             Ok(Some(reply)) => {
@@ -131,6 +134,14 @@ impl Permitted {
             || self.replaces_reservation
             // A token is reversed only on record.
             || self.standing.released.as_ref().is_some_and(|released| !released.restored.is_empty())
+    }
+
+    /// Tells whether a repeat is answered from the store. Nobody can ask for an unnamed call again, and if it only reads, a node that
+    /// repeats it after a failover may run it twice.
+    pub(crate) fn keeps_outcome(&self) -> bool {
+        !self.validated.admitted.request.unnamed
+            || self.validated.contract.contract().effects() != Effects::ReadOnly
+            || self.needs_intent()
     }
 
     /// Makes the intent durable: after a crash this row says that the call may have run. Returns the answer of an earlier

@@ -8,6 +8,7 @@ use aesp_cluster::{
     peer::{Answer, Topic},
 };
 use aesp_identity::Tokens;
+use aesp_node_guard::Others;
 use aesp_proto::{
     Error, ErrorCode, TenantId,
     v1::{EndSessionsAsk, LostCallsAsk, PeerAsk, PeerDone, peer_ask::Ask},
@@ -21,8 +22,6 @@ use futures::{StreamExt, future::join_all};
 use prost::Message;
 use tokio::time::{Instant, timeout};
 use tracing::warn;
-
-use crate::Others;
 
 /// How long sessions on other nodes may take to end, a dead node's included.
 const ENDED_WITHIN: Duration = Duration::from_secs(5);

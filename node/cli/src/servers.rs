@@ -9,6 +9,7 @@ use std::{
 use aesp_bridge::{BridgeOptions, McpCommand, McpEndpoint, Selection, Upstream};
 use aesp_keys::SecretRef;
 use aesp_proto::{Error, v1};
+use anyhow::{anyhow, bail, ensure};
 use clap::Args;
 
 use super::{
@@ -53,6 +54,28 @@ impl Servers {
         let usable = BridgeFile::parse(text).and_then(BridgeFile::into_servers);
         Ok(Self { usable: usable.map_err(|failure| failure.about(path.display()))?, ..Self::default() })
     }
+}
+
+/// Reads the servers that a node bridges itself.
+///
+/// # Errors
+/// If one can't be used or is a program: a child process of a node could read the node's keys.
+pub fn remote_servers(path: &Path) -> anyhow::Result<Vec<BridgeOptions>> {
+    let explained =
+        |failure: Failure| anyhow!("{}; {}", failure.message(), failure.next().unwrap_or("correct it"));
+    let servers = Servers::read(path).map_err(explained)?;
+    if let Some(v1::ImportRefusal { name, reason }) = servers.refused.first() {
+        bail!("the server {name:?} can't be used: {reason}");
+    }
+    ensure!(!servers.usable.is_empty(), "the file names no server");
+    servers.notes.iter().for_each(|note| tracing::info!(note, "ignoring part of the server file"));
+    let remote = |server: Server| match &server.options.upstream {
+        Upstream::Http(_) => Ok(server.options),
+        Upstream::Command(McpCommand { program, .. }) => {
+            bail!("a node starts no programs; run {program:?} with aesp runtime mcp")
+        }
+    };
+    servers.usable.into_iter().map(remote).collect()
 }
 
 /// How a server is started or reached.

@@ -9,7 +9,9 @@ use aesp_pki::WhenUnknown;
 use aesp_storage::LmdbOptions;
 use serde::{Deserialize, Serialize};
 
-use super::{Approvals, Audit, Backup, Cluster, DecisionPoint, Fdb, Keys, Mcp, Privacy, Telemetry, Threat};
+use super::{
+    Approvals, Audit, Backup, Bridge, Cluster, DecisionPoint, Fdb, Keys, Mcp, Privacy, Telemetry, Threat,
+};
 use crate::NamedBy;
 
 /// The validated configuration of a node. Paths are absolute or relative to the working directory.
@@ -49,6 +51,9 @@ pub struct Config {
     pub security_tests: aesp_screening::Settings,
     /// The door for MCP clients.
     pub mcp: Mcp,
+    /// The MCP servers that it bridges itself, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bridge: Option<Bridge>,
     /// The access tokens that it issues.
     pub tokens: Tokens,
     /// What bounds strangers and friends.
@@ -118,13 +123,16 @@ pub struct Store {
     pub path: String,
     /// The size of the memory map, which is the largest that the store can grow to. Fixed when it is created; lmdb only.
     pub map_size_gib: u32,
+    /// Whether sealed audit events are packed into blocks. Release 0.1.0 can't read them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub pack_audit: bool,
     /// How FoundationDB is reached; fdb only.
     pub fdb: Fdb,
 }
 
 impl Default for Store {
     fn default() -> Self {
-        Self { path: "lmdb:aesp-data/store".into(), map_size_gib: 64, fdb: Fdb::default() }
+        Self { path: "lmdb:aesp-data/store".into(), map_size_gib: 64, pack_audit: false, fdb: Fdb::default() }
     }
 }
 

@@ -75,6 +75,9 @@ pub(super) fn validate(mut config: Config, loaded: &Loaded) -> Result<Config, Er
     check.telemetry(&mut config.telemetry)?;
     check.privacy(&mut config.privacy)?;
     check.threat(&mut config.threat)?;
+    if let Some(bridge) = &mut config.bridge {
+        check.bridge(bridge)?;
+    }
     check.approvals(&config)?;
     check.security_tests(&config.security_tests)?;
     check.mcp(&mut config.mcp)?;

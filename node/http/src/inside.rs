@@ -4,7 +4,7 @@ use std::{
     task::{Context, Poll},
 };
 
-use aesp_node_api::guard::{CORRELATION_HEADER, SamplingDecided, TRACE_HEADER};
+use aesp_node_guard::guard::{CORRELATION_HEADER, SamplingDecided, TRACE_HEADER};
 use aesp_node_tls::PeerInfo;
 use aesp_trace::{Span, TraceContext};
 use axum::{Router, body::Body, response::Response};

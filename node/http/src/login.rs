@@ -2,7 +2,7 @@ use std::time::Duration;
 
 use aesp_call::{Caller, Shown};
 use aesp_identity::{CredentialKind, kind::ApiKey};
-use aesp_node_api::guard::{CORRELATION_HEADER, bearer};
+use aesp_node_guard::guard::{CORRELATION_HEADER, bearer};
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error,

@@ -9,7 +9,7 @@ mod quotas;
 mod router;
 mod runtimes;
 
-use aesp_node_api::Others;
+use aesp_node_guard::Others;
 pub(crate) use events::ClusterEvents;
 pub(crate) use hooks::Hooks;
 use listen::listen;

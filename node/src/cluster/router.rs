@@ -2,7 +2,7 @@ use aesp_cluster::{
     Cluster,
     peer::{PeerService, Topic},
 };
-use aesp_node_api::forward::Owner;
+use aesp_node_guard::forward::Owner;
 use aesp_proto::{Error, ErrorCode, Incarnation};
 use aesp_runtime::Runtimes;
 use aesp_tenant::Tenants;

@@ -29,6 +29,7 @@ pub(crate) fn router(jwks: Arc<dyn Fn() -> String + Send + Sync>) -> Router {
 pub(crate) async fn serve(
     router: Router,
     mut incoming: ReceiverStream<io::Result<Connection>>,
+    streams: u32,
     proxies: Proxies,
     stop: CancellationToken,
 ) -> anyhow::Result<()> {
@@ -38,7 +39,7 @@ pub(crate) async fn serve(
         () = stop.cancelled() => None,
     } {
         if let Ok(connection) = accepted {
-            open.spawn(serve_connection(router.clone(), connection, proxies.clone(), stop.clone()));
+            open.spawn(serve_connection(router.clone(), connection, streams, proxies.clone(), stop.clone()));
         }
     }
     drop(incoming);
@@ -47,13 +48,23 @@ pub(crate) async fn serve(
     Ok(())
 }
 
-async fn serve_connection(router: Router, connection: Connection, proxies: Proxies, stop: CancellationToken) {
+async fn serve_connection(
+    router: Router,
+    connection: Connection,
+    streams: u32,
+    proxies: Proxies,
+    stop: CancellationToken,
+) {
     // Around the router, not by `Router::layer`, which would copy every route for each connection.
     let router = MapRequest::new(router, move |request| proxies.with_client(request));
     let router = Extension(connection.peer().clone()).layer(router);
     let mut builder = Builder::new(TokioExecutor::new());
     builder.http1().timer(TokioTimer::new()).header_read_timeout(HEADER_TIMEOUT);
-    builder.http2().timer(TokioTimer::new()).keep_alive_interval(Some(HEADER_TIMEOUT));
+    builder
+        .http2()
+        .timer(TokioTimer::new())
+        .keep_alive_interval(Some(HEADER_TIMEOUT))
+        .max_concurrent_streams(streams);
     let serving = builder.serve_connection(TokioIo::new(connection), TowerToHyperService::new(router));
     tokio::pin!(serving);
     let outcome = tokio::select! {

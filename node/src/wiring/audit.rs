@@ -28,7 +28,7 @@ pub(super) async fn start(
     let index = Index::new(node.store.clone(), searches.clone());
     let (sinks, alerts) = (sinks(node, config).await?, alerts(node, config)?);
     let consumers: Vec<Arc<dyn Follower>> = vec![
-        Arc::new(sealer(node).await?),
+        Arc::new(sealer(node, config).await?),
         Arc::new(index.clone()),
         Arc::new(sinks.clone()),
         Arc::new(alerts.clone()),
@@ -59,14 +59,14 @@ pub(super) fn follow(node: &Foundation, consumers: Vec<Arc<dyn Follower>>) -> an
     Ok(())
 }
 
-async fn sealer(node: &Foundation) -> anyhow::Result<Sealer> {
+async fn sealer(node: &Foundation, config: &Config) -> anyhow::Result<Sealer> {
     let sealer = Sealer::new(
         node.store.clone(),
         node.recorder.clone(),
         Arc::clone(&node.clock),
         node.entropy.clone(),
         aesp_transparency::Metrics::register(&node.registry)?,
-        aesp_transparency::Options::default(),
+        aesp_transparency::Options { packs: config.store.pack_audit, ..Default::default() },
     );
     sealer.await.context("no log key")
 }

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use aesp_node_api::{
+use aesp_node_api::services::{self, Components};
+use aesp_node_config::Config;
+use aesp_node_guard::{
     Possessions,
     forward::{self, Forward, Owner},
     guard::Guard,
-    services::{self, Components},
 };
-use aesp_node_config::Config;
 use aesp_node_http::{Front, Handles, Inside};
 
 use super::Foundation;

@@ -3,11 +3,9 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_cluster::Cluster;
-use aesp_node_api::{
-    forward::Owner,
-    services::{CallHandles, Components},
-};
+use aesp_node_api::services::{CallHandles, Components};
 use aesp_node_config::Config;
+use aesp_node_guard::forward::Owner;
 use aesp_proto::{Clock, Entropy};
 use aesp_storage::Store;
 use anyhow::Context as _;

@@ -3,7 +3,7 @@ use std::{
     time::Duration,
 };
 
-use aesp_node_api::forward::{Metrics, Owner};
+use aesp_node_guard::forward::{Metrics, Owner};
 use aesp_node_http::Conversations;
 use aesp_proto::{
     Error, Incarnation, Revision, TenantId,

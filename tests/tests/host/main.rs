@@ -50,6 +50,7 @@ mod mcp_commands;
 mod mcp_conformance;
 mod mcp_exchange;
 mod mcp_hostile;
+mod mcp_in_node;
 mod mcp_login;
 mod mcp_newest;
 mod mcp_nodes;

@@ -1,14 +1,17 @@
 //! What a call costs the store: at most two reads one after the other, and one commit; two commits where the intent is
-//! recorded first. Counted at the engine, through the whole pipeline.
+//! recorded first. Counted at the engine, through the whole pipeline. So are the bytes that it writes, and its allocations.
 
 use std::sync::{
     Arc,
     atomic::{AtomicUsize, Ordering::SeqCst},
 };
 
-use aesp_proto::{Entropy, SystemClock};
+use aesp_proto::{
+    Entropy, SystemClock,
+    v1::{InvokeRequest, InvokeResponse},
+};
 use aesp_storage::{
-    Commit, Engine, Error, FileKeyProvider, MemoryEngine, MemoryOptions, Range, Snapshot, Store,
+    Commit, Engine, Error, FileKeyProvider, MemoryEngine, MemoryOptions, Mutation, Range, Snapshot, Store,
     Versionstamp, Watch,
 };
 use async_trait::async_trait;
@@ -32,6 +35,8 @@ pub(crate) struct Counts {
     reading: AtomicUsize,
     rounds: AtomicUsize,
     commits: AtomicUsize,
+    /// Of the keys and values that were written.
+    bytes: AtomicUsize,
     /// Keys that were asked for, and rows that ranges returned.
     pub(crate) rows: AtomicUsize,
 }
@@ -63,6 +68,12 @@ impl Engine for Counting {
 
     async fn commit(&self, commit: Commit) -> Result<Versionstamp, Error> {
         self.counts.commits.fetch_add(1, SeqCst);
+        let bytes = |mutation: &Mutation| match mutation {
+            Mutation::Set { key, value } => key.len() + value.len(),
+            Mutation::StampedKey { prefix, suffix, value } => prefix.len() + suffix.len() + value.len(),
+            _ => 0,
+        };
+        self.counts.bytes.fetch_add(commit.mutations.iter().map(bytes).sum(), SeqCst);
         self.inner.commit(commit).await
     }
 
@@ -144,4 +155,45 @@ async fn a_call_reads_twice_and_commits_once_or_twice_with_its_intent() {
     assert_eq!(counts.take(), (2, 1), "rounds of reads, commits");
     pipeline.call("write", "sixth".into(), b"{}").await.expect("permitted");
     assert_eq!(counts.take(), (2, 2), "rounds of reads, commits");
+}
+
+async fn unnamed(pipeline: &Pipeline, tool: &str, invocation: String) -> InvokeResponse {
+    let request = InvokeRequest { unnamed: true, ..pipeline.request(tool, invocation, b"{}") };
+    pipeline.calls.invoke(pipeline.caller().await.expect("known"), request).await.expect("permitted")
+}
+
+#[tokio::test]
+async fn an_unnamed_call_keeps_its_outcome_unless_it_only_reads() {
+    let (pipeline, counts, _folder) = counted().await;
+    for _ in 0..2 {
+        let reply = unnamed(&pipeline, "read", "same".into()).await;
+        assert!(!reply.replayed && reply.receipt.is_some());
+        assert_eq!(counts.take(), (1, 1), "rounds of reads, commits");
+    }
+    assert!(!unnamed(&pipeline, "write", "other".into()).await.replayed);
+    assert!(unnamed(&pipeline, "write", "other".into()).await.replayed);
+}
+
+/// The limits are about a tenth above what was counted. Allocations include those of the store and the Runtime in memory.
+#[test]
+fn a_small_call_writes_and_allocates_little() {
+    const CALLS: usize = 32;
+    // Allocations are counted for one thread.
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let (pipeline, counts, _folder) = runtime.block_on(counted());
+    let cost = |round: &str, is_named: bool| {
+        counts.bytes.store(0, SeqCst);
+        let call = async |number| match format!("{round}-{number:024}") {
+            id if is_named => pipeline.call("read", id, b"{}").await.expect("permitted"),
+            id => unnamed(&pipeline, "read", id).await,
+        };
+        let allocated = allocation_counter::measure(|| {
+            runtime.block_on(futures::future::join_all((0..CALLS).map(call)));
+        });
+        (counts.bytes.load(SeqCst) / CALLS, allocated.count_total as usize / CALLS)
+    };
+    cost("warm", true);
+    let (unnamed, named) = (cost("free", false), cost("kept", true));
+    assert!(unnamed.0 <= 735 && unnamed.1 <= 160, "bytes and allocations: {unnamed:?}");
+    assert!(named.0 <= 1_320 && named.1 <= 240, "bytes and allocations: {named:?}");
 }

@@ -1,6 +1,7 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_cluster::{Cluster, NodeStatus, peer::Topic};
+use aesp_node_guard::Others;
 use aesp_node_ops::joining::JoinGate;
 use aesp_proto::{
     Error, ErrorCode, Incarnation, TenantId,
@@ -20,7 +21,6 @@ use tokio::time::timeout;
 use tonic::{Request, Response, Status};
 
 use super::{Base, base::source, enter};
-use crate::Others;
 
 /// How long an operator waits for a node to hand over what it owns.
 const DRAINED_WITHIN: Duration = Duration::from_secs(60);

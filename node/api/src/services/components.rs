@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use aesp_node_guard::forward;
+
 use super::{
     Base, access, access_evaluation::AccessEvaluation, access_report, agent, alerts, approval_links, audit,
     audit_sinks, authentication, authorization, backup, catalog, cluster, compliance, configuration, cost,
@@ -9,7 +11,6 @@ use super::{
     providers, registry, retention, reviews, runtime, saml::Saml, scim, separation, session_history, tenant,
     threat,
 };
-use crate::forward;
 
 /// The call path.
 pub struct CallHandles {
@@ -68,7 +69,7 @@ pub struct NodeHandles {
     /// Membership and shards.
     pub cluster: aesp_cluster::Cluster,
     /// Links to the other nodes.
-    pub others: crate::Others,
+    pub others: aesp_node_guard::Others,
     /// Admits new nodes.
     pub joins: Arc<aesp_node_ops::joining::JoinGate>,
     /// Certificates.

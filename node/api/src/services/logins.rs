@@ -9,6 +9,7 @@ use aesp_federation::{Answered, Arrival, LoggedOut, Polled};
 use aesp_identity::{
     Change, Claims, Grant, Person, Principal, Proof, RefreshTerms, RefreshToken, SourceName, TokenStyle,
 };
+use aesp_node_guard::guard::bearer;
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error, ErrorCode, PrincipalId, TenantId,
@@ -23,7 +24,6 @@ use aesp_tenant::ClaimSource;
 use tonic::Request;
 
 use super::{Base, Entry, authentication::Authentication, base::source, login_causes::for_federated_user};
-use crate::guard::bearer;
 
 /// How many sessions are shown with a principal.
 pub(super) const SESSIONS_SHOWN: usize = 100;

@@ -2,9 +2,9 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_call::UNADMITTED;
 use aesp_mcp::{Call, Id, Level, Meta, Progress, Revision, Sought};
-use aesp_node_api::forward::REPEATED_HEADER;
+use aesp_node_guard::forward::REPEATED_HEADER;
 use aesp_proto::{
-    Error, ErrorCode, RequestId,
+    Error, ErrorCode, TimedInvocationId,
     v1::{FunctionCall, InvokeRequest, InvokeResponse, InvokeStreamResponse},
 };
 use aesp_trace::{Span, SpanKind, TraceContext};
@@ -119,12 +119,15 @@ impl Endpoint {
         let cancellable = running.keep(&visit, &request.invocation_id);
         let begun = self.within(&visit.visitor, visit.named.as_deref(), unadmitted, |session_id| {
             let request = InvokeRequest { session_id, ..request.clone() };
-            let mut agent = agent(&visit.visitor);
+            let visitor = &visit.visitor;
             async move {
                 if parts {
-                    return Box::pin(begin(agent.invoke_stream(request).await?)).await;
+                    return Box::pin(async { begin(agent(visitor).invoke_stream(request).await?).await })
+                        .await;
                 }
-                Ok(Begun::Whole(agent.invoke(request).await?.into_inner().into()))
+                let forward = |request| async move { Ok(agent(visitor).invoke(request).await?.into_inner()) };
+                let answer = self.front.guard.invoke(visitor.caller.clone(), request, forward);
+                Ok(Begun::Whole(Box::pin(answer).await?.into()))
             }
         });
         let progress = Progress::new(visit.revision, meta.progress_token.clone(), level);
@@ -179,14 +182,17 @@ impl Endpoint {
                 span.set("mcp.session.id", session);
             }
         }
+        if let Some(context) = span.as_deref().map(Span::context).or(given) {
+            visit.visitor.caller.join_trace(context);
+        }
         visit.visitor.services.trace(given, span.clone());
         span
     }
 
     /// Puts a call as the Host's services take it.
     fn request(&self, call: &Call, meta: &Meta) -> InvokeRequest {
-        let inputs = call.inputs();
-        let drawn = || RequestId::random(&self.front.handles.entropy).to_string();
+        let (inputs, handles) = (call.inputs(), &self.front.handles);
+        let drawn = || TimedInvocationId::timed(handles.clock.now(), &handles.entropy).to_string();
         let named =
             |key: &String| if inputs.is_empty() { key.clone() } else { answering(key, inputs.as_bytes()) };
         InvokeRequest {

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use aesp_node_api::forward;
+use aesp_node_guard::forward;
 use aesp_proto::v1::{McpSessionAsk, McpSessionFound, mcp_session_ask::Said};
 use quick_cache::sync::Cache;
 use serde_json::json;

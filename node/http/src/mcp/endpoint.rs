@@ -5,8 +5,9 @@ use aesp_mcp::{
     Abilities, Accept, Discovered, Id, Initialized, List, Listing, Method, Refusal, Request as Asked,
     Revision, Threshold, answer, empty, refusal,
 };
-use aesp_node_api::{Slots, guard::bearer};
+use aesp_node_api::Slots;
 use aesp_node_config::Config;
+use aesp_node_guard::guard::bearer;
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error, ErrorCode, actions,

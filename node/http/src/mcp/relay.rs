@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use aesp_cluster::peer::Topic;
 use aesp_mcp::Id;
-use aesp_node_api::forward::Conversations as _;
+use aesp_node_guard::forward::Conversations as _;
 use aesp_proto::{
     Error, Incarnation, RequestId,
     v1::{

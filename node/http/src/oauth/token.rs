@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use aesp_node_api::guard::credentials;
+use aesp_node_guard::guard::credentials;
 use aesp_node_tls::PeerInfo;
 use aesp_oauth::{Code, Error as Refusal, ErrorKind, Parameters, Redemption};
 use aesp_proto::{

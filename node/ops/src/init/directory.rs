@@ -146,6 +146,9 @@ fn configuration(wanted: &Wanted) -> Config {
     let mut config = Config::default();
     config.node.data_dir = ".".into();
     config.store.path = wanted.store.clone().unwrap_or_else(|| "lmdb:store".into());
+    // No older release will have to read a new store.
+    let set = wanted.set.iter().rfind(|(key, _)| key == "store.path");
+    config.store.pack_audit = set.map_or(&config.store.path, |(_, path)| path).starts_with("lmdb:");
     config.keys.master_key_file = "master.key".into();
     config.tls = config::Tls {
         certificate: "pki/server.pem".into(),

@@ -8,7 +8,10 @@ use aesp_cluster::{
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error, ErrorCode, Incarnation, Operation,
-    v1::{ForwardedRequest, PeerAsk, forwarded_part::Part, forwarded_request::Credentials, peer_ask::Ask},
+    v1::{
+        ForwardedRequest, InvokeRequest, InvokeResponse, PeerAsk, forwarded_part::Part,
+        forwarded_request::Credentials, peer_ask::Ask,
+    },
 };
 use aesp_trace::{Span, SpanKind, TraceContext};
 use axum::{
@@ -21,7 +24,7 @@ use http::{HeaderValue, Request, request::Parts};
 use prost::Message;
 use tokio::time::{Instant, sleep};
 use tokio_util::task::TaskTracker;
-use tonic::Status;
+use tonic::{Code, Status, metadata::MetadataValue};
 use tower::{Service, ServiceExt};
 
 use super::{
@@ -62,6 +65,40 @@ impl Forward {
     pub async fn finish(&self) {
         self.0.running.close();
         self.0.running.wait().await;
+    }
+
+    /// Makes a call `here` if its session is this node's. Otherwise, or if the session leaves under it, the call goes `there`.
+    pub(crate) async fn invoke<H, T>(
+        &self,
+        request: InvokeRequest,
+        here: impl FnOnce(InvokeRequest) -> H,
+        there: impl FnOnce(InvokeRequest) -> T,
+    ) -> Result<InvokeResponse, Status>
+    where
+        H: Future<Output = Result<InvokeResponse, Error>>,
+        T: Future<Output = Result<InvokeResponse, Status>>,
+    {
+        let Handles { others, ownership, entropy, .. } = &self.0.handles;
+        let session = others.peers().and_then(|_| request.session_id.parse().ok());
+        let about = session.map_or(About::Nothing, About::Session);
+        let ground = Ground::of(ownership, about);
+        if route(ownership, about, entropy, |_, _| false) != Route::Here {
+            return Box::pin(there(request)).await;
+        }
+        let _running = self.0.running.token();
+        let again = session.map(|_| Box::new(request.clone()));
+        match (here(request).await.map_err(Status::from), again) {
+            (Err(status), Some(again))
+                if status.code() == Code::Unavailable && ground.is_lost(ownership, about) =>
+            {
+                self.0.metrics.again.with_label_values(&["moved"]).inc();
+                Box::pin(there(*again)).await.map_err(|mut status| {
+                    status.metadata_mut().insert(REPEATED_HEADER, MetadataValue::from_static("true"));
+                    status
+                })
+            }
+            (answer, _) => answer,
+        }
     }
 
     /// Answers an authenticated request here, or has its owner answer it.

@@ -16,6 +16,7 @@ use aesp_identity::Tokens;
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Access, Clock, Entropy, Error, ErrorCode, Id, Incarnation, Operation, Operations, actions, kind,
+    v1::{InvokeRequest, InvokeResponse},
 };
 use aesp_trace::TraceContext;
 use axum::{body::Body, response::Response};
@@ -148,6 +149,31 @@ impl Guard {
         let source = self.source(headers, peer);
         self.check_lease().map_err(|error| error.correlated(&source.correlation_id))?;
         self.by_credentials(bearer(headers), peer, &source).await
+    }
+
+    /// Makes a call for a client that [`Guard::authenticate`] has let in. If its session is this node's, nothing is serialised; otherwise
+    /// `forward` sends it as the client's own gRPC request.
+    pub async fn invoke<F>(
+        &self,
+        caller: Caller,
+        request: InvokeRequest,
+        forward: impl FnOnce(InvokeRequest) -> F,
+    ) -> Result<InvokeResponse, Status>
+    where
+        F: Future<Output = Result<InvokeResponse, Status>>,
+    {
+        let here = |request| async move {
+            // Its body may have taken long to arrive.
+            if let Err(error) = self.authenticator.recheck(&caller).await {
+                self.calls.metrics().refused(error.code());
+                return Err(self.authenticator.refused(error, caller.source(), "token"));
+            }
+            let answer = self.calls.invoke(caller, request).await;
+            // INVARIANT R1
+            self.check_lease()?;
+            answer
+        };
+        self.forward.invoke(request, here, forward).await
     }
 
     async fn by_credentials(
