@@ -172,11 +172,11 @@ bench-privacy: ## Measures how well and how fast personal data is found. DATA=fo
 	$(RELEASE_BUILD) -p aesp-detect --example detection
 	$(EXAMPLES)/detection "$(or $(DATA),$(error DATA names no folder; docs/reference/benchmarks.md describes its files))"
 
-bench-mcp: peers ## Measures MCP calls through the Host beside the same server alone and behind a proxy.
-	@scripts/install-mcp-proxy
+bench-mcp: peers ## Measures MCP calls through the Host beside the same server alone and behind a proxy; with PEER=binary, beside that gateway.
+	@[ -n "$(PEER)" ] || scripts/install-mcp-proxy
 	$(BENCH_BUILD)
 	@mkdir -p $(OUT)
-	$(CARGO_TARGET_DIR)/release/aesp-bench-mcp --out $(OUT)
+	$(CARGO_TARGET_DIR)/release/$(if $(PEER),aesp-bench-gateway "$(PEER)",aesp-bench-mcp) --out $(OUT)
 
 .PHONY: bench-cost
 bench-cost: setup ## Measures calls with a hard budget beside calls without, and with DATA=folder the forecast on M4 Hourly.
@@ -190,6 +190,7 @@ bench-threat: setup ## Replays ordinary and hijacked sessions, and measures call
 	$(EXAMPLES)/scenarios
 	$(EXAMPLES)/indicators
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) threat
+	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) controls
 
 .PHONY: bench-names
 bench-names: ## Measures how well and how fast deploy/names finds persons in DATA/sentences.jsonl. MODEL chooses another model.

@@ -20,7 +20,7 @@ pub struct Figures {
     pub p50: f64,
     /// The 99th percentile, in milliseconds.
     pub p99: f64,
-    /// Processor time of the watched process for one call.
+    /// Processor time of the watched processes for one call.
     pub cpu_us: u64,
 }
 
@@ -30,16 +30,17 @@ pub struct Figures {
 /// That of the first call that fails.
 pub async fn measure(
     call: &Call,
-    watched: u32,
+    watched: &[u32],
     in_flight: usize,
     duration: Duration,
 ) -> anyhow::Result<Figures> {
     run(call, in_flight, duration / 5).await?;
-    let (begun, used) = (Instant::now(), cpu_us(watched)?);
+    let all_us = || watched.iter().map(|pid| cpu_us(*pid)).sum::<anyhow::Result<u64>>();
+    let (begun, used) = (Instant::now(), all_us()?);
     let micros = run(call, in_flight, duration).await?;
     let elapsed = begun.elapsed().as_secs_f64();
     let at = |quantile| micros.value_at_quantile(quantile) as f64 / 1_000.0;
-    let cpu_us = (cpu_us(watched)? - used) / micros.len().max(1);
+    let cpu_us = (all_us()? - used) / micros.len().max(1);
     Ok(Figures { per_second: micros.len() as f64 / elapsed, p50: at(0.5), p99: at(0.99), cpu_us })
 }
 

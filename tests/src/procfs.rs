@@ -34,3 +34,14 @@ pub fn private_bytes(pid: u32) -> anyhow::Result<u64> {
     let kib: u64 = line.trim().trim_end_matches(" kB").trim().parse()?;
     Ok(kib * 1024)
 }
+
+/// Returns how many bytes a process has had written to disks.
+///
+/// # Errors
+/// When there is no such process.
+///
+/// Source: proc_pid_io(5), `write_bytes`.
+pub fn written_bytes(pid: u32) -> anyhow::Result<u64> {
+    let io = fs::read_to_string(format!("/proc/{pid}/io"))?;
+    Ok(io.lines().find_map(|line| line.strip_prefix("write_bytes: ")).context("no write_bytes")?.parse()?)
+}

@@ -94,7 +94,7 @@ async fn loads(
 ) -> anyhow::Result<()> {
     let call = stage.call().await?;
     let logins = login(stage, "", people);
-    let alone = measure(&logins, stage.pid, LOGINS_AT_ONCE, duration).await?;
+    let alone = measure(&logins, &[stage.pid], LOGINS_AT_ONCE, duration).await?;
     report.load("logins alone", &alone);
     report.figure("logins alone, µs of the node each", alone.cpu_us as f64);
     Box::pin(storm::compare(&call, &logins, stage.pid, duration / 4, report)).await?;
@@ -109,11 +109,12 @@ async fn loads(
     let begun = Instant::now();
     let waiting = futures::future::try_join_all((0..LOGINS_AT_ONCE).map(|_| login()));
     // A login takes three answers at least: the calls are measured while all of them wait.
-    let meanwhile = measure(&call, stage.pid, CALLS_AT_ONCE, duration.min(2 * slow::DELAY));
+    let meanwhile =
+        measure(&call, std::slice::from_ref(&stage.pid), CALLS_AT_ONCE, duration.min(2 * slow::DELAY));
     let (beside, _) = tokio::try_join!(meanwhile, waiting)?;
     report.figure("logins at a slow directory, s", begun.elapsed().as_secs_f64());
     report.load("calls beside the slow directory", &beside);
-    report.load("calls after it", &measure(&call, stage.pid, CALLS_AT_ONCE, duration / 2).await?);
+    report.load("calls after it", &measure(&call, &[stage.pid], CALLS_AT_ONCE, duration / 2).await?);
     Ok(())
 }
 

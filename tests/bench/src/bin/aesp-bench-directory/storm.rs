@@ -18,7 +18,7 @@ pub(crate) async fn compare(
     window: Duration,
     report: &mut Report,
 ) -> anyhow::Result<()> {
-    let calls = || measure(call, pid, CALLS_AT_ONCE, window);
+    let calls = || measure(call, std::slice::from_ref(&pid), CALLS_AT_ONCE, window);
     let (mut alone, mut beside, mut admitted) = (vec![calls().await?], Vec::new(), Vec::new());
     for _ in 0..STORMS {
         let (figures, logins) = during_storm(calls(), login).await?;

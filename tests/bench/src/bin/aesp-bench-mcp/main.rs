@@ -42,7 +42,7 @@ async fn main() -> anyhow::Result<()> {
         let measured = |side: &&Side| in_flight != PYTHON_CREDITS || side.name == PYTHON;
         for Side { name, call, pid } in sides.all.iter().filter(measured) {
             let Figures { per_second, p50, p99, cpu_us } =
-                load::measure(call, *pid, in_flight, duration).await.context(*name)?;
+                load::measure(call, &[*pid], in_flight, duration).await.context(*name)?;
             say(&format!("{name:20} {in_flight:10} {per_second:9.0} {p50:9.2} {p99:9.2} {cpu_us:9}"));
             rows.push(json!({
                 "side": name, "in_flight": in_flight, "calls_per_second": per_second,

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use aesp_sdk::v1::{
-    BudgetDefinition, CreateBudgetRequest, CreateRateCardRequest, ListBudgetsRequest, Rate, RateCard,
+use aesp_sdk::{
+    Client,
+    v1::{BudgetDefinition, CreateBudgetRequest, CreateRateCardRequest, ListBudgetsRequest, Rate, RateCard},
 };
 use aesp_tests::{Host, Worker, echo, platform};
 use anyhow::{Context, ensure};
@@ -22,27 +23,7 @@ pub(crate) async fn measure(length: Duration, rounds: usize) -> anyhow::Result<V
     let plain = platform::create_tenant(&administrator, "plain").await?;
     let priced = platform::create_tenant(&administrator, "priced").await?;
     let (mut costs, tenant_id) = (administrator.costs(), priced.id().to_owned());
-    let rate = Rate {
-        tool: "echo".into(),
-        unit: "call".into(),
-        price_micros: PRICE_MICROS.into(),
-        ..Rate::default()
-    };
-    let card = Some(RateCard { rates: vec![rate], ..RateCard::default() });
-    costs.create_rate_card(CreateRateCardRequest { tenant_id: tenant_id.clone(), card }).await?;
-    let budget = BudgetDefinition {
-        name: "bench".into(),
-        amount: AMOUNT_MICROS,
-        auto_shutdown: true,
-        ..Default::default()
-    };
-    costs
-        .create_budget(CreateBudgetRequest {
-            tenant_id: tenant_id.clone(),
-            budget: Some(budget),
-            replace: false,
-        })
-        .await?;
+    charge(&administrator, &tenant_id).await?;
 
     let mut sessions = Vec::new();
     for tenant in [&plain, &priced] {
@@ -64,4 +45,31 @@ pub(crate) async fn measure(length: Duration, rounds: usize) -> anyhow::Result<V
     let due = i64::try_from(calls * u64::from(PRICE_MICROS))?;
     ensure!(spent == due, "the calls cost {due} micro-units, and the budget counts {spent}");
     Ok(figures)
+}
+
+/// Gives `echo` a price, and the tenant a hard budget.
+pub(crate) async fn charge(administrator: &Client, tenant_id: &str) -> anyhow::Result<()> {
+    let mut costs = administrator.costs();
+    let rate = Rate {
+        tool: "echo".into(),
+        unit: "call".into(),
+        price_micros: PRICE_MICROS.into(),
+        ..Rate::default()
+    };
+    let card = Some(RateCard { rates: vec![rate], ..RateCard::default() });
+    costs.create_rate_card(CreateRateCardRequest { tenant_id: tenant_id.into(), card }).await?;
+    let budget = BudgetDefinition {
+        name: "bench".into(),
+        amount: AMOUNT_MICROS,
+        auto_shutdown: true,
+        ..Default::default()
+    };
+    costs
+        .create_budget(CreateBudgetRequest {
+            tenant_id: tenant_id.into(),
+            budget: Some(budget),
+            replace: false,
+        })
+        .await?;
+    Ok(())
 }

@@ -1,7 +1,8 @@
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use aesp_sdk::Session;
-use anyhow::Context;
+use aesp_tests::load::Call;
+use anyhow::{Context, anyhow};
 use hdrhistogram::Histogram;
 use serde_json::Value;
 use tokio::{task::JoinSet, time::Instant};
@@ -28,15 +29,25 @@ pub(crate) async fn run(
     in_flight: usize,
     length: Duration,
 ) -> anyhow::Result<Seen> {
-    run_spread(sessions, tool, args, in_flight, length, Duration::ZERO).await
+    run_spread(|n| over_grpc(&sessions[n % sessions.len()], tool, args), in_flight, length, Duration::ZERO)
+        .await
+}
+
+pub(crate) fn over_grpc(session: &Session, tool: &'static str, args: &Value) -> Call {
+    let (session, args) = (session.clone(), args.clone());
+    Arc::new(move || {
+        let call = session.call(tool, args.clone());
+        Box::pin(async move {
+            let answer = call.await.and_then(aesp_sdk::CallResult::into_content);
+            answer.map(drop).map_err(|error| anyhow!("{}: {error}", error.code().as_str_name()))
+        })
+    })
 }
 
 /// Does as [`run`], with the first calls spread evenly over `spread`: callers of a slow tool that all began at once would
 /// come back at once as well, for ever.
 pub(crate) async fn run_spread(
-    sessions: &[Session],
-    tool: &'static str,
-    args: &Value,
+    caller: impl Fn(usize) -> Call,
     in_flight: usize,
     length: Duration,
     spread: Duration,
@@ -45,7 +56,7 @@ pub(crate) async fn run_spread(
     let end = begun + length;
     let mut callers = JoinSet::new();
     for n in 0..in_flight {
-        let (session, args) = (sessions[n % sessions.len()].clone(), args.clone());
+        let call = caller(n);
         let first = begun + spread.mul_f64(n as f64 / in_flight as f64);
         callers.spawn(async move {
             tokio::time::sleep_until(first).await;
@@ -53,11 +64,11 @@ pub(crate) async fn run_spread(
             let (mut failed, mut why) = (0_u64, None);
             while Instant::now() < end {
                 let sent = Instant::now();
-                match session.call(tool, args.clone()).await.and_then(aesp_sdk::CallResult::into_content) {
-                    Ok(_) => seen.push(u64::try_from(sent.elapsed().as_micros()).unwrap_or(u64::MAX)),
+                match call().await {
+                    Ok(()) => seen.push(u64::try_from(sent.elapsed().as_micros()).unwrap_or(u64::MAX)),
                     Err(error) => {
                         failed += 1;
-                        why = Some(format!("{}: {error}", error.code().as_str_name()));
+                        why = Some(format!("{error:#}"));
                     }
                 }
             }

@@ -17,7 +17,7 @@ use std::{path::PathBuf, process::ExitCode, time::Duration};
 
 use clap::{Parser, Subcommand};
 
-use crate::report::Report;
+use crate::{many::Protocol, report::Report};
 
 /// Measures a bare relay and the governed path.
 #[derive(Parser, Debug)]
@@ -61,6 +61,10 @@ enum Command {
     Cost,
     /// The same with all of threat detection and a million indicators, and write threat.json.
     Threat,
+    /// The same with masking, a hard budget and threat detection together, and write controls.json.
+    Controls,
+    /// Measure only what 10,000 calls in flight add to a slow tool.
+    InFlight,
     /// Be the bare relay. The bench starts this itself.
     #[command(hide = true)]
     Relay {
@@ -111,15 +115,21 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
         return Ok(std::fs::write(arguments.out.join(name), serde_json::to_vec_pretty(&figures)?)?);
     }
     let rounds = if arguments.quick { 1 } else { arguments.rounds.max(1) };
-    if let Some(command @ (Command::Cost | Command::Threat)) = &arguments.command {
+    if let Some(command @ (Command::Cost | Command::Threat | Command::Controls)) = &arguments.command {
         let (name, figures) = match command {
             Command::Cost => ("cost.json", Box::pin(cost::measure(length, rounds)).await?),
-            _ => ("threat.json", Box::pin(threat::measure(length, rounds)).await?),
+            Command::Threat => ("threat.json", Box::pin(threat::measure(length, rounds, false)).await?),
+            _ => ("controls.json", Box::pin(threat::measure(length, rounds, true)).await?),
         };
         std::fs::create_dir_all(&arguments.out)?;
         return Ok(std::fs::write(arguments.out.join(name), serde_json::to_vec_pretty(&figures)?)?);
     }
     let mut report = Report::default();
+    if let Some(Command::InFlight) = arguments.command {
+        many_calls(&mut report, scale).await?;
+        report.show_many_calls();
+        return report.write(&arguments.out);
+    }
 
     let governed = governed::Governed::start().await?;
     let relay = rival::Relay::start(governed.host()).await?;
@@ -137,11 +147,7 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
         return Ok(());
     }
 
-    report::say("many calls in flight");
-    // The first asks for more calls a second than two cores make, the second for a third of that.
-    for tool_seconds in [1, 3] {
-        report.many_calls(many::calls(10_000 / scale, tool_seconds).await?);
-    }
+    many_calls(&mut report, scale).await?;
     report::say("many Runtime connections");
     report.many_runtimes(many::runtimes(1_000 / scale).await?);
     report::say("many sessions");
@@ -150,5 +156,14 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
     report.cluster(cluster::measure(length, 200 / scale).await?);
     report.write(&arguments.out)?;
     report.show(&arguments.out);
+    Ok(())
+}
+
+async fn many_calls(report: &mut Report, scale: usize) -> anyhow::Result<()> {
+    report::say("many calls in flight");
+    // The first asks for about as many calls a second as two cores make, the others for a third of that.
+    for (protocol, tool_seconds) in [(Protocol::Grpc, 1), (Protocol::Grpc, 3), (Protocol::Mcp, 3)] {
+        report.many_calls(Box::pin(many::calls(protocol, 10_000 / scale, tool_seconds)).await?);
+    }
     Ok(())
 }

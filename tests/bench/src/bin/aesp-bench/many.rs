@@ -1,7 +1,13 @@
-use std::time::Duration;
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicI64, Ordering::Relaxed},
+    },
+    time::Duration,
+};
 
 use aesp_sdk::v1::ListRuntimesRequest;
-use aesp_tests::{Contract, Worker, procfs, scrape, until};
+use aesp_tests::{Contract, McpClient, Worker, load::Call, procfs, scrape, until};
 use anyhow::ensure;
 use futures::{StreamExt, TryStreamExt, stream};
 use serde::Serialize;
@@ -17,9 +23,16 @@ const ROUNDS: u32 = 4;
 const IDLE: Duration = Duration::from_secs(60);
 const IN_MEMORY: &str = "aesp_session_actors";
 
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(crate) enum Protocol {
+    Grpc,
+    Mcp,
+}
+
 /// What many calls in flight added to a slow tool.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct ManyCalls {
+    pub(crate) protocol: Protocol,
     pub(crate) tool_seconds: u64,
     pub(crate) in_flight: usize,
     pub(crate) calls: u64,
@@ -51,7 +64,11 @@ pub(crate) struct ManySessions {
 }
 
 /// Keeps `in_flight` calls of a tool under way that takes `tool_seconds`, each caller at a time of its own.
-pub(crate) async fn calls(in_flight: usize, tool_seconds: u64) -> anyhow::Result<ManyCalls> {
+pub(crate) async fn calls(
+    protocol: Protocol,
+    in_flight: usize,
+    tool_seconds: u64,
+) -> anyhow::Result<ManyCalls> {
     let takes = Duration::from_secs(tool_seconds);
     let (host, tenant, account, certificate) = governed::host().await?;
     tenant.offer(Contract::new("rest")).await?;
@@ -64,17 +81,26 @@ pub(crate) async fn calls(in_flight: usize, tool_seconds: u64) -> anyhow::Result
         });
         workers.push(Worker::start(runtime).await?);
     }
-    let mut sessions = Vec::new();
+    let mut clients = Vec::new();
     for _ in 0..CLIENTS {
-        sessions.push(account.client(&host)?.session(governed::HOUR).await?);
+        clients.push(match protocol {
+            Protocol::Grpc => {
+                load::over_grpc(&account.client(&host)?.session(governed::HOUR).await?, "rest", &json!({}))
+            }
+            Protocol::Mcp => {
+                over_mcp(McpClient::new(&host, Some(&account.api_key), None)?.shake_hands().await?)
+            }
+        });
     }
-    let seen = load::run_spread(&sessions, "rest", &json!({}), in_flight, takes * ROUNDS, takes).await?;
+    let seen =
+        load::run_spread(|n| Arc::clone(&clients[n % CLIENTS]), in_flight, takes * ROUNDS, takes).await?;
     ensure!(!seen.latencies.is_empty(), "no call succeeded: {:?}", seen.why);
     if let Some(why) = &seen.why {
         crate::report::say(&format!("  {} calls failed, one with {why}", seen.failed));
     }
     let added = |q: f64| seen.latencies.value_at_quantile(q) as f64 / 1e3 - takes.as_secs_f64() * 1e3;
     Ok(ManyCalls {
+        protocol,
         tool_seconds,
         in_flight,
         calls: seen.latencies.len(),
@@ -82,6 +108,19 @@ pub(crate) async fn calls(in_flight: usize, tool_seconds: u64) -> anyhow::Result
         added_p50_ms: added(0.5),
         added_p95_ms: added(0.95),
         added_p99_ms: added(0.99),
+    })
+}
+
+fn over_mcp(client: McpClient) -> Call {
+    let shared = Arc::new((client, AtomicI64::new(1)));
+    Arc::new(move || {
+        let shared = Arc::clone(&shared);
+        Box::pin(async move {
+            let result =
+                shared.0.call_as(shared.1.fetch_add(1, Relaxed), "rest", json!({}), json!({})).await?;
+            ensure!(result["isError"] != true, "{result}");
+            Ok(())
+        })
     })
 }
 

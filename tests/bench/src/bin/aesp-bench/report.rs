@@ -75,6 +75,23 @@ impl Report {
         Ok(())
     }
 
+    pub(crate) fn show_many_calls(&self) {
+        for seen in &self.many_calls {
+            say(&format!(
+                "\n{:?}, {} calls in flight on a tool that takes {} s: {} calls, {} failed; added p50 {:.1} ms, p95 {:.1} ms, \
+                 p99 {:.1} ms",
+                seen.protocol,
+                seen.in_flight,
+                seen.tool_seconds,
+                seen.calls,
+                seen.failed,
+                seen.added_p50_ms,
+                seen.added_p95_ms,
+                seen.added_p99_ms
+            ));
+        }
+    }
+
     pub(crate) fn show(&self, folder: &Path) {
         say("\nin flight  side       calls/s    p50 ms    p95 ms    p99 ms  host CPU µs/call  failed");
         for row in &self.comparison {
@@ -107,19 +124,7 @@ impl Report {
                 of(|ratio| ratio.host_cpu)
             ));
         }
-        for seen in &self.many_calls {
-            say(&format!(
-                "\n{} calls in flight on a tool that takes {} s: {} calls, {} failed; added p50 {:.1} ms, p95 {:.1} ms, \
-                 p99 {:.1} ms",
-                seen.in_flight,
-                seen.tool_seconds,
-                seen.calls,
-                seen.failed,
-                seen.added_p50_ms,
-                seen.added_p95_ms,
-                seen.added_p99_ms
-            ));
-        }
+        self.show_many_calls();
         if let Some(seen) = &self.many_runtimes {
             say(&format!(
                 "{} Runtime connections: made in {:.1} s, {:.0} KiB of the Host's memory each",

@@ -10,34 +10,45 @@ use aesp_tests::{Host, HostOptions, Worker, echo, platform, until};
 use anyhow::ensure;
 use serde_json::{Value, json};
 
-use crate::{governed::HOUR, load};
+use crate::{cost, governed::HOUR, load};
 
 const INDICATORS: u64 = 1_000_000;
 
-pub(crate) async fn measure(length: Duration, rounds: usize) -> anyhow::Result<Value> {
+/// With `all_controls`, the first node also masks personal data and has a hard budget.
+pub(crate) async fn measure(length: Duration, rounds: usize, all_controls: bool) -> anyhow::Result<Value> {
     let mut list = String::new();
     for number in 0..INDICATORS {
         writeln!(list, "host-{number}.bad.example")?;
     }
     let feed = tempfile::NamedTempFile::new()?;
     std::fs::write(&feed, list)?;
-    let (_off, _idle, without) = start(Vec::new(), "off", "off").await?;
-    let (_on, _busy, with) =
-        start(vec![format!("threat.feeds.bench.file={}", feed.path().display())], "on", "record").await?;
+    let (_off, _idle, without) = start(Vec::new(), ["off", "off"], false).await?;
+    let (_on, _busy, with) = start(
+        vec![format!("threat.feeds.bench.file={}", feed.path().display())],
+        ["on", "record"],
+        all_controls,
+    )
+    .await?;
+    let what = if all_controls { "masking, a hard budget and threat detection" } else { "threat detection" };
     let args = json!({ "text": format!("https://docs.example/{}", "x".repeat(224)) });
-    Ok(load::compare([without, with], &args, (length, rounds), "threat detection").await?.1)
+    Ok(load::compare([without, with], &args, (length, rounds), what).await?.1)
 }
 
 /// The tool is untrusted and acts, so that each call is checked and each result is learned.
 async fn start(
     settings: Vec<String>,
-    behaviour: &str,
-    provenance: &str,
+    [behaviour, provenance]: [&str; 2],
+    all_controls: bool,
 ) -> anyhow::Result<(Host, Worker, Session)> {
     let host = Host::with(HostOptions { set: settings, ..HostOptions::default() }).await?;
     let administrator = host.administrator()?;
     let tenant = platform::create_tenant(&administrator, "acme").await?;
-    for (key, value) in [("threat.behaviour", behaviour), ("threat.provenance", provenance)] {
+    let mut chosen = vec![("threat.behaviour", behaviour), ("threat.provenance", provenance)];
+    if all_controls {
+        chosen.push(("privacy.mode", "enforce"));
+        cost::charge(&administrator, tenant.id()).await?;
+    }
+    for (key, value) in chosen {
         let (tenant_id, key, value) = (tenant.id().into(), key.into(), value.into());
         administrator
             .configuration()

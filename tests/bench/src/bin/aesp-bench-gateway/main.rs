@@ -1,0 +1,129 @@
+//! MCP calls through the Host and through another gateway, in one run, to the same upstream server.
+
+mod client;
+mod sides;
+mod upstream;
+
+use std::{
+    io::Write,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use aesp_tests::{load, procfs};
+use anyhow::Context;
+use clap::Parser;
+use serde_json::{Value, json};
+use tokio::{net::TcpListener, task::JoinSet, time::sleep};
+
+use crate::sides::{Side, Sides};
+
+/// Clients, and the bytes of their messages.
+const LOADS: [(usize, usize); 4] = [(64, 100), (16, 100), (1, 100), (16, 100_000)];
+/// The calls of each of 64 clients over which the store's growth is measured.
+const CALLS_EACH: u32 = 1_024;
+/// Longer than the log's consumers lag.
+const CATCH_UP: Duration = Duration::from_secs(3);
+
+/// Measures MCP calls a second beside another gateway.
+#[derive(Parser, Debug)]
+struct Arguments {
+    /// The gateway. It is started as `PEER -f FILE`, with the file and the variables of tests/bench/agentgateway.yaml.
+    peer: PathBuf,
+    /// How long each side is measured in a round.
+    #[arg(long, default_value_t = 3)]
+    seconds: u64,
+    /// How often the sides take turns.
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u16).range(1..))]
+    rounds: u16,
+    /// The folder for bench-gateway.json.
+    #[arg(long, default_value = "target/out")]
+    out: PathBuf,
+}
+
+#[tokio::main]
+async fn main() -> anyhow::Result<()> {
+    let arguments = Arguments::parse();
+    // Fails only when one is installed, which is then this one.
+    drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let url = format!("http://{}/mcp", listener.local_addr()?);
+    let mut serving = JoinSet::new();
+    serving.spawn(upstream::serve(listener));
+    let sides = Box::pin(Sides::start(&arguments.peer, &url)).await?;
+    let store = growth(&sides.all[1], &sides.store).await?;
+    let mut rows = Vec::new();
+    say("clients   bytes  side                 calls/s  of the peer's (range)   p50 ms  CPU µs a call");
+    for load in LOADS {
+        rows.extend(compare(&sides, load, &arguments).await?);
+    }
+    std::fs::create_dir_all(&arguments.out)?;
+    let report = serde_json::to_vec_pretty(&json!({ "rows": rows, "store": store }))?;
+    Ok(std::fs::write(arguments.out.join("bench-gateway.json"), report)?)
+}
+
+/// Measures by how much the store's file grows for a call, and how much the node writes for it.
+async fn growth(side: &Side, store: &Path) -> anyhow::Result<Value> {
+    let call = side.target.clients(64, 100).await?;
+    let after_calls = async || {
+        let lane = async || {
+            for _ in 0..CALLS_EACH {
+                call().await?;
+            }
+            anyhow::Ok(())
+        };
+        futures::future::try_join_all((0..64).map(|_| lane())).await?;
+        sleep(CATCH_UP).await;
+        anyhow::Ok([store.metadata()?.len(), procfs::written_bytes(side.pids[0])?])
+    };
+    // The first calls also make the free pages that later commits use again.
+    let (before, after) = (after_calls().await?, after_calls().await?);
+    let [grown, written] = [0, 1].map(|at| (after[at] - before[at]) / u64::from(64 * CALLS_EACH));
+    say(&format!("for a call of 64 clients the store grows by {grown} bytes, and {written} are written\n"));
+    Ok(json!({ "grown_bytes": grown, "written_bytes": written }))
+}
+
+/// Returns each side's medians. A ratio is that of two rates of one round.
+async fn compare(
+    sides: &Sides,
+    (clients, bytes): (usize, usize),
+    arguments: &Arguments,
+) -> anyhow::Result<Vec<Value>> {
+    let mut seen = [Vec::new(), Vec::new(), Vec::new()];
+    for round in 0..usize::from(arguments.rounds) {
+        for turn in 0..seen.len() {
+            let at = (round + turn) % seen.len();
+            let Side { name, target, pids } = &sides.all[at];
+            let call = target.clients(clients, bytes).await?;
+            let measured = load::measure(&call, pids, clients, Duration::from_secs(arguments.seconds));
+            seen[at].push(measured.await.context(*name)?);
+        }
+    }
+    let row = |(side, rounds): (&Side, &Vec<load::Figures>)| {
+        let of = |figure: fn(&load::Figures) -> f64| spread(rounds.iter().map(figure))[1];
+        let (rate, p50, cpu) = (of(|one| one.per_second), of(|one| one.p50), of(|one| one.cpu_us as f64));
+        let ratios = rounds.iter().zip(&seen[0]).map(|(own, peer)| own.per_second / peer.per_second);
+        let ([least, ratio, most], name) = (spread(ratios), side.name);
+        say(&format!(
+            "{clients:7} {bytes:7}  {name:18} {rate:9.0} {ratio:10.2} ({least:.2}–{most:.2}) {p50:8.2} {cpu:14.0}"
+        ));
+        json!({
+            "side": name, "clients": clients, "bytes": bytes,
+            "calls_per_second": rate, "ratio": ratio, "p50_ms": p50, "cpu_us": cpu,
+        })
+    };
+    Ok(sides.all.iter().zip(&seen).map(row).collect())
+}
+
+/// Returns the least, the median and the most.
+fn spread(values: impl Iterator<Item = f64>) -> [f64; 3] {
+    let mut values = Vec::from_iter(values);
+    values.sort_by(f64::total_cmp);
+    let last = values.len() - 1;
+    [values[0], f64::midpoint(values[last / 2], values[last.div_ceil(2)]), values[last]]
+}
+
+fn say(line: &str) {
+    // With nobody looking, the file has it.
+    drop(writeln!(std::io::stdout().lock(), "{line}"));
+}

@@ -1,0 +1,129 @@
+//! Starts the gateways in front of one upstream server.
+
+use std::{
+    fs::{self, File},
+    path::{Path, PathBuf},
+    process::Stdio,
+};
+
+use aesp_sdk::{
+    Credentials,
+    v1::{AuthenticateServiceAccountRequest, RegisterRuntimeRequest},
+};
+use aesp_tests::{HostOptions, McpClient, Process, World, command::json_of, reserve_port, until};
+use anyhow::Context;
+use data_encoding::BASE64URL_NOPAD;
+use serde_json::Value;
+use tempfile::NamedTempFile;
+use tokio::process::{Child, Command};
+
+use crate::client::{Target, trusting};
+
+const PEER_CONFIG: &str = include_str!("../../../agentgateway.yaml");
+
+/// One way to the upstream server.
+pub(crate) struct Side {
+    pub(crate) name: &'static str,
+    pub(crate) target: Target,
+    /// The processes that are the gateway.
+    pub(crate) pids: Vec<u32>,
+}
+
+pub(crate) struct Sides {
+    /// The peer, the node with its own bridge, and the node with a separate one.
+    pub(crate) all: [Side; 3],
+    /// LMDB's file.
+    pub(crate) store: PathBuf,
+    _running: (Child, Process, World, NamedTempFile),
+}
+
+impl Sides {
+    pub(crate) async fn start(peer: &Path, upstream: &str) -> anyhow::Result<Self> {
+        let servers = NamedTempFile::new()?;
+        fs::write(&servers, format!("[[servers]]\nurl = {upstream:?}\nprefix = \"in_\"\n"))?;
+        let set = vec![
+            "bridge.runtime_id=inside".to_owned(),
+            format!("bridge.file={}", servers.path().display()),
+            "tokens.access_ttl_seconds=3600".to_owned(),
+        ];
+        let mut world = World::with(HostOptions { set, ..HostOptions::default() }).await?;
+        for prefix in ["in_", "by_"] {
+            let mut import = world.host.command();
+            import.env("AESP_API_KEY", world.host.administrator_key());
+            import.args([
+                "import",
+                "mcp",
+                "--tenant",
+                "acme",
+                "--activate",
+                "--url",
+                upstream,
+                "--prefix",
+                prefix,
+            ]);
+            json_of(import).await?;
+        }
+        let registration = RegisterRuntimeRequest {
+            runtime_id: "inside".into(),
+            certificate_identity: "node:inside".into(),
+            tenant_ids: vec![world.acme.id().into()],
+            contracts: vec!["*".into()],
+            ..Default::default()
+        };
+        world.administrator.runtimes().register_runtime(registration).await?;
+        let (mut bridge, own) = (world.host.command(), &world.certificate);
+        bridge.env("AESP_CLIENT_CERT", &own.certificate).env("AESP_CLIENT_KEY", &own.key);
+        bridge.args(["runtime", "mcp", "--runtime-id", "worker", "--url", upstream, "--prefix", "by_"]);
+        let bridge = Process::start(bridge, &world.host.folder().join("bridge.log"))?;
+
+        let login = AuthenticateServiceAccountRequest { api_key: world.agent.api_key.clone() };
+        let mut logins = world.host.client(Credentials::Anonymous)?.authentication();
+        let token = logins.authenticate_service_account(login).await?.into_inner().access_token;
+        let (port, tls) = (reserve_port()?, trusting(&world.host.ca())?);
+        let peer = start_peer(peer, &world, port, upstream, &token).await?;
+        let side = |name, port, tool, pids| Side {
+            name,
+            target: Target { port, tool, token: token.clone(), tls: tls.clone() },
+            pids,
+        };
+        let (node, https) = (world.host.process().id(), world.host.https().port());
+        let all = [
+            side("peer", port, "echo", Vec::from_iter(peer.id())),
+            side("bridge in the node", https, "in_echo", vec![node]),
+            side("separate bridge", https, "by_echo", vec![node, bridge.id()]),
+        ];
+        for side in &all {
+            let answers = until(side.name, async || side.target.clients(1, 100).await?().await).await;
+            answers.with_context(|| {
+                fs::read_to_string(world.host.folder().join("peer.log")).unwrap_or_default()
+            })?;
+        }
+        let store = world.host.folder().join("data/store/data.mdb");
+        Ok(Self { all, store, _running: (peer, bridge, world, servers) })
+    }
+}
+
+/// Starts the peer with the node's certificate. It accepts the node's tokens.
+async fn start_peer(
+    program: &Path,
+    world: &World,
+    port: u16,
+    upstream: &str,
+    token: &str,
+) -> anyhow::Result<Child> {
+    let (folder, client) = (world.host.folder(), McpClient::new(&world.host, None, None)?);
+    let jwks = client.request(hyper::Method::GET, &client.url().replace("/mcp", "/.well-known/jwks.json"));
+    let [config, keys, log] = ["peer.yaml", "jwks.json", "peer.log"].map(|name| folder.join(name));
+    fs::write(&config, PEER_CONFIG)?;
+    fs::write(&keys, jwks.send().await?.bytes().await?)?;
+    let claims = token.split('.').nth(1).context("the token is no JWT")?;
+    let claims: Value = serde_json::from_slice(&BASE64URL_NOPAD.decode(claims.as_bytes())?)?;
+    let issuer = claims["iss"].as_str().context("the token has no issuer")?;
+    let (log, pki) = (File::create(log)?, folder.join("data/pki"));
+    let mut command = Command::new(program);
+    command.arg("-f").arg(config).env("BENCH_PORT", port.to_string()).env("BENCH_UPSTREAM", upstream);
+    command.env("BENCH_CERTIFICATE", pki.join("server.pem")).env("BENCH_KEY", pki.join("server.key"));
+    command.env("BENCH_ISSUER", issuer).env("BENCH_JWKS", keys);
+    command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).kill_on_drop(true);
+    command.spawn().with_context(|| format!("{} can't be started", program.display()))
+}
