@@ -4,9 +4,12 @@
 //! A block has the key of its last event. Its value is a zero byte, with which no leaf begins, and a zstd frame of its events' rows.
 //! [`range`] returns the same rows whether they are in blocks or not.
 
+use std::sync::{Arc, LazyLock};
+
 use aesp_proto::TenantId;
 use aesp_storage::{Kind, Range, Transaction};
 use bytes::{Buf, Bytes};
+use quick_cache::sync::Cache;
 
 use crate::{
     Error, cold,
@@ -27,6 +30,11 @@ const FEW_ROWS: usize = 8;
 const MANY_ROWS: usize = 256;
 
 pub(crate) type Row = (Bytes, Bytes);
+/// A block's value, and its rows.
+type Unpacked = (Bytes, Arc<[Row]>);
+
+/// The blocks that were read last, 10 MB at most: exports, archives and searches read a block's events one commit at a time.
+static UNPACKED: LazyLock<Cache<Bytes, Unpacked>> = LazyLock::new(|| Cache::new(48));
 
 /// Packs the events up to `last` that follow the last block, as far as they fill blocks.
 ///
@@ -63,9 +71,8 @@ pub async fn pack(tx: &Transaction, tenant: TenantId, last: Position) -> Result<
 /// Removes the events before the key `end`, also from a block that goes on behind it.
 pub(crate) async fn clear_before(tx: &Transaction, end: &[u8]) -> Result<(), Error> {
     if let Some(block) = next(tx, end, false).await?.filter(is_block) {
-        let mut kept = unpack(block)?;
-        kept.retain(|(key, _)| key.as_ref() >= end);
-        write(tx, &kept)?;
+        let rows = unpack(block)?;
+        write(tx, &rows[before(&rows, end)..])?;
     }
     Ok(tx.clear_range_raw(&end[..PREFIX_BYTES], end)?)
 }
@@ -80,12 +87,13 @@ pub(crate) async fn range(tx: &Transaction, range: Range) -> Result<Vec<Row>, Er
             found.push(row);
             return Ok(());
         }
-        let mut inside = unpack(row)?;
-        inside.retain(|(key, _)| range.start.as_slice() <= key && key < &range.end);
+        let (rows, left) = (unpack(row)?, range.limit - found.len());
+        let inside = rows[..before(&rows, &range.end)].iter().skip(before(&rows, &range.start)).cloned();
         if range.reverse {
-            inside.reverse();
+            found.extend(inside.rev().take(left));
+        } else {
+            found.extend(inside.take(left));
         }
-        found.extend(inside.into_iter().take(range.limit - found.len()));
         Ok::<_, Error>(())
     };
     // The first row behind the range may be a block that begins in it.
@@ -119,14 +127,23 @@ pub(crate) async fn range(tx: &Transaction, range: Range) -> Result<Vec<Row>, Er
     {
         add(&mut found, block)?;
     }
+    // LMDB's reads never wait, so a long scan would keep the thread from the node's lease and its peers.
+    if found.len() > FEW_ROWS {
+        tokio::task::yield_now().await;
+    }
     Ok(found)
 }
 
 /// Reads the leaf of an event's key, if it is in the store.
 pub(crate) async fn get(tx: &Transaction, key: &[u8]) -> Result<Option<Bytes>, Error> {
     let Some(row) = next(tx, key, true).await? else { return Ok(None) };
-    let rows = if is_block(&row) { unpack(row)? } else { vec![row] };
-    Ok(rows.into_iter().find(|(found, _)| found == key).map(|(_, leaf)| leaf))
+    let rows = if is_block(&row) { unpack(row)? } else { [row].into() };
+    Ok(rows.get(before(&rows, key)).filter(|(found, _)| found == key).map(|(_, leaf)| leaf.clone()))
+}
+
+/// Returns how many of the rows lie before a key.
+fn before(rows: &[Row], key: &[u8]) -> usize {
+    rows.partition_point(|(at, _)| at.as_ref() < key)
 }
 
 /// Returns the first row of a tenant's events at or behind a key.
@@ -156,7 +173,11 @@ fn write(tx: &Transaction, rows: &[Row]) -> Result<(), Error> {
     Ok(tx.set_raw(last, &[&[MARK], frame.as_slice()].concat())?)
 }
 
-pub(crate) fn unpack((key, value): Row) -> Result<Vec<Row>, Error> {
+pub(crate) fn unpack((key, value): Row) -> Result<Arc<[Row]>, Error> {
+    // INVARIANT: only for the same bytes, so a change in the store is seen.
+    if let Some((_, rows)) = UNPACKED.get(&key).filter(|(known, _)| *known == value) {
+        return Ok(rows);
+    }
     let body = value.get(1..).and_then(|frame| zstd::bulk::decompress(frame, BODY_BYTES).ok());
     let rows = body.and_then(|body| split(body.into()));
     // A block holds only its own tenant's events, up to its key.
@@ -164,7 +185,9 @@ pub(crate) fn unpack((key, value): Row) -> Result<Vec<Row>, Error> {
         rows.last().is_some_and(|(last, _)| *last == key)
             && rows[0].0.get(..PREFIX_BYTES) == key.get(..PREFIX_BYTES)
     };
-    rows.filter(is_own).ok_or(Error::Damaged("a block of events"))
+    let rows = Arc::from(rows.filter(is_own).ok_or(Error::Damaged("a block of events"))?);
+    UNPACKED.insert(key, (value, Arc::clone(&rows)));
+    Ok(rows)
 }
 
 /// Writes rows in the order of their keys, each as `length of the key (1) | key | length of the value (4, big-endian) | value`.
@@ -266,7 +289,7 @@ mod tests {
         let rows: [Row; 2] = [1, 2].map(|place| (key(place).into(), Bytes::from_static(b"\x08leaf")));
         let value =
             Bytes::from([vec![MARK], zstd::bulk::compress(&join(&rows).unwrap(), 1).unwrap()].concat());
-        assert_eq!(unpack((key(2).into(), value.clone())).unwrap(), rows);
+        assert_eq!(*unpack((key(2).into(), value.clone())).unwrap(), rows);
         assert!(unpack((key(3).into(), value.clone())).is_err());
         assert!(unpack((key(2).into(), value.slice(..value.len() - 1))).is_err());
     }
