@@ -4,6 +4,7 @@ use aesp_proto::{Backoff, Clock, Entropy, Timestamp, WriterId};
 use aesp_storage::{Error as StoreError, Store};
 use tokio::{
     sync::watch,
+    task::yield_now,
     time::{Instant, timeout},
 };
 use tracing::{info, warn};
@@ -44,6 +45,9 @@ pub(crate) struct Writer {
 /// Units that may be taken out before the batch is halved at each further one, so that many bad units don't make all
 /// the good ones run again and again.
 const RERUNS: usize = 8;
+/// How often the writer lets others run before a commit, and the batch for which it doesn't.
+const GATHER_TURNS: usize = 4;
+const GATHER_UNITS: usize = 32;
 
 type Units = Vec<Arc<dyn Unit>>;
 
@@ -88,7 +92,26 @@ impl Writer {
     async fn run(&mut self) {
         while let Some(units) = self.queue.take(self.options.batch_units).await {
             self.metrics().queue_depth.set(i64::try_from(self.queues.waiting()).unwrap_or(i64::MAX));
+            let is_busy = units.len() > 1;
             self.commit(units).await;
+            if is_busy {
+                self.gather().await;
+            }
+        }
+    }
+
+    /// Lets the tasks that are ready run first, while they add to a small batch. A commit costs about as much CPU as a call, whatever
+    /// it holds. On an idle node this returns at once.
+    async fn gather(&self) {
+        for _ in 0..GATHER_TURNS {
+            let before = self.queue.waiting();
+            if before >= GATHER_UNITS {
+                break;
+            }
+            yield_now().await;
+            if self.queue.waiting() == before {
+                break;
+            }
         }
     }
 
