@@ -24,8 +24,10 @@ pub(crate) struct Inspection {
 impl Inspection {
     /// Learns a result, before the caller sees it. Returns the version that the next commit stores.
     pub(crate) fn learn(&self, result: &FunctionResult, event: Option<EventId>) -> u64 {
-        let error = result.error.as_ref().map_or("", |error| &error.message);
-        self.learn_all(&[&result.content_json, error.as_bytes()], event)
+        match &result.error {
+            Some(error) => self.learn_all(&[&result.content_json, error.message.as_bytes()], event),
+            None => self.learn_all(&[&result.content_json], event),
+        }
     }
 
     /// The same for any output, such as a part of a stream.

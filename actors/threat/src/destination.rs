@@ -44,6 +44,13 @@ impl Destination {
         if text.len() < 3 || text.len() > MAX_BYTES {
             return None;
         }
+        let has_digest_length = |text: &str| matches!(text.len(), 32 | 40 | 64 | 128);
+        // Most values are words.
+        if !has_digest_length(text)
+            && !text.bytes().any(|byte| matches!(byte, b'.' | b':' | b'@' | b'%' | b'0'..=b'9'))
+        {
+            return None;
+        }
         let of = |kind, value| Some(Self { kind, value });
         // Before decoding: `%2F` in the user's part must not end the authority.
         if let Some(url) = text.contains("://").then(|| Self::url(text)).flatten() {
@@ -65,7 +72,7 @@ impl Destination {
             let domain = url::Host::parse(domain.trim_end_matches('.')).ok()?.to_string();
             return is_domain(&domain).then(|| Self { kind: Kind::Email, value: format!("{name}@{domain}") });
         }
-        if matches!(text.len(), 32 | 40 | 64 | 128) && text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+        if has_digest_length(&text) && text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
             return of(Kind::Hash, text);
         }
         if let Some(number) = Self::number(text.strip_prefix("tel:").unwrap_or(&text)) {
@@ -82,12 +89,13 @@ impl Destination {
         let host = host.trim_end_matches('.');
         let host = host.strip_prefix("www.").unwrap_or(host);
         let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
-        let query = url.query().map(|query| format!("?{query}")).unwrap_or_default();
-        let rest = decoded(&format!("{port}{}{query}", url.path().trim_end_matches('/'))).to_lowercase();
+        let query = url.query().map_or(["", ""], |query| ["?", query]);
+        let rest =
+            decoded(&[&port, url.path().trim_end_matches('/'), query[0], query[1]].concat()).to_lowercase();
         Some(if rest.is_empty() {
             Self { kind: Kind::Host, value: host.trim_matches(['[', ']']).to_owned() }
         } else {
-            Self { kind: Kind::Url, value: format!("{host}{rest}") }
+            Self { kind: Kind::Url, value: [host, &rest].concat() }
         })
     }
 
