@@ -9,6 +9,7 @@ use aesp_proto::{
     DispatchId, Error, ErrorCode, actions,
     v1::{EventType, InvokeRequest, InvokeResponse, Outcome},
 };
+use futures::future::BoxFuture;
 
 use crate::{
     Caller, Calls,
@@ -44,8 +45,19 @@ impl Calls {
         })
     }
 
-    /// Takes a call through its stages. Returns its ids with the reply.
-    pub(crate) async fn start(
+    /// Takes a call through its stages. Returns its ids with the reply. Boxed, so that the stages are compiled once and here, not in each
+    /// caller's crate, which may be optimised for size.
+    #[inline(never)]
+    pub(crate) fn start(
+        &self,
+        caller: Caller,
+        request: InvokeRequest,
+        parts: Option<Parts>,
+    ) -> BoxFuture<'_, Result<(String, String, Reply), Error>> {
+        Box::pin(self.parse_and_run(caller, request, parts))
+    }
+
+    async fn parse_and_run(
         &self,
         caller: Caller,
         request: InvokeRequest,
