@@ -67,7 +67,7 @@ class Stub:
     @classmethod
     async def start(cls, pki: Pki, *, certificates=False):
         stub = cls()
-        leaf = pki.authority.issue_cert("localhost")
+        leaf = pki.authority.issue_cert("127.0.0.1")
         pair = (leaf.private_key_pem.bytes(), b"".join(pem.bytes() for pem in leaf.cert_chain_pems))
         credentials = grpc.ssl_server_credentials([pair], pki.ca.read_bytes() if certificates else None, certificates)
         stub.server = grpc.aio.server()
@@ -97,8 +97,9 @@ class Stub:
         connect = grpc.stream_stream_rpc_method_handler(stub.connect, RuntimeFrame.FromString, _serialize)
         handler = grpc.method_handlers_generic_handler("aesp.v1.RuntimeService", {"Connect": connect})
         stub.server.add_generic_rpc_handlers((handler,))
-        port = stub.server.add_secure_port("localhost:0", credentials)
-        stub.url = f"https://localhost:{port}"
+        # An address, not a name: for "localhost" the port is chosen on IPv6, and another process may have it on IPv4.
+        port = stub.server.add_secure_port("127.0.0.1:0", credentials)
+        stub.url = f"https://127.0.0.1:{port}"
         await stub.server.start()
         return stub
 

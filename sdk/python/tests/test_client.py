@@ -133,7 +133,7 @@ async def test_a_certificate_that_the_host_does_not_accept_is_said_so(pki, tmp_p
     # Neither gRPC's own server nor asyncio's says why it closes; the Host does, as OpenSSL does on a socket.
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=pki.ca)
     context.verify_mode = ssl.CERT_REQUIRED
-    pki.authority.issue_cert("localhost").configure_cert(context)
+    pki.authority.issue_cert("127.0.0.1").configure_cert(context)
     other = Pki(tmp_path_factory.mktemp("other"))
 
     def refuse_one(listener):
@@ -142,7 +142,7 @@ async def test_a_certificate_that_the_host_does_not_accept_is_said_so(pki, tmp_p
 
     with socket.create_server(("127.0.0.1", 0)) as listener:
         refusing = asyncio.create_task(asyncio.to_thread(refuse_one, listener))
-        url = f"https://localhost:{listener.getsockname()[1]}"
+        url = f"https://127.0.0.1:{listener.getsockname()[1]}"
         async with Client(url, ca=pki.ca, certificate=other.certificate, key=other.key) as agent:
             with pytest.raises(AespError) as caught:
                 await agent.session()

@@ -40,7 +40,7 @@ export class Pki {
   }
 
   issue(name: string): void {
-    writeFileSync(join(this.folder, "names"), "subjectAltName=DNS:localhost");
+    writeFileSync(join(this.folder, "names"), "subjectAltName=IP:127.0.0.1");
     const key = ["req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", `/CN=${name}`];
     this.#openssl(...key, "-keyout", `${name}.key`, "-out", `${name}.csr`);
     const sign = ["x509", "-req", "-days", "1", "-CA", "ca.pem", "-CAkey", "ca.key", "-CAcreateserial", "-extfile", "names"];
@@ -108,9 +108,10 @@ export class Stub {
     const pair = { private_key: pki.read("server.key"), cert_chain: pki.read("server.pem") };
     const credentials = ServerCredentials.createSsl(pki.read("ca.pem"), [pair], false);
     const port = await new Promise<number>((resolve, reject) => {
-      stub.server.bindAsync("localhost:0", credentials, (error, bound) => (error ? reject(error) : resolve(bound)));
+      // An address, not a name: for "localhost" the port is chosen on one family, and another process may have it on the other.
+      stub.server.bindAsync("127.0.0.1:0", credentials, (error, bound) => (error ? reject(error) : resolve(bound)));
     });
-    stub.url = `https://localhost:${port}`;
+    stub.url = `https://127.0.0.1:${port}`;
     return stub;
   }
 
