@@ -99,6 +99,11 @@ impl Overlay {
         }
     }
 
+    /// Returns the keys that have an entry of their own.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &Vec<u8>> {
+        self.entries.keys()
+    }
+
     /// Returns the keys within a range that have an entry of their own.
     pub(crate) fn keys_in(&self, range: &Range) -> Vec<Vec<u8>> {
         if range.start >= range.end {

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use crate::{Commit, Error, Store, Transaction, request::Request};
 
 /// How long the runner tries before it gives up.
-const RUN_TIME: Duration = Duration::from_secs(10);
+pub(crate) const RUN_TIME: Duration = Duration::from_secs(10);
 const BACKOFF: Backoff = Backoff::new(Duration::from_micros(500), Duration::from_millis(100));
 
 /// A [`Transaction`] whose closure may borrow for `'env`; see [`Store::run_borrowing`].
@@ -118,7 +118,12 @@ impl Store {
         Request::new(self.shared.clock.now(), &self.shared.entropy)
     }
 
-    async fn commit(&self, tx: Transaction, request: &mut Request, give_up: Instant) -> Result<(), Error> {
+    pub(crate) async fn commit(
+        &self,
+        tx: Transaction,
+        request: &mut Request,
+        give_up: Instant,
+    ) -> Result<(), Error> {
         tx.check_time()?;
         let (commit, destroyed, made) = tx.into_commit(request);
         let Some(commit) = commit else { return Ok(()) };

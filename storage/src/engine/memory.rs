@@ -84,6 +84,10 @@ impl Engine for MemoryEngine {
         }
     }
 
+    fn is_remote(&self) -> bool {
+        self.turbulence.is_some()
+    }
+
     fn watch(&self, key: &[u8]) -> Watch {
         // Under the lock of the versions, so that no commit comes between the look and the watch.
         let versions = lock(&self.versions);

@@ -7,6 +7,7 @@
 
 mod atomics;
 mod audit_keys;
+mod cached;
 mod fdb_cluster;
 mod fixture;
 mod keys;
@@ -67,6 +68,7 @@ on_every_engine! {
         a_snapshot_stands_still, transfers_keep_the_sum, an_error_writes_nothing, a_swallowed_conflict_still_reruns,
         a_removed_row_conflicts, what_was_read_ahead_conflicts_and_rehearsals_write_nothing,
     };
+    cached::{a_change_by_another_is_seen_however_the_transaction_ends, each_sees_what_the_one_before_wrote};
     ranges::{both_directions_with_limits, own_writes_are_merged, bounds_are_half_open};
     atomics::{adds_do_not_conflict, own_operations_are_read, max_is_unsigned, odd_lengths_are_filled_up};
     stamps::{keys_come_in_commit_order, one_transaction_shares_a_stamp, stamped_data_is_unreadable_before_commit, values_are_stamped};

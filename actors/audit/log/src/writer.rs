@@ -1,7 +1,7 @@
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use aesp_proto::{Backoff, Clock, Entropy, Timestamp, WriterId};
-use aesp_storage::{Error as StoreError, Store};
+use aesp_storage::{Error as StoreError, ReadCache, Store};
 use tokio::{
     sync::watch,
     task::yield_now,
@@ -35,6 +35,8 @@ pub(crate) struct Writer {
     /// Told of each commit.
     committed: watch::Sender<()>,
     chains: Arc<Chains>,
+    /// Most batches read only fences and keys, and the same ones.
+    cache: ReadCache,
     park: Backoff,
     /// Whether it ran before, and so crashed.
     started: bool,
@@ -73,6 +75,7 @@ impl Writer {
             options,
             committed,
             chains,
+            cache: ReadCache::default(),
             park: PARK,
             started: false,
             full: false,
@@ -164,7 +167,7 @@ impl Writer {
         taken_out.iter().for_each(|unit| unit.settle(None));
     }
 
-    async fn attempt(&self, units: &Units) -> Result<Appended, Failure> {
+    async fn attempt(&mut self, units: &Units) -> Result<Appended, Failure> {
         let batch = Arc::new(Batch {
             units: units.clone(),
             chains: Arc::clone(&self.chains),
@@ -174,7 +177,7 @@ impl Writer {
             limit_bytes: self.options.batch_bytes,
         });
         let started = Instant::now();
-        let run = self.store.run(move |tx| {
+        let run = self.store.run_cached(&mut self.cache, move |tx| {
             let batch = Arc::clone(&batch);
             Box::pin(async move { batch.append(tx).await })
         });
