@@ -66,7 +66,7 @@ impl Permitted {
             // The intent's own transaction looks for an earlier attempt.
             return Ok(Reserved::Run(self, running));
         }
-        if !self.keeps_outcome() {
+        if running.is_new() || !self.keeps_outcome() {
             return Ok(Reserved::Run(self, running));
         }
         match self.earlier(calls).await {

@@ -3,11 +3,13 @@ use std::sync::Arc;
 use aesp_cluster::Fence;
 use aesp_proto::{SessionId, TenantId};
 use aesp_supervision::{Address, Handle};
+use futures::future::join3;
 
 use crate::{
     Depth, Error, Sessions,
     actor::{Arguments, Message, SessionActor},
     live::{Live, Shared, forget},
+    outcome::latest_time,
     rows::{SessionKey, SessionRow, Status},
 };
 
@@ -84,18 +86,22 @@ impl Sessions {
     async fn activate(&self, tenant: TenantId, session: SessionId) -> Result<Live, Error> {
         let fence = self.0.context.shards.fence(session.as_bytes())?;
         let run = self.0.context.store.run(move |tx| Box::pin(load(tx, fence, tenant, session)));
-        let row = run.await.map_err(|error| if error.is_key_destroyed() { Error::Invalid } else { error })?;
+        let (row, latest) =
+            run.await.map_err(|error| if error.is_key_destroyed() { Error::Invalid } else { error })?;
         let now = self.now();
         let row = row.filter(|row| row.status == Status::Active && now < row.expires_at);
-        self.spawn(row.ok_or(Error::Invalid)?, fence).await
+        // A commit of the actor before may still be on its way: its id was made before now.
+        let latest = latest.max(now.0.unsigned_abs());
+        self.spawn(row.ok_or(Error::Invalid)?, latest, fence).await
     }
 
-    async fn spawn(&self, row: SessionRow, fence: Fence) -> Result<Live, Error> {
+    async fn spawn(&self, row: SessionRow, latest_id: u64, fence: Fence) -> Result<Live, Error> {
         let context = &self.0.context;
         let key = (row.tenant, row.id);
         let shared = Arc::new(Shared::new(row, self.now()));
         let arguments = Arguments {
             key,
+            latest_id,
             shared: shared.clone(),
             sessions: self.0.live.clone(),
             clock: context.clock.clone(),
@@ -108,12 +114,16 @@ impl Sessions {
     }
 }
 
+/// Returns the row, and the time of the latest invocation id.
 async fn load(
     tx: &aesp_storage::Transaction,
     fence: Fence,
     tenant: TenantId,
     session: SessionId,
-) -> Result<Option<SessionRow>, Error> {
-    fence.check(tx).await?;
-    Ok(tx.get::<SessionRow>(tenant, &SessionKey(session)).await?)
+) -> Result<(Option<SessionRow>, u64), Error> {
+    let key = SessionKey(session);
+    let (fenced, row, latest) =
+        join3(fence.check(tx), tx.get::<SessionRow>(tenant, &key), latest_time(tx, tenant, session)).await;
+    fenced?;
+    Ok((row?, latest?))
 }

@@ -14,6 +14,7 @@ use crate::{
     Error, Past,
     begin::Started,
     live::{LiveSessions, Shared, forget},
+    new_ids::NewIds,
     rows::SessionRow,
     state::{Effect, Event, Refusal, State, Ticket},
 };
@@ -23,6 +24,8 @@ pub(crate) struct SessionActor;
 
 pub(crate) struct Arguments {
     pub(crate) key: (TenantId, SessionId),
+    /// No invocation id used so far begins with a later time.
+    pub(crate) latest_id: u64,
     pub(crate) shared: Arc<Shared>,
     pub(crate) sessions: Arc<LiveSessions>,
     pub(crate) clock: Arc<dyn Clock>,
@@ -87,6 +90,7 @@ pub(crate) enum Begun {
 pub(crate) struct Acting {
     arguments: Arguments,
     state: State,
+    ids: NewIds,
     calls: HashMap<Ticket, Call>,
 }
 
@@ -110,7 +114,7 @@ impl Actor for SessionActor {
         let row = arguments.shared.row.load();
         let state = State::new(row.principal, row.expires_at);
         drop(row);
-        Ok(Acting { arguments, state, calls: HashMap::new() })
+        Ok(Acting { ids: NewIds::after(arguments.latest_id), arguments, state, calls: HashMap::new() })
     }
 
     async fn handle(
@@ -254,7 +258,8 @@ impl Acting {
                 let cancelled = CancellationToken::new();
                 let call = Call { cancel: cancelled.clone().drop_guard(), over: None };
                 self.calls.insert(ticket, call);
-                Ok(Begun::New(Started { actor: myself.clone(), invocation, ticket, cancelled }))
+                let is_new = self.ids.take(&invocation);
+                Ok(Begun::New(Started { actor: myself.clone(), invocation, ticket, cancelled, is_new }))
             }
             Effect::Joined(ticket) => {
                 let call = self.calls.get_mut(&ticket).ok_or(Error::Invalid)?;

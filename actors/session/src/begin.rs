@@ -64,6 +64,12 @@ impl Running {
         self.fence
     }
 
+    /// Tells whether the session knows that its invocation id was never used, so that it has no outcome.
+    #[must_use]
+    pub fn is_new(&self) -> bool {
+        self.started.is_new
+    }
+
     /// Returns what its commits [`remember`](crate::remember), if a policy looks at the session's past.
     #[must_use]
     pub fn memory(&self) -> Option<Memory> {
@@ -96,6 +102,7 @@ pub(crate) struct Started {
     pub(crate) invocation: Arc<str>,
     pub(crate) ticket: Ticket,
     pub(crate) cancelled: CancellationToken,
+    pub(crate) is_new: bool,
 }
 
 impl Drop for Started {

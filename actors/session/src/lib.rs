@@ -23,6 +23,7 @@ mod info;
 mod live;
 mod memory;
 mod metrics;
+mod new_ids;
 mod origin;
 mod outcome;
 mod payload;

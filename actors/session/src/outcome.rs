@@ -1,10 +1,10 @@
 use aesp_cluster::Fence;
 use aesp_proto::{DispatchId, EventId, PrincipalId, SessionId, TenantId, TimedInvocationId, Timestamp};
-use aesp_storage::{Blind, Kind, Row, Scan, Transaction, encode};
+use aesp_storage::{Blind, Kind, Range, Row, Scan, Transaction, encode, row_key};
 use futures::future::join;
 use serde::{Deserialize, Serialize};
 
-use crate::{Error, Payload};
+use crate::{Error, Payload, new_ids::millis};
 
 /// What is known of a call, by its session and invocation id. The id is the client's own text, so it is in the row, which
 /// is sealed, and in the key only blinded, but for the time that a [`TimedInvocationId`] begins with.
@@ -90,6 +90,17 @@ fn key(session: SessionId, invocation: &str, mut blind: Blind) -> (SessionId, Bl
         blind.0[..id.time_bytes().len()].copy_from_slice(id.time_bytes());
     }
     (session, blind)
+}
+
+/// Returns a time that no [`TimedInvocationId`] with a stored outcome exceeds. An id of another form makes it a random one.
+pub(crate) async fn latest_time(
+    tx: &Transaction,
+    tenant: TenantId,
+    session: SessionId,
+) -> Result<u64, Error> {
+    let prefix = row_key(tenant, Kind::OUTCOME, &encode(&session));
+    let last = tx.range_raw(Range::prefix(&prefix).limit(1).reverse(true)).await?;
+    Ok(last.first().map_or(0, |(key, _)| key.last_chunk().map_or(u64::MAX, millis)))
 }
 
 /// Returns what is known of a call.

@@ -1,13 +1,16 @@
 //! What a call costs the store: at most two reads one after the other, and one commit; two commits where the intent is
 //! recorded first. Counted at the engine, through the whole pipeline. So are the bytes that it writes, and its allocations.
 
-use std::sync::{
-    Arc,
-    atomic::{AtomicUsize, Ordering::SeqCst},
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering::SeqCst},
+    },
+    time::Duration,
 };
 
 use aesp_proto::{
-    Entropy, SystemClock,
+    Clock, Entropy, SystemClock, TimedInvocationId, Timestamp,
     v1::{InvokeRequest, InvokeResponse},
 };
 use aesp_storage::{
@@ -34,6 +37,7 @@ struct Counting {
 pub(crate) struct Counts {
     reading: AtomicUsize,
     rounds: AtomicUsize,
+    snapshots: AtomicUsize,
     commits: AtomicUsize,
     /// Of the keys and values that were written.
     bytes: AtomicUsize,
@@ -62,6 +66,7 @@ impl Counts {
 #[async_trait]
 impl Engine for Counting {
     async fn snapshot(&self) -> Result<Box<dyn Snapshot>, Error> {
+        self.counts.snapshots.fetch_add(1, SeqCst);
         let inner = self.inner.snapshot().await?;
         Ok(Box::new(CountingSnapshot { inner, counts: self.counts.clone() }))
     }
@@ -133,7 +138,7 @@ async fn calls_that_are_committed_together_read_together() {
     assert!(rounds < 24, "{rounds} rounds of reads for {commits} commits");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_call_reads_twice_and_commits_once_or_twice_with_its_intent() {
     let (pipeline, counts, _folder) = counted().await;
     let reply = pipeline.call("read", "second".into(), b"{}").await.expect("permitted");
@@ -162,13 +167,32 @@ async fn unnamed(pipeline: &Pipeline, tool: &str, invocation: String) -> InvokeR
     pipeline.calls.invoke(pipeline.caller().await.expect("known"), request).await.expect("permitted")
 }
 
+#[tokio::test(start_paused = true)]
+async fn in_a_series_of_calls_a_new_id_reads_once_and_an_unnamed_call_only_commits() {
+    let (pipeline, counts, _folder) = counted().await;
+    // The first call of each second takes the snapshot that the others share.
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    unnamed(&pipeline, "read", "first".into()).await;
+    counts.take();
+    counts.snapshots.store(0, SeqCst);
+
+    unnamed(&pipeline, "read", "second".into()).await;
+    assert_eq!(counts.take(), (0, 1), "rounds of reads, commits");
+    let later = Timestamp(SystemClock.now().0 + 3_600_000);
+    let id = TimedInvocationId::timed(later, &Entropy::from_seed(1)).to_string();
+    assert!(!pipeline.call("read", id.clone(), b"{}").await.expect("permitted").replayed);
+    assert_eq!(counts.take(), (1, 1), "rounds of reads, commits");
+    assert_eq!(counts.snapshots.load(SeqCst), 0);
+    assert!(pipeline.call("read", id, b"{}").await.expect("permitted").replayed);
+}
+
 #[tokio::test]
 async fn an_unnamed_call_keeps_its_outcome_unless_it_only_reads() {
     let (pipeline, counts, _folder) = counted().await;
     for _ in 0..2 {
         let reply = unnamed(&pipeline, "read", "same".into()).await;
         assert!(!reply.replayed && reply.receipt.is_some());
-        assert_eq!(counts.take(), (1, 1), "rounds of reads, commits");
+        assert_eq!(counts.take().1, 1, "commits");
     }
     assert!(!unnamed(&pipeline, "write", "other".into()).await.replayed);
     assert!(unnamed(&pipeline, "write", "other".into()).await.replayed);

@@ -33,3 +33,25 @@ async fn outcomes_of_timed_ids_lie_in_the_order_of_time_and_those_of_one_moment_
         assert_eq!(found.await.unwrap(), (number > 0).then(|| row(&id)));
     }
 }
+
+#[tokio::test]
+async fn an_id_with_an_outcome_is_not_new_to_the_next_actor_whatever_the_clocks_say() {
+    let node = Node::new().await;
+    let (tenant, session) = (node.tenant, node.create(3_600).await);
+    let id = |ms| TimedInvocationId::timed(Timestamp(START.0 + ms), &Entropy::from_seed(1)).to_string();
+    let ahead = id(86_400_000);
+    let running = node.run(session, &ahead).await;
+    assert!(running.is_new());
+    let (fence, row) = (running.fence(), row(&ahead));
+    node.store
+        .run_borrowing(|tx| Box::pin(write_intent(tx, fence, tenant, session, &row, false)))
+        .await
+        .unwrap();
+    running.finish();
+    assert!(!node.run(session, &ahead).await.is_new());
+    assert!(!node.run(session, &id(-1)).await.is_new(), "it is older than the actor");
+
+    let node = Node::on(node.store.clone(), node.clock.clone()).await;
+    assert!(!node.run(session, &ahead).await.is_new());
+    assert!(node.run(session, &id(86_400_001)).await.is_new());
+}
