@@ -196,8 +196,8 @@ pub(crate) fn in_text(text: &str, found: &mut impl FnMut(Destination)) {
 
 fn mentions(text: &str, found: &mut impl FnMut(Destination)) {
     let mut text = decoded(text);
-    for (spelled, plain) in SPELLINGS {
-        if text.contains(spelled) {
+    if ANY_SPELLING.is_match(&text) {
+        for (spelled, plain) in SPELLINGS {
             text = text.replace(spelled, plain).into();
         }
     }
@@ -238,6 +238,11 @@ const SPELLINGS: [(&str, &str); 12] = [
     ("[dot]", "."),
     (" (dot) ", "."),
 ];
+
+/// One pass over a text, as most have none of them.
+static ANY_SPELLING: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(&SPELLINGS.map(|(spelled, _)| regex::escape(spelled)).join("|")).expect("literals")
+});
 
 #[cfg(test)]
 mod tests {

@@ -193,8 +193,11 @@ impl Output {
     }
 
     fn header(&mut self, text: &str) {
-        let lines = text.lines().take(HEADER_LINES).map_while(|line| line.split_once(": "));
-        for (name, value) in lines.take_while(|(name, _)| name.len() <= 20) {
+        for line in text.lines().take(HEADER_LINES) {
+            let Some(colon) = line.as_bytes().windows(2).take(21).position(|pair| pair == b": ") else {
+                break;
+            };
+            let (name, value) = (&line[..colon], &line[colon + 2..]);
             if HEADERS.iter().any(|header| name.eq_ignore_ascii_case(header)) {
                 self.fields.extend(whole(value));
             }

@@ -80,14 +80,14 @@ fn is_wide(literal: &str) -> bool {
 /// Returns the position behind the string that starts at `position`.
 fn end_of_string(bytes: &[u8], mut position: usize) -> usize {
     position += 1;
-    while position < bytes.len() {
-        match bytes[position] {
-            b'"' => return position + 1,
-            b'\\' => position += 2,
-            _ => position += 1,
+    while let Some(found) = bytes.get(position..).and_then(|rest| memchr::memchr2(b'"', b'\\', rest)) {
+        position += found + 1;
+        if bytes[position - 1] == b'"' {
+            return position;
         }
+        position += 1;
     }
-    position
+    bytes.len()
 }
 
 #[derive(Clone)]
