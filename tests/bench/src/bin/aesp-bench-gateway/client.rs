@@ -23,8 +23,8 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 pub(crate) const REVISION: &str = "2025-11-25";
-/// What messages are made of, and answers must contain.
-const WORDS: &str = "all is well so far, ";
+/// What messages are made of, and answers must contain. It has a full stop and digits, so that no scan skips it.
+const WORDS: &str = "Step 12 of 40 went well. ";
 
 /// A gateway's MCP endpoint, and a tool there that echoes.
 pub(crate) struct Target {

@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use aesp_tests::{load, procfs};
+use aesp_tests::{load, on_foundationdb, procfs};
 use anyhow::Context;
 use clap::Parser;
 use serde_json::{Value, json};
@@ -51,7 +51,7 @@ async fn main() -> anyhow::Result<()> {
     let mut serving = JoinSet::new();
     serving.spawn(upstream::serve(listener));
     let sides = Box::pin(Sides::start(&arguments.peer, &url)).await?;
-    let store = growth(&sides.all[1], &sides.store).await?;
+    let store = if on_foundationdb() { Value::Null } else { growth(&sides.all[1], &sides.store).await? };
     let mut rows = Vec::new();
     say("clients   bytes  side                 calls/s  of the peer's (range)   p50 ms  CPU µs a call");
     for load in LOADS {
