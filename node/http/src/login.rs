@@ -7,7 +7,8 @@ use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error,
     v1::{
-        AuthenticateServiceAccountRequest,
+        AuthenticateServiceAccountRequest, InvokeRequest, InvokeResponse,
+        agent_service_client::AgentServiceClient,
         enterprise_authentication_service_client::EnterpriseAuthenticationServiceClient,
     },
 };
@@ -15,6 +16,7 @@ use aws_lc_rs::digest::{SHA256, digest};
 use http::{HeaderMap, HeaderValue, header};
 use quick_cache::sync::Cache;
 use tokio::time::Instant;
+use tonic::Status;
 
 use super::{
     Front, Inside,
@@ -29,6 +31,22 @@ const REMEMBERED: usize = 50_000;
 pub(crate) struct HttpCaller {
     pub(crate) caller: Caller,
     pub(crate) services: AsClient,
+}
+
+impl HttpCaller {
+    /// Makes a call through the guard's typed entry. Only one for another node's session becomes a gRPC request.
+    pub(crate) async fn invoke(
+        &self,
+        front: &Front,
+        request: InvokeRequest,
+    ) -> Result<InvokeResponse, Status> {
+        let forward = |request| async move {
+            let mut agent =
+                AgentServiceClient::new(self.services.clone()).max_decoding_message_size(usize::MAX);
+            Ok(agent.invoke(request).await?.into_inner())
+        };
+        front.guard.invoke(self.caller.clone(), request, forward).await
+    }
 }
 
 /// Lets an API key be shown where an access token is: it logs in once, and again when its token ends.

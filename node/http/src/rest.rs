@@ -2,6 +2,7 @@
 
 use std::{convert::Infallible, error::Error as _, sync::Arc, time::Duration};
 
+use aesp_call::Caller;
 use aesp_node_api::services::STRANGERS_BYTES;
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{Error, ErrorCode, Id, kind};
@@ -19,13 +20,14 @@ use axum::{
 };
 use futures::{Stream, StreamExt, stream};
 use http_body_util::LengthLimitError;
-use prost_reflect::DynamicMessage;
+use prost_reflect::{DynamicMessage, MessageDescriptor};
 use tokio::time::timeout;
 use tonic::{Status, Streaming, client::Grpc};
 
 use super::{
     Front, console,
     inside::AsClient,
+    login::HttpCaller,
     problem::{described, problem, problem_as},
     unknown_route,
 };
@@ -36,6 +38,7 @@ const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 const DOCUMENT_CACHE: &str = "public, max-age=300";
 /// The RPCs that need no permission and still a caller, who may come with an API key as everywhere else.
 const NEED_A_CALLER: [&str; 3] = ["/WhoAmI", "/GetNames", "/GetPermittedActions"];
+const INVOKE: &str = "/aesp.v1.AgentService/Invoke";
 
 /// Serves the RPCs, to requests of at most `message_bytes`.
 pub(super) fn router(front: Front, message_bytes: usize) -> Router {
@@ -74,16 +77,16 @@ async fn serve(State(rest): State<Rest>, Extension(peer): Extension<PeerInfo>, r
     }
     // A stranger costs little.
     let needs_caller = NEED_A_CALLER.iter().any(|rpc| found.route.grpc_path().as_str().ends_with(rpc));
-    let (services, most) = if found.route.is_public() && !needs_caller {
-        (rest.front.inside.as_client(&parts.headers, &peer), STRANGERS_BYTES)
+    let (caller, services, most) = if found.route.is_public() && !needs_caller {
+        (None, rest.front.inside.as_client(&parts.headers, &peer), STRANGERS_BYTES)
     } else {
         match rest.front.visitor(&parts.headers, &peer).await {
-            Ok(visitor) => (visitor.services, rest.message_bytes),
+            Ok(visitor) => (Some(visitor.caller), visitor.services, rest.message_bytes),
             Err(error) => return problem(&error),
         }
     };
     match read(body, most).await {
-        Ok(body) => rest.answer(&found, &parts, services, &body).await,
+        Ok(body) => rest.answer(&found, &parts, caller, services, &body).await,
         Err(refused) => refused,
     }
 }
@@ -104,26 +107,38 @@ async fn read(body: Body, most: usize) -> Result<Bytes, Response> {
 }
 
 impl Rest {
-    async fn answer(&self, found: &Found<'_>, parts: &Parts, services: AsClient, body: &[u8]) -> Response {
+    async fn answer(
+        &self,
+        found: &Found<'_>,
+        parts: &Parts,
+        caller: Option<Caller>,
+        services: AsClient,
+        body: &[u8],
+    ) -> Response {
         let fresh_key = Id::<kind::Request>::random(&self.front.handles.entropy).to_string();
         let (query, headers) = (parts.uri.query(), &parts.headers);
         let message = match self.api.message(found, &Asked { query, headers, body, fresh_key: &fresh_key }) {
             Ok(message) => message,
             Err(refusal) => return refused(refusal, &parts.method),
         };
-        // What the Host says is as long as it is.
-        let mut services = Grpc::new(services).max_decoding_message_size(usize::MAX);
-        let Ok(()) = services.ready().await;
-        let (request, path) = (tonic::Request::new(message), found.route.grpc_path());
-        let codec = Dynamic(found.route.output());
-        if found.route.is_stream() {
-            return match services.server_streaming(request, path, codec).await {
-                Ok(answers) => self.events(answers.into_inner()),
-                Err(status) => problem(&Error::from_status(&status)),
-            };
-        }
-        match services.unary(request, path, codec).await {
-            Ok(answer) => self.api.answer(found, &parts.uri, headers, answer.get_ref()).map(Body::from),
+        let (path, output) = (found.route.grpc_path(), found.route.output());
+        let answer = if let Some(caller) = caller.filter(|_| path == INVOKE) {
+            Box::pin(self.invoke(HttpCaller { caller, services }, &message, output)).await
+        } else {
+            // What the Host says is as long as it is.
+            let mut services = Grpc::new(services).max_decoding_message_size(usize::MAX);
+            let Ok(()) = services.ready().await;
+            let (request, codec) = (tonic::Request::new(message), Dynamic(output));
+            if found.route.is_stream() {
+                return match services.server_streaming(request, path, codec).await {
+                    Ok(answers) => self.events(answers.into_inner()),
+                    Err(status) => problem(&Error::from_status(&status)),
+                };
+            }
+            services.unary(request, path, codec).await.map(tonic::Response::into_inner)
+        };
+        match answer {
+            Ok(answer) => self.api.answer(found, &parts.uri, headers, &answer).map(Body::from),
             Err(status) => {
                 let error = Error::from_status(&status);
                 if error.code() == ErrorCode::StateConflict && headers.contains_key(header::IF_MATCH) {
@@ -132,6 +147,23 @@ impl Rest {
                 problem(&error)
             }
         }
+    }
+
+    async fn invoke(
+        &self,
+        mut client: HttpCaller,
+        message: &DynamicMessage,
+        output: MessageDescriptor,
+    ) -> Result<DynamicMessage, Status> {
+        let trace = client.caller.source().trace.or_else(|| self.front.handles.calls.tracer().sample());
+        if let Some(context) = trace {
+            client.caller.join_trace(context);
+        }
+        client.services.trace(trace, None);
+        let response = client.invoke(&self.front, message.transcode_to().map_err(Error::internal)?).await?;
+        let mut answer = DynamicMessage::new(output);
+        answer.transcode_from(&response).map_err(Error::internal)?;
+        Ok(answer)
     }
 
     /// Sends each part as an event; then one named `end`, or `error` with what a refusal would have said.

@@ -125,9 +125,7 @@ impl Endpoint {
                     return Box::pin(async { begin(agent(visitor).invoke_stream(request).await?).await })
                         .await;
                 }
-                let forward = |request| async move { Ok(agent(visitor).invoke(request).await?.into_inner()) };
-                let answer = self.front.guard.invoke(visitor.caller.clone(), request, forward);
-                Ok(Begun::Whole(Box::pin(answer).await?.into()))
+                Ok(Begun::Whole(Box::pin(visitor.invoke(&self.front, request)).await?.into()))
             }
         });
         let progress = Progress::new(visit.revision, meta.progress_token.clone(), level);
