@@ -45,7 +45,7 @@ async fn start(
     let tenant = platform::create_tenant(&administrator, "acme").await?;
     let mut chosen = vec![("threat.behaviour", behaviour), ("threat.provenance", provenance)];
     if all_controls {
-        chosen.push(("privacy.mode", "enforce"));
+        chosen.push(("privacy.mode", "ENFORCE"));
         cost::charge(&administrator, tenant.id()).await?;
     }
     for (key, value) in chosen {
