@@ -12,9 +12,10 @@ export OUT ?= target/out
 # What is shipped or measured has all of aws-lc's sources of entropy; .cargo/config.toml takes one from other builds.
 # RUSTFLAGS, even if empty, replaces that file's flags, so a release build needs no mold.
 RELEASE_BUILD = RUSTFLAGS="$${RUSTFLAGS:-}" AWS_LC_SYS_NO_JITTER_ENTROPY=0 cargo build --release --locked
-# The one release build of everything that measures.
-BENCH_BUILD = $(RELEASE_BUILD) --workspace --bins --examples
+# Each benchmark adds the programs that it runs: link-time optimisation takes minutes for each.
+BENCH_BUILD = $(RELEASE_BUILD) --workspace --bin aesp
 EXAMPLES = $(CARGO_TARGET_DIR)/release/examples
+PARTS = policy_cost validation_cost verify append_rate seal_rate
 
 # How long `make fuzz` runs each target.
 SECONDS ?= 60
@@ -138,15 +139,15 @@ test-mcp-servers: ## Imports a dozen popular MCP servers, and compares their too
 		cargo nextest run --workspace --tests --locked --offline --no-capture --run-ignored only mcp_popular::'
 
 bench: setup ## Measures a bare relay and the governed path in one run.
-	$(BENCH_BUILD)
+	$(BENCH_BUILD) --bin aesp-bench $(addprefix --example ,$(PARTS) fdb_rate)
 	@mkdir -p $(OUT)
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT)
-	for part in policy_cost validation_cost verify append_rate seal_rate; do $(EXAMPLES)/$$part; done | tee $(OUT)/parts.txt
+	for part in $(PARTS); do $(EXAMPLES)/$$part; done | tee $(OUT)/parts.txt
 	@[ -n "$${AESP_TEST_FDB_CLUSTER:-}" ] || echo "SKIPPED: the store on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/operations/foundationdb.md)"
 	@[ -z "$${AESP_TEST_FDB_CLUSTER:-}" ] || $(EXAMPLES)/fdb_rate "$$AESP_TEST_FDB_CLUSTER" "$${AESP_TEST_FDB_LIBRARY:-}" $(OUT)/fdb.json
 
 bench-backup: setup ## Measures the RPO, what snapshots cost running calls, and a restore, on lmdb and FoundationDB.
-	$(BENCH_BUILD)
+	$(BENCH_BUILD) --bin aesp-bench
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup
 	@[ -n "$${AESP_TEST_FDB_BIN:-}" ] || echo "SKIPPED: FoundationDB's backup; AESP_TEST_FDB_BIN names no folder with the server's programs (docs/operations/foundationdb.md)"
 	@[ -z "$${AESP_TEST_FDB_BIN:-}" ] || $(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup --fdb
@@ -155,17 +156,17 @@ bench-console: build peers ## Measures the console's pages with 10,000 tools and
 	AESP_BINARY=$(CARGO_TARGET_DIR)/release/aesp node node/console/tools/bench.js
 
 bench-catalog: setup ## Measures import, activation and listing with 1,000 and 10,000 tools.
-	$(BENCH_BUILD)
+	$(BENCH_BUILD) --bin aesp-bench
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) catalog
 
 bench-large: setup ## Measures 100,000 principals with 10,000 policies, searches in 10 million events, and writes behind 100 million.
-	$(BENCH_BUILD)
+	$(BENCH_BUILD) --bin aesp-bench --example search_rate --example year_of_log
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) rights
 	$(EXAMPLES)/search_rate 10000000
 	EVENTS=100000000 $(EXAMPLES)/year_of_log
 
 bench-directory: peers ## Measures logins at OpenLDAP, and how fast a node follows 100,000 users there.
-	$(BENCH_BUILD)
+	$(BENCH_BUILD) --bin aesp-bench-directory
 	$(CARGO_TARGET_DIR)/release/aesp-bench-directory --out $(OUT)
 
 bench-privacy: ## Measures how well and how fast personal data is found. DATA=folder names the labelled data.
@@ -174,19 +175,19 @@ bench-privacy: ## Measures how well and how fast personal data is found. DATA=fo
 
 bench-mcp: peers ## Measures MCP calls through the Host beside the same server alone and behind a proxy; with PEER=binary, beside that gateway.
 	@[ -n "$(PEER)" ] || scripts/install-mcp-proxy
-	$(BENCH_BUILD)
+	$(BENCH_BUILD) --bin aesp-bench-$(if $(PEER),gateway,mcp)
 	@mkdir -p $(OUT)
-	$(CARGO_TARGET_DIR)/release/$(if $(PEER),aesp-bench-gateway "$(PEER)",aesp-bench-mcp) --out $(OUT)
+	$(CARGO_TARGET_DIR)/release/aesp-bench-$(if $(PEER),gateway "$(PEER)",mcp) --out $(OUT)
 
 .PHONY: bench-cost
 bench-cost: setup ## Measures calls with a hard budget beside calls without, and with DATA=folder the forecast on M4 Hourly.
-	$(BENCH_BUILD)
+	$(BENCH_BUILD) --bin aesp-bench --example forecast_m4
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) cost
 	[ -z "$(DATA)" ] || $(EXAMPLES)/forecast_m4 "$(DATA)"
 
 .PHONY: bench-threat
 bench-threat: setup ## Replays ordinary and hijacked sessions, and measures calls with threat detection beside calls without.
-	$(BENCH_BUILD)
+	$(BENCH_BUILD) --bin aesp-bench --example scenarios --example indicators
 	$(EXAMPLES)/scenarios
 	$(EXAMPLES)/indicators
 	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) threat
@@ -215,7 +216,7 @@ MINUTES ?= 30
 .PHONY: soak test-upgrade
 
 soak: setup ## Runs three nodes at half of their capacity, with a kill or a roll each minute. MINUTES=30.
-	$(BENCH_BUILD)
+	$(BENCH_BUILD) --bin aesp-chaos --bin aesp-chaos-runtime --bin aesp-faulty
 	$(CARGO_TARGET_DIR)/release/aesp-chaos soak --minutes $(MINUTES) --out $(OUT)/soak
 
 test-upgrade: setup debug ## Rolls three nodes from release b18f26f to this build and back, under load. No call may fail.
