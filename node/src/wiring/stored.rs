@@ -26,6 +26,7 @@ pub(super) async fn load_tokens(
         former_issuer: config.former_issuer(),
         audience: config.tokens.audience.clone(),
         lifetime: Duration::from_secs(config.tokens.access_ttl_seconds.into()),
+        refresh_lifetime: Duration::from_secs(config.tokens.refresh_ttl_seconds.into()),
         ..TokenOptions::default()
     };
     let tokens = store.run(move |tx| {

@@ -4,9 +4,9 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_identity::{Principal, TokenOptions, Tokens};
 use aesp_proto::{Clock, Entropy, SystemClock, TenantId, Timestamp};
-use aesp_sdk::{Credentials, Error, ErrorCode, Session};
+use aesp_sdk::{Credentials, Error, ErrorCode, Session, v1};
 use aesp_storage::{FileKeyProvider, LmdbOptions, MemoryOptions, Store};
-use aesp_tests::{HOUR, World, platform};
+use aesp_tests::{HOUR, HostOptions, World, platform};
 use serde_json::json;
 
 use crate::support::refused;
@@ -110,12 +110,12 @@ async fn a_token_of_one_tenant_does_nothing_in_a_session_of_another() {
     let visitor = principal_of(&store, globex.id(), "visitor").await;
     let token = sign(&signer(&store, options()).await, &visitor, SystemClock.now());
     let client = world.host.client(Credentials::Token(token.as_str().into())).unwrap();
-    let call = aesp_sdk::v1::FunctionCall {
+    let call = v1::FunctionCall {
         name: "echo".into(),
         args_json: json!({ "text": "x" }).to_string().into_bytes().into(),
         ..Default::default()
     };
-    let request = aesp_sdk::v1::InvokeRequest {
+    let request = v1::InvokeRequest {
         session_id: theirs.id().into(),
         invocation_id: "stolen".into(),
         call: Some(call),
@@ -123,4 +123,19 @@ async fn a_token_of_one_tenant_does_nothing_in_a_session_of_another() {
     };
     let answer = client.agent().invoke(request).await.map_err(|status| Error::from_status(&status));
     refused(answer, &[ErrorCode::SessionInvalid]);
+}
+
+#[tokio::test]
+async fn the_configured_lifetime_of_refresh_tokens_ends_a_login_and_its_renewal() {
+    let set = vec!["tokens.refresh_ttl_seconds=90".into()];
+    let world = World::with(HostOptions { set, ..HostOptions::default() }).await.unwrap();
+    let mut authentication = world.host.client(Credentials::Anonymous).unwrap().authentication();
+    let login = v1::AuthenticateServiceAccountRequest { api_key: world.agent.api_key.clone() };
+    let first = authentication.authenticate_service_account(login).await.unwrap().into_inner();
+    let refresh = v1::RefreshTokenRequest { refresh_token: first.refresh_token };
+    let next = authentication.refresh_token(refresh).await.unwrap().into_inner();
+    // An access token ends with its refresh token. Otherwise it would last 600 s.
+    for seconds in [first.expires_in_seconds, next.expires_in_seconds] {
+        assert!((1..=90).contains(&seconds), "{seconds}");
+    }
 }

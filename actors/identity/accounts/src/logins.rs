@@ -14,7 +14,7 @@ use crate::Accounts;
 
 impl Accounts {
     /// Creates or updates the principal of a user whom a provider has authenticated, and begins its login, in one transaction with the
-    /// audit events. The address that a correct password came `from` becomes a familiar one.
+    /// audit events. The address that a correct password came `from` becomes a familiar one. The provider may shorten the `usual` terms.
     ///
     /// Returns the login or its refusal, and what changed about the principal. The caller must [apply](crate::Host::apply) a change
     /// before it answers.
@@ -25,6 +25,7 @@ impl Accounts {
         &self,
         tenant: TenantId,
         arrival: Arrival,
+        usual: RefreshTerms,
         from: Option<IpAddr>,
         source: &Details,
     ) -> Result<(Result<Grant, Error>, Change), Error> {
@@ -38,7 +39,6 @@ impl Accounts {
             Box::pin(async move {
                 let (person, session) = arrival.weigh(tx, tenant, now).await?;
                 let Arrival { proof, on_taken_name, came_of, key, .. } = arrival;
-                let usual = RefreshTerms::default();
                 let lifetime = RefreshTerms { idle: usual.idle.min(session), total: session, key };
                 let known =
                     aesp_identity::provision_from(tx, tenant, &person, from, on_taken_name, &entropy, now)

@@ -11,7 +11,7 @@ use tokio::sync::Mutex;
 use zeroize::Zeroizing;
 
 use crate::{
-    Claims, ClientKey, Error, Grant, Principal, Refusal, Subject,
+    Claims, ClientKey, Error, Grant, Principal, RefreshTerms, Refusal, Subject,
     claims::{Represented, WireClaims, issuer_of, whole_seconds},
     key_set::{KeySet, Purpose},
     keys,
@@ -35,6 +35,8 @@ pub struct TokenOptions {
     pub audience: String,
     /// How long a token lives, in whole seconds, at most an hour.
     pub lifetime: Duration,
+    /// How long a refresh token may wait for its use.
+    pub refresh_lifetime: Duration,
     /// How many verified tokens are kept, at about 250 bytes each.
     pub remembered: usize,
 }
@@ -46,6 +48,7 @@ impl Default for TokenOptions {
             former_issuer: None,
             audience: "aesp".into(),
             lifetime: Duration::from_secs(300),
+            refresh_lifetime: RefreshTerms::default().idle,
             remembered: 50_000,
         }
     }
@@ -351,6 +354,12 @@ impl Tokens {
     #[must_use]
     pub fn issuer(&self) -> &str {
         &self.options.issuer
+    }
+
+    /// Returns the terms of refresh tokens for a client that has shown `key`.
+    #[must_use]
+    pub fn refresh_terms(&self, key: Option<ClientKey>) -> RefreshTerms {
+        RefreshTerms { idle: self.options.refresh_lifetime, key, ..RefreshTerms::default() }
     }
 
     /// Returns the public keys as a JSON Web Key Set.

@@ -5,7 +5,7 @@ use aesp_call::Source;
 use aesp_cluster::Lease;
 use aesp_directory::Directories;
 use aesp_federation::Federation;
-use aesp_identity::{ApiKey, Claims, Grant, Refresh, RefreshTerms, RefreshToken, Tokens};
+use aesp_identity::{ApiKey, Claims, Grant, Refresh, RefreshToken, Tokens};
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Action, Error, ErrorCode, TenantId, actions,
@@ -81,7 +81,7 @@ impl Authentication {
     async fn by_api_key(&self, source: &Source, text: &str) -> Result<TokenResponse, Error> {
         let key: ApiKey = text.parse().map_err(|_| malformed())?;
         let (tenant, now, entropy) = (key.tenant(), self.base.clock.now(), self.base.entropy.clone());
-        let terms = RefreshTerms { key: source.shown.key(), ..RefreshTerms::default() };
+        let terms = self.tokens.refresh_terms(source.shown.key());
         let event = self.event(
             source,
             tenant,
@@ -103,7 +103,7 @@ impl Authentication {
 
     async fn by_certificate(&self, source: &Source, identity: String) -> Result<TokenResponse, Error> {
         let (now, entropy) = (self.base.clock.now(), self.base.entropy.clone());
-        let terms = RefreshTerms { key: source.shown.key(), ..RefreshTerms::default() };
+        let terms = self.tokens.refresh_terms(source.shown.key());
         let event = self.event(
             source,
             TenantId::PLATFORM,
@@ -127,7 +127,7 @@ impl Authentication {
     async fn by_refresh(&self, source: &Source, text: &str) -> Result<TokenResponse, Error> {
         let token: RefreshToken = text.parse().map_err(|_| malformed())?;
         let (tenant, now) = (token.tenant(), self.base.clock.now());
-        let terms = RefreshTerms { key: source.shown.held(), ..RefreshTerms::default() };
+        let terms = self.tokens.refresh_terms(source.shown.held());
         let granted = self.event(
             source,
             tenant,

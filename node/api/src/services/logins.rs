@@ -204,7 +204,8 @@ impl Authentication {
         from: Option<IpAddr>,
     ) -> Result<Grant, Error> {
         let arrival = Arrival { key: arrival.key.or(source.shown.key()), ..arrival };
-        let arrived = self.base.accounts.log_in(tenant, arrival, from, &details(source)).await;
+        let usual = self.tokens.refresh_terms(None);
+        let arrived = self.base.accounts.log_in(tenant, arrival, usual, from, &details(source)).await;
         let (grant, change) = self.noting_cause(source, tenant, arrived).map_err(for_federated_user)?;
         if change != Change::None {
             // Every node must know the person before its first call, and what it may no more.

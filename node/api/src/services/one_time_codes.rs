@@ -1,7 +1,7 @@
 //! One-time codes, the second factor for the Host's local accounts.
 
 use aesp_call::Source;
-use aesp_identity::{ApiKey, CodeLogin as Login, RefreshTerms};
+use aesp_identity::{ApiKey, CodeLogin as Login};
 use aesp_proto::{
     Error, ErrorCode, actions,
     v1::{
@@ -19,7 +19,7 @@ impl Authentication {
     pub(super) async fn by_code(&self, source: &Source, login: &CodeLogin) -> Result<TokenResponse, Error> {
         let key: ApiKey = login.api_key.parse().map_err(|_| malformed())?;
         let (tenant, now, entropy) = (key.tenant(), self.base.clock.now(), self.base.entropy.clone());
-        let terms = RefreshTerms { key: source.shown.key(), ..RefreshTerms::default() };
+        let terms = self.tokens.refresh_terms(source.shown.key());
         let event = |kind, outcome| self.event(source, tenant, kind, actions::AUTHENTICATION_LOGIN, outcome);
         let granted = event(EventType::Authentication, Outcome::Success);
         let refused = event(EventType::SecurityAlert, Outcome::Denied);
