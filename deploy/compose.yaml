@@ -7,7 +7,7 @@ x-foundationdb: &foundationdb
   image: foundationdb/foundationdb:7.3.79
 
 x-aesp: &aesp
-  image: localhost/aesp:0.1.0
+  image: localhost/aesp:0.3.0
   build: {context: .., dockerfile: deploy/Containerfile}
   read_only: true
   cap_drop: [ALL]
