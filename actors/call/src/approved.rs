@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use aesp_governance::{Artifact, Status};
 use aesp_policy::Demand;
-use aesp_privacy::Mode;
 use aesp_proto::{
     ApprovalId, Error, ErrorCode, TenantId, actions,
     v1::{EventType, Outcome},
@@ -59,15 +58,12 @@ impl Calls {
     /// Checks consent, and stores the tokens that the tool is about to get. Both come after the permit, so that a caller without one learns
     /// nothing about a subject and stores nothing.
     async fn clear_data(&self, permitted: &mut Permitted) -> Result<(), Error> {
-        let missing = permitted.standing.missing_basis(self).await?;
+        if let Some(refusal) = permitted.standing.missing_basis(self).await? {
+            return Err(refusal);
+        }
         let event = self.event(permitted, EventType::ToolInvocation, actions::TOOL_INTENT, Outcome::Success);
         let admitted = &mut permitted.validated.admitted;
         let Some(protection) = &mut admitted.protection else { return Ok(()) };
-        match missing {
-            Some(refusal) if admitted.view.privacy_mode() != Mode::Shadow => return Err(refusal),
-            Some(refusal) => protection.notes.push(("consent_missing".into(), refusal.message().to_owned())),
-            None => {}
-        }
         if protection.data.has_unsaved_tokens() {
             self.privacy().keep(&mut protection.data, &event, true, None).await?;
         }

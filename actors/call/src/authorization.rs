@@ -8,7 +8,7 @@ use aesp_policy::{
     CallName, Context, Decision, Demand, History, Inquiries, Pending, Permit, PolicyArguments, Remote,
     Spending,
 };
-use aesp_privacy::{Direction, Mode};
+use aesp_privacy::Direction;
 use aesp_proto::{Error, ErrorCode, SessionId, actions, v1::InvokeRequest};
 use serde_json::Value;
 
@@ -296,10 +296,7 @@ impl Authorization {
                 ));
             }
         }
-        match self.missing_basis(calls).await? {
-            Some(refusal) if view.privacy_mode() != Mode::Shadow => Err(refusal),
-            _ => Ok(()),
-        }
+        self.missing_basis(calls).await?.map_or(Ok(()), Err)
     }
 
     /// Returns the refusal if a subject of the call lacks a legal basis for one of the contract's purposes.

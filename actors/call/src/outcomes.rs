@@ -2,7 +2,6 @@ use std::sync::Arc;
 
 use aesp_audit::{Event, Receipt};
 use aesp_cost::Used;
-use aesp_privacy::Mode;
 use aesp_proto::{
     Error, ErrorCode, SessionId,
     v1::{
@@ -43,7 +42,7 @@ impl Calls {
         let known = self.unseal(tenant, session, &mut row).await?;
         let (mut described, view) = (describe(session, &row), self.views().get(tenant).await?);
         let contract = view.catalog.find(&row.tool, Some(&row.version)).map(Arc::as_ref);
-        if let Some(compiled) = contract.filter(|_| view.privacy_mode() != Mode::Shadow)
+        if let Some(compiled) = contract
             && self.missing_basis(tenant, compiled.contract(), &row.subjects).await?.is_some()
         {
             described.result = None;
