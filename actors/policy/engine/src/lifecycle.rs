@@ -245,6 +245,15 @@ async fn try_version(
     if policy.active.as_ref() == Some(&chosen.version) {
         return Err(Error::Invalid("this version is in force for everybody".into()));
     }
+    if let Some(enforced) = &policy.canary
+        && canary.shadow
+        && !enforced.shadow
+    {
+        return Err(Error::Invalid(format!(
+            "version {} is enforced as a canary, which a shadow would end; end it first: aesp policy rollback {}",
+            enforced.version, policy.name
+        )));
+    }
     if let Some(last) = policy.canary.take().filter(|last| last.version != chosen.version) {
         step(tx, tenant, policy.id, &last.version, Stage::Superseded, change).await?;
     }
