@@ -40,6 +40,13 @@ impl Row for Assignment {
     type Key = PrincipalId;
 }
 
+impl Assignment {
+    pub(crate) fn to_wire(&self, principal: PrincipalId) -> v1::CostAssignment {
+        let [cost_center, project] = self.0.clone();
+        v1::CostAssignment { principal_id: principal.to_string(), cost_center, project }
+    }
+}
+
 impl Settings {
     pub(crate) async fn load(tx: &Transaction, tenant: TenantId) -> Result<Self, Error> {
         Ok(tx.get(tenant, &()).await?.unwrap_or_default())

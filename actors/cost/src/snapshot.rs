@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, ops::Bound, sync::Arc};
 
-use aesp_proto::{Error, PrincipalId, TenantId, Timestamp};
+use aesp_proto::{Error, PrincipalId, TenantId, Timestamp, v1};
 use aesp_storage::{Blind, Changes, Transaction};
 use rpds::{HashTrieMapSync, RedBlackTreeMapSync};
 
@@ -115,6 +115,14 @@ impl Snapshot {
     #[must_use]
     pub fn settings(&self) -> &Settings {
         &self.settings
+    }
+
+    /// Returns the cost centres and projects of the principals that `is_wanted` selects, in the order of their ids.
+    pub fn assignments(&self, is_wanted: impl Fn(PrincipalId) -> bool) -> Vec<v1::CostAssignment> {
+        let mut wanted =
+            Vec::from_iter(self.assignments.iter().filter(|(principal, _)| is_wanted(**principal)));
+        wanted.sort_by_key(|(principal, _)| **principal);
+        wanted.into_iter().map(|(principal, assignment)| assignment.to_wire(*principal)).collect()
     }
 
     /// Tells whether the tenant has a rate card or a budget.

@@ -79,7 +79,7 @@ pub(crate) enum Account {
         /// The reason for the exemption.
         #[arg(long, required_unless_present = "end", default_value = "", hide_default_value = true)]
         reason: String,
-        /// How long the exemption lasts, such as 180d [default: no expiry].
+        /// How long the exemption lasts, such as 180d [default: unchanged; for a new one, no expiry].
         #[arg(long = "for")]
         time: Option<Wait>,
         /// End the exemption.
@@ -184,7 +184,13 @@ impl Account {
             }
             Self::Exempt { account: principal_id, reason, time, .. } => {
                 let until_ms = time.map_or(0, |time| SystemClock.now().plus(time.0).0);
-                let request = v1::ExemptAccountRequest { tenant_id, principal_id, reason, until_ms };
+                let request = v1::ExemptAccountRequest {
+                    tenant_id,
+                    principal_id,
+                    reason,
+                    until_ms,
+                    keep_end: time.is_none(),
+                };
                 let answer = ctx.client()?.account_lifecycle().exempt_account(request).await?;
                 ctx.show("UnusedAccount", answer)
             }

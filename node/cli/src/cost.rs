@@ -1,5 +1,6 @@
 //! `aesp cost`: prices, budgets, reports and statements.
 
+mod assignment;
 pub(crate) mod budget;
 mod prices;
 mod report;
@@ -35,17 +36,8 @@ pub(crate) enum Cost {
     Card(prices::Card),
     /// Charge usage from outside the Host, from a CSV file.
     Record(prices::Record),
-    /// Set the cost centre and the project of an account. Without either, its attributes count again.
-    Assign {
-        /// The account's name or id.
-        principal: String,
-        /// The cost centre that pays for its calls.
-        #[arg(long, alias = "cost-centre")]
-        cost_center: Option<String>,
-        /// The project that its calls belong to.
-        #[arg(long)]
-        project: Option<String>,
-    },
+    /// Set an account's cost centre or project; the other stays. Without either, its attributes count again.
+    Assign(assignment::Assign),
     /// Show or change the currency, the time zone, and how shared costs are split.
     Settings(prices::Settings),
     /// Close a month, and get its signed statement.
@@ -73,12 +65,7 @@ impl Cost {
             Self::Budget(command) => command.run(ctx).await,
             Self::Card(command) => command.run(ctx).await,
             Self::Record(command) => command.run(ctx).await,
-            Self::Assign { principal, cost_center, project } => {
-                let (cost_center, project) = (cost_center.unwrap_or_default(), project.unwrap_or_default());
-                let assignment = Some(v1::CostAssignment { principal_id: principal, cost_center, project });
-                let request = v1::AssignCostCenterRequest { tenant_id, assignment };
-                ctx.show("CostAssignment", ctx.client()?.costs().assign_cost_center(request).await?)
-            }
+            Self::Assign(command) => command.run(ctx).await,
             Self::Settings(command) => command.run(ctx).await,
             Self::Close(command) => command.run(ctx).await,
             Self::Statement(command) => command.run(ctx).await,

@@ -11,7 +11,7 @@ const COLUMNS: &[&str] =
 /// LDAP and Active Directory, which decide who exists and who belongs to what.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Directory {
-    /// Add a directory, or replace its settings.
+    /// Add a directory, or replace its settings with those of the file. Its CA certificates stay unless others are named.
     Add {
         /// The directory's name. Roles and policies refer to its groups as NAME:GROUP.
         name: String,
@@ -21,6 +21,9 @@ pub(crate) enum Directory {
         /// The CA certificates for verifying the directory's servers, PEM.
         #[arg(long = "trust", value_name = "FILE")]
         trusted: Option<PathBuf>,
+        /// Also drop the stored CA certificates. Unless others are named, the system's are trusted then.
+        #[arg(long)]
+        replace: bool,
     },
     /// List directories and their sync status.
     List,
@@ -57,10 +60,11 @@ impl Directory {
         let tenant_id = ctx.tenant();
         let mut directories = ctx.client()?.directories();
         match self {
-            Self::Add { name, file, trusted } => {
+            Self::Add { name, file, trusted, replace } => {
                 let settings = file::text(&file)?;
                 let ca_pem = trusted.as_deref().map(authorities).transpose()?.unwrap_or_default();
-                let request = v1::ApplyDirectoryRequest { tenant_id, name, settings, ca_pem };
+                let request =
+                    v1::ApplyDirectoryRequest { tenant_id, name, settings, ca_pem, keep_ca: !replace };
                 let answer = directories.apply_directory(request).await;
                 ctx.show("Directory", answer.map_err(|status| Failure::of_upload(status, &file))?)
             }

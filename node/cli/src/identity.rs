@@ -1,9 +1,6 @@
 mod preset;
 
-use std::{
-    collections::HashMap,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
 use aesp_proto::v1::{
     ClaimCondition, ClaimGroup, GetSamlMetadataRequest, IdentityProvider, ListIdentityProvidersRequest,
@@ -17,6 +14,7 @@ use super::{
     context::{Context, Global},
     failure::Failure,
     file,
+    update::{replace_list, replace_value},
 };
 
 const COLUMNS: &[&str] = &["name", "issuer", "client_id", "audiences", "on_taken_name"];
@@ -30,7 +28,7 @@ pub(crate) enum Identity {
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Provider {
-    /// Add a provider whose users and programs can log in to the tenant, or replace its settings. Omitted options take their defaults.
+    /// Add a provider whose users and programs can log in to the tenant, or change its settings. Omitted options stay unchanged.
     Add(Box<Add>),
     /// List the tenant's providers.
     List,
@@ -64,8 +62,8 @@ pub(crate) struct Add {
     #[arg(long, value_name = "ID", required_unless_present = "preset")]
     client_id: Option<String>,
     /// A reference to the client secret: file:PATH, env:NAME, vault:MOUNT/PATH#FIELD or azkv:NAME.
-    #[arg(long, default_value = "", value_name = "REFERENCE")]
-    client_secret: String,
+    #[arg(long, value_name = "REFERENCE")]
+    client_secret: Option<String>,
     /// An accepted audience of access tokens; may be repeated.
     #[arg(long = "audience")]
     audiences: Vec<String>,
@@ -85,11 +83,11 @@ pub(crate) struct Add {
     #[arg(long, value_name = "SECONDS")]
     leeway: Option<u32>,
     /// The maximum duration of a login, in seconds.
-    #[arg(long, default_value_t = 0, value_name = "SECONDS")]
-    session: u32,
-    /// What to do if a new user's name is already taken.
-    #[arg(long, value_enum, default_value_t)]
-    on_taken_name: Taken,
+    #[arg(long, value_name = "SECONDS")]
+    session: Option<u32>,
+    /// What to do if a new user's name is already taken [default: refuse].
+    #[arg(long, value_enum)]
+    on_taken_name: Option<Taken>,
     /// A claim that permanently identifies the user, instead of sub; may be repeated. The first claim present is used.
     #[arg(long = "subject-claim", value_name = "CLAIM")]
     subject_claims: Vec<String>,
@@ -97,8 +95,8 @@ pub(crate) struct Add {
     #[arg(long = "name-claim", value_name = "CLAIM")]
     name_claims: Vec<String>,
     /// The claim with the groups: a name, or a path such as realm_access.roles or /realm_access/roles.
-    #[arg(long, default_value = "", value_name = "CLAIM")]
-    groups_claim: String,
+    #[arg(long, value_name = "CLAIM")]
+    groups_claim: Option<String>,
     /// An attribute for policies, and the claim that it comes from; may be repeated.
     #[arg(long = "attribute", value_name = "NAME=CLAIM", value_parser = pair)]
     attributes: Vec<(String, String)>,
@@ -127,14 +125,16 @@ pub(crate) struct Add {
     #[arg(long, requires = "saml_keys")]
     saml_encrypted: bool,
     /// The attribute that permanently identifies a user, if the name id does not.
-    #[arg(long, default_value = "", value_name = "ATTRIBUTE", requires = "saml_metadata")]
-    saml_id_attribute: String,
+    #[arg(long, value_name = "ATTRIBUTE", requires = "saml_metadata")]
+    saml_id_attribute: Option<String>,
+    /// Give omitted options their defaults, also if the provider exists.
+    #[arg(long)]
+    replace: bool,
 }
 
-#[derive(Clone, Copy, Debug, Default, ValueEnum)]
+#[derive(Clone, Copy, Debug, ValueEnum)]
 pub(crate) enum Taken {
     /// Refuse the login.
-    #[default]
     Refuse,
     /// Name the user NAME.PROVIDER.
     Qualify,
@@ -182,48 +182,82 @@ fn claim_group(text: &str) -> Result<ClaimGroup, String> {
     Ok(ClaimGroup { group: group.to_owned(), when })
 }
 
-impl From<Add> for IdentityProvider {
-    fn from(add: Add) -> Self {
-        let on_taken_name = match add.on_taken_name {
-            Taken::Refuse => OnTakenName::Refuse,
-            Taken::Qualify => OnTakenName::Qualify,
-            Taken::Join => OnTakenName::Join,
-        };
-        let saml = add.saml_metadata.map(|given| {
-            let (metadata_url, metadata) =
-                if given.starts_with("http") { (given, String::new()) } else { (String::new(), given) };
-            SamlProvider {
-                metadata_url,
-                metadata,
-                keys: add.saml_keys,
-                idp_initiated: add.saml_idp_initiated,
-                encrypted: add.saml_encrypted,
-                id_attribute: add.saml_id_attribute,
-            }
-        });
-        Self {
-            name: add.name,
-            issuer: add.issuer.unwrap_or_default(),
-            client_id: add.client_id.unwrap_or_default(),
-            client_secret: add.client_secret,
-            audiences: add.audiences,
-            algorithms: add.algorithms,
-            scopes: add.scopes,
-            userinfo: add.userinfo,
-            introspect: add.introspect,
-            leeway_seconds: add.leeway,
-            session_seconds: add.session,
-            on_taken_name: on_taken_name.into(),
-            name_claims: add.name_claims,
-            groups_claim: add.groups_claim,
-            attribute_claims: add.attributes.into_iter().collect::<HashMap<_, _>>(),
-            required: add.required,
-            claim_groups: add.claim_groups,
-            ca: add.provider_ca.map(|path| path.display().to_string()).unwrap_or_default(),
-            saml,
-            subject_claims: add.subject_claims,
-            tls12: add.tls12,
+impl From<Taken> for OnTakenName {
+    fn from(taken: Taken) -> Self {
+        match taken {
+            Taken::Refuse => Self::Refuse,
+            Taken::Qualify => Self::Qualify,
+            Taken::Join => Self::Join,
         }
+    }
+}
+
+impl Add {
+    /// Returns the provider with the settings that the options name.
+    fn over(self, mut provider: IdentityProvider) -> Result<IdentityProvider, Failure> {
+        if let Some(preset) = self.preset {
+            preset.clear(&mut provider);
+        }
+        if let Some(given) = self.saml_metadata {
+            let stored = provider.saml.unwrap_or_default();
+            let mut saml = SamlProvider { metadata_url: String::new(), metadata: String::new(), ..stored };
+            if given.starts_with("http") {
+                saml.metadata_url = given;
+            } else {
+                saml.metadata = given;
+            }
+            replace_list(&mut saml.keys, self.saml_keys);
+            replace_value(&mut saml.id_attribute, self.saml_id_attribute);
+            saml.idp_initiated |= self.saml_idp_initiated;
+            saml.encrypted |= self.saml_encrypted;
+            provider.saml = Some(saml);
+        }
+        provider.name = self.name;
+        replace_value(&mut provider.issuer, self.issuer);
+        replace_value(&mut provider.client_id, self.client_id);
+        replace_value(&mut provider.client_secret, self.client_secret);
+        replace_value(&mut provider.session_seconds, self.session);
+        replace_value(&mut provider.groups_claim, self.groups_claim);
+        replace_value(&mut provider.ca, self.provider_ca.map(|path| path.display().to_string()));
+        replace_list(&mut provider.audiences, self.audiences);
+        replace_list(&mut provider.algorithms, self.algorithms);
+        replace_list(&mut provider.scopes, self.scopes);
+        replace_list(&mut provider.subject_claims, self.subject_claims);
+        replace_list(&mut provider.name_claims, self.name_claims);
+        replace_list(&mut provider.required, self.required);
+        replace_list(&mut provider.claim_groups, self.claim_groups);
+        provider.leeway_seconds = self.leeway.or(provider.leeway_seconds);
+        provider.userinfo |= self.userinfo;
+        provider.introspect |= self.introspect;
+        provider.tls12 |= self.tls12;
+        if let Some(taken) = self.on_taken_name {
+            provider.set_on_taken_name(taken.into());
+        }
+        if !self.attributes.is_empty() {
+            provider.attribute_claims = self.attributes.into_iter().collect();
+        }
+        if let Some(preset) = self.preset {
+            preset.apply(&mut provider)?;
+        }
+        Ok(provider)
+    }
+
+    async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let mut providers = ctx.client()?.identity_providers();
+        let mut stored = None;
+        if !self.replace {
+            let request = ListIdentityProvidersRequest { tenant_id: ctx.tenant() };
+            let all = providers.list_identity_providers(request).await?.into_inner().providers;
+            stored = all.into_iter().find(|provider| provider.name == self.name);
+        }
+        if stored.is_some() {
+            ctx.console
+                .note("The provider exists, so omitted options stay unchanged; --replace resets them.")?;
+        }
+        let provider = self.over(stored.unwrap_or_default())?;
+        let request = PutIdentityProviderRequest { tenant_id: ctx.tenant(), provider: Some(provider) };
+        ctx.show("IdentityProvider", providers.put_identity_provider(request).await?)?;
+        ctx.console.note("Try it: aesp identity provider test NAME")
     }
 }
 
@@ -240,13 +274,7 @@ impl Identity {
         let tenant_id = ctx.tenant();
         let mut providers = ctx.client()?.identity_providers();
         match verb {
-            Provider::Add(add) => {
-                let (preset, mut provider) = (add.preset, IdentityProvider::from(*add));
-                preset.map(|preset| preset.apply(&mut provider)).transpose()?;
-                let request = PutIdentityProviderRequest { tenant_id, provider: Some(provider) };
-                ctx.show("IdentityProvider", providers.put_identity_provider(request).await?)?;
-                ctx.console.note("Try it: aesp identity provider test NAME")
-            }
+            Provider::Add(add) => add.run(ctx).await,
             Provider::List => {
                 let request = ListIdentityProvidersRequest { tenant_id };
                 let answer = providers.list_identity_providers(request).await?;

@@ -59,6 +59,7 @@ mod tenant_config;
 mod threat;
 mod tool;
 mod tool_page;
+mod update;
 mod verify;
 mod version;
 mod whoami;

@@ -1,14 +1,13 @@
 //! `aesp privacy`: turns masking on, and shows what calls carry.
 
 mod consent;
+mod enable;
 mod scan;
 mod subject;
 
-use std::path::PathBuf;
-
 use aesp_privacy::Rules;
 use aesp_proto::v1;
-use clap::{Subcommand, ValueEnum};
+use clap::Subcommand;
 use serde_json::{Value, json};
 
 use super::{context::Context, failure::Failure, file, page::Page};
@@ -19,18 +18,8 @@ const FLOWS: &[&str] = &["tool", "data_type", "labels", "direction", "principal_
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Privacy {
-    /// Mask personal data in the tenant's calls. Without --preset and --file, the stored rules stay.
-    Enable {
-        /// Rules for a regulation; may be repeated.
-        #[arg(long, value_enum, value_delimiter = ',')]
-        preset: Vec<Preset>,
-        /// Rules and types of your own, in TOML or JSON.
-        #[arg(long, short)]
-        file: Option<PathBuf>,
-        /// Only record what would be masked or refused.
-        #[arg(long)]
-        shadow: bool,
-    },
+    /// Mask personal data in the tenant's calls. What the options don't name stays as it is stored.
+    Enable(enable::Enable),
     /// Stop masking. The rules stay stored.
     Disable,
     /// Show the mode and the rules.
@@ -61,37 +50,15 @@ pub(crate) enum Privacy {
     Verify(subject::Verify),
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
-pub(crate) enum Preset {
-    /// Tokenise personal data in results.
-    Gdpr,
-    /// Tokenise personal and health data in results, and withhold binary content.
-    Hipaa,
-    /// Tokenise card data in results.
-    #[value(alias = "pci-dss")]
-    Pci,
-}
-
 impl Privacy {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         match self {
-            Self::Enable { preset, file, shadow } => {
-                let mut rules = file.as_deref().map(read_rules).transpose()?;
-                for preset in preset {
-                    let name = format!("{preset:?}").to_lowercase();
-                    match &mut rules.get_or_insert_with(|| json!({}))["presets"] {
-                        Value::Array(presets) => presets.push(name.into()),
-                        none => *none = json!([name]),
-                    }
-                }
-                if let Some(rules) = rules {
-                    set(ctx, RULES, rules.to_string()).await?;
-                }
-                set(ctx, MODE, if shadow { "SHADOW" } else { "ENFORCE" }.into()).await?;
+            Self::Enable(command) => {
+                command.run(ctx).await?;
                 status(ctx).await
             }
             Self::Disable => {
-                set(ctx, MODE, "OFF".into()).await?;
+                set(ctx, MODE, "OFF".into(), 0).await?;
                 status(ctx).await
             }
             Self::Status => status(ctx).await,
@@ -130,20 +97,27 @@ fn read_rules(path: &std::path::Path) -> Result<Value, Failure> {
     })
 }
 
-async fn set(ctx: &Context, key: &str, value: String) -> Result<(), Failure> {
-    let request =
-        v1::SetConfigValueRequest { tenant_id: ctx.tenant(), key: key.into(), value, ..Default::default() };
+async fn get(ctx: &Context, key: &str) -> Result<v1::ConfigValue, Failure> {
+    let request = v1::GetConfigValueRequest { tenant_id: ctx.tenant(), key: key.into() };
+    Ok(ctx.client()?.configuration().get_config_value(request).await?.into_inner())
+}
+
+/// An `expected_version` of 0 accepts any.
+async fn set(ctx: &Context, key: &str, value: String, expected_version: u32) -> Result<(), Failure> {
+    let request = v1::SetConfigValueRequest {
+        tenant_id: ctx.tenant(),
+        key: key.into(),
+        value,
+        expected_version,
+        ..Default::default()
+    };
     ctx.client()?.configuration().set_config_value(request).await?;
     Ok(())
 }
 
 async fn status(ctx: &Context) -> Result<(), Failure> {
-    let mut configuration = ctx.client()?.configuration();
-    let mut get = async |key: &str| {
-        let request = v1::GetConfigValueRequest { tenant_id: ctx.tenant(), key: key.into() };
-        Ok::<_, Failure>(configuration.get_config_value(request).await?.into_inner().value)
-    };
-    let (mode, rules) = (get(MODE).await?, get(RULES).await?);
+    let mode = get(ctx, MODE).await?.value;
+    let rules = get(ctx, RULES).await?.value;
     ctx.console.value(
         &json!({ "mode": mode, "rules": serde_json::from_str::<Value>(&rules).unwrap_or_default() }),
     )?;

@@ -1,3 +1,5 @@
+mod assign;
+
 use aesp_proto::v1;
 use clap::{Args, Subcommand};
 
@@ -29,19 +31,8 @@ pub(crate) enum Role {
     List(Page),
     /// Delete a role. Its holders lose it.
     Delete { name: String },
-    /// Assign a role to an account, or to the members of a group.
-    Assign {
-        role: String,
-        #[command(flatten)]
-        to: Receiver,
-        /// When the assignment expires: a date, a time, or a duration from now such as 90d; 0 for never.
-        #[arg(long, visible_alias = "expires-at", value_parser = crate::when::future, value_name = "TIME", default_value_t = 0)]
-        expires_at_ms: i64,
-        /// A Cedar condition that must be true for the role to apply, for example
-        /// `context has sourceIp && context.sourceIp.isInRange(ip("10.0.0.0/8"))`.
-        #[arg(long = "when", value_name = "CONDITION", default_value = "")]
-        condition: String,
-    },
+    /// Assign a role to an account, or to the members of a group. If they have it already, omitted options stay unchanged.
+    Assign(assign::Assign),
     /// Revoke a role from an account or a group. Takes effect by the time the command returns.
     Revoke {
         role: String,
@@ -58,25 +49,14 @@ pub(crate) enum Role {
         name: String,
         #[arg(required = true, num_args = 2..)]
         roles: Vec<String>,
-        /// The reason, which is shown when an assignment is refused.
-        #[arg(long, default_value = "")]
-        description: String,
+        /// The reason, which is shown when an assignment is refused [default: unchanged].
+        #[arg(long)]
+        description: Option<String>,
     },
     /// List role separations, and the principals that violate them.
     Separations,
     /// Remove a role separation.
     Unseparate { name: String },
-}
-
-#[derive(Args, Debug)]
-#[group(required = true, multiple = false)]
-pub(crate) struct Receiver {
-    /// Name or id of the account.
-    #[arg(long = "to", value_name = "ACCOUNT")]
-    account: Option<String>,
-    /// A group of an identity provider or directory. Members have the role as long as that source lists them in the group.
-    #[arg(long, value_name = "SOURCE:GROUP")]
-    group: Option<String>,
 }
 
 #[derive(Args, Debug)]
@@ -142,6 +122,14 @@ async fn find(ctx: &Context, name: &str) -> Result<v1::Role, Failure> {
     found.ok_or_else(|| Failure::local(format!("there is no role {name:?}"), "list them: aesp role list"))
 }
 
+async fn reason_of_separation(ctx: &Context, name: &str) -> Result<String, Failure> {
+    let request = v1::ListSeparationsRequest { tenant_id: ctx.tenant() };
+    let listed = ctx.client()?.separations().list_separations(request).await.map_err(Failure::from);
+    let found = listed.map(|all| all.into_inner().separations.into_iter().find(|stored| stored.name == name));
+    let stored = crate::update::readable(ctx, found, "the description of a separation")?;
+    Ok(stored.unwrap_or_default().description)
+}
+
 fn warn_of_inert(ctx: &Context, role: &v1::Role) -> Result<(), Failure> {
     role.inert_resources.iter().try_for_each(|resource| {
         ctx.console.note(&format!(
@@ -194,16 +182,7 @@ impl Role {
                 let request = v1::DeleteRoleRequest { tenant_id, name };
                 ctx.show("DeleteRoleResponse", authorization.delete_role(request).await?)
             }
-            Self::Assign { role, to: Receiver { group: Some(group), .. }, expires_at_ms, condition } => {
-                let request = v1::AssignGroupRoleRequest { tenant_id, group, role, expires_at_ms, condition };
-                ctx.show("GroupRole", authorization.assign_group_role(request).await?)
-            }
-            Self::Assign { role, to: Receiver { account, .. }, expires_at_ms, condition } => {
-                let principal_id = account.unwrap_or_default();
-                let request =
-                    v1::AssignRoleRequest { tenant_id, principal_id, role, expires_at_ms, condition };
-                ctx.show("AssignRoleResponse", authorization.assign_role(request).await?)
-            }
+            Self::Assign(assign) => assign.run(ctx).await,
             Self::Groups => {
                 let answer = authorization.list_group_roles(v1::ListGroupRolesRequest { tenant_id }).await?;
                 ctx.show_list(
@@ -214,6 +193,10 @@ impl Role {
                 )
             }
             Self::Separate { name, roles, description } => {
+                let description = match description {
+                    Some(description) => description,
+                    None => reason_of_separation(ctx, &name).await?,
+                };
                 let separation = Some(v1::Separation { name, description, roles });
                 let request = v1::PutSeparationRequest { tenant_id, separation };
                 ctx.show("Separation", ctx.client()?.separations().put_separation(request).await?)

@@ -1,3 +1,5 @@
+mod register;
+
 use std::{path::PathBuf, sync::Arc};
 
 use aesp_bridge::Bridge;
@@ -36,24 +38,9 @@ pub(crate) enum Runtime {
     /// Run MCP servers as a Runtime (the bridge). It offers their tools, and the Host governs every call.
     Mcp(Box<Mcp>),
     /// Register a Runtime: which certificate may serve which tenants and contracts. Also lifts a quarantine.
-    Register {
-        runtime_id: String,
-        /// The SPIFFE id or DNS name in its certificate.
-        #[arg(long)]
-        identity: String,
-        /// A tenant that the Runtime may serve; may be repeated.
-        #[arg(long = "serves", value_name = "TENANT", required = true)]
-        tenant_ids: Vec<String>,
-        /// A contract's name, or `*`; may be repeated.
-        #[arg(long = "contract", default_value = "*")]
-        contracts: Vec<String>,
-        /// A security zone that the Runtime may claim; may be repeated.
-        #[arg(long = "zone")]
-        security_zones: Vec<String>,
-        /// The base64 SHA-256 of a public key that its certificates may have; may be repeated. Without a pin, any key is accepted.
-        #[arg(long = "key-pin", value_name = "BASE64")]
-        key_pins: Vec<String>,
-    },
+    ///
+    /// For a Runtime that is registered and not revoked, omitted options stay unchanged.
+    Register(register::Register),
     /// Create a token that one machine can exchange for the certificate of a registered Runtime.
     JoinToken {
         runtime_id: String,
@@ -133,24 +120,7 @@ impl Runtime {
         let client = ctx.client()?;
         let mut runtimes = client.runtimes();
         match self {
-            Self::Register {
-                runtime_id,
-                identity: certificate_identity,
-                tenant_ids,
-                contracts,
-                security_zones,
-                key_pins,
-            } => {
-                let request = v1::RegisterRuntimeRequest {
-                    runtime_id,
-                    certificate_identity,
-                    tenant_ids,
-                    contracts,
-                    security_zones,
-                    key_pins,
-                };
-                ctx.show("RuntimeRegistration", runtimes.register_runtime(request).await?)
-            }
+            Self::Register(register) => register.run(ctx).await,
             Self::List => {
                 let request = v1::ListRuntimesRequest { tenant_id: ctx.tenant() };
                 let answer = runtimes.list_runtimes(request).await?;

@@ -38,7 +38,7 @@ pub(crate) enum Tenant {
         #[arg(long, value_name = "NAME")]
         confirm: String,
     },
-    /// Change a tenant's quotas.
+    /// Change a tenant's quotas. Omitted ones stay unchanged, and 0 is the platform's default.
     Quota {
         tenant: String,
         #[command(flatten)]
@@ -53,23 +53,27 @@ pub(crate) enum Tenant {
 #[derive(Args, Debug)]
 pub(crate) struct Quotas {
     /// The maximum number of concurrent sessions.
-    #[arg(long, default_value_t = 0)]
-    sessions: u32,
+    #[arg(long)]
+    sessions: Option<u32>,
     /// The maximum number of concurrent calls.
-    #[arg(long, default_value_t = 0)]
-    calls_in_flight: u32,
+    #[arg(long)]
+    calls_in_flight: Option<u32>,
     /// The maximum number of calls per second.
-    #[arg(long, default_value_t = 0)]
-    calls_per_second: u32,
+    #[arg(long)]
+    calls_per_second: Option<u32>,
     /// The maximum number of connected Runtimes.
-    #[arg(long, default_value_t = 0)]
-    runtimes: u32,
+    #[arg(long)]
+    runtimes: Option<u32>,
 }
 
-impl From<Quotas> for Option<v1::Quotas> {
-    fn from(quotas: Quotas) -> Self {
-        let Quotas { sessions, calls_in_flight, calls_per_second, runtimes } = quotas;
-        Some(v1::Quotas { sessions, calls_in_flight, calls_per_second, runtimes })
+impl Quotas {
+    fn over(self, stored: v1::Quotas) -> v1::Quotas {
+        v1::Quotas {
+            sessions: self.sessions.unwrap_or(stored.sessions),
+            calls_in_flight: self.calls_in_flight.unwrap_or(stored.calls_in_flight),
+            calls_per_second: self.calls_per_second.unwrap_or(stored.calls_per_second),
+            runtimes: self.runtimes.unwrap_or(stored.runtimes),
+        }
     }
 }
 
@@ -81,7 +85,7 @@ impl Tenant {
         let mut tenants = ctx.client()?.tenants();
         let tenant = match self {
             Self::Create { name, display_name, quotas } => {
-                let quotas = quotas.into();
+                let quotas = Some(quotas.over(v1::Quotas::default()));
                 let request = v1::CreateTenantRequest { name, display_name, quotas, ..Default::default() };
                 tenants.create_tenant(request).await?
             }
@@ -95,7 +99,9 @@ impl Tenant {
                 tenants.resume_tenant(v1::ResumeTenantRequest { tenant_id }).await?
             }
             Self::Quota { tenant: tenant_id, quotas } => {
-                let request = v1::UpdateTenantQuotasRequest { tenant_id, quotas: quotas.into() };
+                let request = v1::GetTenantRequest { tenant_id: tenant_id.clone() };
+                let stored = tenants.get_tenant(request).await?.into_inner().quotas.unwrap_or_default();
+                let request = v1::UpdateTenantQuotasRequest { tenant_id, quotas: Some(quotas.over(stored)) };
                 tenants.update_tenant_quotas(request).await?
             }
             Self::List(page) => {

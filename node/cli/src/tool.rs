@@ -83,14 +83,14 @@ pub(crate) enum Tool {
         #[arg(long)]
         example: Vec<String>,
     },
-    /// Mark a version as deprecated.
+    /// Mark a version as deprecated. If it is already, omitted options stay unchanged.
     Deprecate {
         #[command(flatten)]
         contract: Named,
-        /// The version to use instead.
-        #[arg(long, default_value = "")]
-        successor: String,
-        /// When to retire the version automatically: a date, a time, or a duration from now such as 30d.
+        /// The version to use instead; "" for none.
+        #[arg(long)]
+        successor: Option<String>,
+        /// When to retire the version automatically: a date, a time, or a duration from now such as 30d; 0 for never.
         #[arg(long, value_parser = crate::when::future)]
         retire_at: Option<i64>,
         #[arg(long)]
@@ -225,13 +225,15 @@ impl Tool {
             }
             Self::Deprecate { contract, successor, retire_at, reason } => {
                 let (name, version) = contract.required()?;
-                let retire_at_ms = retire_at.unwrap_or_default();
+                let request =
+                    v1::GetContractRequest { tenant_id: ctx.tenant(), name, version, allow_draft: false };
+                let stored = catalog.get_contract(request).await?.into_inner();
                 let request = v1::DeprecateContractRequest {
                     tenant_id,
-                    name,
-                    version,
-                    successor,
-                    retire_at_ms,
+                    name: stored.name,
+                    version: stored.contract_version,
+                    successor: successor.unwrap_or(stored.successor),
+                    retire_at_ms: retire_at.unwrap_or(stored.retire_at_ms),
                     reason,
                 };
                 catalog.deprecate_contract(request).await?

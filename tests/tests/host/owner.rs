@@ -735,6 +735,9 @@ impl Owned {
             }
             "GetCostRecommendations" => v1::GetCostRecommendationsRequest { tenant_id }.encode_to_vec(),
             "GetCostSettings" => v1::GetCostSettingsRequest { tenant_id }.encode_to_vec(),
+            "ListCostAssignments" => {
+                v1::ListCostAssignmentsRequest { tenant_id, ..Default::default() }.encode_to_vec()
+            }
             "RebuildCostLedger" => v1::RebuildCostLedgerRequest { tenant_id }.encode_to_vec(),
             "SetBudgetAlerts" => {
                 v1::SetBudgetAlertsRequest { tenant_id, name: "kept".into(), alert_thresholds: vec![80] }
@@ -926,7 +929,7 @@ impl Owned {
                 tenant_id,
                 name: "corp".into(),
                 settings: DIRECTORY.into(),
-                ca_pem: String::new(),
+                ..Default::default()
             }
             .encode_to_vec(),
             "ListDirectories" => v1::ListDirectoriesRequest { tenant_id }.encode_to_vec(),
@@ -1116,10 +1119,13 @@ impl Owned {
             "ListUnusedAccounts" => {
                 v1::ListUnusedAccountsRequest { tenant_id, ..Default::default() }.encode_to_vec()
             }
-            "ExemptAccount" => {
-                v1::ExemptAccountRequest { tenant_id, principal_id, reason: "a test".into(), until_ms: 0 }
-                    .encode_to_vec()
+            "ExemptAccount" => v1::ExemptAccountRequest {
+                tenant_id,
+                principal_id,
+                reason: "a test".into(),
+                ..Default::default()
             }
+            .encode_to_vec(),
             "EnableAccount" => v1::EnableAccountRequest { tenant_id, principal_id }.encode_to_vec(),
             "SetSuccessor" => {
                 v1::SetSuccessorRequest { tenant_id, principal_id, successor: "owner".into() }.encode_to_vec()

@@ -32,6 +32,25 @@ fn principal(view: &View, named: &str) -> Result<PrincipalId, Error> {
     })
 }
 
+/// Returns one page of the assignments that the request selects.
+fn assignments(
+    view: &View,
+    asked: v1::ListCostAssignmentsRequest,
+) -> Result<v1::ListCostAssignmentsResponse, Error> {
+    let page = asked.page.unwrap_or_default();
+    let after: Option<PrincipalId> = super::optional(&page.cursor)?;
+    let only = if asked.principal_id.is_empty() { None } else { Some(principal(view, &asked.principal_id)?) };
+    let is_wanted = |id| only.is_none_or(|only| id == only) && after.is_none_or(|after| id > after);
+    let mut assignments = view.costs.assignments(is_wanted);
+    let limit = limit(&page);
+    let mut next_cursor = String::new();
+    if assignments.len() > limit {
+        assignments.truncate(limit);
+        next_cursor.clone_from(&assignments[limit - 1].principal_id);
+    }
+    Ok(v1::ListCostAssignmentsResponse { assignments, next_cursor })
+}
+
 /// Returns what approvers see of a change, and what its approval is for.
 fn content(name: &str, message: &impl prost::Message) -> Result<Value, Error> {
     let descriptor = aesp_proto::descriptors().get_message_by_name(&format!("aesp.v1.{name}"));
@@ -372,6 +391,14 @@ impl EnterpriseCostManagementService for Cost {
             },
         );
         Ok(Response::new(assigned.await?))
+    }
+
+    async fn list_cost_assignments(
+        &self,
+        request: Request<v1::ListCostAssignmentsRequest>,
+    ) -> Result<Response<v1::ListCostAssignmentsResponse>, Status> {
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        self.answer(&granted, "cost assignments", assignments(&view, asked)).await
     }
 
     async fn rebuild_cost_ledger(

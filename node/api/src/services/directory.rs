@@ -66,9 +66,16 @@ impl directory_service_server::DirectoryService for Directories {
             Ok::<_, Error>((name, Settings::parse(&asked.settings, &asked.ca_pem)?))
         };
         let (name, settings) = self.base.checked(&granted, &resource(&asked.name), read()).await?;
+        let keeps_ca = asked.keep_ca && settings.ca.is_none();
         let applied = self.base.change(&granted, resource(name.as_str()), move |tx| {
-            let (name, settings) = (name.clone(), settings.clone());
+            let name = name.clone();
+            let mut settings = settings.clone();
             Box::pin(async move {
+                if keeps_ca {
+                    let all = aesp_directory::list(tx, tenant).await?;
+                    let stored = all.into_iter().find(|stored| stored.name == name);
+                    settings.ca = stored.and_then(|stored| stored.settings.ca);
+                }
                 let applied = aesp_directory::apply(tx, tenant, &name, &settings, (by, now)).await?;
                 described(tx, tenant, applied).await
             })

@@ -85,6 +85,7 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let exempted =
             self.base.commit(&granted, format!("exemption of principal:{}", asked.principal_id), move |tx| {
@@ -92,7 +93,10 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
                 Box::pin(async move {
                     let principal = aesp_identity::find(tx, tenant, &asked.principal_id).await?;
                     let mut care = aesp_identity::care_of(tx, tenant, principal.id).await?;
-                    let until = (asked.until_ms > 0).then_some(Timestamp(asked.until_ms));
+                    let until = match &care.exempt {
+                        Some(held) if asked.keep_end && held.until.is_none_or(|end| now < end) => held.until,
+                        _ => (asked.until_ms > 0).then_some(Timestamp(asked.until_ms)),
+                    };
                     care.exempt =
                         (!asked.reason.is_empty()).then(|| Exemption { reason: asked.reason.clone(), until });
                     aesp_identity::set_care(tx, tenant, principal.id, &care).await?;

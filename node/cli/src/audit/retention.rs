@@ -20,7 +20,7 @@ pub(crate) enum Retention {
         #[arg(long, default_value_t = 0, hide_default_value = true)]
         version: u64,
     },
-    /// Replace the retention rules.
+    /// Change the retention rules, or the days of other events. What is omitted stays unchanged.
     Set(Set),
     /// List the time partitions that still have a key, and when each key will be destroyed.
     Partitions,
@@ -29,15 +29,44 @@ pub(crate) enum Retention {
 #[derive(Args, Debug)]
 pub(crate) struct Set {
     /// A rule: name=NAME,days=DAYS and any number of type=TYPE, action=PREFIX, classification=NAME. The first rule that matches an event
-    /// applies. days=0 keeps events forever.
+    /// applies. days=0 keeps events forever. May be repeated; replaces the current list.
     #[arg(long = "rule", value_parser = rule, value_name = "RULE")]
     rules: Vec<v1::RetentionRule>,
-    /// Days to keep events that match no rule; 0 for forever [default: the platform's setting].
+    /// Days to keep events that match no rule; 0 for forever.
     #[arg(long, value_name = "DAYS")]
     standard_days: Option<u32>,
     /// Fail unless this is the current version of the rules.
     #[arg(long, default_value_t = 0, hide_default_value = true, value_name = "VERSION")]
     expect: u64,
+    /// Reset what is omitted: no rules, and the platform's days.
+    #[arg(long)]
+    replace: bool,
+}
+
+impl Set {
+    async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let mut retention = ctx.client()?.retention();
+        let mut request = v1::SetRetentionPolicyRequest {
+            tenant_id: ctx.tenant(),
+            rules: self.rules,
+            standard_days: self.standard_days,
+            expected_version: self.expect,
+        };
+        if !self.replace {
+            let latest = v1::GetRetentionPolicyRequest { tenant_id: ctx.tenant(), version: 0 };
+            let stored = retention.get_retention_policy(latest).await?.into_inner();
+            if request.rules.is_empty() {
+                request.rules = stored.rules;
+            }
+            if stored.standard_days_set {
+                request.standard_days.get_or_insert(stored.standard_days);
+            }
+            if request.expected_version == 0 {
+                request.expected_version = stored.version;
+            }
+        }
+        ctx.show("RetentionPolicy", retention.set_retention_policy(request).await?)
+    }
 }
 
 fn rule(text: &str) -> Result<v1::RetentionRule, String> {
@@ -67,15 +96,7 @@ impl Retention {
                 let answer = retention.get_retention_policy(request).await?;
                 ctx.show_list("RetentionPolicy", answer, "rules", RULES)
             }
-            Self::Set(set) => {
-                let request = v1::SetRetentionPolicyRequest {
-                    tenant_id,
-                    rules: set.rules,
-                    standard_days: set.standard_days,
-                    expected_version: set.expect,
-                };
-                ctx.show("RetentionPolicy", retention.set_retention_policy(request).await?)
-            }
+            Self::Set(set) => set.run(ctx).await,
             Self::Partitions => {
                 let request = v1::ListAuditPartitionsRequest { tenant_id };
                 let answer = retention.list_audit_partitions(request).await?;

@@ -97,6 +97,23 @@ impl Preset {
         }
     }
 
+    /// Clears the scopes and claims of a stored provider for which the preset has its own.
+    pub(super) fn clear(self, provider: &mut IdentityProvider) {
+        let defaults = self.defaults(&provider.issuer);
+        if !defaults.groups_claim.is_empty() {
+            provider.groups_claim.clear();
+        }
+        for (stored, default) in [
+            (&mut provider.scopes, defaults.scopes),
+            (&mut provider.subject_claims, defaults.subject_claims),
+            (&mut provider.name_claims, defaults.name_claims),
+        ] {
+            if !default.is_empty() {
+                stored.clear();
+            }
+        }
+    }
+
     /// Sets what the options have left open.
     pub(super) fn apply(self, provider: &mut IdentityProvider) -> Result<(), Failure> {
         let defaults = self.defaults(&provider.issuer);

@@ -44,6 +44,7 @@ async fn an_account_that_nobody_uses_is_disabled_in_time_and_let_in_again() {
     let rule = world.request("EnterpriseConfigurationService/SetConfigValue", rule);
     node.configuration_service().set_config_value(rule).await.unwrap();
     let exempt = ExemptAccountRequest {
+        keep_end: false,
         tenant_id: tenant_id.clone(),
         principal_id: "yearly".into(),
         reason: "closes the year".into(),

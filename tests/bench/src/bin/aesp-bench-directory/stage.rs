@@ -55,6 +55,7 @@ impl Stage {
             name: name.into(),
             settings: self.ldap.settings()?.replace(&self.ldap.url(), url) + more,
             ca_pem: fs::read_to_string(self.ldap.ca())?,
+            keep_ca: false,
         };
         self.world.administrator.directories().apply_directory(request).await?;
         Ok(())

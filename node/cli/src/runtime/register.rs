@@ -1,0 +1,62 @@
+//! `aesp runtime register`.
+
+use aesp_proto::v1;
+use clap::Args;
+
+use crate::{context::Context, failure::Failure, page, update::replace_list};
+
+#[derive(Args, Debug)]
+pub(crate) struct Register {
+    runtime_id: String,
+    /// The SPIFFE id or DNS name in its certificate.
+    #[arg(long)]
+    identity: String,
+    /// A tenant that the Runtime may serve; may be repeated.
+    #[arg(long = "serves", value_name = "TENANT", required = true)]
+    tenant_ids: Vec<String>,
+    /// A contract's name, or `*`; may be repeated [default: *].
+    #[arg(long = "contract")]
+    contracts: Vec<String>,
+    /// A security zone that the Runtime may claim; may be repeated.
+    #[arg(long = "zone")]
+    security_zones: Vec<String>,
+    /// The base64 SHA-256 of a public key that its certificates may have; may be repeated. Without a pin, any key is accepted.
+    #[arg(long = "key-pin", value_name = "BASE64")]
+    key_pins: Vec<String>,
+    /// Give omitted options their defaults: every contract, no zones and no pins.
+    #[arg(long)]
+    replace: bool,
+}
+
+impl Register {
+    pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let mut request = v1::RegisterRuntimeRequest {
+            runtime_id: self.runtime_id,
+            certificate_identity: self.identity,
+            tenant_ids: self.tenant_ids,
+            contracts: vec!["*".into()],
+            ..Default::default()
+        };
+        if !self.replace
+            && let Some(stored) = registered(ctx, &request.runtime_id).await?
+        {
+            request.contracts = stored.contracts;
+            request.security_zones = stored.security_zones;
+            request.key_pins = stored.key_pins;
+        }
+        replace_list(&mut request.contracts, self.contracts);
+        replace_list(&mut request.security_zones, self.security_zones);
+        replace_list(&mut request.key_pins, self.key_pins);
+        ctx.show("RuntimeRegistration", ctx.client()?.runtimes().register_runtime(request).await?)
+    }
+}
+
+async fn registered(ctx: &Context, runtime_id: &str) -> Result<Option<v1::RuntimeRegistration>, Failure> {
+    let client = ctx.client()?;
+    let all = page::all(async |page| {
+        let request = v1::ListRuntimeRegistrationsRequest { page };
+        let listed = client.runtimes().list_runtime_registrations(request).await?.into_inner();
+        Ok((listed.registrations, listed.next_cursor))
+    });
+    Ok(all.await?.into_iter().find(|stored| stored.runtime_id == runtime_id && !stored.revoked))
+}
