@@ -12,7 +12,7 @@ use crate::{
     entry::Entry,
     membership,
     pool::Pool,
-    username::Username,
+    username::{Username, Wanted},
     verdict::Verdict,
 };
 
@@ -82,9 +82,13 @@ async fn is_familiar(
 /// Finds the one user of a name; nothing if there is none, or more than one.
 pub(crate) async fn find(pool: &Pool, username: Username<'_>) -> Result<Option<Entry>, Error> {
     let settings = &pool.settings;
-    let (attribute, value) = username.wanted(settings);
+    let wanted = username.wanted(settings);
+    let (attribute, value) = match wanted {
+        Wanted::Name(name) => (settings.name_attribute(), name),
+        Wanted::LoginOrName(login) => (settings.login_attribute(), login),
+    };
     let mut term = format!("({attribute}={})", ldap_escape(value));
-    let may_be_a_name = matches!(username, Username::Login { .. });
+    let may_be_a_name = matches!(wanted, Wanted::LoginOrName(_));
     if may_be_a_name {
         // Names, too, can have an `@`.
         term = format!("(|{term}({}={}))", settings.name_attribute(), ldap_escape(value));

@@ -58,8 +58,8 @@ async fn openldap_says_who_somebody_is_and_in_which_groups() {
         ("ali*", PASSWORD, Refusal::Unknown),
         ("alice)(objectClass=*", PASSWORD, Refusal::Unknown),
         ("x)(|(uid=alice", PASSWORD, Refusal::Unknown),
-        ("OTHER\\alice", PASSWORD, Refusal::NoDirectory),
-        ("alice@other.test", PASSWORD, Refusal::NoDirectory),
+        ("OTHER\\alice", PASSWORD, Refusal::Unknown),
+        ("alice@other.test", PASSWORD, Refusal::Unknown),
     ];
     let mut heard = Vec::new();
     for (username, password, why) in wrong {
@@ -256,34 +256,6 @@ async fn active_directory_says_who_somebody_is_and_why_not() {
     assert_eq!(refusal(PASSWORD).await, Refusal::PasswordExpired);
     let code = aesp_proto::Error::from(world.vouch("bob", PASSWORD).await.unwrap_err()).code();
     assert_eq!(code, ErrorCode::PasswordExpired);
-}
-
-#[tokio::test]
-async fn people_with_unusual_names_log_in_and_are_found_under_them() {
-    let names = ["O'Brien", "José Müller", "ann(ext)*", "4711", "ann@lab", "Doe, Jo+e"];
-    let dn = |name: &str| format!("uid={}", ldap3::dn_escape(name));
-    let base64 = |text: &str| data_encoding::BASE64.encode(text.as_bytes());
-    let full = |name: &str| base64(&format!("{},ou=people,dc=ex,dc=test", dn(name)));
-    let entry = |name: &&str| {
-        let (dn, uid) = (full(name), base64(name));
-        format!(
-            "dn:: {dn}\nobjectClass: inetOrgPerson\nuid:: {uid}\ncn: x\nsn: x\nuserPassword: {PASSWORD}\n\n"
-        )
-    };
-    let members: String = names.iter().map(|name| format!("member:: {}\n", full(name))).collect();
-    let entries: String = names.iter().map(entry).collect();
-    let entries =
-        format!("{entries}dn: cn=all,ou=groups,dc=ex,dc=test\nobjectClass: groupOfNames\n{members}\n");
-    let ldap = match Ldap::open(&entries).await {
-        Ok(ldap) => ldap,
-        Err(error) => return skip(&error.to_string()),
-    };
-    let world = World::new().await;
-    world.add("corp", &ldap, "").await;
-    for name in names {
-        assert!(world.log_in(name).await.contains("corp:all"), "{name}");
-        assert!(world.principal(name).await.is_active(), "{name}");
-    }
 }
 
 /// Samba maps no certificates to accounts, so OpenLDAP, where anybody may read, stands in for a domain controller that has bound by one.

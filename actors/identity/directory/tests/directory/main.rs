@@ -3,6 +3,7 @@
 
 mod following;
 mod logins;
+mod names;
 mod world;
 
 use aesp_counterpart::{ldap, skip};
