@@ -33,6 +33,10 @@ pub(crate) const CAPTURE: &str = "audit.capture";
 pub const LOGIN_IDLE: &str = "logins.idle_seconds";
 /// Who can act only after a login with a second factor.
 pub(crate) const LOGIN_MFA: &str = "logins.mfa";
+/// For how many seconds a replaced refresh token still gets its successor.
+pub const REFRESH_GRACE: &str = "logins.refresh_grace_seconds";
+/// Whether a reused refresh token ends its login.
+pub const REFRESH_REUSE: &str = "logins.refresh_reuse";
 /// How long a session lives when its creator names no time, in seconds.
 pub(crate) const SESSION_TTL: &str = "sessions.default_ttl_seconds";
 /// How long a session lives at most, however often it is renewed, in seconds.
@@ -103,6 +107,18 @@ pub const KEYS: &[Key] = &[
         description: "Who can act only after a login with a second factor: NOBODY or ADMINISTRATORS.",
         default: "NOBODY",
         form: Form::Choice(&["NOBODY", "ADMINISTRATORS"]),
+    },
+    Key {
+        name: REFRESH_GRACE,
+        description: "For how many seconds a replaced refresh token still gets its successor, from the same client; 0 for not at all.",
+        default: "300",
+        form: Form::Integer { min: 0, max: 3_600 },
+    },
+    Key {
+        name: REFRESH_REUSE,
+        description: "What a refresh token that is reused outside its grace period does to its login: END_LOGIN or KEEP_LOGIN. It is refused and alerted either way.",
+        default: "END_LOGIN",
+        form: Form::Choice(&["END_LOGIN", "KEEP_LOGIN"]),
     },
     Key {
         name: WEBHOOK_SECRET,

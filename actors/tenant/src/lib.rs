@@ -85,7 +85,7 @@ pub use config_store::{
 };
 pub use config_watch::{Change, changes as config_changes};
 pub use error::Error;
-pub use key::{DISABLE_UNUSED_DAYS, KEYS, Key, LOGIN_IDLE, RuntimeMode};
+pub use key::{DISABLE_UNUSED_DAYS, KEYS, Key, LOGIN_IDLE, REFRESH_GRACE, REFRESH_REUSE, RuntimeMode};
 pub use metrics::Metrics;
 pub use quotas::Quotas;
 pub use rows::{Status, TenantRow};

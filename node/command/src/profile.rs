@@ -43,7 +43,7 @@ pub struct Profile {
 pub struct Login {
     /// Authenticates requests.
     pub access_token: String,
-    /// Good for one refresh.
+    /// The next refresh replaces it.
     pub refresh_token: String,
     /// When the access token ends.
     pub expires_at_ms: i64,

@@ -12,8 +12,8 @@ use super::profile::{Login, Profile};
 /// How much longer a token must live for a request to be sent with it.
 const MARGIN: Duration = Duration::from_secs(10);
 
-/// The access token that the profile remembers, renewed when it has ended. Commands that run at once take turns: a refresh token is good for
-/// one refresh, and using it twice would end the login.
+/// The access token that the profile remembers, renewed when it has ended. Commands that run at once take turns: a tenant may give refresh
+/// tokens no grace period, and using one twice would then end the login.
 #[derive(Debug)]
 pub struct Remembered {
     path: PathBuf,

@@ -14,7 +14,7 @@ for (const input of ["keydown", "pointerdown", "wheel"]) addEventListener(input,
 connected.listeners.add(() => connected.value || login.value.state === "out" || renewIn(RETRY_MS));
 
 /**
- * A refresh token works once, so the browser's tabs take turns.
+ * The browser's tabs take turns, because a tenant may give refresh tokens no grace period.
  * @param {string} method
  * @param {unknown} [body]
  */

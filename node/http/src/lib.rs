@@ -15,6 +15,7 @@ mod mcp;
 mod oauth;
 mod page;
 mod problem;
+mod refresh;
 mod rest;
 mod scim;
 mod tiles;

@@ -82,7 +82,7 @@ export class ApiKey implements Authenticator {
   }
 
   async #obtain(pool: Pool): Promise<TokenResponse> {
-    // Each refresh token works once.
+    // A refresh replaces the token.
     const refreshToken = this.#refresh;
     this.#refresh = undefined;
     if (refreshToken) {

@@ -75,6 +75,7 @@ mod policy_arguments;
 mod privacy;
 mod raw_runtime;
 mod receipts;
+mod refresh;
 mod released;
 mod repeats;
 mod rest;

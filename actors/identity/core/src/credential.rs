@@ -28,7 +28,7 @@ pub mod kind {
     /// Of a principal, until it is rotated.
     #[derive(Debug)]
     pub enum ApiKey {}
-    /// Good for one refresh.
+    /// Of a login, until a refresh replaces it.
     #[derive(Debug)]
     pub enum RefreshToken {}
     /// Lets one node join the cluster.

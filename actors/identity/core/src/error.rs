@@ -28,7 +28,7 @@ pub enum Refusal {
     /// A newer token of the same provider has told other groups or attributes.
     #[error("a newer token says otherwise")]
     Superseded,
-    /// It was used before, so somebody else has it.
+    /// It was replaced and has no grace period left, so somebody else may have it.
     #[error("refresh token was used before")]
     Reused,
     /// Its time is over.

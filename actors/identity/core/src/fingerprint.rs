@@ -29,6 +29,11 @@ impl Fingerprint {
         Self::new(keys, "family", credential, credential.secret().family())
     }
 
+    /// Returns the fingerprint of a client's name, which may be kilobytes long.
+    pub(crate) fn of_client(keys: &TenantKeys, name: &str) -> Self {
+        Self(keys.digest(format!("client\0{name}").as_bytes()))
+    }
+
     fn new<K: CredentialKind>(
         keys: &TenantKeys,
         purpose: &str,

@@ -19,6 +19,7 @@ mod familiar;
 mod fingerprint;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
+mod grace;
 mod join;
 mod key_set;
 mod keys;
@@ -55,6 +56,7 @@ pub use credential::{
 };
 pub use error::{Error, Refusal};
 pub use familiar::{is_familiar, network};
+pub use grace::{MAX_REPLACED_TOKENS, RefreshClient};
 pub use join::{
     Admits, Invitation, JoinRefusal, JoinState, Wanted, create_join_token, find_join_token, list_join_tokens,
     revoke_join_token, use_join_token,
@@ -70,7 +72,7 @@ pub use proof::{Proof, ProviderLogin};
 pub use provision::{
     Change, OnTakenName, Provisioned, find_person, login_person, provision, provision_from, release_name,
 };
-pub use refresh::{Refresh, Reuse, refresh};
+pub use refresh::{Refresh, Reuse, ReuseRules, refresh};
 pub use revocation::{revoke_access_token, revoke_all, revoke_refresh_token};
 pub use secret::Secret;
 pub use snapshot::{Snapshot, Update};

@@ -7,6 +7,7 @@ use crate::{
     ApiKey, ClientKey, Error, Principal, Proof, ProviderLogin, RefreshToken, Refusal, Secret,
     certificate_principal,
     fingerprint::Fingerprint,
+    grace::Grace,
     rows::{ApiKeyRow, PrincipalRow, RefreshFamilyRow},
 };
 
@@ -37,7 +38,7 @@ pub struct Grant {
     pub principal: Principal,
     /// The refresh tokens that descend from this login.
     pub family: TokenId,
-    /// Good for one refresh.
+    /// The next refresh replaces it.
     pub refresh_token: RefreshToken,
     /// When the refresh token ends.
     pub refresh_expires_at: Timestamp,
@@ -136,6 +137,7 @@ pub(crate) async fn begin_family(
         principal_generation: principal.generation,
         family: Fingerprint::of_family(&keys, &token),
         current: Fingerprint::of(&keys, &token),
+        grace: Grace::default(),
         generation: 0,
         created_at: now,
         refreshed_at: None,

@@ -1,21 +1,35 @@
+use std::time::Duration;
+
 use aesp_proto::{PrincipalId, TenantId, Timestamp, TokenId};
 use aesp_storage::Transaction;
 
 use crate::{
-    ClientKey, Error, Grant, Principal, RefreshTerms, RefreshToken, Refusal,
+    ClientKey, Error, Grant, Principal, RefreshClient, RefreshTerms, RefreshToken, Refusal,
     fingerprint::Fingerprint,
+    grace::Presented,
     login::{find_row, keys_or_decoy},
     revocation::end_family,
     rows::{PrincipalRow, RefreshFamilyRow},
 };
 
-/// What presenting a refresh token led to. Both must be committed.
+/// What a tenant does about refresh tokens that come again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ReuseRules {
+    /// For how long after its replacement a token still gets the current one.
+    pub grace: Duration,
+    /// Whether any other reuse ends the login. That of a [single-use](RefreshClient::SingleUse) token always does.
+    pub ends_login: bool,
+}
+
+/// What presenting a refresh token led to. Each must be committed.
 #[derive(Clone, Debug)]
 #[must_use = "a reuse must be recorded as a security alert"]
 pub enum Refresh {
     /// The token was exchanged for the next of its family.
     Granted(Box<Grant>),
-    /// The token had been exchanged before, so two parties hold the family. It has ended, its access tokens too.
+    /// The token came again within its grace period, and got the family's current token.
+    Repeated(Box<Grant>),
+    /// The token came again too late or from another client, so two parties may hold the family.
     Reused(Reuse),
 }
 
@@ -26,8 +40,10 @@ pub struct Reuse {
     pub tenant: TenantId,
     /// The principal.
     pub principal: PrincipalId,
-    /// The family that has ended.
+    /// The family.
     pub family: TokenId,
+    /// Whether the family has ended, with its access tokens.
+    pub ended: bool,
 }
 
 impl Reuse {
@@ -38,7 +54,8 @@ impl Reuse {
     }
 }
 
-/// Exchanges a refresh token for the next one of its family. A family that is bound to no key yet is bound to the one that is shown.
+/// Exchanges a refresh token for the next one of its family, or a token in its grace period for the current one. Both count as use of the
+/// login. A family that is bound to no key yet is bound to the one that is shown with its current token.
 ///
 /// # Errors
 /// [`Error::Credentials`], the same to the client for an unknown, wrong, expired and revoked token; the store's.
@@ -47,20 +64,75 @@ impl Reuse {
 pub async fn refresh(
     tx: &Transaction,
     token: &RefreshToken,
+    client: &RefreshClient,
     now: Timestamp,
     lifetime: RefreshTerms,
+    rules: ReuseRules,
 ) -> Result<Refresh, Error> {
-    let (tenant, id) = (token.tenant(), token.id());
+    let tenant = token.tenant();
+    let family = token.id();
     let mut row = authentic_family(tx, token).await?;
     if row.revoked {
         return Err(Error::Credentials(Refusal::Revoked));
     }
     let keys = tx.tenant_keys(tenant).await?;
-    if !row.current.matches(&Fingerprint::of(&keys, token)) {
-        let reuse = Reuse { tenant, principal: row.principal, family: id };
-        end_family(tx, tenant, id, row, now).await?;
-        return Ok(Refresh::Reused(reuse));
+    let presented = Presented { token, client, period: rules.grace, now };
+    let key = binding(&row, lifetime.key);
+    let is_current = row.current.matches(&Fingerprint::of(&keys, token));
+    let current = if is_current {
+        row.generation += 1;
+        row.grace.replace(&keys, &presented)?
+    } else {
+        match row.grace.catch_up(&keys, &presented) {
+            // Another key is another client.
+            Some(current) if key == row.key => current,
+            _ => {
+                let ended = rules.ends_login || *client == RefreshClient::SingleUse;
+                let reuse = Reuse { tenant, principal: row.principal, family, ended };
+                if ended {
+                    end_family(tx, tenant, family, row, now).await?;
+                }
+                return Ok(Refresh::Reused(reuse));
+            }
+        }
+    };
+    let principal = live_principal(tx, tenant, &row, now).await?;
+    if row.key.is_some() && row.key != key {
+        return Err(Error::Credentials(Refusal::Bound));
     }
+    row.key = key;
+    row.current = Fingerprint::of(&keys, &current);
+    let idle = now.since(row.refreshed_at.replace(now).unwrap_or(row.created_at));
+    row.expires_at = now.plus(lifetime.idle).min(row.ends_at);
+    tx.put(tenant, &family, &row).await?;
+    let grant = Box::new(Grant {
+        principal,
+        family,
+        refresh_token: current,
+        refresh_expires_at: row.expires_at,
+        idle,
+        proof: row.proof,
+        key,
+    });
+    Ok(if is_current { Refresh::Granted(grant) } else { Refresh::Repeated(grant) })
+}
+
+/// Returns the key that a client which has shown `shown` wants the family's tokens bound to.
+fn binding(row: &RefreshFamilyRow, shown: Option<ClientKey>) -> Option<ClientKey> {
+    match shown {
+        // Who merely connects with a certificate has not asked for tokens that end with it.
+        Some(ClientKey::Certificate(_)) if row.key.is_none() => None,
+        shown => shown,
+    }
+}
+
+/// Returns the principal of a login that has neither expired nor been revoked.
+async fn live_principal(
+    tx: &Transaction,
+    tenant: TenantId,
+    row: &RefreshFamilyRow,
+    now: Timestamp,
+) -> Result<Principal, Error> {
     let principal = tx.get::<PrincipalRow>(tenant, &row.principal).await?;
     let principal = principal.ok_or(Error::Credentials(Refusal::Unknown))?;
     let principal = Principal::from_row(tenant, row.principal, principal);
@@ -74,26 +146,7 @@ pub async fn refresh(
     if now >= row.expires_at {
         return Err(Error::Credentials(Refusal::Expired));
     }
-    if row.key.is_some() && row.key != lifetime.key {
-        return Err(Error::Credentials(Refusal::Bound));
-    }
-    // Who merely connects with a certificate has not asked for tokens that end with it.
-    row.key = row.key.or(lifetime.key.filter(|key| matches!(key, ClientKey::Dpop(_))));
-    let next = RefreshToken::new(tenant, id, token.secret().successor()?);
-    row.current = Fingerprint::of(&keys, &next);
-    row.generation += 1;
-    let idle = now.since(row.refreshed_at.replace(now).unwrap_or(row.created_at));
-    row.expires_at = now.plus(lifetime.idle).min(row.ends_at);
-    tx.put(tenant, &id, &row).await?;
-    Ok(Refresh::Granted(Box::new(Grant {
-        principal,
-        family: id,
-        refresh_token: next,
-        refresh_expires_at: row.expires_at,
-        idle,
-        proof: row.proof,
-        key: row.key,
-    })))
+    Ok(principal)
 }
 
 /// Returns the family of a token that is, or once was, its own. Knowing a family's id, which every access token shows,

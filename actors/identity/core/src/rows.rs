@@ -9,7 +9,7 @@ use zeroize::{Zeroize, ZeroizeOnDrop};
 
 use crate::{
     Admits, CertificateIdentity, Change, ClientKey, Error, Invitation, Person, PrincipalName, Proof,
-    ProviderLogin, TokenKind, fingerprint::Fingerprint,
+    ProviderLogin, TokenKind, fingerprint::Fingerprint, grace::Grace,
 };
 
 /// A principal, by its id.
@@ -164,8 +164,11 @@ pub(crate) struct RefreshFamilyRow {
     pub(crate) principal_generation: u64,
     /// Of the half of the secret that all tokens of the family have.
     pub(crate) family: Fingerprint,
-    /// Of the one token that is still good.
+    /// Of the newest token.
     pub(crate) current: Fingerprint,
+    /// The tokens before it that may come again.
+    #[serde(default, skip_serializing_if = "Grace::is_empty")]
+    pub(crate) grace: Grace,
     /// How many tokens came before the current one.
     pub(crate) generation: u64,
     pub(crate) created_at: Timestamp,

@@ -29,11 +29,11 @@ impl Secret {
         Self(bytes)
     }
 
-    /// Draws a secret of the same family: the first half stays, the second is new.
-    pub(crate) fn successor(&self) -> Result<Self, Error> {
-        let mut next = Self::generate()?;
+    /// Returns a secret of the same family: the first half stays, the second is that of `derived`.
+    pub(crate) fn successor(&self, derived: &[u8; 32]) -> Self {
+        let mut next = Self(*derived);
         next.0[..FAMILY_BYTES].copy_from_slice(self.family());
-        Ok(next)
+        next
     }
 
     /// Returns the half that stays the same from one refresh token to the next.

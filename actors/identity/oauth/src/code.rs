@@ -11,8 +11,8 @@ const PURPOSE: &str = "code";
 /// How long a client may take to fetch its tokens.
 const LIFE: Duration = Duration::from_secs(60);
 
-/// An authorisation code: the refresh token of a login, sealed for the client that asked for it. It is good for once, because the refresh
-/// token is; and whoever uses it again ends the login.
+/// An authorisation code: the refresh token of a login, sealed for the client that asked for it. It is good for once, because it is
+/// redeemed without a grace period; and whoever uses it again ends the login.
 ///
 /// Source: RFC 6749 §4.1.2 and §10.5.
 #[derive(Serialize, Deserialize)]

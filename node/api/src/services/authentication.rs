@@ -5,7 +5,7 @@ use aesp_call::Source;
 use aesp_cluster::Lease;
 use aesp_directory::Directories;
 use aesp_federation::Federation;
-use aesp_identity::{ApiKey, Claims, Grant, Refresh, RefreshToken, Tokens};
+use aesp_identity::{ApiKey, Claims, Grant, RefreshClient, RefreshToken, Tokens};
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Action, Error, ErrorCode, TenantId, actions,
@@ -124,64 +124,6 @@ impl Authentication {
         self.issue(&logged_in.await?).await
     }
 
-    async fn by_refresh(&self, source: &Source, text: &str) -> Result<TokenResponse, Error> {
-        let token: RefreshToken = text.parse().map_err(|_| malformed())?;
-        let (tenant, now) = (token.tenant(), self.base.clock.now());
-        let terms = self.tokens.refresh_terms(source.shown.held());
-        let granted = self.event(
-            source,
-            tenant,
-            EventType::Authentication,
-            actions::AUTHENTICATION_REFRESH,
-            Outcome::Success,
-        );
-        let alert = self.event(
-            source,
-            tenant,
-            EventType::SecurityAlert,
-            actions::AUTHENTICATION_REFRESH,
-            Outcome::Denied,
-        );
-        let refreshed = self
-            .base
-            .recorder
-            .record_for(tenant, move |tx| {
-                let (token, mut granted, mut alert) = (token.clone(), granted.clone(), alert.clone());
-                Box::pin(async move {
-                    let refreshed = aesp_identity::refresh(tx, &token, now, terms).await?;
-                    let event = match &refreshed {
-                        Refresh::Granted(grant) => {
-                            let most =
-                                aesp_tenant::config_get(tx, tenant, aesp_tenant::LOGIN_IDLE).await?.value;
-                            if most.parse().is_ok_and(|most: u64| most > 0 && grant.idle.as_secs() >= most) {
-                                return Err(aesp_identity::Error::Credentials(
-                                    aesp_identity::Refusal::Expired,
-                                )
-                                .into());
-                            }
-                            granted.principal = Some(grant.principal.id);
-                            granted
-                        }
-                        Refresh::Reused(reuse) => {
-                            alert.principal = Some(reuse.principal);
-                            alert.details.reason =
-                                "a refresh token was used twice; its family was revoked".into();
-                            alert
-                        }
-                    };
-                    Ok::<_, Error>((refreshed, vec![event]))
-                })
-            })
-            .await?;
-        match refreshed {
-            Refresh::Granted(grant) => self.issue(&grant).await,
-            Refresh::Reused(reuse) => {
-                self.base.propagation.apply(reuse.tenant).await?;
-                Err(reuse.refusal().into())
-            }
-        }
-    }
-
     /// Reads an access token of the tenant's own, for those who may.
     fn read(&self, token: &str, tenant: TenantId) -> Result<Arc<Claims>, Error> {
         let claims = self.tokens.verify(token, self.base.clock.now())?;
@@ -239,7 +181,9 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         request: Request<RefreshTokenRequest>,
     ) -> Result<Response<TokenResponse>, Status> {
         let source = source(&request);
-        let answer = self.by_refresh(&source, &request.get_ref().refresh_token).await;
+        // Only the node's own endpoints can set an extension.
+        let client = request.extensions().get().cloned().unwrap_or(RefreshClient::Api);
+        let answer = self.by_refresh(&source, &request.get_ref().refresh_token, client).await;
         answer
             .map(Response::new)
             .map_err(|error| self.failed(&source, actions::AUTHENTICATION_REFRESH, error))

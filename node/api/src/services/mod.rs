@@ -47,6 +47,7 @@ mod policy;
 mod privacy;
 mod proofs;
 mod providers;
+mod refresh;
 mod registry;
 mod retention;
 mod reviews;

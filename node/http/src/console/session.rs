@@ -1,15 +1,16 @@
 //! Begins, renews and ends a login to the console, and lets its cookie stand for an access token at the REST API.
 //!
-//! Only a renewal uses the refresh token. That token works once, so a browser's tabs renew one at a time.
+//! Only a renewal uses the refresh token. A tab that renews with the previous cookie is within that token's grace period.
 
 use std::time::Duration;
 
+use aesp_identity::RefreshClient;
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error, ErrorCode, TenantId, Timestamp,
     v1::{
-        AuthenticateServiceAccountRequest, AuthenticateUserRequest, CodeLogin, LogoutRequest,
-        RefreshTokenRequest, TokenResponse, UsernamePassword, authenticate_user_request::Method,
+        AuthenticateServiceAccountRequest, AuthenticateUserRequest, CodeLogin, LogoutRequest, TokenResponse,
+        UsernamePassword, authenticate_user_request::Method,
         enterprise_authentication_service_client::EnterpriseAuthenticationServiceClient as Authentication,
     },
 };
@@ -29,7 +30,7 @@ use super::{
     HOME,
     cookie::{self, Login},
 };
-use crate::{Front, oauth::leave_for_provider, problem::problem};
+use crate::{Front, oauth::leave_for_provider, problem::problem, refresh};
 
 /// The defence against request forgery: a page of another origin can send this header only after a CORS preflight, which fails.
 const MARK: &str = "x-aesp-console";
@@ -142,7 +143,7 @@ pub(super) async fn log_in(
             authentication.authenticate_user(user(tenant, method)).await
         }
         Credentials::Link { token } => {
-            authentication.refresh_token(RefreshTokenRequest { refresh_token: token }).await
+            authentication.refresh_token(refresh::request(token, RefreshClient::SingleUse)).await
         }
         Credentials::Provider { tenant, provider } => {
             let (address, pending) =
@@ -178,7 +179,7 @@ pub(super) async fn renew(
     }
     renewed.active_at = renewed.active_at.max(Timestamp(now.0 - i64::from(idle_ms)));
     if now >= renewed.refresh_at {
-        let request = RefreshTokenRequest { refresh_token: renewed.refresh_token };
+        let request = refresh::request(renewed.refresh_token, RefreshClient::Console);
         let tokens = authentication.refresh_token(request).await?.into_inner();
         renewed = login(&front, tokens, renewed.active_at).await?;
     }

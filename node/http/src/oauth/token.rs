@@ -1,14 +1,12 @@
 use std::sync::Arc;
 
+use aesp_identity::RefreshClient;
 use aesp_node_guard::guard::credentials;
 use aesp_node_tls::PeerInfo;
 use aesp_oauth::{Code, Error as Refusal, ErrorKind, Parameters, Redemption};
 use aesp_proto::{
     Error,
-    v1::{
-        AuthenticateServiceAccountRequest, ExchangeTokenRequest, LogoutRequest, RefreshTokenRequest,
-        TokenResponse,
-    },
+    v1::{AuthenticateServiceAccountRequest, ExchangeTokenRequest, LogoutRequest, TokenResponse},
 };
 use axum::{
     Extension, Json,
@@ -21,6 +19,7 @@ use serde_json::{Value, json};
 use tonic::Status;
 
 use super::{Server, UNCACHED, refused, told};
+use crate::refresh;
 
 const EXCHANGE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
 const ACCESS_TOKEN: &str = "urn:ietf:params:oauth:token-type:access_token";
@@ -40,7 +39,7 @@ pub(super) async fn give(
             "authorization_code" => door.by_code(&headers, &peer, &parameters).await,
             "refresh_token" => {
                 let token = parameters.need("refresh_token")?.to_owned();
-                door.by_refresh(&headers, &peer, token).await
+                door.by_refresh(&headers, &peer, token, refreshing_client(&headers, &parameters)).await
             }
             // Of a program for itself: its API key is its secret. It can ask again, so that there is nothing to refresh.
             "client_credentials" => {
@@ -115,7 +114,7 @@ impl Server {
             verifier: shown.need("code_verifier")?,
         };
         let token = Code::redeem(shown, &seal, self.front.handles.clock.now())?;
-        self.by_refresh(headers, peer, token).await
+        self.by_refresh(headers, peer, token, RefreshClient::SingleUse).await
     }
 
     async fn by_refresh(
@@ -123,8 +122,9 @@ impl Server {
         headers: &HeaderMap,
         peer: &PeerInfo,
         refresh_token: String,
+        client: RefreshClient,
     ) -> Result<Value, Refusal> {
-        let request = RefreshTokenRequest { refresh_token };
+        let request = refresh::request(refresh_token, client);
         let tokens = self.authentication(headers, peer).refresh_token(request).await.map_err(said)?;
         Ok(answer(tokens.into_inner(), peer))
     }
@@ -137,8 +137,11 @@ impl Server {
     ) -> Result<TokenResponse, Refusal> {
         let unknown =
             || Refusal::new(ErrorKind::InvalidClient, "the client's secret is an API key of this Host");
-        let api_key =
-            shown.get("client_secret").map(str::to_owned).or_else(|| secret(headers)).ok_or_else(unknown)?;
+        let api_key = shown
+            .get("client_secret")
+            .map(str::to_owned)
+            .or_else(|| Some(basic(headers)?.secret))
+            .ok_or_else(unknown)?;
         let request = AuthenticateServiceAccountRequest { api_key };
         let tokens = self.authentication(headers, peer).authenticate_service_account(request).await;
         tokens.map(tonic::Response::into_inner).map_err(|status| match said(status) {
@@ -172,12 +175,23 @@ impl Server {
     }
 }
 
-/// Returns the client's secret of a header.
-///
+/// Returns the client that a request names, in its form or its header.
+fn refreshing_client(headers: &HeaderMap, parameters: &Parameters) -> RefreshClient {
+    let id = parameters.get("client_id").map(str::to_owned).or_else(|| Some(basic(headers)?.client_id));
+    id.map_or(RefreshClient::Api, RefreshClient::OAuth)
+}
+
+/// A client's credentials in the `Authorization` header.
+struct Basic {
+    client_id: String,
+    secret: String,
+}
+
 /// Source: RFC 6749 §2.3.1.
-fn secret(headers: &HeaderMap) -> Option<String> {
+fn basic(headers: &HeaderMap) -> Option<Basic> {
     let pair = credentials(headers, "Basic")?;
     let pair = String::from_utf8(BASE64.decode(pair.as_bytes()).ok()?).ok()?;
-    // API keys have no character that a form would write otherwise.
-    pair.split_once(':').map(|(_, secret)| secret.to_owned())
+    // API keys have no character that a form would write otherwise, and an id is only compared with itself.
+    let (client_id, secret) = pair.split_once(':')?;
+    Some(Basic { client_id: client_id.to_owned(), secret: secret.to_owned() })
 }

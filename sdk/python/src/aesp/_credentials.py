@@ -94,7 +94,7 @@ class ApiKey:
         return tokens.access_token
 
     async def _obtain(self, pool: Pool) -> wire.TokenResponse:
-        # Each refresh token works once.
+        # A refresh replaces the token.
         refresh, self._refresh = self._refresh, None
         if refresh:
             try:

@@ -123,7 +123,7 @@ async fn refresh_tokens_end_when_idle_and_when_old() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn of_two_that_refresh_at_once_one_wins_and_the_family_ends() {
+async fn without_a_grace_period_one_of_two_that_refresh_at_once_wins() {
     let world = World::new().await;
     let (_, key) = world.account(world.acme, "agent").await.unwrap();
     let grant = world.login(&key).await.unwrap();

@@ -5,6 +5,7 @@ mod accounts;
 mod certificates;
 mod credentials;
 mod forgery;
+mod grace;
 mod login;
 mod model;
 mod one_time;

@@ -151,6 +151,7 @@ impl Model {
                 self.families[family].current = self.held.len();
                 self.hold(grant.refresh_token, grant.principal, family);
             }
+            Ok(Refresh::Repeated(_)) => return Err(TestCaseError::fail("there is no grace period")),
             Ok(Refresh::Reused(reuse)) => {
                 prop_assert!(!is_current && family.alive, "reused");
                 prop_assert_eq!(reuse.principal, self.principal.id);

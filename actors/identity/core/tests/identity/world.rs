@@ -2,8 +2,8 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_identity::{
     ApiKey, CertificateIdentity, Claims, ClientKey, Error, Grant, OnTakenName, Person, Principal,
-    PrincipalName, Proof, Provisioned, Refresh, RefreshTerms, RefreshToken, Snapshot, Sweep, TokenOptions,
-    Tokens, ensure_signing_key, login_api_key, login_certificate,
+    PrincipalName, Proof, Provisioned, Refresh, RefreshClient, RefreshTerms, RefreshToken, ReuseRules,
+    Snapshot, Sweep, TokenOptions, Tokens, ensure_signing_key, login_api_key, login_certificate,
 };
 use aesp_proto::{Clock, Entropy, ManualClock, PrincipalId, Revision, TenantId, Timestamp, v1};
 use aesp_storage::{Range, Store, Transaction};
@@ -209,16 +209,31 @@ impl World {
         self.refresh_with(token, None).await
     }
 
-    /// Refreshes as a client that has shown a key.
+    /// Refreshes without a grace period, as a client that has shown a key.
     pub(crate) async fn refresh_with(
         &self,
         token: &RefreshToken,
         key: Option<ClientKey>,
     ) -> Result<Refresh, Error> {
+        let rules = ReuseRules { grace: Duration::ZERO, ends_login: true };
+        self.refresh_as(token, RefreshClient::Api, key, rules).await
+    }
+
+    pub(crate) async fn refresh_as(
+        &self,
+        token: &RefreshToken,
+        client: RefreshClient,
+        key: Option<ClientKey>,
+        rules: ReuseRules,
+    ) -> Result<Refresh, Error> {
         let token = token.clone();
+        let terms = RefreshTerms { key, ..lifetime() };
         self.in_tx(move |tx, world| {
-            let (token, terms) = (token.clone(), RefreshTerms { key, ..lifetime() });
-            Box::pin(async move { aesp_identity::refresh(tx, &token, world.now(), terms).await })
+            let token = token.clone();
+            let client = client.clone();
+            Box::pin(
+                async move { aesp_identity::refresh(tx, &token, &client, world.now(), terms, rules).await },
+            )
         })
         .await
     }
@@ -317,6 +332,6 @@ pub(crate) fn lifetime() -> RefreshTerms {
 pub(crate) fn granted(refresh: Refresh) -> Grant {
     match refresh {
         Refresh::Granted(grant) => *grant,
-        Refresh::Reused(reuse) => panic!("reused: {reuse:?}"),
+        other => panic!("not granted: {other:?}"),
     }
 }
