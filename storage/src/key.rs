@@ -294,6 +294,8 @@ kinds! {
     OPEN_OVERRIDE = 0x00F7;
     /// What came of the security tests of a contract.
     TOOL_REPORT = 0x00F8;
+    /// A call that an approver rejected, by its principal, tool and arguments.
+    REJECTED_CALL = 0x00F9;
     /// The session that a principal's clients use that keep none.
     STANDING_SESSION = 0x0100;
     /// Somebody whom a SAML provider has sent, and who has not ended the login yet.
@@ -340,6 +342,8 @@ kinds! {
     SUBJECT_REQUEST = 0x0144;
     /// A type of data that a tool carried for a caller.
     DATA_FLOW = 0x0145;
+    /// A form of placeholder that an account was given in place of a value.
+    PLACEHOLDER = 0x0146;
     /// A tenant's currency, time zone and shared costs.
     COST_SETTINGS = 0x0150;
     /// A principal's cost centre and project.
