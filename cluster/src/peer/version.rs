@@ -2,7 +2,7 @@ use std::ops::RangeInclusive;
 
 /// Which protocol each release speaks best. Append only. A release speaks its own and, for rolling upgrades, at least that
 /// of the release before it. What came before the first release stands as 0.0.
-const RELEASES: &[(&str, u32)] = &[("0.0", 1), ("0.1", 2)];
+const RELEASES: &[(&str, u32)] = &[("0.0", 1), ("0.1", 2), ("0.2", 2), ("0.3", 2)];
 
 /// The oldest protocol that this build still speaks.
 const OLDEST: u32 = 1;
