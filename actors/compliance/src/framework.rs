@@ -130,7 +130,14 @@ impl Framework {
             name: self.name.clone(),
             controls,
             origin: origin.into(),
+            toml: String::new(),
         }
+    }
+
+    /// Returns a file that [`Framework::read`] reads as this framework.
+    #[must_use]
+    pub fn to_toml(&self) -> String {
+        toml::to_string(self).expect("strings, lists and tables all have a form in TOML")
     }
 }
 

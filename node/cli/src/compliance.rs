@@ -213,7 +213,10 @@ impl Framework {
         match self {
             Self::List => {
                 let answer = client
-                    .list_compliance_frameworks(v1::ListComplianceFrameworksRequest { tenant_id })
+                    .list_compliance_frameworks(v1::ListComplianceFrameworksRequest {
+                        tenant_id,
+                        own_files: false,
+                    })
                     .await?;
                 ctx.show_list(
                     "ListComplianceFrameworksResponse",

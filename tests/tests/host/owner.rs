@@ -997,7 +997,9 @@ impl Owned {
             "RemoveComplianceProfile" => {
                 v1::RemoveComplianceProfileRequest { tenant_id, name: "soc2".into() }.encode_to_vec()
             }
-            "ListComplianceFrameworks" => v1::ListComplianceFrameworksRequest { tenant_id }.encode_to_vec(),
+            "ListComplianceFrameworks" => {
+                v1::ListComplianceFrameworksRequest { tenant_id, own_files: true }.encode_to_vec()
+            }
             "PutComplianceFramework" => framework(&tenant_id, "added").encode_to_vec(),
             "DeleteComplianceFramework" => {
                 v1::DeleteComplianceFrameworkRequest { tenant_id, framework: "spare".into() }.encode_to_vec()

@@ -239,7 +239,15 @@ impl ComplianceService for Checks {
         let all = self
             .base
             .read(&granted, "frameworks".into(), move |tx| Box::pin(aesp_compliance::frameworks(tx, tenant)));
-        let frameworks = all.await?.iter().map(|(owner, framework)| framework.to_wire(*owner)).collect();
+        let mut frameworks = Vec::new();
+        for (owner, framework) in all.await? {
+            let listed = framework.to_wire(owner);
+            if !entry.message.own_files {
+                frameworks.push(listed);
+            } else if owner == Some(tenant) {
+                frameworks.push(v1::ComplianceFramework { toml: framework.to_toml(), ..listed });
+            }
+        }
         Ok(Response::new(v1::ListComplianceFrameworksResponse { frameworks }))
     }
 
