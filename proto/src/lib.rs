@@ -4,16 +4,19 @@
 pub mod actions;
 mod backoff;
 mod chain;
+pub mod choice;
 mod clock;
 mod duration;
 mod entropy;
 mod error;
 mod id;
+mod nearest;
 mod operation;
 mod position;
 mod text;
 mod unary;
 pub mod v1;
+pub mod warning;
 
 pub use actions::Action;
 pub use backoff::Backoff;
@@ -27,6 +30,7 @@ pub use id::{
     HoldId, Id, IdKind, IncidentId, InvalidId, OverrideId, PrincipalId, RequestId, ReviewId, SessionId,
     SilenceId, SubjectRequestId, TenantId, TimedInvocationId, TokenId, WriterId, kind,
 };
+pub use nearest::nearest;
 pub use operation::{Access, Operation, Operations, descriptor_set, descriptors};
 pub use position::{Epoch, Incarnation, Revision, ShardId};
 pub use text::{is_unprintable, printable, printable_line, without_bom};

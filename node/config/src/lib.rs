@@ -18,7 +18,6 @@ mod load;
 mod mcp;
 mod model;
 mod named_by;
-mod nearest;
 mod origin;
 mod pki;
 mod privacy;

@@ -13,7 +13,6 @@ use figment::{
 
 use super::{
     Audit, AuditArchive, Backup, Cluster, Config, Error, Keys, Telemetry,
-    nearest::nearest,
     origin::{Origin, line_at, line_of},
     validate::validate,
 };
@@ -87,7 +86,7 @@ impl Loaded {
             if path.last() != Some(field) {
                 path.push(field.clone());
             }
-            let hint = match nearest(field, known) {
+            let hint = match aesp_proto::nearest(field, known) {
                 Some(meant) => {
                     let section = &path[..path.len() - 1];
                     format!("did you mean `{}`?", [section, &[meant.to_owned()]].concat().join("."))

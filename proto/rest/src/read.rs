@@ -100,7 +100,7 @@ pub(crate) fn unknown<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> I
 }
 
 fn number_of(names: &EnumDescriptor, json: &Json) -> Result<i32, Invalid> {
-    let found = json.as_str().and_then(|name| names.get_value_by_name(name));
+    let found = json.as_str().and_then(|name| aesp_proto::choice::value_of(names, name));
     found.map(|value| value.number()).ok_or_else(|| {
         let known: Vec<_> = names.values().map(|value| value.name().to_owned()).collect();
         Invalid::expected(&format!("one of {}", known.join(", ")))

@@ -41,7 +41,7 @@ pub struct AzureConfig {
 
 /// How a node logs in at Azure.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[serde(remote = "Self", rename_all = "kebab-case")]
 pub enum AzureLogin {
     /// As the identity that Azure gave the machine.
     #[default]
@@ -51,6 +51,7 @@ pub enum AzureLogin {
     /// As an application that trusts the token of a Kubernetes service account (a federated credential).
     WorkloadIdentity,
 }
+aesp_proto::any_case!(AzureLogin);
 
 const PUBLIC_CLOUD: &str = "https://login.microsoftonline.com";
 

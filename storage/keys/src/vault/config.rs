@@ -48,7 +48,7 @@ pub struct VaultConfig {
 
 /// How a node logs in at Vault or OpenBao.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum Login {
     /// With a token that somebody else made and renews or replaces.
     #[default]
@@ -60,6 +60,7 @@ pub enum Login {
     /// With a client certificate.
     Certificate,
 }
+aesp_proto::any_case!(Login);
 
 impl Default for VaultConfig {
     fn default() -> Self {

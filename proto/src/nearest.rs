@@ -1,11 +1,18 @@
-/// Returns the candidate that `word` was probably meant to be: the one with the fewest edits, if they are few.
-pub(super) fn nearest<'a>(word: &str, candidates: &[&'a str]) -> Option<&'a str> {
+/// Returns the candidate that `word` was probably meant to be: the one with the fewest edits, if they are few. Letter case counts
+/// for nothing.
+#[must_use]
+pub fn nearest<'a>(word: &str, candidates: &[&'a str]) -> Option<&'a str> {
     candidates
         .iter()
+        .filter(|candidate| word.len().abs_diff(candidate.len()) <= most_edits(candidate))
         .map(|candidate| (edits(word, candidate), *candidate))
-        .filter(|(edits, candidate)| *edits <= 2.max(candidate.len() / 3))
+        .filter(|(edits, candidate)| *edits <= most_edits(candidate))
         .min()
         .map(|(_, candidate)| candidate)
+}
+
+fn most_edits(candidate: &str) -> usize {
+    2.max(candidate.len() / 3)
 }
 
 /// Levenshtein distance in bytes.
@@ -14,7 +21,7 @@ fn edits(a: &str, b: &str) -> usize {
     for (i, x) in a.bytes().enumerate() {
         let mut diagonal = std::mem::replace(&mut row[0], i + 1);
         for (j, y) in b.bytes().enumerate() {
-            let substituted = diagonal + usize::from(x != y);
+            let substituted = diagonal + usize::from(!x.eq_ignore_ascii_case(&y));
             diagonal = row[j + 1];
             row[j + 1] = substituted.min(row[j] + 1).min(diagonal + 1);
         }
@@ -31,6 +38,7 @@ mod tests {
         let keys = ["certificate", "key", "client_ca", "crls"];
         assert_eq!(nearest("certifcate", &keys), Some("certificate"));
         assert_eq!(nearest("client-ca", &keys), Some("client_ca"));
+        assert_eq!(nearest("CRLS", &keys), Some("crls"));
         assert_eq!(nearest("wavelength", &keys), None);
         assert_eq!(edits("kitten", "sitting"), 3);
     }
