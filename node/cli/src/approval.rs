@@ -1,10 +1,11 @@
 use std::path::PathBuf;
 
 use aesp_alerts::Wait;
+use aesp_node_as_code::workflow;
 use aesp_proto::{Clock, SystemClock, v1};
 use clap::Subcommand;
 
-use super::{context::Context, failure::Failure, file, named::Named, page::Page, render};
+use super::{context::Context, failure::Failure, file, named::Named, page::Page};
 
 const COLUMNS: &[&str] =
     &["approval_id", "status", "artifact_type", "artifact_id", "requester", "workflow", "expires_at_ms"];
@@ -93,33 +94,6 @@ pub(super) fn pair(text: &str) -> Result<(String, String), String> {
     Ok((name.to_owned(), value.to_owned()))
 }
 
-/// Reads a workflow as `--output json` shows it, in either form.
-pub(crate) fn workflow(text: &str) -> Result<v1::ApprovalWorkflow, Failure> {
-    let read = if text.trim_start().starts_with('{') { render::from_json } else { render::from_toml };
-    let mut workflow: v1::ApprovalWorkflow = read("ApprovalWorkflow", text)?;
-    workflow.artifact_types.iter_mut().for_each(|kind| kind.make_ascii_lowercase());
-    for when in workflow.stages.iter_mut().map(|stage| &mut stage.when).chain([&mut workflow.when]).flatten()
-    {
-        when.min_risk.make_ascii_uppercase();
-        when.min_classification.make_ascii_uppercase();
-    }
-    Ok(workflow)
-}
-
-/// Creates a workflow, or updates it if it names the version that it replaces.
-pub(crate) async fn store(
-    client: &aesp_sdk::Client,
-    tenant_id: String,
-    workflow: v1::ApprovalWorkflow,
-) -> Result<tonic::Response<v1::ApprovalWorkflow>, Failure> {
-    let (mut governance, is_new, workflow) = (client.governance(), workflow.version == 0, Some(workflow));
-    Ok(if is_new {
-        governance.create_approval_workflow(v1::CreateApprovalWorkflowRequest { tenant_id, workflow }).await?
-    } else {
-        governance.update_approval_workflow(v1::UpdateApprovalWorkflowRequest { tenant_id, workflow }).await?
-    })
-}
-
 impl Approval {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let tenant_id = ctx.tenant();
@@ -190,7 +164,7 @@ impl Workflow {
                 ctx.show_list("ListApprovalWorkflowsResponse", answer, "workflows", WORKFLOWS)
             }
             Self::Apply { file } => {
-                let mut workflow = file::parse(&file, workflow)?;
+                let mut workflow = file::parse(&file, workflow::read)?;
                 if workflow.version == 0 {
                     let request = v1::ListApprovalWorkflowsRequest { tenant_id: tenant_id.clone() };
                     let held = governance.list_approval_workflows(request).await?.into_inner().workflows;
@@ -200,7 +174,7 @@ impl Workflow {
                     };
                     workflow.version = held.iter().find(own).map_or(0, |held| held.version);
                 }
-                let stored = store(&client, tenant_id, workflow).await;
+                let stored = workflow::store(&client, tenant_id, workflow).await;
                 ctx.show("ApprovalWorkflow", stored.map_err(|failure| failure.about(file.display()))?)
             }
             Self::Delete { name } => {
@@ -209,23 +183,5 @@ impl Workflow {
                 ctx.show("DeleteApprovalWorkflowResponse", answer)
             }
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_workflow_is_read_from_toml_and_from_what_json_output_shows() {
-        let text = "name = \"contracts\"\nartifact_types = [\"contract\"]\nwhen = { min_risk = \"HIGH\" }\n\
-            [[stages]]\napprovers = [\"role:security\"]\nquorum = 2\n";
-        let read = workflow(text).unwrap();
-        assert_eq!((read.stages[0].quorum, read.when.clone().unwrap().min_risk), (2, "HIGH".into()));
-        let shown = render::to_json("ApprovalWorkflow", &read).unwrap();
-        assert_eq!(workflow(&shown.to_string()).unwrap(), read);
-        assert_eq!(workflow("name = ").unwrap_err().exit_code(), 64);
-        assert!(workflow("name = \"x\"\nnmae = \"x\"").unwrap_err().message().contains("line 2"));
-        assert_eq!(workflow(&text.replace("HIGH", "High")).unwrap(), read);
     }
 }

@@ -4,11 +4,12 @@ mod report;
 
 use std::path::PathBuf;
 
+use aesp_node_command::confirm::confirm;
 use aesp_proto::v1;
 use clap::{Args, Subcommand};
 use serde_json::json;
 
-use super::{confirm::confirm, console::Format, context::Context, failure::Failure, file, render, when};
+use super::{console::Format, context::Context, failure::Failure, file, render, when};
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Compliance {

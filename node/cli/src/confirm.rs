@@ -1,7 +1,6 @@
 //! Asks before a command that can't be undone.
 
-use std::io::{self, IsTerminal, Write};
-
+use aesp_node_command::confirm::confirm;
 use clap::ArgMatches;
 
 use super::failure::Failure;
@@ -31,18 +30,4 @@ pub(crate) fn ask(matches: &ArgMatches) -> Result<(), Failure> {
     let command = path.map(|(name, _)| name).collect::<Vec<_>>().join(" ");
     let Some((_, effect)) = FINAL.iter().find(|(name, _)| *name == command) else { return Ok(()) };
     confirm(effect)
-}
-
-/// Asks on a terminal whether to go on with this effect.
-pub(crate) fn confirm(effect: &str) -> Result<(), Failure> {
-    if !io::stdin().is_terminal() || !io::stdout().is_terminal() || !io::stderr().is_terminal() {
-        return Ok(());
-    }
-    write!(io::stderr().lock(), "This {}. Continue? [y/N] ", aesp_proto::printable_line(effect))?;
-    let mut answer = String::new();
-    io::stdin().read_line(&mut answer)?;
-    if matches!(answer.trim().to_lowercase().as_str(), "y" | "yes") {
-        return Ok(());
-    }
-    Err(Failure::local("nothing was changed", "answer y, or give --yes"))
 }

@@ -1,18 +1,19 @@
 //! `aesp cost`: prices, budgets, reports and statements.
 
 mod assignment;
-pub(crate) mod budget;
+mod budget;
 mod prices;
 mod report;
 mod statement;
 
-use aesp_cost::{Zone, decimal};
+use aesp_cost::decimal;
+use aesp_node_as_code::locale::Locale;
 use aesp_proto::v1;
 use clap::Subcommand;
 use prost::Message;
 use serde_json::Value;
 
-use super::{console::Format, context::Context, failure::Failure, render::to_json, when};
+use super::{console::Format, context::Context, failure::Failure, render::to_json};
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Cost {
@@ -100,33 +101,6 @@ async fn forecast(ctx: &Context, days: u32) -> Result<(), Failure> {
         )?;
     }
     Ok(())
-}
-
-/// The tenant's currency and time zone, in which amounts and dates are read.
-pub(crate) struct Locale {
-    currency: String,
-    zone: Zone,
-}
-
-impl Locale {
-    pub(crate) async fn of(client: &aesp_sdk::Client, tenant_id: String) -> Result<Self, Failure> {
-        let settings =
-            client.costs().get_cost_settings(v1::GetCostSettingsRequest { tenant_id }).await?.into_inner();
-        Ok(Self { currency: settings.currency, zone: Zone::named(&settings.time_zone)? })
-    }
-
-    /// Reads a time. A date or a month alone begins in the tenant's time zone; `other` reads the rest.
-    fn time(&self, text: &str, other: fn(&str) -> Result<i64, String>) -> Result<i64, String> {
-        let local = self.zone.day(text.trim()).or_else(|| Some(self.zone.month(text).ok()?.start));
-        local.map_or_else(|| other(text), |at| Ok(at.0))
-    }
-
-    /// Reads a flag's time; 0 if it is absent.
-    fn flag(&self, name: &str, text: Option<&str>, is_past: bool) -> Result<i64, Failure> {
-        let read =
-            text.map_or(Ok(0), |text| self.time(text, if is_past { when::past } else { when::future }));
-        read.map_err(|why| Failure::usage(format!("{name} is not a time"), why))
-    }
 }
 
 /// Returns a message as JSON. For people, each `x_micros` becomes `x`, in whole units.

@@ -1,6 +1,7 @@
 //! `aesp tool expose`: activates a contract version that exposes its arguments to policies.
 
 use aesp_catalog::{Contract, default_visible};
+use aesp_node_as_code::contract::draft_of;
 use aesp_proto::{Error, ErrorCode, v1};
 use clap::Args;
 
@@ -77,28 +78,5 @@ impl Expose {
             format!("the {MAX_TAKEN} versions after {from} are taken"),
             "start from a later one: --contract",
         ))
-    }
-}
-
-pub(crate) fn draft_of(contract: &v1::EnterpriseToolContract) -> v1::ContractDraft {
-    let contract = contract.clone();
-    v1::ContractDraft {
-        name: contract.name,
-        version: contract.contract_version,
-        description: contract.description,
-        parameters_json: contract.parameters,
-        return_type_json: contract.return_type,
-        supports_streaming: contract.supports_streaming,
-        chunk_schema_json: contract.chunk_schema,
-        effects: contract.effects,
-        risk: contract.risk_assessment,
-        timeout_ms: contract.timeout_ms,
-        security_classification: contract.security_classification,
-        required_roles: contract.required_roles,
-        tags: contract.compliance_tags,
-        offered_to: contract.offered_to,
-        policy_visible: contract.policy_visible,
-        traits: contract.traits,
-        cost_micros: contract.cost_micros,
     }
 }

@@ -6,7 +6,6 @@ mod activate;
 mod admin;
 mod alert;
 mod approval;
-mod as_code;
 mod audit;
 mod audit_sink;
 mod backup;
@@ -17,7 +16,6 @@ mod cluster;
 mod compliance;
 mod config;
 mod confirm;
-mod contract;
 mod cost;
 mod credential;
 mod dev;
@@ -130,9 +128,9 @@ enum Command {
     #[command(subcommand)]
     Policy(policy::Policy),
     /// Write a tenant's contracts, roles, assignments, policies, workflows, alert rules and quotas to files.
-    Export(as_code::Export),
+    Export(aesp_node_as_code::Export),
     /// Make a tenant match the files in a folder.
-    Apply(as_code::Apply),
+    Apply(aesp_node_as_code::Apply),
     /// Manage service accounts.
     #[command(subcommand)]
     Account(account::Account),

@@ -1,13 +1,10 @@
 mod assign;
 
+use aesp_node_as_code::role::all;
 use aesp_proto::v1;
 use clap::{Args, Subcommand};
 
-use super::{
-    context::Context,
-    failure::Failure,
-    page::{self, Page},
-};
+use super::{context::Context, failure::Failure, page::Page};
 
 const COLUMNS: &[&str] = &["name", "inherits", "built_in", "description", "grants"];
 
@@ -105,16 +102,6 @@ impl Edit {
         }
         role
     }
-}
-
-/// Returns all of a tenant's roles.
-pub(crate) async fn all(client: &aesp_sdk::Client, tenant_id: &str) -> Result<Vec<v1::Role>, Failure> {
-    page::all(async |page| {
-        let request = v1::ListRolesRequest { tenant_id: tenant_id.into(), page };
-        let listed = client.authorization().list_roles(request).await?.into_inner();
-        Ok((listed.roles, listed.next_cursor))
-    })
-    .await
 }
 
 async fn find(ctx: &Context, name: &str) -> Result<v1::Role, Failure> {

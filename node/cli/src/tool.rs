@@ -1,12 +1,13 @@
 use std::path::PathBuf;
 
+use aesp_node_as_code::contract::ContractFile;
 use aesp_proto::v1;
 use clap::{Subcommand, ValueEnum};
 use serde_json::{Value, json};
 
 use super::{
-    activate::Activate, call, context::Context, contract::ContractFile, failure::Failure, file,
-    import::Import, named::Named, page::Page, tool_page::markdown,
+    activate::Activate, call, context::Context, failure::Failure, file, import::Import, named::Named,
+    page::Page, tool_page::markdown,
 };
 
 pub(super) const COLUMNS: &[&str] =

@@ -1,6 +1,7 @@
 //! What all `aesp` commands share: global flags, the saved profile, output, errors, and the reading of files and times.
 
 pub mod cell;
+pub mod confirm;
 pub mod console;
 pub mod context;
 pub mod document;

@@ -5,35 +5,33 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use aesp_node_command::{failure::Failure, file};
 use serde::de::DeserializeOwned;
 
-use super::Failure;
-use crate::file;
-
 /// The empty file that keeps a folder without objects in version control.
-pub(super) const KEEP: &str = ".keep";
+pub(crate) const KEEP: &str = ".keep";
 
 /// Extensions of files that are meant to configure something.
 const CONFIGURING: [&str; 5] = ["toml", "json", "cedar", "yaml", "yml"];
 
-pub(super) struct Folder(PathBuf);
+pub(crate) struct Folder(PathBuf);
 
 impl Folder {
-    pub(super) fn new(path: PathBuf) -> Self {
+    pub(crate) fn new(path: PathBuf) -> Self {
         Self(path)
     }
 
-    pub(super) fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.0
     }
 
     /// Tells whether one of these files or folders exists.
-    pub(super) fn has(&self, entries: &[&str]) -> bool {
+    pub(crate) fn has(&self, entries: &[&str]) -> bool {
         entries.iter().any(|entry| self.0.join(entry).exists())
     }
 
     /// Refuses a folder with nothing to apply, or with a file that would be ignored.
-    pub(super) fn check(&self, known: &[&str]) -> Result<(), Failure> {
+    pub(crate) fn check(&self, known: &[&str]) -> Result<(), Failure> {
         let next = || format!("the folder may hold {}", known.join(", "));
         for path in list(&self.0)? {
             if !known.iter().any(|entry| path.ends_with(entry)) {
@@ -47,7 +45,7 @@ impl Folder {
     }
 
     /// Returns those of these files that exist, and the files in those of these folders.
-    pub(super) fn files(&self, entries: &[&str]) -> Result<Vec<PathBuf>, Failure> {
+    pub(crate) fn files(&self, entries: &[&str]) -> Result<Vec<PathBuf>, Failure> {
         let mut found = Vec::new();
         for path in entries.iter().map(|entry| self.0.join(entry)).filter(|path| path.exists()) {
             if path.is_dir() { found.extend(list(&path)?) } else { found.push(path) }
@@ -55,7 +53,7 @@ impl Folder {
         Ok(found)
     }
 
-    pub(super) fn toml<T: DeserializeOwned>(&self, name: &str) -> Result<T, Failure> {
+    pub(crate) fn toml<T: DeserializeOwned>(&self, name: &str) -> Result<T, Failure> {
         file::parse(&self.0.join(name), |text| {
             toml::from_str(text).map_err(|error| {
                 Failure::usage(error.to_string(), "docs/guides/configuration-as-code.md shows each file")
@@ -63,7 +61,7 @@ impl Folder {
         })
     }
 
-    pub(super) fn write(&self, name: &str, text: &str) -> Result<PathBuf, Failure> {
+    pub(crate) fn write(&self, name: &str, text: &str) -> Result<PathBuf, Failure> {
         let path = self.0.join(name);
         let written =
             fs::create_dir_all(path.parent().unwrap_or(&self.0)).and_then(|()| fs::write(&path, text));

@@ -1,14 +1,14 @@
 use std::collections::BTreeMap;
 
+use aesp_node_command::{failure::Failure, page};
 use aesp_proto::v1;
 
-use super::{
-    Failure, Folder, Kind, Tenant,
-    kind::{Files, to_toml},
-};
 use crate::{
-    cost::{Locale, budget::Terms},
-    page,
+    budget::Terms,
+    folder::Folder,
+    kind::{Files, Kind, to_toml},
+    locale::Locale,
+    tenant::Tenant,
 };
 
 const FILE: &str = "budgets.toml";

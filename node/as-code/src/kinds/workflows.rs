@@ -1,18 +1,18 @@
 use aesp_governance::Workflow;
+use aesp_node_command::{failure::Failure, file, render};
 use aesp_proto::{Error, PrincipalId, TenantId, v1};
 use serde_json::Value;
 
-use super::{
-    Failure, Folder, Kind, Tenant,
-    folder::KEEP,
-    kind::{Files, to_toml},
+use crate::{
+    folder::{Folder, KEEP},
+    kind::{Files, Kind, to_toml},
+    tenant::Tenant,
 };
-use crate::{approval, file, render};
 
 const FOLDER: &str = "workflows";
 const PRINCIPAL: &str = "principal:";
 
-pub(super) struct Workflows;
+pub(crate) struct Workflows;
 
 /// Returns every approver that is one principal.
 fn principals(workflow: &mut v1::ApprovalWorkflow) -> impl Iterator<Item = &mut String> {
@@ -92,7 +92,7 @@ impl Kind for Workflows {
     async fn read(&self, tenant: &Tenant, folder: &Folder) -> Result<Vec<Self::Object>, Failure> {
         let mut all = Vec::new();
         for path in folder.files(&[FOLDER])? {
-            let workflow = file::parse(&path, approval::workflow)?;
+            let workflow = file::parse(&path, crate::workflow::read)?;
             all.push(normal(tenant, workflow).await.map_err(|failure| failure.about(path.display()))?);
         }
         Ok(all)
@@ -122,7 +122,7 @@ impl Kind for Workflows {
         held: Option<Self::Object>,
     ) -> Result<(), Failure> {
         let workflow = Self::Object { version: held.map_or(0, |held| held.version), ..wanted };
-        approval::store(&tenant.client, tenant.id.clone(), workflow).await.map(drop)
+        crate::workflow::store(&tenant.client, tenant.id.clone(), workflow).await.map(drop)
     }
 
     async fn remove(&self, tenant: &Tenant, held: Self::Object) -> Result<(), Failure> {

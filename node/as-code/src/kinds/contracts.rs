@@ -1,14 +1,19 @@
 use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
 
 use aesp_catalog::Contract;
+use aesp_node_command::{failure::Failure, file, page, render};
 use aesp_proto::{
     Error,
     v1::{self, ContractStatus},
 };
 use serde_json::Value;
 
-use super::{Failure, Folder, Kind, Tenant, folder::KEEP, kind::Files};
-use crate::{contract::ContractFile, expose::draft_of, file, page, render};
+use crate::{
+    contract::{ContractFile, draft_of},
+    folder::{Folder, KEEP},
+    kind::{Files, Kind},
+    tenant::Tenant,
+};
 
 const FOLDER: &str = "contracts";
 

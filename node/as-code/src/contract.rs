@@ -1,13 +1,14 @@
+//! Contract files.
+
+use aesp_node_command::failure::Failure;
 use aesp_proto::v1;
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::{Map, Value};
 
-use super::failure::Failure;
-
 /// A contract as an administrator writes it in a file, or as `aesp -o json tool show` prints it.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct ContractFile {
+pub struct ContractFile {
     name: String,
     #[serde(alias = "contract_version")]
     version: String,
@@ -143,7 +144,7 @@ struct Visible {
 
 impl ContractFile {
     /// Reads the JSON of a file.
-    pub(crate) fn parse(text: &str) -> Result<Self, Failure> {
+    pub fn parse(text: &str) -> Result<Self, Failure> {
         let file: Self =
             serde_json::from_str(text.strip_prefix('\u{feff}').unwrap_or(text)).map_err(|error| {
                 let next =
@@ -160,7 +161,7 @@ impl ContractFile {
     }
 
     /// Returns the draft to send.
-    pub(crate) fn into_draft(self) -> v1::ContractDraft {
+    pub fn into_draft(self) -> v1::ContractDraft {
         let json = |schema: &Value| schema.to_string().into_bytes();
         let effects = match self.effects {
             Effects::ReadOnly => v1::Effects::ReadOnly,
@@ -196,12 +197,36 @@ impl ContractFile {
     }
 }
 
+/// Returns the draft that has the content of a stored version.
+pub fn draft_of(contract: &v1::EnterpriseToolContract) -> v1::ContractDraft {
+    let contract = contract.clone();
+    v1::ContractDraft {
+        name: contract.name,
+        version: contract.contract_version,
+        description: contract.description,
+        parameters_json: contract.parameters,
+        return_type_json: contract.return_type,
+        supports_streaming: contract.supports_streaming,
+        chunk_schema_json: contract.chunk_schema,
+        effects: contract.effects,
+        risk: contract.risk_assessment,
+        timeout_ms: contract.timeout_ms,
+        security_classification: contract.security_classification,
+        required_roles: contract.required_roles,
+        tags: contract.compliance_tags,
+        offered_to: contract.offered_to,
+        policy_visible: contract.policy_visible,
+        traits: contract.traits,
+        cost_micros: contract.cost_micros,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use aesp_catalog::Contract;
+    use aesp_node_command::render::to_json;
 
     use super::*;
-    use crate::render::to_json;
 
     #[test]
     fn what_is_shown_is_read_back_as_the_same_contract() {

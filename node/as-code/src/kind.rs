@@ -2,17 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use aesp_node_command::failure::Failure;
 use async_trait::async_trait;
 use futures::future::LocalBoxFuture;
 use similar::TextDiff;
 
-use super::{Failure, Folder, Tenant};
+use crate::{folder::Folder, tenant::Tenant};
 
 /// Files by their path in the folder.
-pub(super) type Files = Vec<(String, String)>;
+pub(crate) type Files = Vec<(String, String)>;
 
 /// A kind of object that is kept in files.
-pub(super) trait Kind {
+pub(crate) trait Kind {
     type Object: Clone + 'static;
 
     /// Returns what messages call one object.
@@ -71,14 +72,14 @@ pub(super) trait Kind {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Action {
+pub(crate) enum Action {
     Create,
     Update,
     Remove,
 }
 
 impl Action {
-    pub(super) fn as_str(self) -> &'static str {
+    pub(crate) fn as_str(self) -> &'static str {
         match self {
             Self::Create => "create",
             Self::Update => "update",
@@ -88,18 +89,18 @@ impl Action {
 }
 
 /// One difference between the files and the tenant.
-pub(super) struct Change<'a> {
-    pub(super) action: Action,
-    pub(super) kind: &'static str,
-    pub(super) name: String,
+pub(crate) struct Change<'a> {
+    pub(crate) action: Action,
+    pub(crate) kind: &'static str,
+    pub(crate) name: String,
     /// A unified diff.
-    pub(super) difference: String,
+    pub(crate) difference: String,
     /// Makes the change when it is awaited.
-    pub(super) make: LocalBoxFuture<'a, Result<(), Failure>>,
+    pub(crate) make: LocalBoxFuture<'a, Result<(), Failure>>,
 }
 
 impl Change<'_> {
-    pub(super) fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         title(self.kind, &self.name)
     }
 }
@@ -110,7 +111,7 @@ fn title(kind: &str, name: &str) -> String {
 
 /// A [`Kind`] without the type of its objects.
 #[async_trait(?Send)]
-pub(super) trait AnyKind {
+pub(crate) trait AnyKind {
     fn entries(&self) -> &'static [&'static str];
 
     async fn export(&self, tenant: &Tenant) -> Result<Files, Failure>;
@@ -170,6 +171,6 @@ impl<K: Kind> AnyKind for K {
 }
 
 /// Returns a value as TOML.
-pub(super) fn to_toml(value: &impl serde::Serialize) -> String {
+pub(crate) fn to_toml(value: &impl serde::Serialize) -> String {
     toml::to_string(value).expect("strings, numbers, lists and tables all have a form in TOML")
 }

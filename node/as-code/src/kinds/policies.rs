@@ -1,9 +1,11 @@
+use aesp_node_command::{failure::Failure, file};
 use aesp_proto::{TenantId, v1};
 
-use super::{Failure, Folder, Kind, Tenant, folder::KEEP, kind::Files};
 use crate::{
-    file,
+    folder::{Folder, KEEP},
+    kind::{Files, Kind},
     policy::{self, files::File},
+    tenant::Tenant,
 };
 
 pub(super) const POLICIES: Policies = Policies { name: "policy", entries: &["policies"], guard_rail: false };

@@ -1,9 +1,11 @@
+use aesp_node_command::failure::Failure;
 use aesp_proto::v1;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Failure, Folder, Kind, Tenant,
-    kind::{Files, to_toml},
+use crate::{
+    folder::Folder,
+    kind::{Files, Kind, to_toml},
+    tenant::Tenant,
 };
 
 const FILE: &str = "quotas.toml";

@@ -1,7 +1,11 @@
+use aesp_node_command::{failure::Failure, file};
 use aesp_proto::{Error, ErrorCode, v1};
 
-use super::{Failure, Folder, Kind, Tenant, kind::Files};
-use crate::file;
+use crate::{
+    folder::Folder,
+    kind::{Files, Kind},
+    tenant::Tenant,
+};
 
 const FILES: [&str; 2] = ["alert-rules.toml", "alert-rules.json"];
 

@@ -1,13 +1,14 @@
 use std::collections::BTreeMap;
 
+use aesp_node_command::{failure::Failure, page, when};
 use aesp_proto::{Clock, SystemClock, Timestamp, v1};
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Failure, Folder, Kind, Tenant,
-    kind::{Files, to_toml},
+use crate::{
+    folder::Folder,
+    kind::{Files, Kind, to_toml},
+    tenant::Tenant,
 };
-use crate::page;
 
 const FILE: &str = "assignments.toml";
 
@@ -56,7 +57,7 @@ fn read_time<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<i64, D
         toml::Value::Datetime(time) => time.to_string(),
         other => other.to_string(),
     };
-    crate::when::absolute(&text).map_err(serde::de::Error::custom)
+    when::absolute(&text).map_err(serde::de::Error::custom)
 }
 
 impl Tenant {

@@ -1,11 +1,12 @@
+//! The files of policies and their tests.
+
 use std::{
     fs, io,
     path::{Path, PathBuf},
 };
 
+use aesp_node_command::{failure::Failure, file};
 use similar::TextDiff;
-
-use super::{super::file, Failure};
 
 const POLICY: &str = "cedar";
 const DEFINITION: &str = "json";
@@ -15,15 +16,18 @@ const VERSION: &str = "// version:";
 
 /// A policy as it is reviewed.
 #[derive(Clone, Debug)]
-pub(crate) struct File {
-    pub(crate) name: String,
-    pub(crate) text: String,
-    pub(crate) tests: String,
+pub struct File {
+    /// The name of its file, without the extension.
+    pub name: String,
+    /// Cedar source, or a definition in JSON.
+    pub text: String,
+    /// Its tests in TOML; empty for none.
+    pub tests: String,
 }
 
 impl File {
     /// Returns the version that the text says it is; empty if it says nothing.
-    pub(super) fn version(&self) -> String {
+    pub fn version(&self) -> String {
         if let Ok(definition) = serde_json::from_str::<serde_json::Value>(&self.text) {
             return definition["version"].as_str().unwrap_or_default().to_owned();
         }
@@ -32,18 +36,19 @@ impl File {
     }
 
     /// Returns the names that the policy's file and that of its tests may have.
-    pub(crate) fn names(&self) -> [String; 3] {
+    pub fn names(&self) -> [String; 3] {
         [POLICY, DEFINITION, TESTS].map(|kind| format!("{}.{kind}", self.name))
     }
 
     /// Returns the policy's file and, if it has tests, theirs: each with its name.
-    pub(crate) fn contents(&self) -> Vec<(String, String)> {
+    pub fn contents(&self) -> Vec<(String, String)> {
         let tests = (!self.tests.is_empty()).then_some((TESTS, &self.tests));
         let files = [(extension(&self.text), &self.text)].into_iter().chain(tests);
         files.map(|(kind, text)| (format!("{}.{kind}", self.name), text.clone())).collect()
     }
 
-    pub(super) fn write(&self, folder: &Path) -> Result<(), Failure> {
+    /// Writes its files into a folder.
+    pub fn write(&self, folder: &Path) -> Result<(), Failure> {
         fs::create_dir_all(folder).map_err(|error| failed("make", folder, &error))?;
         self.contents().into_iter().try_for_each(|(name, text)| {
             let path = folder.join(name);
@@ -53,7 +58,7 @@ impl File {
 }
 
 /// Reads the policies of files, and of all that lie in folders, in the order of their names.
-pub(crate) fn read(paths: &[PathBuf]) -> Result<Vec<File>, Failure> {
+pub fn read(paths: &[PathBuf]) -> Result<Vec<File>, Failure> {
     let mut found = Vec::new();
     for path in paths {
         if !path.is_dir() {
@@ -86,7 +91,7 @@ fn one(path: &Path) -> Result<File, Failure> {
 }
 
 /// Returns what would change in force, as a unified diff; empty for nothing.
-pub(super) fn changes(name: &str, in_force: &str, file: &str) -> String {
+pub fn changes(name: &str, in_force: &str, file: &str) -> String {
     let (before, after) = (file::comparable(in_force), file::comparable(file));
     if before == after {
         return String::new();

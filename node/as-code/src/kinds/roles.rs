@@ -1,11 +1,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
+use aesp_node_command::failure::Failure;
 use aesp_proto::v1;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Failure, Folder, Kind, Tenant,
-    kind::{Files, to_toml},
+use crate::{
+    folder::Folder,
+    kind::{Files, Kind, to_toml},
+    tenant::Tenant,
 };
 
 const FILE: &str = "roles.toml";

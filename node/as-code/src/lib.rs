@@ -1,0 +1,18 @@
+//! A tenant's configuration as files: `aesp export` and `aesp apply`.
+//!
+//! The public modules read and store the objects that other commands take from files too.
+
+mod apply;
+pub mod budget;
+pub mod contract;
+mod export;
+mod folder;
+mod kind;
+mod kinds;
+pub mod locale;
+pub mod policy;
+pub mod role;
+mod tenant;
+pub mod workflow;
+
+pub use self::{apply::Apply, export::Export};
