@@ -66,7 +66,7 @@ pub(crate) struct Priced {
 impl Calls {
     /// Admits a call: its session is the caller's (or, for a Runtime, that of the call it works on) and lives, and the
     /// tenant and the node have room for it.
-    pub(crate) async fn admit(&self, caller: Caller, request: CallRequest) -> Result<Admitted, Error> {
+    pub(crate) async fn admit(&self, caller: Caller, mut request: CallRequest) -> Result<Admitted, Error> {
         let started = Instant::now();
         let (behalf, depth) = self.behalf(&caller, &request).await?;
         let owner = behalf.as_ref().unwrap_or(&caller).clone();
@@ -77,6 +77,7 @@ impl Calls {
         let within = if behalf.is_some() { Depth::Nested } else { Depth::Outermost };
         let session = self.session_of(&caller, request.session, &owner, within).await;
         let session = session.map_err(|error| error.detail(UNADMITTED, true))?;
+        request.resolve_alias(&view.catalog);
         let contract = view.catalog.find_for(session.id, &request.tool, request.version.as_deref());
         let scanned = view.scans(contract.map(Arc::as_ref));
         let lasts = self.lasts(&view, contract, &session, &request);

@@ -64,8 +64,8 @@ impl Calls {
         let event = self.event(permitted, EventType::ToolInvocation, actions::TOOL_INTENT, Outcome::Success);
         let admitted = &mut permitted.validated.admitted;
         let Some(protection) = &mut admitted.protection else { return Ok(()) };
-        if protection.data.has_unsaved_tokens() {
-            self.privacy().keep(&mut protection.data, &event, true, None).await?;
+        if protection.data.has_unsaved_rows() {
+            self.privacy().keep(&mut protection.data, &event, true).await?;
         }
         Ok(())
     }

@@ -23,6 +23,7 @@ use crate::{
     metrics::Stage,
     permitted::Permitted,
     protected::RunBy,
+    recorded::Unrecorded,
     request::CallRequest,
     reserved::Reserved,
     streamed::{Parts, Streamed},
@@ -239,14 +240,19 @@ impl Calls {
             }
         }
         measure.enter(Stage::Record);
-        let keep = !matches!(ending, Ending::Unknown(_));
-        let recorded = run.record(ending, masked).await;
-        if let Some(attempt) = attempt
-            && keep
-            && !recorded.as_ref().is_err_and(|error| error.code() == ErrorCode::ServiceUnavailable)
-        {
-            attempt.acknowledge();
-        }
+        let is_settled = !matches!(ending, Ending::Unknown(_));
+        let recorded = match run.record(ending, masked).await {
+            Ok(answer) => {
+                // INVARIANT A1: a Runtime forgets a result only after the call's end is durable.
+                if let Some(attempt) = attempt
+                    && is_settled
+                {
+                    attempt.acknowledge();
+                }
+                answer
+            }
+            Err(Unrecorded(error)) => Err(error),
+        };
         // Whoever joined looks for the outcome now.
         drop(running);
         (permitted, recorded)

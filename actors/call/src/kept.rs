@@ -3,7 +3,7 @@
 use std::{collections::HashMap, sync::Arc};
 
 use aesp_audit::Event;
-use aesp_privacy::{Action, Direction, Plan, Scope, redacted};
+use aesp_privacy::{Action, DataRows, Direction, Plan, Scope, Unsealed, redacted};
 use aesp_proto::{Error, SessionId, TenantId, v1::FunctionResult};
 use aesp_session::{OutcomeRow, OutcomeState, Payload};
 use bytes::Bytes;
@@ -27,6 +27,12 @@ struct Kept {
 
 pub(crate) type Known = HashMap<String, String>;
 
+/// A result as its outcome row keeps it, and the rows that must be stored with it.
+pub(crate) struct SealedResult {
+    pub(crate) payload: Payload,
+    pub(crate) rows: DataRows,
+}
+
 fn place(session: SessionId, invocation: &str) -> Vec<u8> {
     [session.as_bytes(), invocation.as_bytes()].concat()
 }
@@ -38,24 +44,26 @@ impl Protection {
 }
 
 impl Calls {
-    /// Stores a call's new tokens, and returns its result as the outcome row keeps it.
+    /// Seals a call's result for its outcome row.
     pub(crate) async fn sealed(
         &self,
         protection: &mut Protection,
         event: &Event,
         invocation: &str,
         result: &FunctionResult,
-    ) -> Result<Payload, Error> {
+    ) -> Result<SealedResult, Error> {
         let plain = Payload::of(result.encode_to_vec().into());
         let kept = plain
             .kept()
             .map(|result| Kept { result: result.clone(), known: protection.known() }.encode_to_vec());
         let place = place(protection.data.scope.session, invocation);
-        let outcome = kept.as_deref().map(|kept| (place.as_slice(), kept));
-        Ok(match self.privacy().keep(&mut protection.data, event, protection.enforced, outcome).await? {
+        let outcome = kept.as_deref().map(|plaintext| Unsealed { place: &place, plaintext });
+        let prepared = self.privacy().prepare(&mut protection.data, event, protection.enforced, outcome).await?;
+        let payload = match prepared.sealed {
             Some(sealed) => Payload::Sealed(sealed.into()),
             None => plain.kept().map_or(plain.clone(), |result| Payload::digest_of(result)),
-        })
+        };
+        Ok(SealedResult { payload, rows: prepared.rows })
     }
 
     /// Unseals the row's result. One that was erased stays sealed.
@@ -113,7 +121,7 @@ impl Calls {
         let masked = protection.result(who, result).await;
         protection.annotate(event);
         let masked = masked?;
-        self.privacy().keep(&mut protection.data, event, protection.enforced, None).await?;
+        self.privacy().keep(&mut protection.data, event, protection.enforced).await?;
         Ok(masked)
     }
 
@@ -151,7 +159,9 @@ impl Calls {
             Ok(()) => {}
         }
         protection.annotate(event);
-        self.sealed(&mut protection, event, &row.invocation, result).await
+        let sealed = self.sealed(&mut protection, event, &row.invocation, result).await?;
+        self.privacy().store(&sealed.rows).await?;
+        Ok(sealed.payload)
     }
 
     /// Finds whom a reported result concerns.

@@ -29,7 +29,7 @@
 //! A call costs one commit and two rounds of reads: the outcome row with the tenant's keys, then the shard row with the keys in the commit.
 //! With an intent it costs two commits and still two rounds, because the intent's transaction reads the outcome. Authentication by
 //! certificate adds one read. `tests/pipeline/store_budget.rs` counts these at the engine. A call that is scanned for personal data adds a
-//! round for its keys, one each for tokens and consent, and a commit if it brings a new token or subject. A charge adds a row
+//! round each for its keys, for tokens and for consent; its new rows join the call's commit unless they are many. A charge adds a row
 //! for each budget to the call's own commit; a node's lease on a budget is a commit for many calls.
 
 mod access;
@@ -42,6 +42,7 @@ mod caller;
 mod calls;
 mod capacity;
 mod captured;
+mod commit;
 mod consent;
 mod consult;
 mod decided;
@@ -59,16 +60,19 @@ mod inspection;
 mod invoke;
 mod kept;
 mod late;
+mod listed;
 mod local;
 mod measured;
 mod metrics;
 mod outcomes;
 mod past;
 mod permitted;
+mod placeholders;
 mod price;
 mod protected;
 mod protection;
 mod recorded;
+mod rejected;
 mod request;
 mod reserved;
 mod screened;

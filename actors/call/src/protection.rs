@@ -96,44 +96,10 @@ impl Protection {
     ) -> Result<(), Error> {
         let mut released = Released::default();
         let schema = who.contract.map(|compiled| compiled.contract().parameters());
-        let (sent, sent_inputs) = (request.arguments.clone(), request.inputs.clone());
-        let inputs = &mut request.inputs;
-        for (document, schema) in [(&mut request.arguments, schema), (inputs, None)] {
-            let Some(mut findings) = self.scan(who, document, schema).await? else { continue };
-            if schema.is_some() {
-                self.captured[0] = redacted(document, &findings);
-            } else {
-                findings.retain(|finding| finding.pointer != STATE);
-            }
-            let restore = if restores && self.enforced {
-                self.restored(who, &findings, &mut released).await?
-            } else {
-                HashMap::new()
-            };
-            let actions =
-                who.actions(findings.iter().map(|finding| &finding.data_type), Direction::Arguments)?;
-            let detector = self.rules.detector();
-            let written = actions
-                .iter()
-                .filter_map(|(name, action)| Some((Arc::clone(detector.data_type(name)?), *action)));
-            released.written.extend(
-                written.map(|(data, action)| (data, if self.enforced { action } else { Action::Record })),
-            );
-            let plan = Plan {
-                direction: Direction::Arguments,
-                actions: &actions,
-                enforce: self.enforced,
-                schema,
-                restore: &restore,
-            };
-            if !findings.is_empty() {
-                *document = self.data.mask(document, &findings, plan)?.into();
-            }
-            if schema.is_some() && !restore.is_empty() {
-                let shown =
-                    restore.iter().map(|(token, one)| (token.clone(), partial(&one.data_type, &one.value)));
-                self.for_approval = Some((sent.clone(), shown.collect()));
-            }
+        let sent = request.arguments.clone();
+        let sent_inputs = request.inputs.clone();
+        for (document, schema) in [(&mut request.arguments, schema), (&mut request.inputs, None)] {
+            *document = self.outgoing(who, document, schema, restores, &mut released).await?;
         }
         if let Some(compiled) = who.contract {
             self.name_subjects(compiled.contract(), &request.arguments)?;
@@ -150,6 +116,53 @@ impl Protection {
         released.subjects.clone_from(&self.data.named);
         (self.released, self.is_complete) = (Arc::new(released), true);
         Ok(())
+    }
+
+    /// Returns the arguments, which have a schema, or the answers to questions, as the tool is to get them.
+    async fn outgoing(
+        &mut self,
+        who: Disclosure<'_>,
+        sent: &Bytes,
+        schema: Option<&Value>,
+        restores: bool,
+        released: &mut Released,
+    ) -> Result<Bytes, Error> {
+        let Some(mut findings) = self.scan(who, sent, schema).await? else { return Ok(sent.clone()) };
+        if schema.is_some() {
+            self.captured[0] = redacted(sent, &findings);
+        } else {
+            findings.retain(|finding| finding.pointer != STATE);
+        }
+        let restore = if restores && self.enforced {
+            self.restored(who, &findings, released).await?
+        } else {
+            HashMap::new()
+        };
+        let mut actions = who.actions(findings.iter().map(|finding| &finding.data_type), Direction::Arguments)?;
+        for (name, action) in &mut actions {
+            let Some(data) = self.rules.detector().data_type(name) else { continue };
+            // A tool that would get the value for the token gets it at once.
+            if *action == Action::Tokenize && self.enforced && restores && who.restores(data).unwrap_or(false) {
+                *action = Action::Record;
+                released.restored.push(Arc::clone(data));
+            } else {
+                released.written.push((Arc::clone(data), if self.enforced { *action } else { Action::Record }));
+            }
+        }
+        let plan = Plan {
+            direction: Direction::Arguments,
+            actions: &actions,
+            enforce: self.enforced,
+            schema,
+            restore: &restore,
+        };
+        let outgoing = if findings.is_empty() { sent.clone() } else { self.data.mask(sent, &findings, plan)?.into() };
+        who.check_placeholders(&self.data, sent, &outgoing).await?;
+        if schema.is_some() && !restore.is_empty() {
+            let shown = restore.iter().map(|(token, one)| (token.clone(), partial(&one.data_type, &one.value)));
+            self.for_approval = Some((sent.clone(), shown.collect()));
+        }
+        Ok(outgoing)
     }
 
     /// Returns the values behind those tokens whose types the tool is entitled to.

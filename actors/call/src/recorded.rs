@@ -1,241 +1,244 @@
+//! The stage that makes a call's end durable: it collects the events and each control's rows, and commits them together.
+
 use std::sync::Arc;
 
 use aesp_audit::{Event, Receipt, fields::RESULT_BYTES};
-use aesp_cluster::Fence;
-use aesp_cost::{Ended, Posting};
+use aesp_cost::Ended;
+use aesp_privacy::DataRows;
 use aesp_proto::{
-    Action, DispatchId, Error, ErrorCode, SessionId, TenantId, actions,
+    Action, Error, EventId, actions,
     v1::{EventType, FunctionResult, Outcome as EventOutcome, ResultStatus},
 };
-use aesp_session::{Memory, Outcome, OutcomeRow, OutcomeState, Payload, Settled, remember};
+use aesp_session::{Outcome, OutcomeRow, OutcomeState, Payload, Settled};
 use bytes::Bytes;
-use futures::future::{join, join3};
 use prost::Message;
 
 use crate::{
     Calls,
     calls::DispatchRow,
-    captured, decided,
+    captured,
+    commit::{ALREADY_SETTLED, CallCommit, OpenCall, OutcomeChange, Withdrawal},
+    decided,
     dispatched::Running,
     ending::{Ending, Reply, host_failure},
     permitted::Permitted,
-    price::{Bill, post},
+    price::Bill,
 };
 
+/// Why a call's end isn't durable. The caller gets no result, and the Runtime no acknowledgement.
+pub(crate) struct Unrecorded(pub(crate) Error);
+
+/// What a call's personal data add to its commit.
+#[derive(Default)]
+struct DataChange {
+    rows: Option<DataRows>,
+    /// The result as its outcome row keeps it.
+    sealed: Option<Payload>,
+    /// One for each subject whom the call named.
+    events: Vec<Event>,
+}
+
 impl Running<'_> {
-    /// Makes the end durable: the audit event, and what a repeat is answered with, in one transaction. Only then may the
-    /// caller hear of it. `masked` is the answer as the caller may see it, if the call is scanned.
-    pub(crate) async fn record(self, ending: Ending, masked: Option<FunctionResult>) -> Result<Reply, Error> {
-        let Running {
-            calls,
-            permitted,
-            fence,
-            memory,
-            dispatch,
-            attempts,
-            mut streamed,
-            intended,
-            holder,
-            sent,
-            used,
-            ..
-        } = self;
-        let mut event =
-            calls.plain_event(permitted, EventType::ToolInvocation, actions::TOOL_INVOKE, ending.outcome());
-        event.details.reason = ending.reason();
-        let admitted = &permitted.validated.admitted;
-        let took = admitted.started.elapsed().as_millis();
-        event.details.fields.push(("duration_ms".into(), took.to_string()));
-        event.details.fields.push(("attempts".into(), attempts.to_string()));
-        if streamed.count() > 0 {
-            event.details.fields.push(("chunks".into(), streamed.count().to_string()));
-            captured::stream(&mut event, admitted, streamed.beginning());
-        }
+    /// Makes the end durable, and returns what the caller may then hear. `masked` is the answer as the caller may see it, if the call is
+    /// scanned.
+    pub(crate) async fn record(
+        mut self,
+        mut ending: Ending,
+        masked: Option<FunctionResult>,
+    ) -> Result<Result<Reply, Error>, Unrecorded> {
+        let event = self.closing_event(&ending);
+        let event_id = event.id;
         let mut learned = None;
-        if let Ending::Answered(result) = &ending {
-            captured::result(&mut event, admitted, &result.content_json);
-            event.details.fields.push((RESULT_BYTES.into(), used.result_bytes.to_string()));
-            let runtime = holder.as_ref().and_then(|holder| holder.identity());
-            event.details.fields.extend(runtime.map(|identity| ("runtime".into(), identity.to_string())));
-            learned = admitted.inspection.as_ref().and_then(|inspection| {
-                Some((inspection.provenance.clone()?, inspection.learn(result, Some(event.id))))
+        if let Ending::Answered(result) = &mut ending {
+            // Nothing checks what a Runtime writes there, and no name would pass for a failure that the Host found.
+            self.permitted.validated.contract.contract().name().clone_into(&mut result.name);
+            learned = self.permitted.validated.admitted.inspection.as_ref().and_then(|inspection| {
+                Some((inspection.provenance.clone()?, inspection.learn(result, Some(event_id))))
             });
         }
-        let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
-        let id = event.id;
-        event.details.result = streamed.recorded(match &ending {
-            Ending::Answered(result) => result.content_json.clone(),
-            _ => Bytes::new(),
-        });
-        if let Some(protection) = &admitted.protection {
-            let content = protection.annotate(&mut event);
-            calls.privacy().count(&protection.data, protection.enforced);
-            if sent {
-                let (contract, entropy) = (permitted.validated.contract.contract(), &calls.access().entropy);
-                Box::pin(
-                    calls.recorder().append(protection.subject_events(&event, &content, contract, entropy)),
-                )
-                .await?;
-            }
+        let receipt = self.commit_end(&ending, event).await.map_err(Unrecorded)?;
+        if let Some((provenance, version)) = learned {
+            provenance.mark_stored(version);
         }
-        if let (Ending::Refused(_), false, Some(memory)) = (&ending, sent, &memory) {
+        Ok(match ending {
+            Ending::Answered(result) => Ok(self.reply(result, masked, event_id, receipt)),
+            Ending::Refused(error) | Ending::Failed(error) | Ending::Unknown(error) => Err(error),
+        })
+    }
+
+    fn closing_event(&self, ending: &Ending) -> Event {
+        let admitted = &self.permitted.validated.admitted;
+        let mut event =
+            self.calls.plain_event(self.permitted, EventType::ToolInvocation, actions::TOOL_INVOKE, ending.outcome());
+        event.details.reason = ending.reason();
+        event.details.fields.push(("duration_ms".into(), admitted.started.elapsed().as_millis().to_string()));
+        event.details.fields.push(("attempts".into(), self.attempts.to_string()));
+        if self.streamed.count() > 0 {
+            event.details.fields.push(("chunks".into(), self.streamed.count().to_string()));
+            captured::stream(&mut event, admitted, self.streamed.beginning());
+        }
+        let mut content = Bytes::new();
+        if let Ending::Answered(result) = ending {
+            captured::result(&mut event, admitted, &result.content_json);
+            event.details.fields.push((RESULT_BYTES.into(), self.used.result_bytes.to_string()));
+            event.details.fields.extend(self.runtime().map(|identity| ("runtime".into(), identity)));
+            content = result.content_json.clone();
+        }
+        event.details.result = self.streamed.recorded(content);
+        event
+    }
+
+    /// Commits the call's events with the rows of every control.
+    async fn commit_end(&mut self, ending: &Ending, mut event: Event) -> Result<Option<Receipt>, Error> {
+        let data = if self.permitted.validated.admitted.protection.is_some() {
+            Box::pin(self.data_change(ending, &mut event)).await?
+        } else {
+            DataChange::default()
+        };
+        let is_refused = matches!(ending, Ending::Refused(_));
+        if let Some(memory) = &self.memory
+            && is_refused
+            && !self.sent
+        {
             Box::pin(memory.take_back()).await;
+            if self.intended.is_none() {
+                self.memory = None;
+            }
         }
-        let (uncharged, ended) =
-            (matches!(ending, Ending::Refused(_)).then(|| event.clone()), charged_as(&ending, sent));
-        // A call of unknown outcome keeps its reservation until it is settled.
-        let reservation = permitted.reservation.take_if(|_| !matches!(ending, Ending::Unknown(_)));
-        let (bill, admitted) =
-            (Bill::of(reservation, ended, &used, &mut event), &permitted.validated.admitted);
-        let (posting, keeps) = (bill.posting.clone(), intended.is_some() || permitted.keeps_outcome());
+        let is_withdrawn = is_refused && self.intended.is_some();
+        let uncharged = is_withdrawn.then(|| [&data.events[..], std::slice::from_ref(&event)].concat());
+        let bill = self.bill(ending, &mut event);
+        // A reservation that no intent has stored goes back in memory.
+        let changes_budgets = !is_refused || is_withdrawn || bill.is_charged();
+        let admitted = &self.permitted.validated.admitted;
+        let commit = Arc::new(CallCommit {
+            tenant: admitted.caller.tenant(),
+            session: admitted.session.id,
+            fence: self.fence,
+            outcome: self.outcome_change(ending, data.sealed, event.id),
+            intent: self.intended,
+            memory: self.memory.clone(),
+            posting: if changes_budgets { bill.posting.clone() } else { None },
+            data: data.rows,
+        });
+        let mut events = data.events;
+        events.reserve_exact(1);
+        events.push(event);
+        match (self.calls.commit(&commit, events).await, uncharged) {
+            (Ok(receipt), _) => {
+                bill.mark_committed(self.calls);
+                Ok(receipt)
+            }
+            (Err(error), Some(events)) if error.told(ALREADY_SETTLED).is_some() => {
+                let commit = Arc::new(CallCommit { posting: None, ..CallCommit::clone(&commit) });
+                Box::pin(self.calls.commit(&commit, events)).await
+            }
+            (Err(error), _) => Err(error),
+        }
+    }
+
+    /// Adds the findings to the event, and returns what else the call's personal data leave behind.
+    async fn data_change(&mut self, ending: &Ending, event: &mut Event) -> Result<DataChange, Error> {
+        let keeps_outcome = self.permitted.keeps_outcome();
+        let validated = &mut self.permitted.validated;
+        let Some(protection) = &mut validated.admitted.protection else { return Ok(DataChange::default()) };
+        let content = protection.annotate(event);
+        self.calls.privacy().count(&protection.data, protection.enforced);
+        if !self.sent {
+            return Ok(DataChange::default());
+        }
+        let contract = validated.contract.contract();
+        let events = protection.subject_events(event, &content, contract, &self.calls.access().entropy);
+        if let Ending::Answered(result) = ending
+            && keeps_outcome
+        {
+            let invocation = validated.admitted.request.invocation.as_str();
+            let sealed = self.calls.sealed(protection, event, invocation, result).await?;
+            return Ok(DataChange { rows: Some(sealed.rows), sealed: Some(sealed.payload), events });
+        }
+        let prepared = self.calls.privacy().prepare(&mut protection.data, event, protection.enforced, None).await?;
+        Ok(DataChange { rows: Some(prepared.rows), sealed: None, events })
+    }
+
+    /// Settles the call's reservation, and writes the charge into its event.
+    fn bill(&mut self, ending: &Ending, event: &mut Event) -> Bill {
+        self.used.is_cut_short = self.streamed.count() > 0 && !matches!(ending, Ending::Answered(_));
+        if let Ending::Unknown(_) = ending {
+            // It keeps its reservation until it is settled.
+            if let Some(reservation) = &mut self.permitted.reservation {
+                reservation.postpone(&self.used);
+            }
+            return Bill::default();
+        }
+        Bill::of(self.permitted.reservation.take(), charged_as(ending, self.sent), &self.used, event)
+    }
+
+    fn outcome_change(&self, ending: &Ending, sealed: Option<Payload>, event: EventId) -> OutcomeChange {
+        let record = |settled, payload| {
+            let state = OutcomeState::Recorded(Outcome { settled, payload, event: Some(event) });
+            let row = OutcomeRow { state, dispatch: Some(self.dispatch), ..self.permitted.row(self.calls) };
+            OutcomeChange::Record(Box::new(row))
+        };
         match ending {
-            Ending::Answered(mut result) => {
-                // Nothing checks what a Runtime writes there, and no name would pass for a failure that the Host found.
-                permitted.validated.contract.contract().name().clone_into(&mut result.name);
+            Ending::Answered(_) | Ending::Failed(_) if !self.permitted.keeps_outcome() => OutcomeChange::NotKept,
+            Ending::Answered(result) => {
                 let settled = if result.error.is_none() { Settled::Succeeded } else { Settled::Failed };
-                let row = if keeps {
-                    let admitted = &mut permitted.validated.admitted;
-                    let invocation = admitted.request.invocation.as_str();
-                    let payload = match &mut admitted.protection {
-                        Some(protection) => {
-                            Box::pin(calls.sealed(protection, &event, invocation, &result)).await?
-                        }
-                        None => Payload::of(result.encode_to_vec().into()),
-                    };
-                    Some(answer_row(
-                        calls,
-                        permitted,
-                        dispatch,
-                        Outcome { settled, payload, event: Some(id) },
-                    ))
-                } else {
-                    None
-                };
-                let (under, events) = ((fence, memory, posting), vec![event]);
-                let receipt = calls.write(under, (tenant, session), row, events, intended).await?;
-                bill.mark_committed(calls);
-                if let Some((provenance, version)) = learned {
-                    provenance.mark_stored(version);
-                }
-                let last = streamed.take_last();
-                let unmasked = masked.map(|masked| {
-                    let masked = FunctionResult { name: result.name.clone(), ..masked };
-                    Box::new((
-                        std::mem::replace(&mut result, masked),
-                        Arc::clone(&permitted.validated.admitted.view),
-                    ))
-                });
-                Ok(Reply { result, event: id, replayed: false, receipt, last, unmasked, right: None })
+                record(settled, sealed.unwrap_or_else(|| Payload::of(result.encode_to_vec().into())))
             }
-            Ending::Failed(error) => {
-                let payload = Payload::of(host_failure(&error).encode_to_vec().into());
-                let outcome = Outcome { settled: Settled::Failed, payload, event: Some(id) };
-                let row = keeps.then(|| answer_row(calls, permitted, dispatch, outcome));
-                calls.write((fence, memory, posting), (tenant, session), row, vec![event], intended).await?;
-                bill.mark_committed(calls);
-                Err(error)
-            }
-            Ending::Unknown(error) => {
-                let row = OutcomeRow {
-                    state: OutcomeState::Unknown,
-                    dispatch: Some(dispatch),
-                    ..permitted.open_row(calls)
-                };
-                // A late result's time is charged from then.
-                let row =
-                    if row.held.is_some() { OutcomeRow { written_at: admitted.at, ..row } } else { row };
-                let belongs = DispatchRow {
-                    tenant,
-                    session,
-                    invocation: row.invocation.clone(),
-                    runtime: holder.and_then(|holder| holder.identity()).map(|identity| identity.to_string()),
-                };
-                let row = Arc::new(row);
-                calls
-                    .recorder()
-                    .record_for(tenant, move |tx| {
-                        let (row, belongs, event) = (Arc::clone(&row), belongs.clone(), event.clone());
-                        let memory = memory.clone();
-                        Box::pin(async move {
-                            // Its Runtime may have settled it a moment ago, and forgets what was acknowledged.
-                            let is_open =
-                                aesp_session::write_first_outcome(tx, fence, tenant, session, &row).await?;
-                            remember(tx, tenant, session, memory.as_ref()).await?;
-                            if let Some(first) = intended.filter(|first| *first != dispatch) {
-                                tx.delete::<DispatchRow>(TenantId::PLATFORM, &first).await?;
-                            }
-                            // Only the Runtime that had the call may settle it.
-                            if is_open {
-                                tx.put(TenantId::PLATFORM, &dispatch, &belongs).await?;
-                            }
-                            Ok::<_, Error>(((), vec![event]))
-                        })
-                    })
-                    .await?;
-                Err(error)
-            }
-            Ending::Refused(error) if intended.is_some() => {
-                // It had no effect: the intent must not stand for a call that may have run.
-                let invocation = admitted.request.invocation.as_str().to_owned();
-                let first = intended;
-                // Of what a Runtime may have started the approval is used.
-                let unused = Vec::from_iter(
-                    permitted.approvals().iter().filter(|_| !sent).map(|approved| approved.id),
-                );
-                let now = calls.access().clock.now();
-                let is_open = calls
-                    .recorder()
-                    .record_for(tenant, move |tx| {
-                        let (invocation, event, uncharged) =
-                            (invocation.clone(), event.clone(), uncharged.clone());
-                        let (memory, posting, unused) = (memory.clone(), posting.clone(), unused.clone());
-                        Box::pin(async move {
-                            // Its Runtime may have settled it a moment ago, and with it its cost.
-                            let is_open = posting.is_none()
-                                || aesp_session::read_outcome(tx, tenant, session, &invocation)
-                                    .await?
-                                    .is_some_and(|row| row.held.is_some());
-                            post(tx, posting.as_ref().filter(|_| is_open)).await?;
-                            let event = uncharged.filter(|_| !is_open).unwrap_or(event);
-                            aesp_session::withdraw_intent(tx, fence, tenant, session, &invocation).await?;
-                            remember(tx, tenant, session, memory.as_ref()).await?;
-                            if let Some(first) = first {
-                                tx.delete::<DispatchRow>(TenantId::PLATFORM, &first).await?;
-                            }
-                            for approval in unused {
-                                aesp_governance::give_back(tx, tenant, approval, now).await?;
-                            }
-                            Ok::<_, Error>((is_open, vec![event]))
-                        })
-                    })
-                    .await?;
-                if is_open {
-                    bill.mark_committed(calls);
-                }
-                Err(error)
-            }
-            Ending::Refused(error) if bill.is_charged() => {
-                let memory = memory.filter(|_| sent);
-                let recorded = calls.recorder().record_with_receipt(tenant, vec![event], move |tx| {
-                    let (memory, posting) = (memory.clone(), posting.clone());
-                    Box::pin(async move {
-                        fence.check(tx).await?;
-                        let (past, posted) =
-                            join(remember(tx, tenant, session, memory.as_ref()), post(tx, posting.as_ref()))
-                                .await;
-                        past?;
-                        posted
-                    })
-                });
-                recorded.await?;
-                bill.mark_committed(calls);
-                Err(error)
-            }
-            Ending::Refused(error) => {
-                calls.append_past(event, fence, memory.as_ref().filter(|_| sent)).await?;
-                Err(error)
-            }
+            Ending::Failed(error) => record(Settled::Failed, Payload::of(host_failure(error).encode_to_vec().into())),
+            Ending::Unknown(_) => OutcomeChange::Unknown(Box::new(self.open_call())),
+            Ending::Refused(_) if self.intended.is_some() => OutcomeChange::Withdraw(self.withdrawal()),
+            Ending::Refused(_) => OutcomeChange::Refused,
         }
+    }
+
+    fn open_call(&self) -> OpenCall {
+        let admitted = &self.permitted.validated.admitted;
+        let mut row = self.permitted.open_row(self.calls);
+        row.state = OutcomeState::Unknown;
+        row.dispatch = Some(self.dispatch);
+        if row.held.is_some() {
+            // A late result's time is charged from then.
+            row.written_at = admitted.at;
+        }
+        let belongs = DispatchRow {
+            tenant: admitted.caller.tenant(),
+            session: admitted.session.id,
+            invocation: row.invocation.clone(),
+            runtime: self.runtime(),
+        };
+        OpenCall { row, dispatch: self.dispatch, belongs }
+    }
+
+    fn withdrawal(&self) -> Withdrawal {
+        // A call that a Runtime may have started has used its approvals.
+        let unused = if self.sent { Vec::new() } else { self.permitted.approvals() };
+        Withdrawal {
+            invocation: self.permitted.validated.admitted.request.invocation.as_str().to_owned(),
+            unused_approvals: unused.iter().map(|approved| approved.id).collect(),
+            at: self.calls.access().clock.now(),
+        }
+    }
+
+    /// Returns the identity of the Runtime that had the last attempt.
+    fn runtime(&self) -> Option<String> {
+        Some(self.holder.as_ref()?.identity()?.to_string())
+    }
+
+    fn reply(
+        &mut self,
+        mut result: FunctionResult,
+        masked: Option<FunctionResult>,
+        event: EventId,
+        receipt: Option<Receipt>,
+    ) -> Reply {
+        let unmasked = masked.map(|masked| {
+            let masked = FunctionResult { name: result.name.clone(), ..masked };
+            let view = Arc::clone(&self.permitted.validated.admitted.view);
+            Box::new((std::mem::replace(&mut result, masked), view))
+        });
+        let last = self.streamed.take_last();
+        Reply { result, event, replayed: false, receipt, last, unmasked, right: None }
     }
 }
 
@@ -253,58 +256,7 @@ fn charged_as(ending: &Ending, sent: bool) -> Option<Ended> {
     }
 }
 
-fn answer_row(calls: &Calls, permitted: &Permitted, dispatch: DispatchId, outcome: Outcome) -> OutcomeRow {
-    OutcomeRow { state: OutcomeState::Recorded(outcome), dispatch: Some(dispatch), ..permitted.row(calls) }
-}
-
 impl Calls {
-    /// Writes a call's row, if it has one, with its events, under the session's fence. What its intent named is nobody's any more. Returns the receipt
-    /// of the last event.
-    pub(crate) async fn write(
-        &self,
-        (fence, memory, posting): (Fence, Option<Memory>, Option<Posting>),
-        (tenant, session): (TenantId, SessionId),
-        row: Option<OutcomeRow>,
-        events: Vec<Event>,
-        intended: Option<DispatchId>,
-    ) -> Result<Option<Receipt>, Error> {
-        let row = row.map(Arc::new);
-        let recorded = self
-            .recorder()
-            .record_with_receipt(tenant, events, move |tx| {
-                let (row, memory, posting) = (row.clone(), memory.clone(), posting.clone());
-                Box::pin(async move {
-                    let written = async {
-                        if let Some(row) = &row {
-                            return aesp_session::write_first_outcome(tx, fence, tenant, session, row).await;
-                        }
-                        // Together, so that the fence and the event's keys come in one round.
-                        let (fenced, keys) = join(fence.check(tx), tx.tenant_keys(tenant)).await;
-                        fenced?;
-                        keys?;
-                        Ok(true)
-                    };
-                    let past = remember(tx, tenant, session, memory.as_ref());
-                    let (written, past, posted) = join3(written, past, post(tx, posting.as_ref())).await;
-                    past?;
-                    if !written? {
-                        return Err(Error::new(
-                            ErrorCode::ServiceUnavailable,
-                            "another attempt of the call ended first",
-                        )
-                        .remedy("call again with the same invocation_id for its answer"));
-                    }
-                    posted?;
-                    if let Some(intended) = intended {
-                        tx.delete::<DispatchRow>(TenantId::PLATFORM, &intended).await?;
-                    }
-                    Ok::<_, Error>(())
-                })
-            })
-            .await;
-        Ok(recorded?.1)
-    }
-
     /// Starts the record of a call.
     pub(crate) fn event(
         &self,

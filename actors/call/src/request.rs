@@ -3,6 +3,7 @@ use std::time::Duration;
 use aesp_catalog::Contract;
 use aesp_proto::{DispatchId, Error, SessionId, v1};
 use bytes::Bytes;
+use data_encoding::HEXLOWER;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
@@ -104,6 +105,29 @@ impl CallRequest {
             unnamed: request.unnamed,
             inputs: request.inputs_json.into(),
         })
+    }
+}
+
+/// Begins the URI that a resource is listed under when its own has data that are masked.
+pub(crate) const ALIAS_PREFIX: &str = "aesp://resource/";
+const ALIAS_BYTES: usize = 16;
+
+/// Returns the URI that stands for a resource's own.
+pub(crate) fn alias_of(resource: &Contract) -> String {
+    format!("{ALIAS_PREFIX}{}", HEXLOWER.encode(&resource.digest().as_bytes()[..ALIAS_BYTES]))
+}
+
+impl CallRequest {
+    /// If the request names a resource by its alias, names it by its own URI instead.
+    pub(crate) fn resolve_alias(&mut self, catalog: &aesp_catalog::Snapshot) {
+        let Some(digits) = self.tool.strip_prefix(ALIAS_PREFIX) else { return };
+        let digest = HEXLOWER.decode(digits.as_bytes()).unwrap_or_default();
+        let found = catalog.all().find(|one| one.contract().digest().as_bytes()[..ALIAS_BYTES] == digest[..]);
+        let Some(traits) = found.and_then(|one| one.contract().traits()) else { return };
+        if !traits.uri.is_empty() {
+            self.arguments = serde_json::json!({ "uri": traits.uri }).to_string().into();
+            self.tool.clone_from(&traits.uri);
+        }
     }
 }
 

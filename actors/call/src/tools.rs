@@ -89,7 +89,8 @@ impl Calls {
             ..self.access().context(caller, Some(session))
         };
         let mut registered = self.development_tools(&view, session, kind, after);
-        let (mut listed, mut page) = (Vec::new(), ListToolsResponse::default());
+        let mut listed: Vec<Arc<Compiled>> = Vec::new();
+        let mut page = ListToolsResponse::default();
         let (mut after, mut bytes) = (after.to_owned(), 0);
         'page: loop {
             let some = merge(view.catalog.listed_for(session, kind, &after, TURN), &mut registered);
@@ -98,20 +99,12 @@ impl Calls {
             let decide = || self.callable(&view, caller, &context, &some);
             self.consult(&view.policy, &inquiries, || drop(decide())).await;
             for compiled in decide()? {
-                let mut tool = summary(&compiled);
-                if view.masks() {
-                    let contract = compiled.contract();
-                    tool.parameters_json = relax_parameters(contract.parameters()).to_string().into_bytes();
-                    tool.return_type_json = relax_result(contract.result()).to_string().into_bytes();
-                }
-                // A development tool is there because a Runtime registered it a moment ago.
-                tool.available = tool.development
-                    || self.runtimes().fulfils(caller.tenant(), session, &tool.name, &tool.version);
+                let Some(tool) = self.entry(granted, &view, session, &compiled).await? else { continue };
                 bytes += tool.encoded_len();
-                if let Some(last) = page.tools.last()
+                if let Some(last) = listed.last()
                     && (page.tools.len() >= limit || bytes > MAX_PAGE_BYTES)
                 {
-                    page.next_cursor.clone_from(&last.name);
+                    last.contract().name().clone_into(&mut page.next_cursor);
                     break 'page;
                 }
                 page.tools.push(tool);
@@ -127,9 +120,31 @@ impl Calls {
                 still.extend(self.callable(&current, caller, &context, some)?);
             }
             let mut still = still.iter().peekable();
-            page.tools.retain(|tool| still.next_if(|one| one.contract().name() == tool.name).is_some());
+            let mut listed = listed.iter();
+            page.tools.retain(|_| listed.next().is_some_and(|one| still.next_if(|other| Arc::ptr_eq(one, other)).is_some()));
         }
         Ok(page)
+    }
+
+    /// Returns a contract as the caller's list shows it, if it can be shown.
+    async fn entry(
+        &self,
+        granted: &Granted,
+        view: &View,
+        session: SessionId,
+        compiled: &Compiled,
+    ) -> Result<Option<ToolSummary>, Error> {
+        let mut entry = summary(compiled);
+        // A development tool is there because a Runtime registered it a moment ago.
+        entry.available =
+            entry.development || self.runtimes().fulfils(view.tenant.id(), session, &entry.name, &entry.version);
+        if !view.masks() {
+            return Ok(Some(entry));
+        }
+        let contract = compiled.contract();
+        entry.parameters_json = relax_parameters(contract.parameters()).to_string().into_bytes();
+        entry.return_type_json = relax_result(contract.result()).to_string().into_bytes();
+        Box::pin(self.masked_entry(granted, view, session, compiled, entry)).await
     }
 
     /// Returns the tools that Runtimes registered for the session and whose names come after `after`, by name.

@@ -15,10 +15,12 @@ use serde_json::Value;
 use crate::{
     Action, Direction, Report, Restored,
     mask::{dictated, escaped, partial, splice},
+    placeholder::form_of_partial,
     report::DETOKENIZE,
     schema::declared_names,
+    spelling::Spelling,
     subject::{Owners, normalised},
-    tokens::{self, TokenId, short_digest, token_id},
+    tokens::{self, TokenId, short_digest, spelled_token_id, token_id},
 };
 
 /// How many different values one document may have tokenised.
@@ -56,6 +58,23 @@ pub struct Plan<'a> {
     pub restore: &'a HashMap<String, Restored>,
 }
 
+/// Tokens whose values aren't stored yet, by id and owners.
+pub(crate) type UnsavedTokens = BTreeMap<(TokenId, Vec<PrincipalId>), UnsavedToken>;
+
+#[derive(Clone)]
+pub(crate) struct UnsavedToken {
+    pub(crate) data_type: String,
+    pub(crate) value: String,
+    pub(crate) spelling: Option<Spelling>,
+}
+
+/// A token whose value the tool got.
+#[derive(Clone)]
+struct Reversed {
+    token: String,
+    owners: Vec<PrincipalId>,
+}
+
 /// What the Host knows of the personal data in one call.
 #[derive(Clone)]
 pub struct CallData {
@@ -72,10 +91,11 @@ pub struct CallData {
     pub detector: Arc<Detector>,
     /// The owners of all values.
     pub(crate) subjects: BTreeSet<PrincipalId>,
-    /// Tokens whose values aren't stored yet, by id and owners: their types and values.
-    pub(crate) unsaved: BTreeMap<(TokenId, Vec<PrincipalId>), (String, String)>,
+    pub(crate) unsaved: UnsavedTokens,
+    /// The forms of the placeholders in its results, until they are stored.
+    pub(crate) unsaved_placeholders: BTreeSet<String>,
     /// The tokens that were reversed, by their values.
-    restored: HashMap<String, String>,
+    restored: HashMap<String, Reversed>,
 }
 
 impl CallData {
@@ -89,6 +109,7 @@ impl CallData {
             detector,
             subjects: BTreeSet::new(),
             unsaved: BTreeMap::new(),
+            unsaved_placeholders: BTreeSet::new(),
             restored: HashMap::new(),
         }
     }
@@ -107,24 +128,29 @@ impl CallData {
 
     /// Notes a value that the tool got for a token. Wherever it comes back, it becomes that token again.
     pub fn was_restored(&mut self, data_type: &str, value: &str) {
-        let Some(data) = self.detector.data_type(data_type) else { return };
-        if !self.restored.contains_key(value) {
-            let token = tokens::text(data_type, token_id(&self.keys, self.scope.session, data_type, value));
-            self.known.push((Arc::clone(data), value.to_owned()));
-            self.restored.insert(value.to_owned(), token);
-        }
+        let token = tokens::text(data_type, token_id(&self.keys, self.scope.session, data_type, value));
+        self.note_reversed(data_type, value, Reversed { token, owners: Vec::new() });
     }
 
     /// As [`CallData::was_restored`]. The call's outcome is then erased with the value's owners.
     pub fn has_given(&mut self, restored: &Restored) {
-        self.was_restored(&restored.data_type, &restored.value);
+        let reversed = Reversed { token: restored.token.clone(), owners: restored.owners.clone() };
+        self.note_reversed(&restored.data_type, &restored.value, reversed);
         self.subjects.extend(&restored.owners);
+    }
+
+    fn note_reversed(&mut self, data_type: &str, value: &str, reversed: Reversed) {
+        let Some(data) = self.detector.data_type(data_type) else { return };
+        if !self.restored.contains_key(value) {
+            self.known.push((Arc::clone(data), value.to_owned()));
+            self.restored.insert(value.to_owned(), reversed);
+        }
     }
 
     /// Returns the tokens that were reversed.
     #[must_use]
     pub fn restored_tokens(&self) -> Vec<String> {
-        self.restored.values().cloned().collect()
+        self.restored.values().map(|reversed| reversed.token.clone()).collect()
     }
 
     /// Returns the type of the value behind a token, if the text is a token of a known type.
@@ -133,10 +159,10 @@ impl CallData {
         self.detector.data_type(tokens::parse(token)?.0).cloned()
     }
 
-    /// Tells whether tokens were made whose values aren't stored yet.
+    /// Tells whether tokens or placeholders were made that aren't stored yet.
     #[must_use]
-    pub fn has_unsaved_tokens(&self) -> bool {
-        !self.unsaved.is_empty()
+    pub fn has_unsaved_rows(&self) -> bool {
+        !self.unsaved.is_empty() || !self.unsaved_placeholders.is_empty()
     }
 
     /// Returns a document masked by the plan, and notes its findings.
@@ -155,7 +181,7 @@ impl CallData {
                 // Not in a name: a schema violation would quote it to the caller.
                 let restored = plan.restore.get(&finding.value).filter(|_| finding.place != Place::Name)?;
                 restored_bytes += restored.value.len();
-                return (restored_bytes <= MAX_RESTORED_BYTES).then(|| self.restore(finding, restored))?;
+                return (restored_bytes <= MAX_RESTORED_BYTES).then(|| self.restore(raw, finding, restored))?;
             }
             if is_structure(finding, &structure) {
                 return None;
@@ -172,7 +198,16 @@ impl CallData {
             if action == Action::Refuse {
                 refused.insert(data.name.clone());
             }
-            (plan.enforce && !action.passes()).then(|| self.replacement(finding, action, owners))
+            if !plan.enforce || action.passes() {
+                return None;
+            }
+            if let Some(text) = dictated(finding) {
+                return Some(text.to_owned());
+            }
+            if action == Action::Tokenize && finding.value.len() <= MAX_TOKEN_VALUE_BYTES {
+                return Some(self.token(raw, finding, owners));
+            }
+            Some(self.irreversible(finding, action, plan.direction))
         });
         if restored_bytes > MAX_RESTORED_BYTES {
             return Err(Error::invalid(
@@ -181,6 +216,7 @@ impl CallData {
         }
         if plan.enforce && !refused.is_empty() {
             self.unsaved.clear();
+            self.unsaved_placeholders.clear();
             return Err(refusal(
                 plan.direction,
                 &format!("data of the type {}", Vec::from_iter(refused).join(", ")),
@@ -191,45 +227,69 @@ impl CallData {
         }
         if self.unsaved.len() > MAX_TOKENS {
             self.unsaved.clear();
+            self.unsaved_placeholders.clear();
             return Err(refusal(plan.direction, &format!("more than {MAX_TOKENS} values to tokenise"))
                 .remedy("ask the tool for fewer records at a time"));
         }
         Ok(masked)
     }
 
-    fn restore(&mut self, finding: &Finding, restored: &Restored) -> Option<String> {
+    fn restore(&mut self, raw: &[u8], finding: &Finding, restored: &Restored) -> Option<String> {
         let data = self.detector.data_type(&restored.data_type)?;
         self.report.add(Direction::Arguments, data, DETOKENIZE, &finding.pointer);
         self.has_given(restored);
-        Some(escaped(&restored.value, finding.depth))
+        let spelled = restored.spelling.as_ref().and_then(|spelling| spelling.at(raw, finding));
+        Some(spelled.unwrap_or_else(|| escaped(&restored.value, finding.depth)))
     }
 
-    fn replacement(&mut self, finding: &Finding, action: Action, mut owners: Vec<PrincipalId>) -> String {
-        let (name, value) = (finding.data_type.name.as_str(), finding.value.as_str());
-        if let Some(text) = dictated(finding) {
-            return text.to_owned();
-        }
-        if action == Action::Tokenize && value.len() <= MAX_TOKEN_VALUE_BYTES {
-            // A value that comes back has its rows, with the owners of the record that it was first seen in.
-            if let Some(token) = self.restored.get(value) {
-                return token.clone();
+    fn token(&mut self, raw: &[u8], finding: &Finding, mut owners: Vec<PrincipalId>) -> String {
+        let value = finding.value.as_str();
+        let reversed = self.restored.get(value);
+        // A value that comes back keeps its type, and the owners of the record that it was first seen in.
+        let first_type = reversed.and_then(|reversed| Some(tokens::parse(&reversed.token)?.0));
+        let data_type = first_type.unwrap_or(&finding.data_type.name).to_owned();
+        let spelling = Spelling::of(raw, finding).filter(|spelling| spelling.text.len() <= MAX_TOKEN_VALUE_BYTES);
+        let plain = token_id(&self.keys, self.scope.session, &data_type, value);
+        let id = spelling.as_ref().map_or(plain, |spelling| spelled_token_id(&self.keys, plain, spelling));
+        let token = tokens::text(&data_type, id);
+        if let Some(reversed) = reversed {
+            if reversed.token == token {
+                return token;
             }
-            let id = token_id(&self.keys, self.scope.session, name, value);
-            owners.extend(self.named.first().filter(|only| self.named.len() == 1 && !owners.contains(only)));
-            self.unsaved.insert((id, owners), (name.to_owned(), value.to_owned()));
-            return tokens::text(name, id);
+            owners.extend(&reversed.owners);
+            owners.retain(|owner| *owner != self.scope.account);
+            owners.sort();
+            owners.dedup();
         }
+        if let [only] = self.named[..]
+            && !owners.contains(&only)
+        {
+            owners.push(only);
+        }
+        self.unsaved.insert((id, owners), UnsavedToken { data_type, value: value.to_owned(), spelling });
+        token
+    }
+
+    /// Returns a hash, a partial mask or a redaction, and notes the form of what the caller may send back.
+    fn irreversible(&mut self, finding: &Finding, action: Action, direction: Direction) -> String {
+        let name = finding.data_type.name.as_str();
+        let value = finding.value.as_str();
         let hashed = |value: &str| {
             let hash = short_digest(&self.keys, &[b"hash", name.as_bytes(), value.as_bytes()]);
             format!("[{name}:{}]", HEXLOWER.encode(&hash))
         };
-        match (finding.place, action) {
+        let mask = match (finding.place, action) {
             // Two members must not get the same name.
-            (Place::Name, _) => hashed(value),
-            (_, Action::Hash) => hashed(&normalised(value)),
+            (Place::Name, _) => return hashed(value),
+            (_, Action::Hash) => return hashed(&normalised(value)),
             (_, Action::Partial) => partial(name, value),
             _ => format!("[{name}]"),
+        };
+        if direction == Direction::Results {
+            let form = if action == Action::Partial { form_of_partial(&mask) } else { mask.clone() };
+            self.unsaved_placeholders.insert(form);
         }
+        mask
     }
 }
 

@@ -14,7 +14,7 @@ pub(crate) const DAY_MS: i64 = 86_400_000;
 const KEPT_DAYS: i64 = 400;
 const PAGE: usize = 1_000;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 struct FlowRow {
     tool: String,
     data_type: String,
@@ -32,6 +32,7 @@ impl Row for FlowRow {
 }
 
 /// A flow that is about to be written.
+#[derive(Clone)]
 pub(crate) struct Flow {
     pub(crate) key: Vec<u8>,
     row: FlowRow,

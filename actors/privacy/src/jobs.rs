@@ -1,4 +1,4 @@
-//! The job `privacy`: reports requests that are due, and removes the tokens of purged sessions and old inventory entries.
+//! The job `privacy`: reports requests that are due, and removes the tokens of purged sessions, old placeholders and old inventory entries.
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
@@ -11,7 +11,7 @@ use async_trait::async_trait;
 use futures::future::BoxFuture;
 
 use crate::{
-    Privacy, inventory, reminders,
+    Privacy, inventory, placeholder, reminders,
     requests::has_reminders,
     subject::{SessionSubject, SubjectSession},
     tokens::TokenRow,
@@ -47,7 +47,7 @@ impl Privacy {
         jobs.per_tenant(SCHEDULE, ownership, move || job.clone());
     }
 
-    /// Removes the tokens and subjects of sessions that are gone, and old flows. Deleting twice does no harm, so this needs no fence.
+    /// Removes the tokens and subjects of sessions that are gone, and old flows and placeholders. Deleting twice does no harm, so this needs no fence.
     pub(crate) async fn purge(&self, tenant: TenantId, exists: &SessionExists) -> Result<(), Error> {
         let (store, now, mut after) = (&self.0.store, self.0.clock.now(), None);
         while let Some(session) = store.run(move |tx| Box::pin(next_session(tx, tenant, after))).await? {
@@ -59,6 +59,12 @@ impl Privacy {
         let mut after = None;
         loop {
             after = store.run(move |tx| Box::pin(inventory::expire(tx, tenant, after.clone(), now))).await?;
+            if after.is_none() {
+                break;
+            }
+        }
+        loop {
+            after = store.run(move |tx| Box::pin(placeholder::expire(tx, tenant, after.clone(), now))).await?;
             if after.is_none() {
                 return Ok(());
             }

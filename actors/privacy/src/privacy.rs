@@ -1,39 +1,22 @@
-//! The node's handle: scans documents, and stores what a call's data leave behind.
+//! The node's handle: scans documents, and returns the values behind tokens.
 
-use std::{
-    collections::{BTreeSet, HashMap},
-    sync::Arc,
-};
+use std::{collections::HashMap, sync::Arc};
 
-use aesp_audit::{Event, period_in};
 use aesp_detect::{DataType, Finding, Hints};
-use aesp_proto::{Clock, Error, ErrorCode, PrincipalId};
-use aesp_storage::{AuditKey, Store, Transaction, encode};
+use aesp_proto::{Clock, Error, ErrorCode};
+use aesp_storage::Store;
 use bytes::Bytes;
 use futures::future::try_join_all;
 use prometheus::{IntCounterVec, Opts, Registry};
 use quick_cache::sync::Cache;
 use serde_json::Value;
-use sha2::{Digest, Sha256};
 
-use crate::{
-    CallData, NameModel, Restored, Rules, Scope,
-    inventory::{self, DAY_MS},
-    sealed::{KEYS_AT_ONCE, Sealed, seal},
-    subject::{SessionSubject, SubjectSession},
-    tokens::{self, TokenRow, short_digest},
-};
+use crate::{CallData, NameModel, Restored, Rules, Scope, rows::ROWS_AT_ONCE, tokens};
 
 /// A longer document is scanned where no other call waits for it.
 const SHORT_BYTES: usize = 16 << 10;
-/// An outcome that concerns more subjects isn't kept for repeats: each would need a key.
-const MAX_OUTCOME_SUBJECTS: usize = 10_000;
 /// A call's intent lists them, and has to fit one value of the store.
 const MAX_RESTORED: usize = 1_000;
-const ROWS_AT_ONCE: usize = 500;
-/// A token's row can have 66 kB if its value is longer than `SHORT_VALUE_BYTES`.
-const LONG_ROWS_AT_ONCE: usize = 100;
-const SHORT_VALUE_BYTES: usize = 1_024;
 const WRITTEN_ROWS: usize = 200_000;
 
 /// What [`Privacy`] works with.
@@ -55,15 +38,8 @@ pub(crate) struct Inner {
     pub(crate) clock: Arc<dyn Clock>,
     names: Option<NameModel>,
     findings: IntCounterVec,
-    /// The digests of rows that this node has written today, so that a call which brings nothing new commits nothing.
-    written: Cache<[u8; 32], ()>,
-}
-
-/// A row that a call leaves behind.
-enum Left {
-    Subject(PrincipalId),
-    Token(<TokenRow as aesp_storage::Row>::Key, TokenRow),
-    Flow(inventory::Flow),
+    /// The digests of rows that this node has written today, so that a call which brings nothing new writes nothing.
+    pub(crate) written: Cache<[u8; 32], ()>,
 }
 
 impl Privacy {
@@ -169,95 +145,6 @@ impl Privacy {
         Ok(restored)
     }
 
-    /// Stores the call's new tokens, and notes its subjects and types. Returns `outcome`, a place and its bytes, sealed; nothing if it
-    /// concerns too many subjects. All is kept no longer than `event`, which has the call's classification.
-    ///
-    /// # Errors
-    /// The store's. Then the tokens must not be passed on.
-    pub async fn keep(
-        &self,
-        data: &mut CallData,
-        event: &Event,
-        enforced: bool,
-        outcome: Option<(&[u8], &[u8])>,
-    ) -> Result<Option<Vec<u8>>, Error> {
-        let outcome = outcome.filter(|_| data.subjects.len() <= MAX_OUTCOME_SUBJECTS);
-        let (scope, unsaved) = (&data.scope, std::mem::take(&mut data.unsaved));
-        let mut subjects: BTreeSet<_> = unsaved.keys().flat_map(|(_, owners)| owners).copied().collect();
-        if outcome.is_some() {
-            subjects.extend(data.subjects.iter().chain(&data.named));
-        }
-        subjects.remove(&scope.account);
-        let keys = self.sealers(event, scope.account, &subjects).await?;
-        let of = |owners: &[PrincipalId]| -> Vec<Arc<AuditKey>> {
-            std::iter::once(&scope.account).chain(owners).map(|owner| Arc::clone(&keys[owner])).collect()
-        };
-
-        let (today, mut rows) = (self.0.clock.now().0 / DAY_MS, Vec::new());
-        let name = |what: &[&[u8]]| -> Option<[u8; 32]> {
-            let name = Sha256::digest(
-                [scope.tenant.as_bytes().as_slice(), &today.to_be_bytes(), &what.join(&0)].concat(),
-            );
-            Some(name.into()).filter(|name| self.0.written.get(name).is_none())
-        };
-        // The account's row leads the purge to a session whose tokens have no subject. Subjects come first for the same reason.
-        for subject in subjects.iter().chain((!unsaved.is_empty()).then_some(&scope.account)) {
-            rows.extend(
-                name(&[scope.session.as_bytes(), keys[subject].id()])
-                    .map(|name| (name, Left::Subject(*subject))),
-            );
-        }
-        let are_short = unsaved.values().all(|(_, value)| value.len() <= SHORT_VALUE_BYTES);
-        for ((id, owners), (data_type, value)) in unsaved {
-            let keys = of(&owners);
-            let key = (
-                scope.session,
-                id,
-                short_digest(&data.keys, &Vec::from_iter(keys.iter().map(|key| key.id()))),
-            );
-            if let Some(name) = name(&[&encode(&key)]) {
-                rows.push((
-                    name,
-                    Left::Token(
-                        key,
-                        TokenRow { data_type, value: Sealed::new(&keys, &encode(&key), &value)? },
-                    ),
-                ));
-            }
-        }
-        for flow in inventory::of_call(data, enforced, today) {
-            rows.extend(name(&[&flow.key]).map(|name| (name, Left::Flow(flow))));
-        }
-        for some in rows.chunks(if are_short { ROWS_AT_ONCE } else { LONG_ROWS_AT_ONCE }) {
-            self.0.store.run_borrowing(|tx| Box::pin(write(tx, scope, some))).await?;
-            some.iter().for_each(|(name, _)| self.0.written.insert(*name, ()));
-        }
-        outcome.map(|(place, bytes)| seal(&of(&Vec::from_iter(subjects)), place, bytes)).transpose()
-    }
-
-    /// Returns the keys of the account and the subjects, in the event's partition. Draws those that are missing.
-    async fn sealers(
-        &self,
-        event: &Event,
-        account: PrincipalId,
-        subjects: &BTreeSet<PrincipalId>,
-    ) -> Result<HashMap<PrincipalId, Arc<AuditKey>>, Error> {
-        let (tenant, now, mut keys) = (event.tenant, self.0.clock.now(), HashMap::new());
-        let owners: Vec<_> = std::iter::once(account).chain(subjects.iter().copied()).collect();
-        for some in owners.chunks(KEYS_AT_ONCE) {
-            let found = self.0.store.run_borrowing(|tx| {
-                Box::pin(async move {
-                    let period = period_in(tx, event, now).await?;
-                    // Alone, so that a new partition's key is drawn once.
-                    tx.audit_sealer(tenant, period, None).await?;
-                    try_join_all(some.iter().map(|owner| tx.audit_sealer(tenant, period, Some(*owner)))).await
-                })
-            });
-            keys.extend(some.iter().copied().zip(found.await?));
-        }
-        Ok(keys)
-    }
-
     /// Counts the findings of a call that has ended. A tenant's own labels count as `other`.
     pub fn count(&self, data: &CallData, enforced: bool) {
         for (direction, action, tally) in data.report.recorded() {
@@ -268,23 +155,6 @@ impl Privacy {
             self.0.findings.with_label_values(&labels).inc_by(tally.count);
         }
     }
-}
-
-async fn write(tx: &Transaction, scope: &Scope, rows: &[([u8; 32], Left)]) -> Result<(), Error> {
-    let (tenant, session) = (scope.tenant, scope.session);
-    for (_, row) in rows {
-        match row {
-            Left::Subject(subject) => {
-                tx.put_over_whole(tenant, &(session, *subject), &SessionSubject).await?;
-                if *subject != scope.account {
-                    tx.put_over_whole(tenant, &(*subject, session), &SubjectSession).await?;
-                }
-            }
-            Left::Token(key, row) => tx.put_over_whole(tenant, key, row).await?,
-            Left::Flow(flow) => flow.write(tx, tenant).await?,
-        }
-    }
-    Ok(())
 }
 
 /// Returns the refusal of a document whose scan could not be finished.

@@ -72,6 +72,7 @@ pub struct Rules {
     presets: Vec<Preset>,
     rules: Vec<Rule>,
     name_tools: Vec<String>,
+    placeholder_tools: Vec<String>,
     detector: Arc<Detector>,
 }
 
@@ -84,6 +85,7 @@ struct Written {
     #[serde(alias = "type")]
     types: Vec<Value>,
     name_tools: Vec<String>,
+    placeholder_tools: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -194,7 +196,7 @@ impl Rules {
         if text.len() > MAX_TEXT_BYTES {
             return Err("it is longer than 1 MiB".into());
         }
-        let Written { presets, rules, types, name_tools } =
+        let Written { presets, rules, types, name_tools, placeholder_tools } =
             serde_json::from_str(text).map_err(|error| error.to_string())?;
         if rules.len() > MAX_RULES {
             return Err(format!("it has more than {MAX_RULES} rules"));
@@ -205,7 +207,8 @@ impl Rules {
             rule.check(&detector).map_err(|why| format!("rule {number}: {why}"))?;
         }
         check_tools(&name_tools).map_err(|why| format!("name_tools: {why}"))?;
-        Ok(Self { presets, rules, name_tools, detector })
+        check_tools(&placeholder_tools).map_err(|why| format!("placeholder_tools: {why}"))?;
+        Ok(Self { presets, rules, name_tools, placeholder_tools, detector })
     }
 
     /// Returns the detector.
@@ -232,6 +235,18 @@ impl Rules {
     #[must_use]
     pub fn finds_names(&self, tool: &str) -> bool {
         names(&self.name_tools, tool)
+    }
+
+    /// Tells whether the tool may get tokens and masks as they are, although it changes things.
+    #[must_use]
+    pub fn takes_placeholders(&self, tool: &str) -> bool {
+        names(&self.placeholder_tools, tool)
+    }
+
+    /// Returns the tools that the rules mention: names, and prefixes that end in `*`.
+    pub fn named_tools(&self) -> impl Iterator<Item = &str> {
+        let of_rules = self.rules.iter().flat_map(|rule| &rule.tools);
+        of_rules.chain(&self.name_tools).chain(&self.placeholder_tools).map(String::as_str)
     }
 }
 

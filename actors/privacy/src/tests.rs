@@ -15,6 +15,8 @@ use serde_json::{Value, json};
 
 use super::{consent::has_basis, *};
 
+mod write_back;
+
 const TENANT: TenantId = TenantId::from_bytes([7; 16]);
 const AGENT: PrincipalId = PrincipalId::from_bytes([1; 16]);
 const SESSION: SessionId = SessionId::from_bytes([2; 16]);
@@ -50,7 +52,10 @@ impl Fixture {
             "tool.invoke",
             Outcome::Success,
         );
-        self.privacy.keep(data, &event, true, Some((b"place", b"outcome"))).await.unwrap().unwrap()
+        let outcome = Unsealed { place: b"place", plaintext: b"outcome" };
+        let prepared = self.privacy.prepare(data, &event, true, Some(outcome)).await.unwrap();
+        self.privacy.store(&prepared.rows).await.unwrap();
+        prepared.sealed.unwrap()
     }
 
     /// Returns the document with the values behind its tokens.

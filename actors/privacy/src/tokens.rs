@@ -5,7 +5,7 @@ use aesp_storage::{Kind, Row, Scan, TenantKeys, Transaction, encode};
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 
-use crate::sealed::Sealed;
+use crate::{sealed::Sealed, spelling::Spelling};
 
 const PAGE: usize = 500;
 
@@ -13,10 +13,13 @@ const PAGE: usize = 500;
 pub(crate) type TokenId = [u8; 8];
 
 /// One owner's copy of a token's value: two customers with the same surname share a token, and each is erased alone.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct TokenRow {
     pub(crate) data_type: String,
     pub(crate) value: Sealed,
+    /// Its [`Spelling`], if it was written with escapes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) spelling: Option<Sealed>,
 }
 
 impl Row for TokenRow {
@@ -32,6 +35,8 @@ pub struct Restored {
     pub data_type: String,
     /// The value.
     pub value: String,
+    pub(crate) token: String,
+    pub(crate) spelling: Option<Spelling>,
     pub(crate) owners: Vec<PrincipalId>,
 }
 
@@ -42,6 +47,11 @@ pub(crate) fn short_digest(keys: &TenantKeys, parts: &[&[u8]]) -> [u8; 8] {
 
 pub(crate) fn token_id(keys: &TenantKeys, session: SessionId, data_type: &str, value: &str) -> TokenId {
     short_digest(keys, &[b"token", session.as_bytes(), data_type.as_bytes(), value.as_bytes()])
+}
+
+/// Returns the id of a value that was written with escapes. Each spelling has its own, so that each can be put back.
+pub(crate) fn spelled_token_id(keys: &TenantKeys, plain: TokenId, spelling: &Spelling) -> TokenId {
+    short_digest(keys, &[b"spelling", &plain, spelling.text.as_bytes()])
 }
 
 pub(crate) fn text(data_type: &str, id: TokenId) -> String {
@@ -69,9 +79,15 @@ pub(crate) async fn restore(
         // The type in the text is what the policy was asked about.
         for (key, row) in rows.iter().filter(|(_, row)| row.data_type == data_type) {
             if let Some(value) = row.value.open(tx, tenant, &encode(key)).await? {
+                let spelling = match &row.spelling {
+                    Some(spelling) => spelling.open(tx, tenant, &encode(key)).await?,
+                    None => None,
+                };
                 return Ok(Some(Restored {
                     data_type: data_type.to_owned(),
                     value,
+                    token: token.to_owned(),
+                    spelling,
                     owners: row.value.owners()?,
                 }));
             }

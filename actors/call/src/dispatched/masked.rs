@@ -105,8 +105,8 @@ impl Running<'_> {
             }
             chunk.payload = protection.mask(who, &json, &findings, schema)?;
         }
-        // INVARIANT: a token and a label are durable before the caller sees the chunk.
-        if protection.data.has_unsaved_tokens() {
+        // INVARIANT: a token, a placeholder and a label are durable before the caller sees the chunk.
+        if protection.data.has_unsaved_rows() {
             let mut event = self.calls.event(
                 self.permitted,
                 EventType::ToolInvocation,
@@ -114,7 +114,7 @@ impl Running<'_> {
                 Outcome::Success,
             );
             protection.annotate(&mut event);
-            self.calls.privacy().keep(&mut protection.data, &event, true, None).await?;
+            self.calls.privacy().keep(&mut protection.data, &event, true).await?;
         }
         if self.has_read(protection).await? {
             let (scope, fence, memory) = (&protection.data.scope, self.fence, self.memory.as_ref());

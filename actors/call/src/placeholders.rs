@@ -1,0 +1,40 @@
+//! Keeps placeholders from tools that change things: written back, they would replace the values that they stand for.
+
+use aesp_catalog::Effects;
+use aesp_privacy::{CallData, Placeholder};
+use aesp_proto::{Error, ErrorCode};
+
+use crate::disclosure::Disclosure;
+
+impl Disclosure<'_> {
+    /// Refuses arguments in which the tool would get a token or a mask that the caller `sent`.
+    pub(crate) async fn check_placeholders(&self, data: &CallData, sent: &[u8], outgoing: &[u8]) -> Result<(), Error> {
+        let only_reads = self.contract.is_some_and(|compiled| compiled.contract().effects() == Effects::ReadOnly);
+        if !self.view.masks() || only_reads || self.rules()?.takes_placeholders(self.tool) {
+            return Ok(());
+        }
+        match self.calls.privacy().returned_placeholder(data, sent, outgoing).await? {
+            Some(placeholder) => Err(refusal(self.tool, &placeholder)),
+            None => Ok(()),
+        }
+    }
+}
+
+fn refusal(tool: &str, placeholder: &Placeholder) -> Error {
+    let what = match placeholder {
+        Placeholder::Token(data_type) => format!("a token of the type {data_type} that isn't reversed for {tool}"),
+        Placeholder::Mask(mask) => format!("the mask {mask}, whose value can't be put back"),
+    };
+    let remedy = match placeholder {
+        Placeholder::Token(_) => {
+            "leave the masked text out, or pass the token exactly as it came to a tool that a policy permits data.detokenize"
+        }
+        Placeholder::Mask(_) => {
+            "change only the parts without a mask, or have an administrator tokenise such data and permit the tool data.detokenize"
+        }
+    };
+    Error::new(ErrorCode::PolicyViolation, format!("the arguments have {what}; the tool would use it in place of the real value"))
+        .remedy(format!(
+            "{remedy}. If the tool should get placeholders as they are: aesp privacy enable --placeholder-tool {tool}"
+        ))
+}

@@ -1,0 +1,84 @@
+use super::*;
+
+impl Fixture {
+    /// Returns a file's text as an agent reads it.
+    async fn read(&self, file: &str, action: Action) -> String {
+        let mut data = self.call(SESSION).await;
+        let seen = parsed(&masked(&mut data, &json!({ "text": file }), None, action));
+        self.keep(&mut data).await;
+        seen["text"].as_str().unwrap().to_owned()
+    }
+
+    async fn write(&self, text: &str) -> Value {
+        self.restored(SESSION, json!({ "text": text }).to_string().as_bytes()).await.unwrap()["text"].take()
+    }
+
+    /// Looks for a placeholder in what the agent sends in a later session.
+    async fn placeholder_in(&self, text: &str) -> Option<Placeholder> {
+        let data = self.call(SessionId::from_bytes([9; 16])).await;
+        let sent = json!({ "text": text }).to_string().into_bytes();
+        self.privacy.returned_placeholder(&data, &sent, &sent).await.unwrap()
+    }
+}
+
+#[tokio::test]
+async fn a_file_comes_back_byte_for_byte() {
+    let fixture = Fixture::new().await;
+    for file in [
+        "DEBUG=false\r\nADMIN=marit@post.example\r\nDB_PASSWORD=Wint3r\\Otter\r\n",
+        r#"{"last_name": "Ren\u00e9e", "password": "Wint3r\/\"Otter\\9"}"#,
+        r#"[{"last_name": "Renée"}, {"last_name": "Ren\u00E9e"}, {"last_name": "Ren\u00e9e"}]"#,
+        r#"{"inner": "{\"password\": \"Wint3r\\\"Otter\"}"}"#,
+    ] {
+        let seen = fixture.read(file, Action::Tokenize).await;
+        assert!(!seen.contains("Otter") && !seen.contains("Ren"), "{seen}");
+        assert_eq!(fixture.write(&seen).await, file);
+    }
+}
+
+#[tokio::test]
+async fn a_piece_of_a_json_file_gets_its_escapes_and_an_argument_the_plain_value() {
+    let fixture = Fixture::new().await;
+    let seen = fixture.read(r#"{"last_name": "Ren\u00e9e"}"#, Action::Tokenize).await;
+    let token = parsed(seen.as_bytes())["last_name"].as_str().unwrap().to_owned();
+    assert_eq!(fixture.write(&format!(r#"  "last_name": "{token}","#)).await, r#"  "last_name": "Ren\u00e9e","#);
+    assert_eq!(fixture.write(&token).await, "Renée");
+    assert_eq!(fixture.write(&format!(r#"Say "hello {token}""#)).await, r#"Say "hello Renée""#);
+}
+
+#[tokio::test]
+async fn every_placeholder_that_was_given_is_recognised() {
+    for action in MASKS {
+        for file in ["ADMIN=marit@post.example.", "DB_PASSWORD=Wint3r-Otter", "password: Otter7", "**4111 1111 1111 1111**"] {
+            let fixture = Fixture::new().await;
+            let seen = fixture.read(file, action).await;
+            assert_ne!(seen, file);
+            assert!(fixture.placeholder_in(&seen).await.is_some(), "{seen}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_token_is_recognised_without_its_brackets() {
+    let fixture = Fixture::new().await;
+    let token = fixture.read("marit@post.example", Action::Tokenize).await;
+    let bare = token.trim_matches(['<', '>']);
+    for text in [bare.to_owned(), format!("&lt;{bare}&gt;"), format!("%3C{bare}%3E")] {
+        assert_eq!(fixture.placeholder_in(&text).await, Some(Placeholder::Token("EMAIL_ADDRESS".into())));
+    }
+}
+
+#[tokio::test]
+async fn text_that_only_looks_like_a_placeholder_passes() {
+    let fixture = Fixture::new().await;
+    let template = "[DATABASE]\nlogin with [EMAIL_ADDRESS] and ****\n/********************/ ***1111";
+    assert_eq!(fixture.placeholder_in(template).await, None);
+    let seen = fixture.read("DB_PASSWORD=Wint3r-Otter", Action::Redact).await;
+    fixture.read("5555 5555 5555 4444", Action::Partial).await;
+    assert_eq!(fixture.placeholder_in(template).await, None);
+
+    fixture.clock.advance(30 * DAY);
+    assert_eq!(fixture.placeholder_in(&seen).await, Some(Placeholder::Mask("[PASSWORD]".into())));
+    fixture.clock.advance(DAY);
+    assert_eq!(fixture.placeholder_in(&seen).await, None);
+}
