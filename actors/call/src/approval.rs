@@ -4,6 +4,9 @@ use aesp_policy::Demand;
 use aesp_proto::{ApprovalId, Error, ErrorCode, TenantId, Timestamp};
 use aesp_storage::Transaction;
 
+/// What clients find the request for approval by, in an error's details.
+pub(crate) const APPROVAL_ID: &str = "approval_id";
+
 /// The approval of one call, for the policies that want it.
 #[derive(Clone, Debug)]
 pub(crate) struct Approved {

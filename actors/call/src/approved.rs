@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use aesp_governance::{Artifact, Status};
+use aesp_governance::{Artifact, HeldCall, Status};
 use aesp_policy::Demand;
 use aesp_proto::{
     ApprovalId, Error, ErrorCode, TenantId, actions,
@@ -16,14 +16,13 @@ use tokio::time::{Instant, sleep};
 use crate::{
     Caller, Calls,
     admitted::{Admitted, Refusal},
-    approval::Approved,
+    approval::{APPROVAL_ID, Approved},
     authorization::Refused,
     permitted::Permitted,
+    rejected::not_approved,
     validated::Validated,
 };
 
-/// What clients find the request for approval by, in an error's details.
-pub(crate) const APPROVAL_ID: &str = "approval_id";
 /// How often a call that waits looks whether somebody has decided.
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
@@ -72,6 +71,9 @@ impl Calls {
 
     async fn authorised(&self, admitted: Admitted) -> Result<Box<Permitted>, Refusal> {
         let mut validated = self.validated(admitted)?;
+        if let Err(error) = validated.check_rejections() {
+            return Err(Box::new((validated.admitted, error)));
+        }
         let contract = validated.contract.contract();
         if validated.admitted.view.costs.is_used() || contract.cost_micros().is_some_and(|price| price > 0) {
             match Box::pin(self.priced(&validated.admitted, contract)).await {
@@ -136,6 +138,7 @@ impl Calls {
             )
         });
         let found = found.await?;
+        let settled_at = found.as_ref().and_then(|found| found.settled_at()).unwrap_or(now);
         match found.map(|found| (found.id, found.status(now))) {
             Some((id, Status::Approved)) => return Ok(Approved { id, digest, demands }),
             // It ran, or was cut off: the intent finds out.
@@ -144,9 +147,11 @@ impl Calls {
             }
             Some((id, Status::Pending)) => return Err(required(id)),
             Some((id, Status::Rejected)) => {
-                return Err(Error::new(ErrorCode::AuthorizationDenied, "the call was not approved")
-                    .detail(APPROVAL_ID, id)
-                    .remedy("ask who decided: aesp approval show"));
+                // This node's view may not have the rejection yet.
+                validated.check_rejection(id, settled_at)?;
+                if !validated.admitted.request.unnamed {
+                    return Err(not_approved(id).remedy("choose a new invocation_id to request approval again"));
+                }
             }
             _ => {}
         }
@@ -190,15 +195,13 @@ impl Calls {
         let mut event =
             self.event_of(admitted, EventType::Authorization, actions::APPROVAL_REQUEST, Outcome::Success);
         event.details.fields.push(("tool".into(), format!("{}@{}", contract.name(), contract.version())));
+        let held = HeldCall { artifact, content, requester, digest: validated.digest_in_any_session(), requirements };
         self.recorder()
             .record_for(tenant, move |tx| {
-                let (artifact, content) = (artifact.clone(), content.clone());
-                let (requirements, mut event) = (requirements.clone(), event.clone());
+                let held = held.clone();
+                let mut event = event.clone();
                 Box::pin(async move {
-                    let asked = (&artifact, &content);
-                    let approval =
-                        aesp_governance::request_call(tx, tenant, id, asked, &requirements, requester, now);
-                    let id = approval.await?.id;
+                    let id = aesp_governance::request_call(tx, tenant, id, &held, now).await?.id;
                     event.details.resource = format!("approval:{id}");
                     Ok::<_, Error>((id, vec![event]))
                 })

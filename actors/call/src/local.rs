@@ -14,7 +14,7 @@ use aesp_session::{Depth, Outcome, OutcomeRow, OutcomeState, Settled};
 use crate::{
     Caller, Calls,
     access::event_of,
-    approved::APPROVAL_ID,
+    approval::APPROVAL_ID,
     permitted::Permitted,
     price::{Bill, post},
     protected::RunBy,

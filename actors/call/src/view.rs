@@ -30,6 +30,8 @@ pub struct View {
     pub policy: Arc<aesp_policy::Snapshot>,
     /// Its emergency overrides.
     pub overrides: Arc<aesp_governance::Overrides>,
+    /// The calls that its approvers rejected.
+    pub rejections: aesp_governance::Rejections,
     /// Its prices and budgets.
     pub costs: aesp_cost::Snapshot,
     /// Its risk scores, and the actions against threats.
@@ -49,6 +51,7 @@ pub(crate) struct Read {
     identity: aesp_identity::Update,
     policy: aesp_policy::Update,
     overrides: aesp_governance::Overrides,
+    rejections: aesp_governance::Rejections,
     costs: aesp_cost::Update,
     threats: aesp_threat::Snapshot,
 }
@@ -94,6 +97,7 @@ impl Read {
             identity: aesp_identity::Update::read(tx, &changes).await?,
             policy: aesp_policy::Update::read(tx, &changes).await?,
             overrides: aesp_governance::Overrides::load(tx, tenant).await?,
+            rejections: Box::pin(aesp_governance::Rejections::load(tx, tenant)).await?,
             costs: Box::pin(aesp_cost::Update::read(tx, &changes)).await?,
             threats: Box::pin(aesp_threat::Snapshot::load(tx, tenant)).await?,
             changes,
@@ -128,6 +132,7 @@ impl Read {
             identity: Arc::new(identity.updated(self.identity)),
             policy: Arc::new(policy),
             overrides: Arc::new(self.overrides),
+            rejections: self.rejections,
             costs: last
                 .map_or_else(|| aesp_cost::Snapshot::empty(tenant), |last| last.costs.clone())
                 .updated(self.costs),

@@ -10,7 +10,7 @@ use crate::{
     config_row::ConfigRow,
     key::{
         BUDGET_STATE, CAPTURE, DISABLE_UNUSED_DAYS, ENVIRONMENT, Key, LOGIN_IDLE, LOGIN_MFA, POLICY_STAGES,
-        PRIVACY_MODE, PRIVACY_RULES, RUNTIME_MODE, SECOND_PERSON, SESSION_LIFETIME, SESSION_TTL,
+        PRIVACY_MODE, PRIVACY_RULES, REJECTION_TIME, RUNTIME_MODE, SECOND_PERSON, SESSION_LIFETIME, SESSION_TTL,
         TOKEN_CLAIMS, TOKEN_ISSUER, TOKEN_LIFETIME, UNUSED_DAYS, WEBHOOK_SECRET,
     },
 };
@@ -23,6 +23,7 @@ pub struct Config {
     threat: Arc<aesp_threat::Settings>,
     session_ttl: Option<Duration>,
     session_lifetime: Option<Duration>,
+    rejection_time: Option<Duration>,
     environment: Option<String>,
     budget_state: Option<String>,
     requires_policy_stages: bool,
@@ -63,6 +64,7 @@ impl Config {
             threat: Arc::new(aesp_threat::Settings::new(value)),
             session_ttl: seconds(SESSION_TTL),
             session_lifetime: seconds(SESSION_LIFETIME),
+            rejection_time: seconds(REJECTION_TIME),
             environment: value(ENVIRONMENT).map(str::to_owned),
             budget_state: value(BUDGET_STATE).map(str::to_owned),
             requires_policy_stages: value(POLICY_STAGES) == Some("REQUIRED"),
@@ -144,6 +146,12 @@ impl Config {
     #[must_use]
     pub fn alone_in_emergencies(&self) -> bool {
         self.alone_in_emergencies
+    }
+
+    /// Returns how long a call that an approver rejected stays refused.
+    #[must_use]
+    pub fn rejection_time(&self) -> Duration {
+        self.rejection_time.unwrap_or(Duration::from_secs(86_400))
     }
 
     /// Returns after how many days without use a service account is called unused.

@@ -27,6 +27,8 @@ pub(crate) enum Form {
 pub const DISABLE_UNUSED_DAYS: &str = "accounts.disable_unused_days";
 /// After how many days without use a service account is called unused.
 pub(crate) const UNUSED_DAYS: &str = "accounts.unused_days";
+/// For how many seconds a rejected call stays refused.
+pub(crate) const REJECTION_TIME: &str = "approvals.rejection_seconds";
 /// How much of arguments and results the audit log keeps.
 pub(crate) const CAPTURE: &str = "audit.capture";
 /// After how many seconds without a refresh a login ends; 0 for the usual day.
@@ -77,6 +79,12 @@ pub const KEYS: &[Key] = &[
         description: "After how many days without use a service account is listed as unused.",
         default: "90",
         form: Form::Integer { min: 1, max: 3_650 },
+    },
+    Key {
+        name: REJECTION_TIME,
+        description: "For how many seconds a call that an approver rejected is refused to the same principal, in any session.",
+        default: "86400",
+        form: Form::Integer { min: 1, max: 2_592_000 },
     },
     Key {
         name: CAPTURE,

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use aesp_proto::{ApprovalId, PrincipalId, Timestamp};
+use aesp_storage::Blind;
 use serde::{Deserialize, Serialize};
 
 use crate::{Approver, Artifact, Error, Stage};
@@ -36,6 +37,9 @@ pub struct Approval {
     pub requested_at: Timestamp,
     /// When it is over, decided and used or not.
     pub expires_at: Timestamp,
+    /// Of a call: its principal, tool and arguments, which a rejection binds in every session.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub call: Option<Blind>,
     state: State,
     /// Up to which stage it is on record that nobody decided in time.
     pub(crate) escalated: Option<usize>,
@@ -131,6 +135,7 @@ impl Approval {
             votes: Vec::new(),
             requested_at,
             expires_at,
+            call: None,
             state: State::Pending { stage: 0, since: requested_at },
             escalated: None,
         }

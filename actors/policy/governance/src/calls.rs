@@ -8,9 +8,26 @@ use serde_json::Value;
 
 use crate::{
     Approval, Artifact, Error, Status, Wish,
+    rejections::call_key,
     requests::{file, get, last, put},
     workflows::{Demand, demanded},
 };
+
+/// A call that waits for an approval.
+#[derive(Clone, Debug)]
+pub struct HeldCall {
+    /// Exactly this call, in its session.
+    pub artifact: Artifact,
+    /// What approvers are shown.
+    pub content: Value,
+    /// Who makes it.
+    pub requester: PrincipalId,
+    /// Of its principal, tool and arguments: the same in every session.
+    pub digest: [u8; 32],
+    /// What the policies say; all must be met. Each is the name of a workflow, or a text for people. Without a workflow, somebody must
+    /// agree who may decide on approvals.
+    pub requirements: Vec<String>,
+}
 
 /// Returns the last request for the approval of a call.
 ///
@@ -24,8 +41,7 @@ pub async fn call_approval(
     last(tx, tenant, artifact).await
 }
 
-/// Asks for the approval of a call. `requirements` are what the policies say, and all must be met. Each is the name of a workflow, or a text for people; without a
-/// workflow somebody must agree who may decide on approvals.
+/// Asks for the approval of a call.
 ///
 /// # Errors
 /// [`Error::Invalid`], [`Error::TooMany`].
@@ -33,11 +49,10 @@ pub async fn request_call(
     tx: &Transaction,
     tenant: TenantId,
     id: ApprovalId,
-    (artifact, content): (&Artifact, &Value),
-    requirements: &[String],
-    requester: PrincipalId,
+    call: &HeldCall,
     now: Timestamp,
 ) -> Result<Approval, Error> {
+    let HeldCall { artifact, content, requester, digest, requirements } = call;
     let mut all: Option<Demand> = None;
     for requirement in requirements {
         let demand = demanded(tx, tenant, artifact, Some(requirement.as_str())).await?;
@@ -49,7 +64,11 @@ pub async fn request_call(
     }
     let demand = all.ok_or_else(|| Error::Invalid("no policy wants the call approved".into()))?;
     let wish = Wish { justification: requirements.join(", "), ..Wish::default() };
-    file(tx, tenant, id, (artifact, content), demand, (requester, &wish), now).await
+    let mut approval = file(tx, tenant, id, (artifact, content), demand, (*requester, &wish), now).await?;
+    let keys = tx.tenant_keys(tenant).await?;
+    approval.call = Some(call_key(&keys, digest));
+    put(tx, tenant, &approval, now).await?;
+    Ok(approval)
 }
 
 /// Takes the approval of a call that is about to be given to a Runtime. `begun` says whether an attempt at this very call was cut off:

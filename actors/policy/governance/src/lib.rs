@@ -25,6 +25,7 @@ mod link;
 mod notices;
 mod overrides;
 mod owners;
+mod rejections;
 mod reports;
 mod requests;
 mod review;
@@ -41,7 +42,7 @@ mod workflows;
 pub use access::{AccessRequest, access_request, grant_access, request_access};
 pub use approval::{Approval, Decider, Status, Verdict, Vote};
 pub use artifact::{Artifact, Sort};
-pub use calls::{call_approval, give_back, request_call, take_call};
+pub use calls::{HeldCall, call_approval, give_back, request_call, take_call};
 pub use delegation::{Delegation, delegate, delegators};
 pub use emergency::{Override, Review, Scope};
 pub use entitlement::{Entitlement, grants_tool, is_role_of_tool};
@@ -54,6 +55,7 @@ pub use overrides::{
     review_override, sweep_overrides,
 };
 pub use owners::{Owners, list_owners, set_owners};
+pub use rejections::{Rejection, Rejections};
 pub use reports::{ToolReport, keep_report, report_of};
 pub use requests::{
     Wish, content, contract, decide, get, history, open_requests, request, request_demanded, require,

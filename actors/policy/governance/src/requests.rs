@@ -11,6 +11,7 @@ use serde_json::Value;
 use crate::{
     Approval, Approver, Artifact, Decider, Error, Sort, Stage, Status, Verdict,
     notices::ask_to_tell,
+    rejections::note_decision,
     report_of,
     rows::{ContentRow, OpenRow, SubjectRow},
     workflows::{Demand, demanded},
@@ -253,6 +254,7 @@ pub async fn decide(
     let stage = approval.stage();
     approval.decide(now, decider, verdict, (comments.to_owned(), conditions.to_vec()))?;
     put(tx, tenant, &approval, now).await?;
+    note_decision(tx, tenant, &approval, now).await?;
     if approval.status(now) == Status::Pending && approval.stage() != stage {
         ask_to_tell(tx, tenant, id, now).await?;
     }

@@ -4,8 +4,9 @@ use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Kind, Scan, Transaction};
 
 use crate::{
-    AccessRequest, Approval, Error,
+    AccessRequest, Approval, Error, Rejection,
     notices::ask_to_tell,
+    rejections,
     requests::{MAX_OPEN, open_requests, put},
     rows::{ContentRow, SubjectRow},
 };
@@ -32,7 +33,8 @@ pub async fn is_due(tx: &Transaction, tenant: TenantId, now: Timestamp) -> Resul
     let open = open_requests(tx, tenant, None, MAX_OPEN).await?;
     let oldest = tx.scan::<Approval>(tenant, Scan { limit: 1, ..Scan::default() }).await?;
     Ok(open.into_iter().any(|mut one| one.expire(now) || one.escalate(now))
-        || oldest.iter().any(|(_, one)| is_old(one, now)))
+        || oldest.iter().any(|(_, one)| is_old(one, now))
+        || !rejections::expired(tx, tenant, now).await?.is_empty())
 }
 
 fn is_old(approval: &Approval, now: Timestamp) -> bool {
@@ -72,6 +74,9 @@ pub async fn sweep(
         tx.delete::<AccessRequest>(tenant, &id).await?;
         tx.delete::<ContentRow>(tenant, &id).await?;
         tx.delete::<Approval>(tenant, &id).await?;
+    }
+    for call in rejections::expired(tx, tenant, now).await?.iter().take(STEP) {
+        tx.delete::<Rejection>(tenant, call).await?;
     }
     Ok(happened)
 }

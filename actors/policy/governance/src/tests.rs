@@ -173,13 +173,16 @@ async fn the_approval_of_a_call_is_for_one_call_though_it_is_cut_off() {
     let store = store().await;
     let session = SessionId::from_bytes([4; 16]);
     let call = Artifact::call(&contract("1.0.0"), session, "one", [5; 32]);
-    let asked = call.clone();
+    let held = HeldCall {
+        artifact: call.clone(),
+        content: json!({}),
+        requester: person(1),
+        digest: [6; 32],
+        requirements: vec!["payments".into()],
+    };
     let asked = run(&store, move |tx| {
-        let call = asked.clone();
-        Box::pin(async move {
-            Ok(request_call(tx, ACME, id(1), (&call, &json!({})), &["payments".into()], person(1), NOW)
-                .await?)
-        })
+        let held = held.clone();
+        Box::pin(async move { Ok(request_call(tx, ACME, id(1), &held, NOW).await?) })
     });
     asked.await.unwrap();
     approve(&store, id(1), approver(2, &[])).await.unwrap();

@@ -94,7 +94,8 @@ impl Base {
             })
         });
         let (approval, given) = self.checked(granted, &resource, decided.await).await?;
-        if given {
+        // INVARIANT R1: a rejected call is refused on every node when this returns.
+        if given || approval.call.is_some() {
             self.propagation.apply(tenant).await?;
         }
         Ok(approval)
