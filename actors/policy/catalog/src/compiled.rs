@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 use crate::{
     Asking, Contract, Digest, Error, Kind, Violation, document, rows::StoredContract, schema::Schema,
-    uris::Uris,
+    similar_keys::SimilarKeys, uris::Uris,
 };
 
 /// The longest arguments and parts of a stream.
@@ -22,6 +22,7 @@ pub struct Compiled {
     /// The contract's version as text.
     version: String,
     arguments: Schema,
+    similar_keys: SimilarKeys,
     result: Schema,
     chunk: Option<Schema>,
     /// Of a resource.
@@ -72,6 +73,7 @@ impl Compiled {
         };
         Ok(Self {
             arguments: compile("parameters", contract.parameters())?,
+            similar_keys: SimilarKeys::new(contract.parameters()),
             result: compile("result", contract.result())?,
             chunk: contract.chunk().map(|chunk| compile("chunk", chunk)).transpose()?,
             uris: match contract.traits().filter(|traits| traits.kind == Kind::Resource) {
@@ -127,6 +129,9 @@ impl Compiled {
         if !value.is_object() {
             return Err(Error::Malformed { what: "arguments", reason: "not a JSON object".to_owned() });
         }
+        self.similar_keys
+            .check(self.contract.parameters(), &value)
+            .map_err(|reason| Error::Malformed { what: "arguments", reason })?;
         let uri = value.get("uri").and_then(Value::as_str);
         if self.uris.as_ref().is_some_and(|uris| !uri.is_some_and(|uri| uris.has(uri))) {
             let expected = "a URI that the contract names".to_owned();

@@ -21,6 +21,7 @@ mod read;
 mod reimport;
 mod rows;
 mod schema;
+mod similar_keys;
 mod snapshot;
 mod traits;
 mod uris;
