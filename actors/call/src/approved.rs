@@ -150,7 +150,9 @@ impl Calls {
                 // This node's view may not have the rejection yet.
                 validated.check_rejection(id, settled_at)?;
                 if !validated.admitted.request.unnamed {
-                    return Err(not_approved(id).remedy("choose a new invocation_id to request approval again"));
+                    return Err(
+                        not_approved(id).remedy("choose a new invocation_id to request approval again")
+                    );
                 }
             }
             _ => {}
@@ -195,7 +197,13 @@ impl Calls {
         let mut event =
             self.event_of(admitted, EventType::Authorization, actions::APPROVAL_REQUEST, Outcome::Success);
         event.details.fields.push(("tool".into(), format!("{}@{}", contract.name(), contract.version())));
-        let held = HeldCall { artifact, content, requester, digest: validated.digest_in_any_session(), requirements };
+        let held = HeldCall {
+            artifact,
+            content,
+            requester,
+            digest: validated.digest_in_any_session(),
+            requirements,
+        };
         self.recorder()
             .record_for(tenant, move |tx| {
                 let held = held.clone();

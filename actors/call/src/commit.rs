@@ -65,7 +65,11 @@ pub(crate) struct Withdrawal {
 
 impl Calls {
     /// Commits a call's rows with its events. Returns the receipt of the last event.
-    pub(crate) async fn commit(&self, commit: &Arc<CallCommit>, events: Vec<Event>) -> Result<Option<Receipt>, Error> {
+    pub(crate) async fn commit(
+        &self,
+        commit: &Arc<CallCommit>,
+        events: Vec<Event>,
+    ) -> Result<Option<Receipt>, Error> {
         let shared = Arc::clone(commit);
         let recorded = self.recorder().record_with_receipt(commit.tenant, events, move |tx| {
             let commit = Arc::clone(&shared);
@@ -143,7 +147,8 @@ impl CallCommit {
     }
 
     async fn withdraw(&self, tx: &Transaction, withdrawal: &Withdrawal) -> Result<(), Error> {
-        aesp_session::withdraw_intent(tx, self.fence, self.tenant, self.session, &withdrawal.invocation).await?;
+        aesp_session::withdraw_intent(tx, self.fence, self.tenant, self.session, &withdrawal.invocation)
+            .await?;
         for approval in &withdrawal.unused_approvals {
             aesp_governance::give_back(tx, self.tenant, *approval, withdrawal.at).await?;
         }
@@ -159,6 +164,7 @@ impl CallCommit {
         if row.is_some_and(|row| row.held.is_some()) {
             return Ok(());
         }
-        Err(Error::new(ErrorCode::StateConflict, "the call was settled meanwhile").detail(ALREADY_SETTLED, true))
+        Err(Error::new(ErrorCode::StateConflict, "the call was settled meanwhile")
+            .detail(ALREADY_SETTLED, true))
     }
 }

@@ -197,7 +197,7 @@ impl Running<'_> {
         let mut waiting: VecDeque<(StreamChunk, Arc<View>)> = VecDeque::new();
         let mut held: Option<Box<Held>> = None;
         loop {
-            let update = tokio::select! {
+            let mut update = tokio::select! {
                 update = attempt.next(), if waiting.is_empty() => update,
                 room = room(&self.parts), if !waiting.is_empty() => {
                     match (room, waiting.pop_front()) {
@@ -235,6 +235,9 @@ impl Running<'_> {
                     continue;
                 }
             };
+            if let Some(update) = &mut update {
+                self.meter(update);
+            }
             let contract = self.permitted.validated.contract.contract();
             if let Some(said) = update.as_ref().and_then(|update| ToolOutput::in_update(contract, update))
                 && let Some(ending) = Box::pin(self.screen(said)).await
@@ -255,9 +258,6 @@ impl Running<'_> {
                 }
                 Some(Update::Result(result)) => {
                     self.sent = true;
-                    self.used.reported = result.usage;
-                    self.used.result_bytes +=
-                        result.result.as_ref().map_or(0, |result| result.content_json.len() as u64);
                     if let Some(held) = held.as_deref_mut()
                         && let Err(ending) = Box::pin(self.end_stream(held, None)).await
                     {
@@ -270,10 +270,8 @@ impl Running<'_> {
                     };
                     return (Attended::Ended(ending), Some(attempt));
                 }
-                Some(Update::Chunk(mut chunk)) => {
+                Some(Update::Chunk(chunk)) => {
                     self.sent = true;
-                    self.used.reported = std::mem::take(&mut chunk.usage);
-                    self.used.result_bytes += chunk.payload.len() as u64;
                     match Box::pin(self.check_part(held.get_or_insert_with(Box::<Held>::default), chunk))
                         .await
                     {

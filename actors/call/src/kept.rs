@@ -58,7 +58,8 @@ impl Calls {
             .map(|result| Kept { result: result.clone(), known: protection.known() }.encode_to_vec());
         let place = place(protection.data.scope.session, invocation);
         let outcome = kept.as_deref().map(|plaintext| Unsealed { place: &place, plaintext });
-        let prepared = self.privacy().prepare(&mut protection.data, event, protection.enforced, outcome).await?;
+        let prepared =
+            self.privacy().prepare(&mut protection.data, event, protection.enforced, outcome).await?;
         let payload = match prepared.sealed {
             Some(sealed) => Payload::Sealed(sealed.into()),
             None => plain.kept().map_or(plain.clone(), |result| Payload::digest_of(result)),

@@ -114,7 +114,7 @@ impl Calls {
         let outcome = Outcome { settled, payload, event: Some(event.id) };
         let now = self.access().clock.now();
         let result_bytes = result.map_or(0, |result| result.content_json.len() as u64);
-        let used = Used { time: now.since(row.written_at), result_bytes, reported };
+        let used = Used { time: now.since(row.written_at), result_bytes, reported, is_cut_short: false };
         let bill = Bill::late(&row, settled, &used, &mut event)?;
         let posting = bill.posting.clone();
         let recorded = self

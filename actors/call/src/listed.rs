@@ -19,7 +19,8 @@ use crate::{
 };
 
 /// Members whose text clients interpret, so that a mask would break the entry.
-const STRUCTURE: [&str; 9] = ["type", "format", "pattern", "required", "$ref", "$id", "$schema", "mimeType", "icons"];
+const STRUCTURE: [&str; 9] =
+    ["type", "format", "pattern", "required", "$ref", "$id", "$schema", "mimeType", "icons"];
 
 impl Calls {
     /// Returns an entry as the caller may see it. Returns nothing for a template of URIs that can't be shown.
@@ -109,11 +110,16 @@ impl Texts {
     /// Visits each text by itself: in a schema, a member's name says nothing about the text below it.
     fn visit(&mut self, visit: &mut impl FnMut(&mut String) -> Result<(), Error>) -> Result<(), Error> {
         let Self { description, title, uri, parameters, result, mcp } = self;
-        [description, title, uri, parameters, result, mcp].into_iter().try_for_each(|part| each_text(part, visit))
+        [description, title, uri, parameters, result, mcp]
+            .into_iter()
+            .try_for_each(|part| each_text(part, visit))
     }
 }
 
-fn each_text(value: &mut Value, visit: &mut impl FnMut(&mut String) -> Result<(), Error>) -> Result<(), Error> {
+fn each_text(
+    value: &mut Value,
+    visit: &mut impl FnMut(&mut String) -> Result<(), Error>,
+) -> Result<(), Error> {
     match value {
         Value::String(text) => visit(text),
         Value::Array(items) => items.iter_mut().try_for_each(|item| each_text(item, visit)),

@@ -215,8 +215,12 @@ impl Calls {
         }
         let event_id = event.id.to_string();
         let outcome = Outcome { settled, payload, event: Some(event.id) };
-        let used =
-            Used { time: took, result_bytes: result.content_json.len() as u64, reported: request.usage };
+        let used = Used {
+            time: took,
+            result_bytes: result.content_json.len() as u64,
+            reported: request.usage,
+            is_cut_short: false,
+        };
         let bill = Bill::late(&row, settled, &used, &mut event)?;
         let posting = bill.posting.clone();
         let recorded = self

@@ -8,8 +8,14 @@ use crate::disclosure::Disclosure;
 
 impl Disclosure<'_> {
     /// Refuses arguments in which the tool would get a token or a mask that the caller `sent`.
-    pub(crate) async fn check_placeholders(&self, data: &CallData, sent: &[u8], outgoing: &[u8]) -> Result<(), Error> {
-        let only_reads = self.contract.is_some_and(|compiled| compiled.contract().effects() == Effects::ReadOnly);
+    pub(crate) async fn check_placeholders(
+        &self,
+        data: &CallData,
+        sent: &[u8],
+        outgoing: &[u8],
+    ) -> Result<(), Error> {
+        let only_reads =
+            self.contract.is_some_and(|compiled| compiled.contract().effects() == Effects::ReadOnly);
         if !self.view.masks() || only_reads || self.rules()?.takes_placeholders(self.tool) {
             return Ok(());
         }
@@ -22,7 +28,9 @@ impl Disclosure<'_> {
 
 fn refusal(tool: &str, placeholder: &Placeholder) -> Error {
     let what = match placeholder {
-        Placeholder::Token(data_type) => format!("a token of the type {data_type} that isn't reversed for {tool}"),
+        Placeholder::Token(data_type) => {
+            format!("a token of the type {data_type} that isn't reversed for {tool}")
+        }
         Placeholder::Mask(mask) => format!("the mask {mask}, whose value can't be put back"),
     };
     let remedy = match placeholder {

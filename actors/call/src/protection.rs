@@ -138,15 +138,19 @@ impl Protection {
         } else {
             HashMap::new()
         };
-        let mut actions = who.actions(findings.iter().map(|finding| &finding.data_type), Direction::Arguments)?;
+        let mut actions =
+            who.actions(findings.iter().map(|finding| &finding.data_type), Direction::Arguments)?;
         for (name, action) in &mut actions {
             let Some(data) = self.rules.detector().data_type(name) else { continue };
             // A tool that would get the value for the token gets it at once.
-            if *action == Action::Tokenize && self.enforced && restores && who.restores(data).unwrap_or(false) {
+            if *action == Action::Tokenize && self.enforced && restores && who.restores(data).unwrap_or(false)
+            {
                 *action = Action::Record;
                 released.restored.push(Arc::clone(data));
             } else {
-                released.written.push((Arc::clone(data), if self.enforced { *action } else { Action::Record }));
+                released
+                    .written
+                    .push((Arc::clone(data), if self.enforced { *action } else { Action::Record }));
             }
         }
         let plan = Plan {
@@ -156,10 +160,12 @@ impl Protection {
             schema,
             restore: &restore,
         };
-        let outgoing = if findings.is_empty() { sent.clone() } else { self.data.mask(sent, &findings, plan)?.into() };
+        let outgoing =
+            if findings.is_empty() { sent.clone() } else { self.data.mask(sent, &findings, plan)?.into() };
         who.check_placeholders(&self.data, sent, &outgoing).await?;
         if schema.is_some() && !restore.is_empty() {
-            let shown = restore.iter().map(|(token, one)| (token.clone(), partial(&one.data_type, &one.value)));
+            let shown =
+                restore.iter().map(|(token, one)| (token.clone(), partial(&one.data_type, &one.value)));
             self.for_approval = Some((sent.clone(), shown.collect()));
         }
         Ok(outgoing)

@@ -68,8 +68,12 @@ impl Running<'_> {
 
     fn closing_event(&self, ending: &Ending) -> Event {
         let admitted = &self.permitted.validated.admitted;
-        let mut event =
-            self.calls.plain_event(self.permitted, EventType::ToolInvocation, actions::TOOL_INVOKE, ending.outcome());
+        let mut event = self.calls.plain_event(
+            self.permitted,
+            EventType::ToolInvocation,
+            actions::TOOL_INVOKE,
+            ending.outcome(),
+        );
         event.details.reason = ending.reason();
         event.details.fields.push(("duration_ms".into(), admitted.started.elapsed().as_millis().to_string()));
         event.details.fields.push(("attempts".into(), self.attempts.to_string()));
@@ -156,7 +160,8 @@ impl Running<'_> {
             let sealed = self.calls.sealed(protection, event, invocation, result).await?;
             return Ok(DataChange { rows: Some(sealed.rows), sealed: Some(sealed.payload), events });
         }
-        let prepared = self.calls.privacy().prepare(&mut protection.data, event, protection.enforced, None).await?;
+        let prepared =
+            self.calls.privacy().prepare(&mut protection.data, event, protection.enforced, None).await?;
         Ok(DataChange { rows: Some(prepared.rows), sealed: None, events })
     }
 
@@ -180,12 +185,16 @@ impl Running<'_> {
             OutcomeChange::Record(Box::new(row))
         };
         match ending {
-            Ending::Answered(_) | Ending::Failed(_) if !self.permitted.keeps_outcome() => OutcomeChange::NotKept,
+            Ending::Answered(_) | Ending::Failed(_) if !self.permitted.keeps_outcome() => {
+                OutcomeChange::NotKept
+            }
             Ending::Answered(result) => {
                 let settled = if result.error.is_none() { Settled::Succeeded } else { Settled::Failed };
                 record(settled, sealed.unwrap_or_else(|| Payload::of(result.encode_to_vec().into())))
             }
-            Ending::Failed(error) => record(Settled::Failed, Payload::of(host_failure(error).encode_to_vec().into())),
+            Ending::Failed(error) => {
+                record(Settled::Failed, Payload::of(host_failure(error).encode_to_vec().into()))
+            }
             Ending::Unknown(_) => OutcomeChange::Unknown(Box::new(self.open_call())),
             Ending::Refused(_) if self.intended.is_some() => OutcomeChange::Withdraw(self.withdrawal()),
             Ending::Refused(_) => OutcomeChange::Refused,

@@ -9,7 +9,8 @@ impl Validated {
     /// Returns the digest of who makes the call, of its tool and of its real arguments. Tokens differ by session; their values don't.
     pub(crate) fn digest_in_any_session(&self) -> [u8; 32] {
         let origin = self.admitted.behalf.as_ref().unwrap_or(&self.admitted.caller);
-        let call = (origin.principal_id(), origin.on_behalf_of(), self.contract.contract().name(), &*self.arguments);
+        let call =
+            (origin.principal_id(), origin.on_behalf_of(), self.contract.contract().name(), &*self.arguments);
         let mut hash = Sha256::new_with_prefix(serde_jcs::to_vec(&call).expect("a JSON value serialises"));
         // The canonical form is the same for 2^53 and 2^53 + 1, which may name two accounts.
         if aesp_catalog::has_wide_number(&self.admitted.request.arguments) {

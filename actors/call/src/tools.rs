@@ -121,7 +121,9 @@ impl Calls {
             }
             let mut still = still.iter().peekable();
             let mut listed = listed.iter();
-            page.tools.retain(|_| listed.next().is_some_and(|one| still.next_if(|other| Arc::ptr_eq(one, other)).is_some()));
+            page.tools.retain(|_| {
+                listed.next().is_some_and(|one| still.next_if(|other| Arc::ptr_eq(one, other)).is_some())
+            });
         }
         Ok(page)
     }
@@ -136,8 +138,8 @@ impl Calls {
     ) -> Result<Option<ToolSummary>, Error> {
         let mut entry = summary(compiled);
         // A development tool is there because a Runtime registered it a moment ago.
-        entry.available =
-            entry.development || self.runtimes().fulfils(view.tenant.id(), session, &entry.name, &entry.version);
+        entry.available = entry.development
+            || self.runtimes().fulfils(view.tenant.id(), session, &entry.name, &entry.version);
         if !view.masks() {
             return Ok(Some(entry));
         }

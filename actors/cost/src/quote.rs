@@ -28,7 +28,7 @@ pub struct Quote {
 }
 
 /// What a call has used.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Used {
     /// How long the tool ran.
     pub time: Duration,
@@ -36,9 +36,31 @@ pub struct Used {
     pub result_bytes: u64,
     /// What the Runtime reported, by unit.
     pub reported: HashMap<String, u64>,
+    /// Whether a stream ended after the caller got some of its parts. It pays for its units even where a failed call is free.
+    pub is_cut_short: bool,
 }
 
 impl Used {
+    /// Takes in a Runtime's totals so far. A part that reports nothing takes nothing back.
+    pub fn report(&mut self, totals: impl IntoIterator<Item = (String, u64)>) {
+        for (unit, total) in totals {
+            let known = self.reported.entry(unit).or_default();
+            *known = total.max(*known);
+        }
+    }
+
+    /// Returns the more of each unit, of two accounts of one call.
+    pub(crate) fn most(&self, other: &Self) -> Self {
+        let mut most = Self {
+            time: self.time.max(other.time),
+            result_bytes: self.result_bytes.max(other.result_bytes),
+            reported: self.reported.clone(),
+            is_cut_short: self.is_cut_short || other.is_cut_short,
+        };
+        most.report(other.reported.clone());
+        most
+    }
+
     /// Returns what was reported of a unit, in any spelling that a rate card reads as that unit.
     fn of(&self, unit: &str) -> u64 {
         let same = self.reported.iter().filter(|(name, _)| card::unit(name).is_ok_and(|name| name == unit));
@@ -122,8 +144,11 @@ impl Quote {
                 uncapped: (all > quantity).then_some(all),
             }
         };
-        let charged =
-            self.rates.iter().filter(|(rate, _)| ended == Ended::Succeeded || rate.charge.contains(&ended));
+        let charged = self.rates.iter().filter(|(rate, _)| {
+            ended == Ended::Succeeded
+                || rate.charge.contains(&ended)
+                || (used.is_cut_short && rate.unit != CALL)
+        });
         let items = Vec::from_iter(charged.map(item));
         (!items.is_empty()).then(|| self.charge_of(ended, items))
     }

@@ -59,6 +59,9 @@ pub struct Held {
     quote: Quote,
     pub(crate) amount: Micros,
     leases: Vec<LeaseKey>,
+    /// What a stream had used when its end became unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    streamed: Option<Box<Used>>,
 }
 
 impl Costs {
@@ -115,7 +118,7 @@ impl Costs {
         approved: &[BudgetId],
     ) -> Result<Reservation, Shortfall> {
         self.open_ledger(covered.tenant).await.map_err(Shortfall::Refused)?;
-        let held = Held { tenant: covered.tenant, quote, amount: need, leases: Vec::new() };
+        let held = Held { tenant: covered.tenant, quote, amount: need, leases: Vec::new(), streamed: None };
         let mut reservation =
             Reservation { costs: self.clone(), held, budgets: Vec::new(), is_stored: false, refund: need };
         for (applied, account) in covered.budgets.iter().filter(|_| need > 0) {
@@ -189,6 +192,13 @@ impl Reservation {
         self.held.posting(self.held.amount, 0)
     }
 
+    /// Notes what a stream has used whose outcome is unknown. However the call is settled later, it pays at least for that.
+    pub fn postpone(&mut self, used: &Used) {
+        if used.is_cut_short {
+            self.held.streamed = Some(Box::new(used.clone()));
+        }
+    }
+
     /// Notes that the intent is durable.
     pub fn mark_held(&mut self) {
         self.release();
@@ -257,7 +267,10 @@ impl Held {
     /// Returns the charge of a call that is settled later, or by another node, and the change to commit with it.
     #[must_use]
     pub fn settle(&self, ended: Option<Ended>, used: &Used) -> (Option<Charge>, Posting) {
-        let charge = ended.and_then(|ended| self.quote.charge(ended, used));
+        let charge = match &self.streamed {
+            Some(streamed) => self.quote.charge(ended.unwrap_or(Ended::Failed), &streamed.most(used)),
+            None => ended.and_then(|ended| self.quote.charge(ended, used)),
+        };
         let posting =
             self.posting(-self.amount, charge.as_ref().map_or(0, |charge| charge.cost_micros.into()));
         (charge, posting)

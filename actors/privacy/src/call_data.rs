@@ -181,7 +181,8 @@ impl CallData {
                 // Not in a name: a schema violation would quote it to the caller.
                 let restored = plan.restore.get(&finding.value).filter(|_| finding.place != Place::Name)?;
                 restored_bytes += restored.value.len();
-                return (restored_bytes <= MAX_RESTORED_BYTES).then(|| self.restore(raw, finding, restored))?;
+                return (restored_bytes <= MAX_RESTORED_BYTES)
+                    .then(|| self.restore(raw, finding, restored))?;
             }
             if is_structure(finding, &structure) {
                 return None;
@@ -248,7 +249,8 @@ impl CallData {
         // A value that comes back keeps its type, and the owners of the record that it was first seen in.
         let first_type = reversed.and_then(|reversed| Some(tokens::parse(&reversed.token)?.0));
         let data_type = first_type.unwrap_or(&finding.data_type.name).to_owned();
-        let spelling = Spelling::of(raw, finding).filter(|spelling| spelling.text.len() <= MAX_TOKEN_VALUE_BYTES);
+        let spelling =
+            Spelling::of(raw, finding).filter(|spelling| spelling.text.len() <= MAX_TOKEN_VALUE_BYTES);
         let plain = token_id(&self.keys, self.scope.session, &data_type, value);
         let id = spelling.as_ref().map_or(plain, |spelling| spelled_token_id(&self.keys, plain, spelling));
         let token = tokens::text(&data_type, id);

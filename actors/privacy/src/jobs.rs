@@ -64,7 +64,8 @@ impl Privacy {
             }
         }
         loop {
-            after = store.run(move |tx| Box::pin(placeholder::expire(tx, tenant, after.clone(), now))).await?;
+            after =
+                store.run(move |tx| Box::pin(placeholder::expire(tx, tenant, after.clone(), now))).await?;
             if after.is_none() {
                 return Ok(());
             }

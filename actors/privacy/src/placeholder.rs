@@ -98,7 +98,8 @@ fn passed_on(sent: &[u8], outgoing: &[u8], detector: &Detector) -> Option<Placeh
     }
     KEYED.captures_iter(outgoing).filter(|found| sent.contains(&found[0])).find_map(|found| {
         // An escaped bracket may end in a capital, as `%3C` does.
-        let types = detector.types().filter(|data| data.name != TOKEN && found[1].ends_with(data.name.as_bytes()));
+        let types =
+            detector.types().filter(|data| data.name != TOKEN && found[1].ends_with(data.name.as_bytes()));
         let name = &types.max_by_key(|data| data.name.len())?.name;
         Some(match &found[2] {
             b"_" => Placeholder::Token(name.clone()),

@@ -125,7 +125,12 @@ impl DataRows {
         self.add(&[session.as_bytes(), keys.keys[&subject].id()], Content::Subject(subject));
     }
 
-    fn add_tokens(&mut self, tokens: UnsavedTokens, data: &CallData, keys: &SealingKeys) -> Result<(), Error> {
+    fn add_tokens(
+        &mut self,
+        tokens: UnsavedTokens,
+        data: &CallData,
+        keys: &SealingKeys,
+    ) -> Result<(), Error> {
         for ((id, owners), token) in tokens {
             let keys = keys.of(&owners);
             let key_names = Vec::from_iter(keys.iter().map(|key| key.id()));
@@ -161,7 +166,8 @@ impl Privacy {
         let tokens = std::mem::take(&mut data.unsaved);
         let account = data.scope.account;
         let today = self.0.clock.now().0 / DAY_MS;
-        let mut rows = DataRows { scope: data.scope.clone(), today, rows: Vec::new(), has_long_values: false };
+        let mut rows =
+            DataRows { scope: data.scope.clone(), today, rows: Vec::new(), has_long_values: false };
         let mut sealed = None;
         if outcome.is_some() || !tokens.is_empty() {
             let mut subjects: BTreeSet<_> = tokens.keys().flat_map(|(_, owners)| owners).copied().collect();

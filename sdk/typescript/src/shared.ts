@@ -108,7 +108,8 @@ export class Shared {
         if (payload instanceof ToolFailure) throw payload;
         if (!link) throw new ToolFailure("the connection to the Host ended", "TRANSPORT_ERROR");
         const { dispatchId } = call;
-        await link.sent({ case: "chunk", value: { invocationId, dispatchId, chunkId: chunkId++, payload } });
+        const value = { invocationId, dispatchId, chunkId: chunkId++, payload, usage: usage.totals() };
+        await link.sent({ case: "chunk", value });
       },
       call: (name, args = {}) => {
         const session = new Session(this.client, { sessionId, tenantId, expiresAtMs: 0n });

@@ -1,15 +1,32 @@
-//! Handles a running call's output: opens streams, screens results, and counts results that violate the contract.
+//! Handles a running call's output: meters it, opens streams, screens results, and counts results that violate the contract.
 
 use aesp_proto::{
     Error, actions,
     v1::{EventType, Outcome},
 };
+use aesp_runtime::Update;
 use tracing::warn;
 
 use super::Running;
 use crate::{ending::Ending, screened::ToolOutput};
 
 impl Running<'_> {
+    /// Counts what a result or a part has used, before anything can end the call. Takes the usage out: it is not for the caller.
+    pub(super) fn meter(&mut self, update: &mut Update) {
+        match update {
+            Update::Result(result) if !result.not_run => {
+                self.used.report(std::mem::take(&mut result.usage));
+                self.used.result_bytes +=
+                    result.result.as_ref().map_or(0, |result| result.content_json.len() as u64);
+            }
+            Update::Chunk(chunk) => {
+                self.used.report(std::mem::take(&mut chunk.usage));
+                self.used.result_bytes += chunk.payload.len() as u64;
+            }
+            _ => {}
+        }
+    }
+
     /// Makes the opening of the stream durable, once: without the closing record beside it, the log says that the stream broke off.
     pub(crate) async fn open(&mut self) -> Result<(), Error> {
         if self.streamed.opened {

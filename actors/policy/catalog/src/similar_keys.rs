@@ -48,7 +48,9 @@ fn has_plain_keys(value: &Value) -> bool {
 
 fn declares_plain_names(schema: &Value) -> bool {
     match schema {
-        Value::Object(keywords) => names_of(schema).all(is_plain) && keywords.values().all(declares_plain_names),
+        Value::Object(keywords) => {
+            names_of(schema).all(is_plain) && keywords.values().all(declares_plain_names)
+        }
         Value::Array(schemas) => schemas.iter().all(declares_plain_names),
         _ => true,
     }

@@ -41,7 +41,10 @@ async fn a_piece_of_a_json_file_gets_its_escapes_and_an_argument_the_plain_value
     let fixture = Fixture::new().await;
     let seen = fixture.read(r#"{"last_name": "Ren\u00e9e"}"#, Action::Tokenize).await;
     let token = parsed(seen.as_bytes())["last_name"].as_str().unwrap().to_owned();
-    assert_eq!(fixture.write(&format!(r#"  "last_name": "{token}","#)).await, r#"  "last_name": "Ren\u00e9e","#);
+    assert_eq!(
+        fixture.write(&format!(r#"  "last_name": "{token}","#)).await,
+        r#"  "last_name": "Ren\u00e9e","#
+    );
     assert_eq!(fixture.write(&token).await, "Renée");
     assert_eq!(fixture.write(&format!(r#"Say "hello {token}""#)).await, r#"Say "hello Renée""#);
 }
@@ -49,7 +52,12 @@ async fn a_piece_of_a_json_file_gets_its_escapes_and_an_argument_the_plain_value
 #[tokio::test]
 async fn every_placeholder_that_was_given_is_recognised() {
     for action in MASKS {
-        for file in ["ADMIN=marit@post.example.", "DB_PASSWORD=Wint3r-Otter", "password: Otter7", "**4111 1111 1111 1111**"] {
+        for file in [
+            "ADMIN=marit@post.example.",
+            "DB_PASSWORD=Wint3r-Otter",
+            "password: Otter7",
+            "**4111 1111 1111 1111**",
+        ] {
             let fixture = Fixture::new().await;
             let seen = fixture.read(file, action).await;
             assert_ne!(seen, file);

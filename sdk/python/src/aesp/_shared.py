@@ -81,7 +81,7 @@ class Shared:
         running = self.ledger.running[call.dispatch_id]
         usage = Usage()
         context = CallContext(call, self.client, running.cancellation, usage)
-        chunks: Chunks[Any] = Chunks(_Stream(self, generation, call).send if call.streaming else None)
+        chunks: Chunks[Any] = Chunks(_Stream(self, generation, call, usage).send if call.streaming else None)
         running.task = asyncio.create_task(tool.run(call.call.args_json, context, chunks, self._threads))
         timer = None
         if call.deadline_ms:
@@ -216,8 +216,9 @@ class Shared:
 class _Stream:
     """Numbers and sends the chunks of one call."""
 
-    def __init__(self, shared: Shared, generation: int, call: ToolCall) -> None:
+    def __init__(self, shared: Shared, generation: int, call: ToolCall, usage: Usage) -> None:
         self._shared, self._generation, self._call = shared, generation, call
+        self._usage = usage
         self._next = 0
 
     async def send(self, payload: bytes) -> None:
@@ -229,6 +230,7 @@ class _Stream:
             dispatch_id=self._call.dispatch_id,
             chunk_id=self._next,
             payload=checked,
+            usage=self._usage.totals(),
         )
         self._next += 1
         link = self._shared.link(self._generation)

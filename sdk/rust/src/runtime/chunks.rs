@@ -1,4 +1,4 @@
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 use aesp_proto::v1::{RuntimeFrame, StreamChunk, runtime_frame::Frame};
 use serde::Serialize;
@@ -6,7 +6,7 @@ use serde_json::{Value, value::RawValue};
 
 use crate::{
     failure::ToolFailure,
-    runtime::{shared::Shared, tool::encode},
+    runtime::{context::Usage, shared::Shared, tool::encode},
 };
 
 /// Where a streaming tool puts its chunks, in order.
@@ -16,6 +16,7 @@ pub struct Chunks {
     generation: u64,
     next: StreamChunk,
     wanted: bool,
+    usage: Usage,
 }
 
 impl Chunks {
@@ -25,9 +26,10 @@ impl Chunks {
         dispatch_id: Vec<u8>,
         invocation_id: String,
         wanted: bool,
+        usage: Usage,
     ) -> Self {
         let next = StreamChunk { dispatch_id, invocation_id, ..StreamChunk::default() };
-        Self { shared, generation, next, wanted }
+        Self { shared, generation, next, wanted, usage }
     }
 
     /// Sends one chunk; waits while the connection is busy. Does nothing when the caller reads no chunks.
@@ -55,7 +57,9 @@ impl Chunks {
         if payload.len() > limit {
             return Err(too_large("chunk", payload.len(), limit));
         }
-        let chunk = StreamChunk { payload, ..self.next.clone() };
+        // With each chunk, so that a stream that is cancelled pays for what it delivered.
+        let usage = self.usage.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let chunk = StreamChunk { payload, usage, ..self.next.clone() };
         self.next.chunk_id += 1;
         let frame = RuntimeFrame { frame: Some(Frame::Chunk(chunk)) };
         let link = self.shared.link(self.generation).ok_or_else(gone)?;

@@ -83,7 +83,7 @@ async fn run(
         (call.deadline_ms > 0).then(|| Instant::now() + Duration::from_millis(call.deadline_ms.into()));
     let context = CallContext {
         cancellation: token.clone(),
-        ..CallContext::new(call, id, deadline, shared.client.clone(), usage)
+        ..CallContext::new(call, id, deadline, shared.client.clone(), Arc::clone(&usage))
     };
     let chunks = Chunks::new(
         Arc::clone(shared),
@@ -91,6 +91,7 @@ async fn run(
         call.dispatch_id.clone(),
         call.invocation_id.clone(),
         call.streaming,
+        usage,
     );
     let args = &function.args_json;
     let handled = AssertUnwindSafe(async move { tool.call(context, args, chunks).await }).catch_unwind();
