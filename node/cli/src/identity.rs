@@ -14,7 +14,7 @@ use super::{
     context::{Context, Global},
     failure::Failure,
     file,
-    update::{replace_list, replace_value},
+    update::{readable, replace_list, replace_value},
 };
 
 const COLUMNS: &[&str] = &["name", "issuer", "client_id", "audiences", "on_taken_name"];
@@ -246,9 +246,8 @@ impl Add {
         let mut providers = ctx.client()?.identity_providers();
         let mut stored = None;
         if !self.replace {
-            let request = ListIdentityProvidersRequest { tenant_id: ctx.tenant() };
-            let all = providers.list_identity_providers(request).await?.into_inner().providers;
-            stored = all.into_iter().find(|provider| provider.name == self.name);
+            let read = stored_provider(ctx, &self.name).await;
+            stored = readable(ctx, read, "the settings of a provider")?;
         }
         if stored.is_some() {
             ctx.console
@@ -259,6 +258,13 @@ impl Add {
         ctx.show("IdentityProvider", providers.put_identity_provider(request).await?)?;
         ctx.console.note("Try it: aesp identity provider test NAME")
     }
+}
+
+async fn stored_provider(ctx: &Context, name: &str) -> Result<Option<IdentityProvider>, Failure> {
+    let mut providers = ctx.client()?.identity_providers();
+    let request = ListIdentityProvidersRequest { tenant_id: ctx.tenant() };
+    let all = providers.list_identity_providers(request).await?.into_inner().providers;
+    Ok(all.into_iter().find(|provider| provider.name == name))
 }
 
 impl Identity {

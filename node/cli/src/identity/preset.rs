@@ -34,6 +34,18 @@ struct Defaults {
     narrowed_by: &'static [&'static str],
 }
 
+impl Defaults {
+    /// Returns what the Host stores for options that are omitted.
+    fn without_preset() -> Self {
+        Self {
+            scopes: &["profile", "email"],
+            name_claims: &["preferred_username", "email", "sub"],
+            groups_claim: "groups",
+            ..Self::default()
+        }
+    }
+}
+
 impl Preset {
     fn defaults(self, issuer: &str) -> Defaults {
         let usual = Defaults::default();
@@ -97,20 +109,27 @@ impl Preset {
         }
     }
 
-    /// Clears the scopes and claims of a stored provider for which the preset has its own.
+    /// Clears the settings of a stored provider that the preset has values for, except those that the operator chose.
     pub(super) fn clear(self, provider: &mut IdentityProvider) {
         let defaults = self.defaults(&provider.issuer);
-        if !defaults.groups_claim.is_empty() {
-            provider.groups_claim.clear();
-        }
-        for (stored, default) in [
-            (&mut provider.scopes, defaults.scopes),
-            (&mut provider.subject_claims, defaults.subject_claims),
-            (&mut provider.name_claims, defaults.name_claims),
-        ] {
-            if !default.is_empty() {
-                stored.clear();
+        let presets = Self::value_variants().iter().map(|preset| preset.defaults(""));
+        for known in presets.chain([Defaults::without_preset()]) {
+            if !defaults.groups_claim.is_empty() && provider.groups_claim == known.groups_claim {
+                provider.groups_claim.clear();
             }
+            if !defaults.scopes.is_empty() && provider.scopes == known.scopes {
+                provider.scopes.clear();
+            }
+            if !defaults.subject_claims.is_empty() && provider.subject_claims == known.subject_claims {
+                provider.subject_claims.clear();
+            }
+            if !defaults.name_claims.is_empty() && provider.name_claims == known.name_claims {
+                provider.name_claims.clear();
+            }
+        }
+        // This audience follows the client id, which the command may change.
+        if defaults.client_is_audience && provider.audiences == [provider.client_id.as_str()] {
+            provider.audiences.clear();
         }
     }
 

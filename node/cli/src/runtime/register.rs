@@ -3,7 +3,12 @@
 use aesp_proto::v1;
 use clap::Args;
 
-use crate::{context::Context, failure::Failure, page, update::replace_list};
+use crate::{
+    context::Context,
+    failure::Failure,
+    page,
+    update::{readable, replace_list},
+};
 
 #[derive(Args, Debug)]
 pub(crate) struct Register {
@@ -20,7 +25,7 @@ pub(crate) struct Register {
     /// A security zone that the Runtime may claim; may be repeated.
     #[arg(long = "zone")]
     security_zones: Vec<String>,
-    /// The base64 SHA-256 of a public key that its certificates may have; may be repeated. Without a pin, any key is accepted.
+    /// The base64 SHA-256 of a public key that its certificates may have; may be repeated. Replaces all earlier pins. Without a pin, any key is accepted.
     #[arg(long = "key-pin", value_name = "BASE64")]
     key_pins: Vec<String>,
     /// Give omitted options their defaults: every contract, no zones and no pins.
@@ -37,9 +42,12 @@ impl Register {
             contracts: vec!["*".into()],
             ..Default::default()
         };
-        if !self.replace
-            && let Some(stored) = registered(ctx, &request.runtime_id).await?
-        {
+        let mut stored = None;
+        if !self.replace {
+            let read = registered(ctx, &request.runtime_id).await;
+            stored = readable(ctx, read, "the contracts, zones and pins of a Runtime")?;
+        }
+        if let Some(stored) = stored {
             request.contracts = stored.contracts;
             request.security_zones = stored.security_zones;
             request.key_pins = stored.key_pins;

@@ -62,7 +62,7 @@ async fn under_its_preset_a_users_id_token_and_access_token_are_one_user() {
         ),
     ];
     for (preset, name, mut id_token, access_token) in cases {
-        add(&world, &idp.issuer(), &format!("--client-id app --preset {preset}")).await;
+        add(&world, &idp.issuer(), &format!("--replace --client-id app --preset {preset}")).await;
         (id_token["aud"], id_token["preferred_username"], id_token["email"]) =
             (json!("app"), json!(name), json!(name));
         let first = principal(&world, &idp, id_token).await;
@@ -99,7 +99,7 @@ async fn public_issuers_need_a_condition_and_programs_are_service_accounts() {
             "idp:acme/app",
         ),
         (
-            "--preset kubernetes",
+            "--replace --preset kubernetes",
             json!({ "aud": ["aesp", "other"], "sub": "system:serviceaccount:prod:agent", "kubernetes.io": { "namespace": "prod" } }),
             "idp:prod",
         ),
@@ -112,6 +112,24 @@ async fn public_issuers_need_a_condition_and_programs_are_service_accounts() {
     let auth0 =
         ["add", "auth0", "--preset", "auth0", "--issuer", "https://acme.auth0.example", "--client-id", "app"];
     assert_eq!(json_of(provider(&world, &auth0)).await.unwrap()["issuer"], "https://acme.auth0.example/");
+}
+
+#[tokio::test]
+async fn a_preset_over_a_stored_provider_keeps_what_the_operator_chose() {
+    let world = World::new().await.unwrap();
+    let add = async |options: &str| {
+        let line = format!("add idp --issuer https://idp.example {options}");
+        json_of(provider(&world, &line.split(' ').collect::<Vec<_>>())).await.unwrap()
+    };
+    add("--client-id app").await;
+    let over_defaults = add("--preset adfs").await;
+    assert_eq!(over_defaults, add("--replace --client-id app --preset adfs").await);
+
+    add("--replace --client-id app --preset cognito --groups-claim teams --require hd=acme.example").await;
+    let changed = add("--preset cognito --client-id new").await;
+    assert_eq!(changed["groups_claim"], "teams");
+    assert_eq!(changed["required"][0]["claim"], "hd");
+    assert_eq!(changed["audiences"], json!(["new"]));
 }
 
 #[tokio::test]

@@ -118,18 +118,24 @@ async fn a_runtime_whose_key_leaked_is_cut_off_by_the_pin_of_another() {
     // SHA-256 of nothing: the key in the safe.
     let pin = "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
     let identity = "spiffe://aesp.local/runtime/git-1";
-    let pinned =
-        ["runtime", "register", "git-1", "--identity", identity, "--serves", "acme", "--key-pin", pin];
-    let registered = governed.administer(&pinned).await;
-    assert_eq!(registered["key_pins"][0], pin, "{registered}");
+    let register = async |options: &[&str]| {
+        let command = ["runtime", "register", "git-1", "--identity", identity, "--serves", "acme"];
+        governed.administer(&[&command[..], options].concat()).await["key_pins"].clone()
+    };
+    assert_eq!(register(&["--key-pin", pin]).await, serde_json::json!([pin]));
     let request = v1::ListRuntimesRequest { tenant_id: "acme".into() };
     let left = governed.world.administrator.runtimes().list_runtimes(request).await.unwrap().into_inner();
     assert!(left.runtimes.is_empty(), "its connection ended before the command did: {left:?}");
-    // Nor does the leaked key bring a certificate.
+    // Nor does the leaked key bring a certificate, also after an update that names no pin.
+    assert_eq!(register(&[]).await, serde_json::json!([pin]));
     let renewed = Enrolment::open(&folder).unwrap().renew(&[governed.world.host.endpoint()]).await;
     let error = refused(renewed, &[ErrorCode::CertificateInvalid]);
     assert!(error.message().contains("pinned"), "{error}");
 
-    governed.administer(&pinned[..7]).await;
+    // A new pin takes the place of the old one.
+    let other = "LXEWQrcmsEQBYnyp+6wy9chTD7GQPMTbAiWHF5IaSIE=";
+    assert_eq!(register(&["--key-pin", other]).await, serde_json::json!([other]));
+
+    register(&["--replace"]).await;
     Enrolment::open(&folder).unwrap().renew(&[governed.world.host.endpoint()]).await.unwrap();
 }
