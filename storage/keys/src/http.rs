@@ -24,9 +24,9 @@ pub(crate) fn endpoint(address: &str) -> Endpoint {
 pub(crate) fn client(endpoint: &Endpoint) -> Result<Client, Error> {
     let address = &endpoint.target;
     if !address.starts_with("https://") && !is_local(address) {
-        return Err(Error::KeyProvider(format!(
-            "{address} is not encrypted; use https://, or http:// on this machine alone"
-        )));
+        let why =
+            "the key manager's address is not encrypted; use https://, or http:// on this machine alone";
+        return Err(Error::KeyProvider(why.to_owned()));
     }
     build(endpoint, Policy::limited(REDIRECTS))
 }

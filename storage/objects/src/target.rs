@@ -68,7 +68,7 @@ impl Target {
     /// # Errors
     /// [`Error::Target`] says what is wrong with it.
     pub fn parse(url: &str, credentials: Credentials) -> Result<Self, Error> {
-        let wrong = |what: &str| Error::Target(format!("{url}: {what}"));
+        let wrong = |what: &str| Error::Target(format!("{}: {what}", aesp_proto::redact_url(url)));
         let parsed = Url::parse(url).map_err(|error| wrong(&error.to_string()))?;
         if parsed.password().is_some() || !parsed.username().is_empty() {
             return Err(Error::Target("credentials don't belong into the URL".into()));
@@ -230,6 +230,7 @@ mod tests {
             ("az://account", "no container"),
             ("s3://bucket?endpoint=http://example.org", "must be https"),
             ("s3://key:secret@bucket", "don't belong"),
+            ("az://account/container?sig=secret", "can't have the option sig"),
             ("s3://bucket?tls12=yes", "true or false"),
             ("gs://bucket?region=x", "can't have the option region"),
             ("file://host/a", "not a folder"),

@@ -1,0 +1,173 @@
+//! Keeps configured secrets out of logs and errors. Services put keys into any part of a URL but its host, and quote requests in their
+//! error messages.
+
+use std::{cmp::Reverse, fmt};
+
+const REDACTED: &str = "[redacted]";
+/// Shorter values are words such as `mcp` or `true`, whose removal would garble a message.
+const MIN_SECRET_BYTES: usize = 6;
+
+/// Returns a URL's scheme, host and port, followed by `/…` if it has a path, query or fragment. The text need not be a valid URL.
+#[must_use]
+pub fn redact_url(url: &str) -> String {
+    let parts = Parts::of(url);
+    if !parts.has_plain_host() {
+        return format!("{}…", parts.scheme);
+    }
+    let rest = if parts.rest.len() > 1 { "/…" } else { parts.rest };
+    format!("{}{}{rest}", parts.scheme, parts.host)
+}
+
+/// A URL as it was written.
+struct Parts<'a> {
+    /// With its `://`; empty if there is none.
+    scheme: &'a str,
+    user: &'a str,
+    /// With the port.
+    host: &'a str,
+    /// The path, query and fragment.
+    rest: &'a str,
+}
+
+impl<'a> Parts<'a> {
+    fn of(url: &'a str) -> Self {
+        let name = url.find(|c: char| !c.is_ascii_alphanumeric() && c != '+').unwrap_or(url.len());
+        let scheme_bytes = if url[name..].starts_with("://") { name + "://".len() } else { 0 };
+        let (scheme, after) = url.split_at(scheme_bytes);
+        let (authority, rest) = after.split_at(after.find(['/', '\\', '?', '#']).unwrap_or(after.len()));
+        let (user, host) = authority.rsplit_once('@').unwrap_or(("", authority));
+        Self { scheme, user, host, rest }
+    }
+
+    /// Returns false for what may be the start of a user part whose password has a `/`, or a secret given in place of a URL.
+    fn has_plain_host(&self) -> bool {
+        let after_address = self.host.rsplit(']').next().unwrap_or_default();
+        let port = after_address.split_once(':').map(|(_, port)| port);
+        let is_name = self.host.chars().all(|c| c.is_alphanumeric() || ".-_:[]".contains(c));
+        let is_address = !self.scheme.is_empty() || port.is_some();
+        is_name && is_address && port.is_none_or(|port| port.parse::<u16>().is_ok())
+    }
+}
+
+/// Removes known secrets from text that another program wrote, such as the body of an HTTP error.
+#[derive(Clone, Default)]
+pub struct Redactor {
+    /// Longest first, so that no secret is broken up by the removal of a part of it.
+    secrets: Vec<String>,
+}
+
+impl Redactor {
+    /// Makes a redactor for a URL's user, password, path segments and query values.
+    #[must_use]
+    pub fn for_url(url: &str) -> Self {
+        let mut redactor = Self::default();
+        redactor.add_url(url);
+        redactor
+    }
+
+    /// Adds a URL's user, password, path segments and query values, as written and percent-decoded.
+    pub fn add_url(&mut self, url: &str) {
+        let parts = Parts::of(url);
+        let (path, query) = parts.rest.split_once(['?', '#']).unwrap_or((parts.rest, ""));
+        let values =
+            query.split(['&', '#']).map(|pair| pair.split_once('=').map_or(pair, |(_, value)| value));
+        for part in parts.user.split(':').chain(path.split('/')).chain(values).chain([query, parts.user]) {
+            self.insert(part);
+            self.insert(&percent_decoded(part));
+        }
+    }
+
+    /// Adds the value of a header or variable. Of `Bearer TOKEN` the token is also removed alone, and of a URL its parts.
+    pub fn add(&mut self, secret: &str) {
+        let secret = secret.trim();
+        self.insert(secret);
+        if secret.contains("://") {
+            self.add_url(secret);
+        } else if let Some((_, token)) = secret.split_once(' ') {
+            self.insert(token);
+        }
+    }
+
+    fn insert(&mut self, secret: &str) {
+        if secret.len() >= MIN_SECRET_BYTES && !self.secrets.iter().any(|known| known == secret) {
+            self.secrets.push(secret.to_owned());
+            self.secrets.sort_by_key(|known| Reverse(known.len()));
+        }
+    }
+
+    /// Returns the text with `[redacted]` in place of each secret.
+    #[must_use]
+    pub fn redact(&self, text: &str) -> String {
+        let mut redacted = String::with_capacity(text.len());
+        let mut rest = text;
+        while let Some(next) = rest.chars().next() {
+            if let Some(secret) = self.secrets.iter().find(|secret| rest.starts_with(secret.as_str())) {
+                redacted.push_str(REDACTED);
+                rest = &rest[secret.len()..];
+            } else {
+                redacted.push(next);
+                rest = &rest[next.len_utf8()..];
+            }
+        }
+        redacted
+    }
+}
+
+impl fmt::Debug for Redactor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Redactor").finish_non_exhaustive()
+    }
+}
+
+fn percent_decoded(text: &str) -> String {
+    let mut pieces = text.split('%');
+    let mut bytes = pieces.next().unwrap_or_default().as_bytes().to_vec();
+    for piece in pieces {
+        if let Some(byte) = piece.get(..2).and_then(|hex| u8::from_str_radix(hex, 16).ok()) {
+            bytes.push(byte);
+            bytes.extend_from_slice(&piece.as_bytes()[2..]);
+        } else {
+            bytes.push(b'%');
+            bytes.extend_from_slice(piece.as_bytes());
+        }
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_url_is_shown_up_to_its_port() {
+        for (url, shown) in [
+            ("https://tools.example", "https://tools.example"),
+            ("https://tools.example:8443/", "https://tools.example:8443/"),
+            ("https://tools.example/s/hunter2/mcp", "https://tools.example/…"),
+            ("https://tools.example?key=hunter2", "https://tools.example/…"),
+            ("https://tools.example#hunter2", "https://tools.example/…"),
+            ("https://bob:hunter2@tools.example", "https://tools.example"),
+            ("https://bob:hun@ter2@[::1]:1/mcp", "https://[::1]:1/…"),
+            ("https://bob:hun/ter2@tools.example", "https://…"),
+            ("tools.example/mcp?next=https://hunter2", "…"),
+            ("logs.example:6514", "logs.example:6514"),
+            ("hunter2", "…"),
+        ] {
+            assert_eq!(redact_url(url), shown);
+        }
+    }
+
+    #[test]
+    fn a_quoted_request_loses_its_secrets() {
+        let mut redactor =
+            Redactor::for_url("https://bob:in-user@tools.example/in-path/mcp?v=1&key=in%2Bquery");
+        redactor.add("Bearer in-header");
+        redactor.add("postgres://app:in-variable@db/app");
+        assert_eq!(
+            redactor.redact(
+                "é: POST /in-path/mcp?v=1&key=in%2Bquery as in-user, in+query, in-header, in-variable"
+            ),
+            "é: POST /[redacted]/mcp?[redacted] as [redacted], [redacted], [redacted], [redacted]"
+        );
+    }
+}
