@@ -49,4 +49,5 @@ async def main() -> None:
     json.dump({"tools": tools, "media": media, "progress": progress, "steps": steps.content[0].text}, sys.stdout)
 
 
-asyncio.run(main())
+if __name__ == "__main__":
+    asyncio.run(main())

@@ -64,9 +64,18 @@ pub fn mcp_js(binary: &str, ca: Option<&Path>) -> anyhow::Result<Command> {
 /// # Errors
 /// When it is not installed.
 pub fn mcp_python_client(age: &str) -> anyhow::Result<Command> {
+    mcp_python_script(age, "mcp_client.py")
+}
+
+/// As [`mcp_python_client`], for any script in `tests/peers`.
+///
+/// # Errors
+/// When it is not installed.
+pub fn mcp_python_script(age: &str, script: &str) -> anyhow::Result<Command> {
     let variable = format!("AESP_MCP_CLIENT_{}_BIN", age.to_uppercase());
     let mut command = Command::new(find(&variable, &format!("mcp-client-{age}"), "python")?);
-    command.arg(concat!(env!("AESP_REPOSITORY"), "/tests/peers/mcp_client.py"));
+    command.env("PYTHONDONTWRITEBYTECODE", "1");
+    command.arg(Path::new(env!("AESP_REPOSITORY")).join("tests/peers").join(script));
     Ok(command)
 }
 
@@ -87,8 +96,21 @@ pub fn mcp_js_client(package: &str) -> anyhow::Result<Command> {
 /// # Errors
 /// When it is not installed.
 pub fn everything() -> anyhow::Result<McpCommand> {
-    let server = mcp_js("mcp-server-everything", None)?.into_std();
-    let mut command = McpCommand::new([server.get_program().to_string_lossy()])?;
+    mcp_js_server("mcp-server-everything", &[])
+}
+
+/// Returns how a bridge starts `mcp-server-filesystem` on a folder.
+///
+/// # Errors
+/// When it is not installed.
+pub fn filesystem(folder: &Path) -> anyhow::Result<McpCommand> {
+    mcp_js_server("mcp-server-filesystem", &[&folder.to_string_lossy()])
+}
+
+fn mcp_js_server(binary: &str, arguments: &[&str]) -> anyhow::Result<McpCommand> {
+    let server = mcp_js(binary, None)?.into_std();
+    let program = server.get_program().to_string_lossy();
+    let mut command = McpCommand::new([&[program.as_ref()], arguments].concat())?;
     for (name, value) in server.get_envs() {
         command.env.insert(name.to_string_lossy().into(), value.unwrap_or_default().to_string_lossy().into());
     }

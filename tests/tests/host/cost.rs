@@ -238,3 +238,40 @@ async fn a_closed_month_never_changes_and_its_statement_verifies_offline() {
     officer.write("changed.json", &statement.to_string().replace("30.00", "29.00"));
     assert!(fails(officer.command("cost verify changed.json log.jsonl")).await.contains("signature"));
 }
+
+#[tokio::test]
+async fn a_stream_that_is_cancelled_pays_for_the_units_that_it_delivered() {
+    let world = World::new().await.unwrap();
+    let mut runtime = world.runtime().unwrap();
+    for (name, effects) in [("reads", Effects::ReadOnly), ("writes", Effects::NonIdempotent)] {
+        let mut contract = Contract::new(name).streams(&json!({ "type": "object" })).effects(effects);
+        contract.0.tags = vec!["max-units:token=1000".into()];
+        world.acme.offer(contract).await.unwrap();
+        runtime = runtime.streaming_tool(name, async |context, _, mut chunks| {
+            for _ in 0..3 {
+                context.report_usage("token", 100);
+                chunks.send(&text()).await?;
+            }
+            std::future::pending().await
+        });
+    }
+    let _worker = Worker::start(runtime).await.unwrap();
+    let officer = Officer::of(&world.host, &world.acme).await;
+    officer.write("prices.csv", "tool,unit,price\nreads,token,0.01\nreads,call,5\nwrites,token,0.02\n");
+    officer.run("cost card add prices.csv").await;
+    let session = world.session().await.unwrap();
+
+    for (tool, total) in [("reads", 3_000_000), ("writes", 9_000_000)] {
+        let mut parts = session.call_stream(tool, text()).await.unwrap();
+        for _ in 0..3 {
+            parts.next().await.unwrap().expect("a chunk");
+        }
+        drop(parts);
+        let charged = until("the stream is charged", async || {
+            let spent = officer.run("cost report").await["total_micros"].clone();
+            ensure!(spent == total, "{tool}: {spent}");
+            Ok(())
+        });
+        charged.await.unwrap();
+    }
+}

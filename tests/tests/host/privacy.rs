@@ -1,18 +1,26 @@
 //! Data protection, through the SDK, MCP and the command line.
 
+mod edited_file;
+mod lists;
 mod masking;
 mod subjects;
+mod write_back;
 
 use std::{
     io::Write,
     sync::{Arc, Mutex},
 };
 
+use aesp_bridge::{BridgeOptions, McpCommand, Upstream};
 use aesp_sdk::{Error, RuntimeBuilder, Session, v1::Effects};
-use aesp_tests::{Account, Contract, Host, Tenant, command::json_of, object, soon};
+use aesp_tests::{Account, Contract, Host, Tenant, World, command::json_of, object, soon, until};
+use anyhow::ensure;
 use serde_json::{Value, json};
 
-use crate::support::aesp;
+use crate::{
+    mcp_servers::{adopt, bridge},
+    support::aesp,
+};
 
 const CARD: &str = "4111 1111 1111 1111";
 const MAIL_MAY_HAVE_ADDRESSES: &str = r#"
@@ -87,6 +95,27 @@ impl<'a> Officer<'a> {
 
 pub(crate) async fn call(session: &Session, tool: &str, args: Value) -> Result<Value, Error> {
     soon("the call is answered", session.call(tool, args).send()).await.unwrap()?.into_content()
+}
+
+/// Imports a server with the defaults, and bridges it until the test ends.
+async fn import(world: &World, server: McpCommand) {
+    let upstream = Upstream::from(server);
+    adopt(world, &upstream, "1.0.0", "").await;
+    drop(bridge(world, vec![BridgeOptions::new(upstream)]).await);
+    let session = world.session().await.unwrap();
+    let offered = until("the bridge offers its tools", async || {
+        ensure!(session.list_tools().await?.iter().any(|tool| tool.available));
+        Ok(())
+    });
+    offered.await.unwrap();
+}
+
+/// Imports `tests/peers/mcp_stub.py` with these lists and results.
+async fn import_stub(world: &World, spec: &Value) {
+    let file = world.host.folder().join("stub.json");
+    std::fs::write(&file, spec.to_string()).unwrap();
+    let script = concat!(env!("AESP_REPOSITORY"), "/tests/peers/mcp_stub.py");
+    import(world, McpCommand::new(["python3", script, file.to_str().unwrap()]).unwrap()).await;
 }
 
 #[track_caller]

@@ -121,3 +121,32 @@ async fn policies_see_flags_and_risk_and_a_feed_raises_both() {
     let last = events(&world.acme, "tool.invoke").await.remove(0);
     assert!(last.risk_score > 0.5 && last.metadata["risk_reasons"] == "indicator", "{last:?}");
 }
+
+#[tokio::test]
+async fn a_rejection_holds_in_every_session_and_on_every_node_for_the_stated_time() {
+    let trio = Trio::for_failover(Vec::new()).await.unwrap();
+    offer(&trio.acme).await;
+    let _workers = trio.workers(serve).await.unwrap();
+    let officer = Officer::of(&trio.nodes[1], &trio.acme).await;
+    officer.run("tenant config set threat.provenance approve").await;
+    let hijacked = trio.session(0).await.unwrap();
+    call(&hijacked, "inbox", json!({})).await.unwrap();
+    let held = refused(send(&hijacked, EVE).await, &[ErrorCode::ApprovalRequired]);
+    let approval = held.message().rsplit(' ').next().unwrap();
+    officer.run(&format!("approval reject {approval}")).await;
+
+    // A new session has read nothing, so nothing else would stop the call.
+    let fresh = trio.session(2).await.unwrap();
+    for session in [&hijacked, &fresh] {
+        let refusal = refused(send(session, EVE).await, &[ErrorCode::AuthorizationDenied]);
+        assert_eq!(refusal.message(), "the call was not approved");
+    }
+    send(&fresh, "ann@client.example").await.expect("other arguments");
+    trio.acme.role("everything", &["*"]).await.unwrap();
+    let colleague = trio.acme.account("colleague", &["everything"]).await.unwrap();
+    let theirs = colleague.client(&trio.nodes[0]).unwrap().session(aesp_tests::HOUR).await.unwrap();
+    send(&theirs, EVE).await.expect("another principal");
+
+    officer.run("tenant config set approvals.rejection_seconds 1").await;
+    until("the rejection is over", async || Ok(send(&fresh, EVE).await?)).await.unwrap();
+}

@@ -1,5 +1,6 @@
 //! The stages of a call, with a Runtime in memory.
 
+mod acknowledgements;
 mod callers;
 mod captured;
 mod catalog_budget;

@@ -46,7 +46,7 @@ async fn the_agent_sees_tokens_and_the_entitled_tool_gets_the_value_also_after_i
     let shown = |name: &str| shown.iter().find(|tool| tool.name == name).unwrap();
     let is_valid =
         |schema: &[u8], value: &Value| jsonschema::is_valid(&serde_json::from_slice(schema).unwrap(), value);
-    let mail = json!({ "to": ada["email"], "text": format!("Dear {}, your card {}", ada["last_name"].as_str().unwrap(), ada["card"].as_str().unwrap()) });
+    let mail = json!({ "to": ada["email"], "text": format!("Dear {}", ada["last_name"].as_str().unwrap()) });
     assert!(
         is_valid(&shown("customers").return_type_json, &first)
             && is_valid(&shown("mail").parameters_json, &mail)
@@ -61,9 +61,10 @@ async fn the_agent_sees_tokens_and_the_entitled_tool_gets_the_value_also_after_i
         .unwrap()
         .into_content()
         .unwrap();
+    assert_eq!(shop.last_given(), json!({ "to": "ada@example.org", "text": "Dear Lovelace" }));
     // It is entitled to addresses and names, and not to cards.
-    let given = json!({ "to": "ada@example.org", "text": format!("Dear Lovelace, your card {}", ada["card"].as_str().unwrap()) });
-    assert_eq!(shop.last_given(), given);
+    let with_card = json!({ "to": ada["email"], "text": ada["card"] });
+    refused(call(&elsewhere, "mail", with_card).await, &[ErrorCode::PolicyViolation]);
     assert_eq!(sent["done"], mail, "no pattern finds the name that comes back");
     assert_masked(&elsewhere.invocation("sent").await.unwrap());
     let again = elsewhere.call("mail", mail.clone()).with_invocation_id("sent").await.unwrap();

@@ -53,6 +53,7 @@ pub(crate) struct Pipeline {
     pub(crate) views: Views,
     pub(crate) sessions: Sessions,
     pub(crate) store: Store,
+    pub(crate) recorder: Recorder,
     pub(crate) agent: PrincipalId,
     pub(crate) authenticator: Authenticator,
     tokens: Arc<Tokens>,
@@ -69,6 +70,8 @@ pub(crate) struct Pipeline {
     pub(crate) ahead: Arc<AtomicU64>,
     /// What the Runtime was given.
     pub(crate) dispatches: Arc<Mutex<Vec<DispatchId>>>,
+    /// The results that the Runtime was told to forget.
+    pub(crate) acknowledged: watch::Receiver<Vec<DispatchId>>,
     /// How often the Host has read all that the Runtime had sent of a stream, or of a call that was held.
     read: watch::Receiver<u32>,
     _audit: aesp_audit::Writers,
@@ -82,6 +85,11 @@ impl Pipeline {
 
     /// As [`Pipeline::start`], with a clock of the test's own.
     pub(crate) async fn start_at(store: Store, clock: Arc<dyn Clock>) -> Self {
+        Self::start_with(store, clock, aesp_audit::Options::default()).await
+    }
+
+    /// As [`Pipeline::start_at`], with other bounds for the audit writers.
+    pub(crate) async fn start_with(store: Store, clock: Arc<dyn Clock>, options: aesp_audit::Options) -> Self {
         let (entropy, now) = (Entropy::from_system(), clock.now());
         store.initialise().await.unwrap();
         let token = {
@@ -99,7 +107,6 @@ impl Pipeline {
         let registry = prometheus::Registry::new();
         let supervision = aesp_supervision::Metrics::new(&registry).unwrap();
         let supervisor = Supervisor::root("test", supervision).await.unwrap();
-        let options = aesp_audit::Options::default();
         let recorder = Recorder::start(store.clone(), clock.clone(), entropy.clone(), options).await;
         let (recorder, audit) = recorder.unwrap();
         let claim = store.run(|tx| Box::pin(async move { tx.claim_shards(1).await }));
@@ -201,7 +208,8 @@ impl Pipeline {
         };
         let session = sessions.create(&view.tenant, new, Origin::default()).await.unwrap().id;
         let answers = Arc::new(Semaphore::new(0));
-        let (dispatches, read) = connect(&runtimes, Arc::clone(&answers)).await;
+        let (acknowledgements, acknowledged) = watch::channel(Vec::new());
+        let (dispatches, read) = connect(&runtimes, Arc::clone(&answers), acknowledgements).await;
         let token = token.reveal().to_owned();
         let reader = authenticator.by_token(&token, Source::default()).await.unwrap();
         Self {
@@ -211,6 +219,7 @@ impl Pipeline {
             views,
             sessions,
             store,
+            recorder,
             agent: principal.id,
             authenticator,
             tokens,
@@ -222,6 +231,7 @@ impl Pipeline {
             shards,
             ahead,
             dispatches,
+            acknowledged,
             read,
             _audit: audit,
         }
@@ -422,6 +432,7 @@ pub(crate) async fn load_tokens(store: &Store) -> Arc<Tokens> {
 async fn connect(
     runtimes: &Runtimes,
     answers: Arc<Semaphore>,
+    acknowledgements: watch::Sender<Vec<DispatchId>>,
 ) -> (Arc<Mutex<Vec<DispatchId>>>, watch::Receiver<u32>) {
     let (sender, receiver) = mpsc::channel::<std::result::Result<RuntimeFrame, Status>>(65_536);
     let inbound =
@@ -459,6 +470,9 @@ async fn connect(
         while let Some(Ok(frame)) = frames.next().await {
             if let Some(Host::Fulfilled(_)) = frame.frame {
                 reads.send_modify(|read| *read += 1);
+            }
+            if let Some(Host::Ack(ack)) = &frame.frame {
+                acknowledgements.send_modify(|all| all.push(DispatchId::from_slice(&ack.dispatch_id).unwrap()));
             }
             if let Some(Host::Call(call)) = frame.frame {
                 given.lock().unwrap().push(DispatchId::from_slice(&call.dispatch_id).unwrap());
