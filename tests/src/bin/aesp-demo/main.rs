@@ -3,6 +3,7 @@
 mod bridges;
 mod cost;
 mod mcp;
+mod office;
 mod privacy;
 mod report;
 mod screen;

@@ -11,6 +11,7 @@ use tokio::{process::Command, time::Instant};
 
 use crate::{
     bridges::{self, Server},
+    office,
     report::Report,
     screen::say,
 };
@@ -68,12 +69,14 @@ impl Stage {
         for server in &servers[..3] {
             drafts.extend(bridges::adopt(&host, &acme, server, &READS).await?);
         }
+        let office = office::server(&host)?;
+        drafts.extend(office::import(&host, &acme, &office).await?);
         let slow = Contract::new("prepare_report")
             .takes(&object(&json!({ "title": { "type": "string" } })))
             .effects(Effects::ReadOnly);
         acme.offer(slow).await?;
         let mut bridges = Vec::new();
-        for server in servers {
+        for server in servers.into_iter().chain([office]) {
             let process = bridges::start(&host, &server, &[&acme]).await?;
             bridges.push((server, process));
         }
@@ -94,7 +97,7 @@ impl Stage {
         let stranger = globex.account("visitor", &["caller"]).await?.client(&host)?.session(HOUR).await?;
         let shown = vec![
             format!(
-                "tenants acme and globex; {} drafts imported from three servers and activated",
+                "tenants acme and globex; {} drafts imported from four servers and activated",
                 drafts.len()
             ),
             "account assistant of acme may read; account visitor of globex may call all that globex has"
@@ -132,7 +135,7 @@ impl Stage {
 }
 
 fn name(server: &Server) -> String {
-    let program = server.line.first().map(Path::new).and_then(Path::file_name);
+    let program = server.line.iter().map(Path::new).filter_map(Path::file_name).find(|name| *name != "python");
     program.unwrap_or_default().to_string_lossy().into_owned()
 }
 
