@@ -35,7 +35,8 @@ async fn a_result_that_a_full_audit_queue_refuses_is_not_acknowledged() {
         pipeline.answers.add_permits(1);
         (committing, waiting)
     };
-    let (answer, (committing, waiting)) = join(pipeline.call("write", "first".into(), HELD), fill_queue).await;
+    let (answer, (committing, waiting)) =
+        join(pipeline.call("write", "first".into(), HELD), fill_queue).await;
     answer.expect_err("no answer without a record");
     staged.commits.release();
     committing.await.unwrap();
@@ -48,7 +49,11 @@ async fn a_result_that_a_full_audit_queue_refuses_is_not_acknowledged() {
     let acknowledged = acknowledged.wait_for(|all| all.contains(&dispatches[1])).await.unwrap().clone();
     assert_eq!(acknowledged, [dispatches[1]]);
 
-    let result = FunctionResult { status: ResultStatus::Success.into(), content_json: HELD.into(), ..Default::default() };
+    let result = FunctionResult {
+        status: ResultStatus::Success.into(),
+        content_json: HELD.into(),
+        ..Default::default()
+    };
     let again = ToolResult { result: Some(result), ..Default::default() };
     assert_eq!(pipeline.late.settle("spiffe://test/runtime", dispatches[0], again).await, Settled::Recorded);
     assert_eq!(pipeline.status("first").await, InvocationStatus::InvocationSucceeded);

@@ -71,7 +71,11 @@ impl Agent {
     }
 
     /// Returns the text of a tool's result, or else that of the refusal.
-    pub(crate) async fn attempt(&self, tool: &str, arguments: Value) -> anyhow::Result<Result<String, String>> {
+    pub(crate) async fn attempt(
+        &self,
+        tool: &str,
+        arguments: Value,
+    ) -> anyhow::Result<Result<String, String>> {
         let result = self.0.call(tool, arguments, json!({})).await?;
         let text = result["content"][0]["text"].as_str().context("the result has no text")?;
         let text = Vec::from_iter(text.split_whitespace()).join(" ");

@@ -135,7 +135,8 @@ impl Stage {
 }
 
 fn name(server: &Server) -> String {
-    let program = server.line.iter().map(Path::new).filter_map(Path::file_name).find(|name| *name != "python");
+    let program =
+        server.line.iter().map(Path::new).filter_map(Path::file_name).find(|name| *name != "python");
     program.unwrap_or_default().to_string_lossy().into_owned()
 }
 

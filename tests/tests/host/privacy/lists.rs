@@ -9,7 +9,8 @@ use super::{Officer, assert_masked, import_stub};
 async fn lists_show_no_value_and_what_they_name_can_still_be_used() {
     let world = World::new().await.unwrap();
     let to = json!({ "type": "string", "default": "charles@example.org" });
-    let schema = json!({ "type": "object", "properties": { "to": to, "last_name": { "title": "Last Name" } } });
+    let schema =
+        json!({ "type": "object", "properties": { "to": to, "last_name": { "title": "Last Name" } } });
     let uri = "crm://customers/ada@example.org";
     let lists = json!({
         "tools/list": { "tools": [{ "name": "mail", "description": "Mails ada@example.org.", "inputSchema": schema }] },
@@ -27,7 +28,10 @@ async fn lists_show_no_value_and_what_they_name_can_still_be_used() {
     let list = async |kind: &str| {
         let listed = client.ask(&format!("{kind}/list"), json!({})).await.unwrap()["result"][kind].take();
         assert_masked(&listed);
-        assert!(listed.to_string().contains("<EMAIL_ADDRESS_") && !listed.to_string().contains("ada_"), "{listed}");
+        assert!(
+            listed.to_string().contains("<EMAIL_ADDRESS_") && !listed.to_string().contains("ada_"),
+            "{listed}"
+        );
         listed.as_array().unwrap().clone()
     };
 

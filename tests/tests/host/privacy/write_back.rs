@@ -22,12 +22,15 @@ impl Office {
     async fn open() -> Self {
         let world = World::new().await.unwrap();
         let any = json!({ "type": "object" });
-        for (name, effects) in [("read", Effects::ReadOnly), ("notes", Effects::ReadOnly), ("mail", Effects::Idempotent)] {
+        for (name, effects) in
+            [("read", Effects::ReadOnly), ("notes", Effects::ReadOnly), ("mail", Effects::Idempotent)]
+        {
             world.acme.offer(Contract::new(name).takes(&any).effects(effects)).await.unwrap();
         }
         world.acme.offer(Contract::new("customers")).await.unwrap();
         let shop = Shop::default();
-        let runtime = shop.serve(world.runtime().unwrap()).tool("read", async |_, _| Ok(json!({ "text": FILE })));
+        let runtime =
+            shop.serve(world.runtime().unwrap()).tool("read", async |_, _| Ok(json!({ "text": FILE })));
         let worker = Worker::start(runtime).await.unwrap();
         let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
         Self { world, shop, client, _worker: worker }
@@ -36,7 +39,10 @@ impl Office {
     async fn read(&self) -> String {
         let result = self.client.call("read", json!({}), json!({})).await.unwrap();
         let seen = result["structuredContent"]["text"].as_str().unwrap().to_owned();
-        assert!(!seen.contains("Otter") && !seen.contains("marit") && seen.contains("password=None"), "{seen}");
+        assert!(
+            !seen.contains("Otter") && !seen.contains("marit") && seen.contains("password=None"),
+            "{seen}"
+        );
         seen
     }
 
@@ -57,7 +63,10 @@ async fn a_tool_that_changes_things_gets_no_placeholder_until_the_rules_let_it()
     let officer = Officer::of(&office.world.host, &office.world.acme).await;
     let later = office.client.clone().shake_hands().await.unwrap();
     for action in ["redact", "partial", "hash", "tokenize"] {
-        officer.write("rules.json", &json!({ "rules": [{ "direction": "results", "action": action }] }).to_string());
+        officer.write(
+            "rules.json",
+            &json!({ "rules": [{ "direction": "results", "action": action }] }).to_string(),
+        );
         officer.run("privacy enable --file rules.json").await;
         let seen = office.read().await;
         for client in [&office.client, &later] {
@@ -65,7 +74,10 @@ async fn a_tool_that_changes_things_gets_no_placeholder_until_the_rules_let_it()
             assert!(refusal.contains("aesp privacy enable --placeholder-tool mail"), "{refusal}");
         }
         assert_eq!(office.pass(&office.client, "notes", &seen).await.unwrap(), seen);
-        assert_eq!(office.pass(&office.client, "mail", "[SECTION] DEBUG=true").await.unwrap(), "[SECTION] DEBUG=true");
+        assert_eq!(
+            office.pass(&office.client, "mail", "[SECTION] DEBUG=true").await.unwrap(),
+            "[SECTION] DEBUG=true"
+        );
     }
     officer.run("privacy enable --placeholder-tool mail").await;
     let seen = office.read().await;

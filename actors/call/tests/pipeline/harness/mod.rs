@@ -89,7 +89,11 @@ impl Pipeline {
     }
 
     /// As [`Pipeline::start_at`], with other bounds for the audit writers.
-    pub(crate) async fn start_with(store: Store, clock: Arc<dyn Clock>, options: aesp_audit::Options) -> Self {
+    pub(crate) async fn start_with(
+        store: Store,
+        clock: Arc<dyn Clock>,
+        options: aesp_audit::Options,
+    ) -> Self {
         let (entropy, now) = (Entropy::from_system(), clock.now());
         store.initialise().await.unwrap();
         let token = {
@@ -472,7 +476,8 @@ async fn connect(
                 reads.send_modify(|read| *read += 1);
             }
             if let Some(Host::Ack(ack)) = &frame.frame {
-                acknowledgements.send_modify(|all| all.push(DispatchId::from_slice(&ack.dispatch_id).unwrap()));
+                acknowledgements
+                    .send_modify(|all| all.push(DispatchId::from_slice(&ack.dispatch_id).unwrap()));
             }
             if let Some(Host::Call(call)) = frame.frame {
                 given.lock().unwrap().push(DispatchId::from_slice(&call.dispatch_id).unwrap());
