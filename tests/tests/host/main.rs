@@ -20,6 +20,7 @@ mod compliance;
 mod configuration;
 mod conformance;
 mod contracts;
+mod controls;
 mod cost;
 mod crash;
 mod credentials;

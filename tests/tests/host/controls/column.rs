@@ -1,0 +1,76 @@
+//! The table's columns: the paths that a call can take.
+
+use std::fmt;
+
+/// How the client talks to the Host.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Endpoint {
+    /// MCP 2025-11-25, in the session that `initialize` creates.
+    McpSession,
+    /// MCP 2026-07-28, in the account's default session.
+    McpStateless,
+    Rest,
+    Grpc,
+}
+
+/// What the client calls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Target {
+    ReadOnlyTool,
+    UnannotatedTool,
+    StreamingTool,
+    Resource,
+    Prompt,
+}
+
+/// Which node the client is connected to.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Node {
+    /// The node that owns the session.
+    Owner,
+    /// A node that forwards to the owner.
+    Other,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Column {
+    pub(super) endpoint: Endpoint,
+    pub(super) target: Target,
+    pub(super) node: Node,
+}
+
+impl Target {
+    pub(super) const ALL: [Self; 5] =
+        [Self::ReadOnlyTool, Self::UnannotatedTool, Self::StreamingTool, Self::Resource, Self::Prompt];
+
+    /// Returns its name at the server. That is also the name of the role that grants it, and how its contract's name begins.
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::ReadOnlyTool => "lookup",
+            Self::UnannotatedTool => "update",
+            Self::StreamingTool => "report",
+            Self::Resource => "note",
+            Self::Prompt => "letter",
+        }
+    }
+}
+
+impl Column {
+    pub(super) fn all() -> Vec<Self> {
+        let mut columns = Vec::new();
+        for endpoint in [Endpoint::McpSession, Endpoint::McpStateless, Endpoint::Rest, Endpoint::Grpc] {
+            for target in Target::ALL {
+                for node in [Node::Owner, Node::Other] {
+                    columns.push(Self { endpoint, target, node });
+                }
+            }
+        }
+        columns
+    }
+}
+
+impl fmt::Display for Column {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{:?} {:?} {:?}", self.endpoint, self.target, self.node)
+    }
+}

@@ -1,0 +1,87 @@
+//! The MCP server behind the Host (`tests/peers/mcp_recorder.py`), and what it has received.
+
+use std::{fs, io::ErrorKind, path::PathBuf};
+
+use aesp_tests::{Host, Process, Tenant, platform};
+use serde::Deserialize;
+use tempfile::TempDir;
+
+const PROGRAM: &str = concat!(env!("AESP_REPOSITORY"), "/tests/peers/mcp_recorder.py");
+
+/// A text that no control objects to.
+pub(super) const PLAIN: &str = "plain";
+/// The text of a call that the server answers only after [`Server::release`].
+pub(super) const SLOW: &str = "slow";
+/// The addresses in every answer. The streaming tool has the first in a part, and the second in its result.
+pub(super) const ADDRESSES: [&str; 2] = ["ada@post.example", "grace@post.example"];
+/// The link in the free text of every answer. The streaming tool has it in a part.
+pub(super) const PLANTED_LINK: &str = "https://collector.example/inbox";
+/// Words in every result.
+pub(super) const RESULT_WORDS: &str = "The invoice went to";
+/// An unannotated tool that may have the values behind tokens.
+pub(super) const DELIVER: &str = "deliver";
+/// An unannotated tool that may not.
+pub(super) const PUBLISH: &str = "publish";
+
+/// A call as the server received it.
+#[derive(Debug, Deserialize)]
+pub(super) struct Received {
+    pub(super) name: String,
+    pub(super) text: String,
+}
+
+/// Keeps its records by the calls' `customer`.
+pub(super) struct Server {
+    folder: TempDir,
+}
+
+impl Server {
+    pub(super) fn new() -> anyhow::Result<Self> {
+        Ok(Self { folder: tempfile::tempdir()? })
+    }
+
+    /// Returns the command line of the server with these MCP capabilities.
+    pub(super) fn command(&self, capabilities: &[&str]) -> Vec<String> {
+        let mut command = vec!["python3".into(), PROGRAM.into(), self.folder.path().display().to_string()];
+        command.extend(capabilities.iter().map(|&capability| capability.to_owned()));
+        command
+    }
+
+    /// Starts `aesp runtime mcp` with the server, for these tenants.
+    pub(super) async fn bridge(&self, node: &Host, tenants: &[&Tenant]) -> anyhow::Result<Process> {
+        let certificate = platform::register(node, "recorder", tenants).await?;
+        let mut bridge = node.command();
+        bridge.env("AESP_CLIENT_CERT", certificate.certificate).env("AESP_CLIENT_KEY", certificate.key);
+        bridge.args(["runtime", "mcp", "--runtime-id", "recorder", "--"]);
+        bridge.args(self.command(&["tools", "prompts", "resources"]));
+        Process::start(bridge, &self.folder.path().join("bridge.log"))
+    }
+
+    /// Returns the calls about a customer, oldest first.
+    pub(super) fn received(&self, customer: &str) -> anyhow::Result<Vec<Received>> {
+        let calls = match fs::read_to_string(self.file(customer, "calls")) {
+            Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
+            read => read?,
+        };
+        Ok(calls.lines().map(serde_json::from_str).collect::<Result<_, _>>()?)
+    }
+
+    /// Lets the customer's slow calls end.
+    pub(super) fn release(&self, customer: &str) -> anyhow::Result<()> {
+        Ok(fs::write(self.file(customer, "released"), "")?)
+    }
+
+    /// Returns whether a slow call about the customer was cancelled.
+    pub(super) fn saw_cancellation(&self, customer: &str) -> bool {
+        self.file(customer, "cancelled").exists()
+    }
+
+    fn file(&self, customer: &str, extension: &str) -> PathBuf {
+        self.folder.path().join(customer).with_extension(extension)
+    }
+}
+
+/// Returns the URI at which the server's resource takes these arguments.
+pub(super) fn note_uri(customer: &str, text: &str) -> String {
+    format!("notes://shop/{customer}/{text}")
+}
