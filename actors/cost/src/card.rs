@@ -101,7 +101,7 @@ impl Rate {
         let ended = |name: &String| {
             [Ended::Failed, Ended::Refused, Ended::Replayed]
                 .into_iter()
-                .find(|ended| ended.name().eq_ignore_ascii_case(name.trim()))
+                .find(|ended| aesp_proto::choice::matches(name.trim(), ended.name()))
                 .ok_or_else(|| {
                     Error::invalid(format!("charge has {name:?}, and takes failed, refused or replayed"))
                 })

@@ -16,7 +16,7 @@ static COMPILED: LazyLock<Cache<String, Arc<Rules>>> = LazyLock::new(|| Cache::n
 
 /// What happens to a value. The order is that of strictness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum Action {
     /// It passes, and only its labels are recorded.
     Allow,
@@ -34,10 +34,11 @@ pub enum Action {
     /// The call is refused, or its result withheld.
     Refuse,
 }
+aesp_proto::any_case!(Action);
 
 /// Where in a call data are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum Direction {
     /// On their way to the tool.
     Arguments,
@@ -45,6 +46,7 @@ pub enum Direction {
     #[serde(alias = "result")]
     Results,
 }
+aesp_proto::any_case!(Direction);
 
 /// Whether a tenant's calls are scanned and masked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -88,16 +90,15 @@ struct Written {
     placeholder_tools: Vec<String>,
 }
 
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(remote = "Self", rename_all = "lowercase")]
 enum Preset {
-    #[serde(alias = "GDPR")]
     Gdpr,
-    #[serde(alias = "HIPAA")]
     Hipaa,
-    #[serde(alias = "PCI", alias = "pci-dss")]
+    #[serde(alias = "pci-dss")]
     Pci,
 }
+aesp_proto::any_case!(Preset);
 
 /// An empty list matches everything.
 #[derive(Debug, Deserialize)]
@@ -131,7 +132,7 @@ impl Action {
     /// Reads a policy's obligation: `mask:ACTION`, or the action alone. A `mask:` that names no action refuses.
     #[must_use]
     pub fn of_obligation(text: &str) -> Option<Self> {
-        let named = |name: &str| serde_json::from_value(name.trim().to_lowercase().into()).ok();
+        let named = |name: &str| serde_json::from_value(name.trim().into()).ok();
         match text.strip_prefix("mask:") {
             Some(name) => named(name).or(Some(Self::Refuse)),
             None => named(text),

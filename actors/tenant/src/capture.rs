@@ -1,14 +1,14 @@
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 /// The name that stands for every tool that is not named.
 const OTHERS: &str = "*";
 const TEXT_BYTES: usize = 16_384;
 
 /// How much of a tool's arguments and results the audit log keeps.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(remote = "Self", rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Capture {
     /// Their keyed digests.
     Digest,
@@ -18,6 +18,7 @@ pub enum Capture {
     /// Also the content.
     Content,
 }
+aesp_proto::any_case!(Capture);
 
 /// What a tenant chose, by the name of the tool.
 #[derive(Debug, Default)]

@@ -111,6 +111,7 @@ pub async fn set(
     by: (PrincipalId, Timestamp, &str),
 ) -> Result<Value, Error> {
     let key = Key::find(key)?;
+    let value = key.canonical(value);
     key.check(value)?;
     write(tx, tenant, key, Some(value.to_owned()), expected_version, by).await
 }

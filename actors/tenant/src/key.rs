@@ -259,6 +259,15 @@ impl Key {
         }
     }
 
+    /// Returns a value as it is stored: a choice in the key's own spelling, and any other text as it is.
+    #[must_use]
+    pub fn canonical<'a>(&self, text: &'a str) -> &'a str {
+        match self.form {
+            Form::Choice(choices) => aesp_proto::choice::find(text, choices).unwrap_or(text),
+            _ => text,
+        }
+    }
+
     /// Checks that `text` is a value of this key. The refusal never repeats the text, which may be a secret.
     ///
     /// # Errors

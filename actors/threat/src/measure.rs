@@ -18,7 +18,7 @@ const MAX_RISKS: usize = 1_000;
 
 /// What can be done about a threat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[serde(remote = "Self", rename_all = "snake_case")]
 pub enum Action {
     /// Refuses everything in a session.
     EndSession,
@@ -43,6 +43,7 @@ pub enum Action {
     /// Tells a receiver.
     Webhook,
 }
+aesp_proto::any_case!(Action);
 
 impl Action {
     /// Reads its name, with `-` or `_`.
@@ -50,7 +51,7 @@ impl Action {
     /// # Errors
     /// `INVALID_REQUEST`, with the names.
     pub fn parse(name: &str) -> Result<Self, Error> {
-        serde_json::from_value(name.to_lowercase().replace('-', "_").into())
+        serde_json::from_value(name.into())
             .map_err(|error| Error::invalid(format!("action: {error}")))
     }
 

@@ -42,7 +42,7 @@ pub struct Settings {
 impl Settings {
     /// Reads the values that are set and valid.
     pub fn new<'a>(value: impl Fn(&str) -> Option<&'a str>) -> Self {
-        let is = |key, word: &str| value(key).is_some_and(|value| value.eq_ignore_ascii_case(word));
+        let is = |key, word: &str| value(key).is_some_and(|value| aesp_proto::choice::matches(value, word));
         let modes = [("off", Mode::Off), ("approve", Mode::Approve)];
         Self {
             mode: modes
@@ -61,7 +61,7 @@ impl Settings {
     /// What is wrong with it, as the end of a sentence about the key.
     pub fn check(key: &str, text: &str) -> Result<(), String> {
         let one_of = |words: &[&str]| {
-            let is_one = words.iter().any(|word| text.eq_ignore_ascii_case(word));
+            let is_one = aesp_proto::choice::find(text, words).is_some();
             if is_one { Ok(()) } else { Err(format!("must be one of {}", words.join(", "))) }
         };
         match key {

@@ -23,9 +23,8 @@ pub struct ContractFile {
     /// JSON Schema of one part of a stream.
     #[serde(default)]
     chunk_schema: Option<Value>,
-    #[serde(deserialize_with = "any_case")]
     effects: Effects,
-    #[serde(alias = "risk_assessment", deserialize_with = "any_case")]
+    #[serde(alias = "risk_assessment")]
     risk: Risk,
     timeout_ms: u32,
     #[serde(default, alias = "security_classification")]
@@ -110,27 +109,23 @@ impl From<Traits> for v1::ContractTraits {
     }
 }
 
-/// Reads an enumerated value in any letter case, with hyphens or underscores.
-fn any_case<'de, D: serde::Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<T, D::Error> {
-    let name = String::deserialize(deserializer)?.to_lowercase().replace('-', "_");
-    T::deserialize(serde::de::value::StringDeserializer::new(name))
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Debug, serde::Serialize, Deserialize)]
+#[serde(remote = "Self", rename_all = "snake_case")]
 enum Effects {
     ReadOnly,
     Idempotent,
     NonIdempotent,
 }
+aesp_proto::any_case!(Effects);
 
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Debug, serde::Serialize, Deserialize)]
+#[serde(remote = "Self", rename_all = "snake_case")]
 enum Risk {
     Low,
     Medium,
     High,
 }
+aesp_proto::any_case!(Risk);
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]

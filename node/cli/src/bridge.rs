@@ -52,8 +52,8 @@ struct Server {
 }
 
 /// What a server may ask of its callers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, ValueEnum)]
-#[serde(rename_all = "lowercase")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, Deserialize, ValueEnum)]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub(crate) enum Asking {
     /// Input from the user.
     Elicitation,
@@ -62,6 +62,7 @@ pub(crate) enum Asking {
     /// The directories in which the caller works.
     Roots,
 }
+aesp_proto::any_case!(Asking);
 
 impl Asking {
     pub(crate) fn abilities(all: &[Self]) -> Abilities {

@@ -139,9 +139,8 @@ impl From<Status> for v1::ContractStatus {
 
 /// Reads a classification in any letter case. An empty one selects all.
 fn classification(text: &str) -> Result<String, &'static str> {
-    let name = text.to_uppercase();
-    let known = ["", "PUBLIC", "INTERNAL", "CONFIDENTIAL", "RESTRICTED"].contains(&name.as_str());
-    known.then_some(name).ok_or("use PUBLIC, INTERNAL, CONFIDENTIAL or RESTRICTED")
+    let found = aesp_proto::choice::find(text, &["", "PUBLIC", "INTERNAL", "CONFIDENTIAL", "RESTRICTED"]);
+    found.map(str::to_owned).ok_or("use PUBLIC, INTERNAL, CONFIDENTIAL or RESTRICTED")
 }
 
 impl Tool {

@@ -29,7 +29,7 @@ pub struct Keys {
 
 /// Who holds the master key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum KeysProvider {
     /// A file of this machine.
     #[default]
@@ -41,6 +41,7 @@ pub enum KeysProvider {
     /// A hardware security module.
     Pkcs11,
 }
+aesp_proto::any_case!(KeysProvider);
 
 impl KeysProvider {
     /// Returns its name in the configuration.

@@ -316,10 +316,11 @@ impl Default for Log {
 
 /// The shape of log lines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum LogFormat {
     /// One JSON object a line.
     Json,
     /// For people.
     Text,
 }
+aesp_proto::any_case!(LogFormat);

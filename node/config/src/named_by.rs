@@ -3,7 +3,7 @@ use serde::{Deserialize, Serialize};
 /// A name in a certificate that can say who its holder is. Identities of other kinds than the first two say which they are, so that nobody
 /// is taken for somebody else whose name reads alike.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum NamedBy {
     /// The one URI, which must be a SPIFFE id.
     Spiffe,
@@ -16,6 +16,7 @@ pub enum NamedBy {
     /// The whole subject: `subject:C=DE,O=Example,CN=Ada`.
     Subject,
 }
+aesp_proto::any_case!(NamedBy);
 
 impl NamedBy {
     /// What holds unless the configuration says otherwise.

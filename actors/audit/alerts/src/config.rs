@@ -79,7 +79,7 @@ pub struct Receiver {
 
 /// What a receiver is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum Kind {
     /// Prometheus' Alertmanager, API v2.
     #[default]
@@ -95,6 +95,7 @@ pub enum Kind {
     /// A Microsoft Teams workflow that posts Adaptive Cards.
     Teams,
 }
+aesp_proto::any_case!(Kind);
 
 impl Kind {
     /// Returns its name in the configuration.

@@ -108,7 +108,7 @@ pub struct RuleForm {
 
 /// What sort of condition a rule has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[serde(remote = "Self", rename_all = "snake_case")]
 pub enum Kind {
     /// Many events within a window.
     #[default]
@@ -126,6 +126,7 @@ pub enum Kind {
     /// Several steps within a window.
     Sequence,
 }
+aesp_proto::any_case!(Kind);
 
 /// A step of a sequence.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -140,7 +141,7 @@ pub struct Step {
 
 /// From when an absence counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[serde(remote = "Self", rename_all = "snake_case")]
 pub enum Armed {
     /// From the first event on: what never came is not missed.
     #[default]
@@ -148,6 +149,7 @@ pub enum Armed {
     /// From when the rule began.
     AtOnce,
 }
+aesp_proto::any_case!(Armed);
 
 impl Armed {
     fn is_default(&self) -> bool {
@@ -286,7 +288,7 @@ pub struct Expected {
 
 /// What becomes of an alert.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum Became {
     /// It begins.
     #[default]
@@ -294,6 +296,7 @@ pub enum Became {
     /// It ends.
     Resolved,
 }
+aesp_proto::any_case!(Became);
 
 impl Became {
     /// Returns its name.

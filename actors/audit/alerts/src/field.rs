@@ -42,6 +42,7 @@ impl Field {
     /// # Errors
     /// What would be right.
     pub(crate) fn parse(name: &str) -> Result<Self, String> {
+        let name = aesp_proto::choice::find(name, &FIELDS).unwrap_or(name);
         let label = match name.strip_prefix(OWN) {
             Some(own) => own,
             None if FIELDS.contains(&name) => name,

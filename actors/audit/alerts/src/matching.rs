@@ -187,14 +187,12 @@ fn read<T>(texts: &[String], one: impl Fn(&str) -> Option<T>, wrong: &str) -> Re
 
 /// Reads the name of an event type: `TOOL_INVOCATION`, or `tool-invocation`.
 pub(crate) fn event_type(text: &str) -> Option<EventType> {
-    let name = text.to_uppercase().replace('-', "_");
-    EventType::from_str_name(&name).filter(|kind| *kind != EventType::Unspecified)
+    aesp_proto::choice::wire::<EventType>("EventType", text).filter(|kind| *kind != EventType::Unspecified)
 }
 
-/// Reads an outcome, in large or small letters.
+/// Reads an outcome: `denied`, or `OUTCOME_DENIED`.
 pub(crate) fn outcome(text: &str) -> Option<Outcome> {
-    let name = format!("OUTCOME_{}", text.to_uppercase());
-    Outcome::from_str_name(&name).filter(|outcome| *outcome != Outcome::Unspecified)
+    aesp_proto::choice::wire::<Outcome>("Outcome", text).filter(|outcome| *outcome != Outcome::Unspecified)
 }
 
 /// Tells whether the event is about alerts, and made by their own duties: rules never see those, or alerts about alerts would never end.

@@ -101,7 +101,7 @@ pub(crate) struct Manner {
 
 /// Which alerts go into one message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum GroupBy {
     /// Those of one rule.
     #[default]
@@ -111,6 +111,7 @@ pub enum GroupBy {
     /// Each by itself.
     Alert,
 }
+aesp_proto::any_case!(GroupBy);
 
 impl GroupBy {
     /// Names the group of an alert.

@@ -3,7 +3,7 @@ use serde::{Deserialize, Serialize};
 
 /// How much an event is worth a look. The same in every format, whose numbers follow from it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum Severity {
     /// Something went as it should.
     #[default]
@@ -17,6 +17,7 @@ pub enum Severity {
     /// A risk of nine tenths and more.
     Critical,
 }
+aesp_proto::any_case!(Severity);
 
 const HIGH_RISK: f64 = 0.7;
 const CRITICAL_RISK: f64 = 0.9;

@@ -1,7 +1,7 @@
 use std::collections::BTreeMap;
 
 use aesp_audit::{RetentionClass, RetentionPolicy, RetentionRule, STANDARD, STANDARD_CLASS};
-use aesp_proto::{PrincipalId, TenantId, Timestamp, v1::EventType};
+use aesp_proto::{PrincipalId, TenantId, Timestamp, choice, v1::EventType};
 use aesp_storage::{Kind, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
@@ -104,9 +104,9 @@ pub async fn set_policy(
         classes.insert(class, RetentionClass { name: rule.name.clone(), days: rule.days });
         rules.push(RetentionRule {
             class,
-            event_types: rule.event_types.clone(),
+            event_types: rule.event_types.iter().filter_map(|text| event_type(text)).map(str::to_owned).collect(),
             action_prefix: rule.action_prefix.clone(),
-            classifications: rule.classifications.clone(),
+            classifications: rule.classifications.iter().filter_map(|text| classification(text)).map(str::to_owned).collect(),
         });
     }
     if classes.len() > MOST_CLASSES {
@@ -156,13 +156,13 @@ fn check(new: &NewPolicy, limits: &Limits) -> Result<(), Error> {
         if *days.entry(name).or_insert(rule.days) != rule.days {
             return refuse(format!("the rules called {name} say different days"));
         }
-        if let Some(kind) = rule.event_types.iter().find(|kind| !is_event_type(kind)) {
+        if let Some(kind) = rule.event_types.iter().find(|kind| event_type(kind).is_none()) {
             return refuse(format!("{kind} is no event type"));
         }
         if rule.action_prefix.len() > TEXT_BYTES {
             return refuse(format!("an action prefix has at most {TEXT_BYTES} bytes"));
         }
-        if let Some(other) = rule.classifications.iter().find(|one| !CLASSIFICATIONS.contains(&one.as_str()))
+        if let Some(other) = rule.classifications.iter().find(|one| classification(one).is_none())
         {
             return refuse(format!("{other} is no classification: {}", CLASSIFICATIONS.join(", ")));
         }
@@ -171,8 +171,14 @@ fn check(new: &NewPolicy, limits: &Limits) -> Result<(), Error> {
     new.standard_days.map_or(Ok(()), |days| check_days(STANDARD, days, limits))
 }
 
-fn is_event_type(name: &str) -> bool {
-    EventType::from_str_name(name).is_some_and(|kind| kind != EventType::Unspecified)
+/// Returns the name of an event type as events have it.
+fn event_type(text: &str) -> Option<&'static str> {
+    let kind: EventType = choice::wire("EventType", text)?;
+    (kind != EventType::Unspecified).then(|| kind.as_str_name())
+}
+
+fn classification(text: &str) -> Option<&'static str> {
+    choice::find(text, &CLASSIFICATIONS)
 }
 
 fn check_days(name: &str, days: u32, limits: &Limits) -> Result<(), Error> {

@@ -68,7 +68,7 @@ pub struct Config {
 
 /// What a sink is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum Kind {
     /// RFC 5424 messages over TLS, as RFC 5425 has it.
     #[default]
@@ -86,6 +86,7 @@ pub enum Kind {
     /// A signed POST of charges alone, as a batch of CloudEvents.
     Cloudevents,
 }
+aesp_proto::any_case!(Kind);
 
 impl Kind {
     /// Returns its name in the configuration.
@@ -105,7 +106,7 @@ impl Kind {
 
 /// From where a new sink gets a tenant's events.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum Start {
     /// From the moment that the sink is first known to the cluster.
     #[default]
@@ -113,6 +114,7 @@ pub enum Start {
     /// From each tenant's first event.
     Beginning,
 }
+aesp_proto::any_case!(Start);
 
 impl Default for Config {
     fn default() -> Self {

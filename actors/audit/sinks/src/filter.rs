@@ -37,8 +37,7 @@ impl Filter {
 
 /// Reads the name of an event type: `TOOL_INVOCATION`, or `tool-invocation`.
 pub(crate) fn event_type(text: &str) -> Option<EventType> {
-    let name = text.to_uppercase().replace('-', "_");
-    EventType::from_str_name(&name).filter(|kind| *kind != EventType::Unspecified)
+    aesp_proto::choice::wire::<EventType>("EventType", text).filter(|kind| *kind != EventType::Unspecified)
 }
 
 /// Reads a tenant's id.

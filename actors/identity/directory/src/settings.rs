@@ -115,15 +115,15 @@ fn connections() -> u32 {
 
 /// What a directory is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[serde(remote = "Self", rename_all = "snake_case")]
 pub enum Kind {
     /// Microsoft's, or Samba's.
-    #[serde(alias = "ACTIVE_DIRECTORY", alias = "active-directory", alias = "Active Directory")]
+    #[serde(alias = "Active Directory")]
     ActiveDirectory,
     /// Any other: OpenLDAP, 389 Directory Server and the like.
-    #[serde(alias = "LDAP", alias = "Ldap")]
     Ldap,
 }
+aesp_proto::any_case!(Kind);
 
 impl Kind {
     /// Returns its name in settings.
@@ -138,7 +138,7 @@ impl Kind {
 
 /// How groups within groups are found when somebody logs in.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[serde(remote = "Self", rename_all = "snake_case")]
 pub enum Nested {
     /// Not at all.
     Direct,
@@ -150,10 +150,11 @@ pub enum Nested {
     /// By `tokenGroups` of Active Directory, which knows security groups only.
     TokenGroups,
 }
+aesp_proto::any_case!(Nested);
 
 /// What becomes of a person whose name another principal has; see `aesp_identity::OnTakenName`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[serde(remote = "Self", rename_all = "snake_case")]
 pub enum TakenName {
     /// It stays out.
     #[default]
@@ -163,6 +164,7 @@ pub enum TakenName {
     /// It is the person that another system told of.
     Join,
 }
+aesp_proto::any_case!(TakenName);
 
 impl From<TakenName> for aesp_identity::OnTakenName {
     fn from(taken: TakenName) -> Self {

@@ -41,7 +41,7 @@ pub struct Config {
 
 /// What holds for a certificate of which nobody says whether it was revoked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum WhenUnknown {
     /// It is refused.
     #[default]
@@ -49,10 +49,11 @@ pub enum WhenUnknown {
     /// It goes as one that was not revoked.
     Accept,
 }
+aesp_proto::any_case!(WhenUnknown);
 
 /// Who makes certificates.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum IssuerKind {
     /// Nobody makes the node's: somebody puts files where `[tls]` says. The development authority makes those of Runtimes, where its key is.
     #[default]
@@ -64,6 +65,7 @@ pub enum IssuerKind {
     /// An ACME server makes the node's; the development authority those of Runtimes that enrol, for whom a node can answer no challenge.
     Acme,
 }
+aesp_proto::any_case!(IssuerKind);
 
 /// The PKI engine of Vault or OpenBao.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

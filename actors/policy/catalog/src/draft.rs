@@ -197,7 +197,7 @@ fn classification(text: &str) -> Result<Classification, Error> {
         Classification::Confidential,
         Classification::Restricted,
     ];
-    let found = all.into_iter().find(|classification| classification.as_str() == text);
+    let found = all.into_iter().find(|classification| aesp_proto::choice::matches(text, classification.as_str()));
     found.ok_or_else(|| {
         Error::InvalidContract(
             "security_classification is PUBLIC, INTERNAL, CONFIDENTIAL or RESTRICTED".into(),

@@ -96,7 +96,7 @@ fn a_draft_with_anything_wrong_is_refused() {
         assert!(refused(|d| d.effects = effects).contains("effects is"));
         assert!(refused(|d| d.risk = effects).contains("risk is"));
     }
-    assert!(refused(|d| d.security_classification = "internal".into()).contains("PUBLIC"));
+    assert!(refused(|d| d.security_classification = "secret".into()).contains("PUBLIC"));
     assert!(refused(|d| d.supports_streaming = true).contains("chunk schema"));
     assert!(refused(|d| d.chunk_schema_json = b"{}".to_vec()).contains("streaming"));
     assert!(refused(|d| d.tags = vec!["a".into(), "a".into()]).contains("tags"));

@@ -10,7 +10,7 @@ use std::{
 };
 
 use aesp_proto::{Entropy, PrincipalId, Revision, SessionId, TenantId, Timestamp, TokenId};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use toml::Value;
 
@@ -18,6 +18,7 @@ pub use self::contract::Contracts;
 use crate::{
     Act, Assignment, CallName, Data, Deadline, Decision, Error, Found, Full, History, OwnedResource, Parts,
     PolicyArguments, PolicyValue, Question, Role, Snapshot, StoredPolicy, Tool, authorize,
+    enumerations::{BUDGET_STATES, CLASSIFICATIONS, EFFECTS, ENVIRONMENTS, RISKS, canonicalize},
     schema::{Target, vocabulary},
 };
 
@@ -102,14 +103,15 @@ struct Earlier {
 }
 
 /// What one policy says to a question.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(remote = "Self", rename_all = "snake_case")]
 enum Verdict {
     Permit,
     Forbid,
     /// It does not apply.
     Nothing,
 }
+aesp_proto::any_case!(Verdict);
 
 fn invoke() -> String {
     "tool.invoke".into()
@@ -147,13 +149,14 @@ pub fn run_tests_against(text: &str, table: &str, contracts: Contracts<'_>) -> R
     if table.len() > MAX_TABLE_BYTES {
         return Err(Error::Invalid(format!("the tests are longer than {MAX_TABLE_BYTES} bytes")));
     }
-    let table: Table = toml::from_str(table).map_err(|error| {
+    let mut table: Table = toml::from_str(table).map_err(|error| {
         let before = error.span().and_then(|span| table.get(..span.start)).unwrap_or_default();
         Error::Invalid(format!("the tests, line {}: {}", before.matches('\n').count() + 1, error.message()))
     })?;
     if table.test.len() > MAX_CASES {
         return Err(Error::Invalid(format!("a policy has at most {MAX_CASES} tests")));
     }
+    table.test.iter_mut().for_each(Case::canonicalize);
     let questions = table.test.iter().zip(0_u32..).map(|(case, number)| case.question(number));
     let questions = questions.collect::<Result<Vec<_>, _>>()?;
     let policy =
@@ -241,6 +244,26 @@ impl Verdict {
 }
 
 impl Case {
+    /// Spells its enumerated values as real requests do.
+    fn canonicalize(&mut self) {
+        for (given, values) in [
+            (&mut self.effects, EFFECTS),
+            (&mut self.risk, RISKS),
+            (&mut self.classification, CLASSIFICATIONS),
+            (&mut self.data_classification, CLASSIFICATIONS),
+            (&mut self.environment, ENVIRONMENTS),
+            (&mut self.budget, BUDGET_STATES),
+        ] {
+            if let Some(text) = given {
+                canonicalize(text, values);
+            }
+        }
+        self.principal_kind.make_ascii_uppercase();
+        for earlier in &mut self.history {
+            canonicalize(&mut earlier.classification, CLASSIFICATIONS);
+        }
+    }
+
     fn history(&self, now: Timestamp) -> Result<History, Full> {
         let mut earlier: Vec<_> = self.history.iter().collect();
         earlier.sort_by_key(|earlier| std::cmp::Reverse(earlier.seconds_ago));

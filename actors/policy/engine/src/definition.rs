@@ -4,7 +4,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use cedar_policy::{Policy, PolicyId};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::{
     engine::{Cel, DecisionPoint, Engine},
@@ -46,14 +46,15 @@ struct Rule {
     parameters: Parameters,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "UPPERCASE")]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(remote = "Self", rename_all = "UPPERCASE")]
 enum Effect {
     Allow,
     Deny,
     /// Decides nothing; the record of what others permit says that it applied.
     Audit,
 }
+aesp_proto::any_case!(Effect);
 
 /// What annotations are to Cedar.
 #[derive(Default, Deserialize)]

@@ -28,6 +28,7 @@ mod decision;
 mod definition;
 mod engine;
 mod entities;
+mod enumerations;
 mod error;
 mod groups;
 mod history;

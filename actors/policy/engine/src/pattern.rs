@@ -2,9 +2,8 @@
 
 use semver::Version;
 
-use crate::role::Extent;
+use crate::{enumerations::CLASSIFICATIONS, role::Extent};
 
-const CLASSIFICATIONS: [&str; 4] = ["PUBLIC", "INTERNAL", "CONFIDENTIAL", "RESTRICTED"];
 const MAX_NAME_BYTES: usize = 64;
 
 /// Tells whether a contract can have this name: a letter or underscore, then at most 63 letters, digits, underscores or hyphens.

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Error,
+    enumerations::canonicalize_resource,
     index::Entry,
     pattern,
     schema::{ActionIndex, Target, Vocabulary, uid, vocabulary},
@@ -234,6 +235,19 @@ impl Role {
     #[must_use]
     pub fn with_prefixes(mut self) -> Self {
         self.prefixes = self.resources().filter(|one| pattern::prefix(one).is_some()).cloned().collect();
+        self
+    }
+
+    /// Returns the role with its classifications in capitals. Those that it had `before` stay as they are: in another letter case they
+    /// granted nothing, and must not begin to.
+    #[must_use]
+    pub fn canonical(mut self, before: Option<&Self>) -> Self {
+        let kept: BTreeSet<&String> = before.into_iter().flat_map(Self::resources).collect();
+        for resource in self.grants.iter_mut().flat_map(|grant| &mut grant.resources) {
+            if !kept.contains(&*resource) {
+                canonicalize_resource(resource);
+            }
+        }
         self
     }
 

@@ -79,7 +79,7 @@ impl FromStr for Sort {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
-        Self::ALL.into_iter().find(|sort| sort.as_str() == text).ok_or_else(|| {
+        Self::ALL.into_iter().find(|sort| aesp_proto::choice::matches(text, sort.as_str())).ok_or_else(|| {
             let names = Self::ALL.map(Self::as_str).join(", ");
             Error::Invalid(format!("what can be approved is one of {names}"))
         })

@@ -40,9 +40,9 @@ impl Entitlement {
             1..=MAX_NAME_BYTES => name.to_owned(),
             _ => return Err(Error::Invalid(format!("name has 1 to {MAX_NAME_BYTES} bytes"))),
         };
-        match kind {
-            "tool" => Ok(Self::Tool(name)),
-            "role" => Ok(Self::Role(name)),
+        match aesp_proto::choice::find(kind, &["tool", "role"]) {
+            Some("tool") => Ok(Self::Tool(name)),
+            Some("role") => Ok(Self::Role(name)),
             _ => Err(Error::Invalid("kind is tool or role".into())),
         }
     }

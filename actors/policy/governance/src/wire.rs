@@ -94,13 +94,13 @@ fn condition(wire: Option<v1::ApprovalCondition>) -> Result<Condition, Error> {
     let min_risk = match wire.min_risk.as_str() {
         "" => None,
         text => {
-            Some(RISKS.into_iter().find(|risk| risk.as_str() == text).ok_or_else(|| least(text, "risk"))?)
+            Some(RISKS.into_iter().find(|risk| aesp_proto::choice::matches(text, risk.as_str())).ok_or_else(|| least(text, "risk"))?)
         }
     };
     let min_classification = match wire.min_classification.as_str() {
         "" => None,
         text => {
-            let found = CLASSIFICATIONS.into_iter().find(|one| one.as_str() == text);
+            let found = CLASSIFICATIONS.into_iter().find(|one| aesp_proto::choice::matches(text, one.as_str()));
             Some(found.ok_or_else(|| least(text, "classification"))?)
         }
     };

@@ -229,7 +229,7 @@ impl FromStr for Approver {
             ))
         };
         match text.split_once(':') {
-            None if text == "owners" => Ok(Self::Owners),
+            None if aesp_proto::choice::matches(text, "owners") => Ok(Self::Owners),
             Some(("group", group)) if group.len() <= 300 && group.contains(':') => {
                 Ok(Self::Group(group.to_owned()))
             }

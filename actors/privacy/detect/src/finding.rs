@@ -42,7 +42,7 @@ pub(crate) fn is_type_name(name: &[u8]) -> bool {
 
 /// How sensitive data is, in ascending order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[serde(remote = "Self", rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Classification {
     /// Anyone may see it.
     Public,
@@ -53,6 +53,7 @@ pub enum Classification {
     /// Its disclosure does serious harm.
     Restricted,
 }
+aesp_proto::any_case!(Classification);
 
 impl Classification {
     /// Returns the name as it is serialised.

@@ -43,7 +43,7 @@ pub struct FeedConfig {
 
 /// The format of a feed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(remote = "Self", rename_all = "lowercase")]
 pub enum FeedKind {
     /// Text with one indicator a line.
     #[default]
@@ -53,6 +53,7 @@ pub enum FeedKind {
     /// A TAXII 2.1 collection.
     Taxii,
 }
+aesp_proto::any_case!(FeedKind);
 
 impl Default for FeedConfig {
     fn default() -> Self {

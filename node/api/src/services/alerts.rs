@@ -254,11 +254,11 @@ impl alert_service_server::AlertService for Alerts {
         let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let page = entry.message.page.clone().unwrap_or_default();
         let (before, limit) = (super::cursor::<AlertId>(&page)?, super::limit(&page));
-        let which = match entry.message.status.as_str() {
-            "" | "firing" => Some(Which::Firing),
-            "resolved" => Some(Which::Resolved),
-            "all" => Some(Which::Any),
-            "pending" => None,
+        let which = match aesp_proto::choice::find(&entry.message.status, &["", "firing", "resolved", "all", "pending"]) {
+            Some("" | "firing") => Some(Which::Firing),
+            Some("resolved") => Some(Which::Resolved),
+            Some("all") => Some(Which::Any),
+            Some("pending") => None,
             _ => return Err(Error::invalid("status is firing, pending, resolved or all").into()),
         };
         let Some(which) = which else {
@@ -380,7 +380,7 @@ impl alert_service_server::AlertService for Alerts {
             Box::pin(async move {
                 let wanted = |one: &Delivery| {
                     (receiver.is_empty() || one.receiver == receiver)
-                        && (outcome.is_empty() || one.outcome.name() == outcome)
+                        && (outcome.is_empty() || aesp_proto::choice::matches(&outcome, one.outcome.name()))
                         && about.is_none_or(|id| one.alerts.contains_key(&id))
                 };
                 Ok(aesp_alerts::deliveries(tx, tenant, wanted, before, limit).await?)

@@ -115,7 +115,7 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let role = entry.message.role.ok_or_else(|| Error::invalid("role is missing"));
-        let role: Role = self.base.checked(&granted, "role", role).await?.into();
+        let role = Role::from(self.base.checked(&granted, "role", role).await?).canonical(None);
         let wire = role.to_wire(tenant);
         self.base
             .change(&granted, format!("role:{}", role.name), move |tx| {

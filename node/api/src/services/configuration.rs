@@ -70,7 +70,11 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
-        let asked = entry.message;
+        let mut asked = entry.message;
+        // Approvals and compliance profiles judge the value that will be stored.
+        if let Ok(key) = aesp_tenant::Key::find(&asked.key) {
+            asked.value = key.canonical(&asked.value).to_owned();
+        }
         let (key, to) = (asked.key.clone(), asked.value.clone());
         let set = self.base.governed(
             &granted,

@@ -62,7 +62,7 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         let (tenant, requester, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
         let asked = entry.message;
         let wish = (|| {
-            if asked.artifact_type != Sort::Contract.as_str() {
+            if !aesp_proto::choice::matches(&asked.artifact_type, Sort::Contract.as_str()) {
                 return Err(Error::invalid("only contracts can be requested by name")
                     .remedy("do what needs the approval: the refusal names the request"));
             }

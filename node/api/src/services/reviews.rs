@@ -95,8 +95,8 @@ fn report(
 ) -> Result<ReviewReport, Error> {
     let (whole, items) = (review(one), items.iter().map(|one| item(view, one)).collect::<Vec<_>>());
     let named = |id: &str| id.parse::<PrincipalId>().map(|id| name_of(view, id)).unwrap_or_default();
-    let (media_type, content) = match format {
-        "" | "json" => {
+    let (media_type, content) = match aesp_proto::choice::find(format, &["", "json", "csv"]) {
+        Some("" | "json") => {
             let accesses = items.iter().map(|one| {
                 json!({
                     "principal_id": one.principal_id, "principal": one.principal_name, "group": one.group,
@@ -117,7 +117,7 @@ fn report(
             });
             ("application/json", serde_json::to_vec_pretty(&document).map_err(Error::internal)?)
         }
-        "csv" => {
+        Some("csv") => {
             let mut out = Vec::new();
             csv::line(&mut out, COLUMNS.into_iter());
             let reviewed = format!("{}:{}", whole.kind, whole.name);
@@ -182,9 +182,9 @@ impl Reviews {
             description: asked.description.clone(),
             reviewers: people(view, &asked.reviewers)?,
             lasts: Timestamp(asked.due_at_ms).since(now),
-            unconfirmed: match asked.unconfirmed.as_str() {
-                "" | "REVOKE" => Unconfirmed::Revoke,
-                "REPORT" => Unconfirmed::Report,
+            unconfirmed: match aesp_proto::choice::find(&asked.unconfirmed, &["", "REVOKE", "REPORT"]) {
+                Some("" | "REVOKE") => Unconfirmed::Revoke,
+                Some("REPORT") => Unconfirmed::Report,
                 _ => return Err(Error::invalid("unconfirmed is REVOKE or REPORT")),
             },
             repeat_days: asked.repeat_days,
@@ -276,9 +276,9 @@ impl access_review_service_server::AccessReviewService for Reviews {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let asked = entry.message;
-        let confirms = match asked.decision.as_str() {
-            "CONFIRM" => Ok(true),
-            "REVOKE" => Ok(false),
+        let confirms = match aesp_proto::choice::find(&asked.decision, &["CONFIRM", "REVOKE"]) {
+            Some("CONFIRM") => Ok(true),
+            Some("REVOKE") => Ok(false),
             _ => Err(Error::invalid("decision is CONFIRM or REVOKE")),
         };
         let read = confirms.and_then(|confirms| {

@@ -84,7 +84,9 @@ fn read(asked: v1::UpdateRoleRequest) -> Result<RoleEdit, Error> {
         return Err(Error::invalid("a role use.TOOL gives that tool and can't be changed")
             .remedy("create a role of your own"));
     }
-    Ok(RoleEdit { before: before.into(), after: after.into() })
+    let before = Role::from(before);
+    let after = Role::from(after).canonical(Some(&before));
+    Ok(RoleEdit { before, after })
 }
 
 /// Returns the approvals that the edit needs, each for exactly this edit.

@@ -1,7 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use aesp_node_command::failure::Failure;
-use aesp_proto::v1;
+use aesp_proto::{TenantId, v1};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -108,7 +108,8 @@ impl Kind for Roles {
     }
 
     fn is_same(&self, wanted: &v1::Role, held: &v1::Role) -> bool {
-        self.text(wanted) == self.text(held) || self.text(wanted) == self.text(&without_inert(held))
+        let canonical = aesp_policy::Role::from(wanted.clone()).canonical(None).to_wire(TenantId::PLATFORM);
+        self.text(wanted) == self.text(held) || self.text(&canonical) == self.text(&without_inert(held))
     }
 
     async fn put(&self, tenant: &Tenant, wanted: v1::Role, held: Option<v1::Role>) -> Result<(), Failure> {

@@ -1,6 +1,6 @@
 use aesp_audit::TimeRange;
-use aesp_proto::{PrincipalId, Timestamp, v1};
-use clap::{Args, ValueEnum};
+use aesp_proto::{PrincipalId, Timestamp, choice, v1};
+use clap::Args;
 
 use crate::{context::Context, failure::Failure, when};
 
@@ -18,8 +18,9 @@ pub(crate) struct Filter {
     /// The id of the decision that allowed or denied the action.
     #[arg(long, value_name = "ID")]
     decision: Vec<String>,
-    #[arg(long, value_enum)]
-    outcome: Vec<Outcome>,
+    /// success, failure or denied.
+    #[arg(long, value_parser = outcome)]
+    outcome: Vec<v1::Outcome>,
     /// The action, for example tenant.create.
     #[arg(long)]
     action: Vec<String>,
@@ -65,18 +66,13 @@ pub(crate) struct Times {
     pub(crate) end: Option<i64>,
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum Outcome {
-    Success,
-    Failure,
-    Denied,
+fn outcome(text: &str) -> Result<v1::Outcome, &'static str> {
+    let found = choice::wire::<v1::Outcome>("Outcome", text);
+    found.filter(|outcome| *outcome != v1::Outcome::Unspecified).ok_or("use success, failure or denied")
 }
 
 pub(super) fn event_type(text: &str) -> Result<v1::EventType, String> {
-    let name = text.to_uppercase().replace('-', "_");
-    let found = v1::EventType::from_str_name(&name)
-        .or_else(|| v1::EventType::from_str_name(&format!("EVENT_{name}")));
-    found.ok_or_else(|| {
+    choice::wire("EventType", text).ok_or_else(|| {
         let known: Vec<_> = (1..)
             .map_while(|number: i32| v1::EventType::try_from(number).ok())
             .map(|kind| kind.as_str_name())
@@ -114,16 +110,11 @@ impl Times {
 
 impl From<Filter> for v1::AuditFilter {
     fn from(filter: Filter) -> Self {
-        let outcome = |outcome: Outcome| match outcome {
-            Outcome::Success => v1::Outcome::Success.into(),
-            Outcome::Failure => v1::Outcome::Failure.into(),
-            Outcome::Denied => v1::Outcome::Denied.into(),
-        };
         Self {
             event_types: filter.types.into_iter().map(i32::from).collect(),
             principal_ids: filter.principal,
             session_ids: filter.session,
-            outcomes: filter.outcome.into_iter().map(outcome).collect(),
+            outcomes: filter.outcome.into_iter().map(i32::from).collect(),
             actions: filter.action,
             resources: filter.resource,
             tools: filter.tool,

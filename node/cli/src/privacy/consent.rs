@@ -128,11 +128,9 @@ fn snake(text: &str) -> String {
 }
 
 fn basis(text: &str) -> Result<LegalBasis, String> {
-    let name = snake(text).to_uppercase();
-    let named = |name: &str| {
-        LegalBasis::from_str_name(name).or(LegalBasis::from_str_name(&format!("LEGAL_BASIS_{name}")))
-    };
-    named(&name).or(named(&format!("{name}S"))).ok_or_else(|| {
+    let name = snake(text);
+    let named = |name: &str| aesp_proto::choice::wire::<LegalBasis>("LegalBasis", name);
+    named(&name).or(named(&format!("{name}s"))).ok_or_else(|| {
         "use consent, contract, legal-obligation, vital-interests, public-task or legitimate-interests".into()
     })
 }
