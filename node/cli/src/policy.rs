@@ -78,7 +78,7 @@ pub(crate) enum Policy {
         #[arg(long)]
         even_if_locked_out: bool,
     },
-    /// End a canary, or reactivate the previous version.
+    /// End a canary, reactivate the previous version, or take the first version out of force.
     Rollback {
         policy: String,
         /// Proceed even if you would lose the permission to activate policies.

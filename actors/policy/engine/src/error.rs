@@ -41,8 +41,8 @@ pub enum Error {
     /// Correct the policy, or what is expected of it.
     #[error("the policy's tests fail: {}", .0.join("; "))]
     TestsFailed(Vec<String>),
-    /// Leave it: no other version was in force.
-    #[error("there is nothing to go back to: no other version was in force")]
+    /// Leave it: no earlier state is known.
+    #[error("there is nothing to go back to: no version is in force, or the one before it is too old")]
     NothingBefore,
     /// Choose another name, or delete the other first.
     #[error("a role {0:?} exists already")]

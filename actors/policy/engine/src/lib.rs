@@ -72,7 +72,7 @@ pub use groups::{GroupAssignment, Subject, assign_group_role, list_group_assignm
 pub use history::{Act, CallName, Full, History, Window};
 pub use lifecycle::{
     Proposal, activate_policy, create_policy, delete_policy, find_policy, get_version, list_policies,
-    list_versions, note_simulation, propose_policy, roll_back_policy,
+    list_versions, note_simulation, propose_policy, roll_back_policy, withdraw_policy,
 };
 pub use lint::{Finding, Flaw, Known};
 pub use managed::{Change, Policy, PolicyVersion, Stage, Step};

@@ -10,7 +10,7 @@ use semver::Version;
 
 use crate::{
     Canary, Change, Error, Policy, PolicyVersion, Stage, Tested,
-    managed::PolicyName,
+    managed::{MAX_BEFORE, PolicyName},
     rows::{GuardRail, StoredCanary, StoredPolicy, first_version, schema_fingerprint},
     tally, text,
 };
@@ -337,6 +337,40 @@ pub async fn roll_back_policy(
         let mut chosen = get_version(tx, tenant, &policy, &last).await?;
         put_in_force(tx, tenant, &mut policy, &mut chosen, change).await?;
     }
+    tx.put(tenant, &policy.id, &policy).await?;
+    tx.bump_revision(tenant).await?;
+    Ok(policy)
+}
+
+/// Goes back from the first version that was in force to none. The policy and its versions stay.
+///
+/// # Errors
+/// [`Error::NoSuchPolicy`], [`Error::Changed`], [`Error::NothingBefore`].
+pub async fn withdraw_policy(
+    tx: &Transaction,
+    tenant: TenantId,
+    named: &str,
+    change: Change,
+) -> Result<Policy, Error> {
+    tx.use_reserve();
+    let mut policy = find_policy(tx, tenant, named).await?;
+    policy.begin(change)?;
+    let versions = list_versions(tx, tenant, &policy).await?;
+    let was_active = |version: &&PolicyVersion| version.steps.iter().any(|step| step.stage == Stage::Active);
+    // The oldest remembered version of a long history isn't the first.
+    let is_history_whole = versions.iter().filter(was_active).count() <= MAX_BEFORE + 1;
+    if !policy.has_nothing_before() || !is_history_whole {
+        return Err(Error::NothingBefore);
+    }
+    let active = policy.active.take();
+    let ended = versions.into_iter().find(|known| Some(&known.version) == active.as_ref());
+    let mut ended = ended.ok_or(Error::NoSuchVersion)?;
+    ended.step(Stage::Superseded, change);
+    tx.put(tenant, &PolicyVersion::key(policy.id, &ended.version), &ended).await?;
+    tally::policy(tx, tenant, &policy.text, "").await?;
+    policy.text.clear();
+    tx.delete::<GuardRail>(tenant, &policy.id).await?;
+    tx.delete::<StoredPolicy>(tenant, &policy.id).await?;
     tx.put(tenant, &policy.id, &policy).await?;
     tx.bump_revision(tenant).await?;
     Ok(policy)

@@ -9,7 +9,7 @@ use crate::{
 };
 
 /// How many versions a policy can be rolled back through.
-const MAX_BEFORE: usize = 20;
+pub(crate) const MAX_BEFORE: usize = 20;
 
 /// A policy as its administrators know it: a name, and which of its versions decide.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,6 +58,12 @@ pub struct Change {
 }
 
 impl Policy {
+    /// Tells whether a step back takes it out of force: a version decides, no other is tried, and none did before.
+    #[must_use]
+    pub fn has_nothing_before(&self) -> bool {
+        self.active.is_some() && self.canary.is_none() && self.before.is_empty()
+    }
+
     /// Counts a change, unless somebody else was first.
     pub(crate) fn begin(&mut self, change: Change) -> Result<(), Error> {
         if change.seen.is_some_and(|seen| seen != self.changes) {

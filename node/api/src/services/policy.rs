@@ -1,5 +1,6 @@
 mod precautions;
 mod records;
+mod rollback;
 
 use aesp_analysis::{Analyser, Review};
 use aesp_call::Granted;
@@ -268,29 +269,14 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
     ) -> Result<Response<Wire>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, named) = (granted.tenant(), entry.message.policy_id);
-        let change = self.change(&granted, entry.message.expected_version);
-        let resource = format!("policy:{named}");
-        if !entry.message.even_if_locked_out {
-            let kept = self.rollback_keeps_author(&granted, &named).await;
-            self.base.checked(&granted, &resource, kept).await?;
+        let tenant = granted.tenant();
+        let policy = Box::pin(self.roll_back(&granted, entry.message)).await?;
+        let mut warnings = Vec::new();
+        if policy.active.is_some() {
+            // The way back is never barred, so what would be refused is a warning here.
+            let review = self.review(tenant, policy.text.clone()).await?;
+            warnings = [review.errors(), review.warnings].concat();
         }
-        let rolled_back = self.base.commit_noting(&granted, &resource, move |tx| {
-            let named = named.clone();
-            Box::pin(async move {
-                let before = aesp_policy::find_policy(tx, tenant, &named).await?;
-                let ended = before.canary.map(|canary| canary.version).or(before.active);
-                let policy = aesp_policy::roll_back_policy(tx, tenant, &named, change).await?;
-                let mut fields = fields(policy.id, policy.active.as_ref(), None);
-                fields.extend(ended.map(|version| ("rolled_back".to_owned(), version.to_string())));
-                Ok((fields, policy))
-            })
-        });
-        let policy = rolled_back.await?;
-        self.base.propagation.apply(tenant).await?;
-        // The way back is never barred, so what would be refused is a warning here.
-        let review = self.review(tenant, policy.text.clone()).await?;
-        let warnings = [review.errors(), review.warnings].concat();
         Ok(Response::new(Wire { warnings, ..policy.to_wire(tenant) }))
     }
 

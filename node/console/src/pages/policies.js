@@ -123,7 +123,7 @@ function history(policy, versions) {
     title: `Roll back ${policy.name}`,
     needs: "policy.activate",
     tone: "danger",
-    about: policy.canary ? "This ends the canary." : "The version that was in force before decides again.",
+    about: policy.canary ? "This ends the canary." : "The version that was in force before decides again. If there was none, the policy stops deciding.",
     run: () => api("POST /v1/rpc/EnterprisePolicyService/RollbackPolicy", named),
   });
   const rows = table(
@@ -136,7 +136,7 @@ function history(policy, versions) {
     ],
     "No versions.",
   );
-  return card("Versions", rows, (policy.canary || versions.some((one) => one.stage === "SUPERSEDED")) && rollBack);
+  return card("Versions", rows, (policy.canary || policy.enabled) && rollBack);
 }
 
 /** @param {string} policy_id Empty for a new policy. */

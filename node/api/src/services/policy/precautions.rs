@@ -29,14 +29,14 @@ impl Policies {
     }
 
     /// As [`Policies::keeps_author`], for a step back.
-    pub(super) async fn rollback_keeps_author(&self, granted: &Granted, named: &str) -> Result<(), Error> {
-        let policy = self.find(granted, named).await?;
+    pub(super) async fn rollback_keeps_author(&self, granted: &Granted, policy: &Policy) -> Result<(), Error> {
         if policy.guard_rail {
             return Ok(());
         }
         let text = match (&policy.canary, policy.before.last()) {
-            (None, Some(last)) => self.find_version(granted, named, Some(last.clone())).await?.1.text,
-            _ => policy.text,
+            (None, Some(last)) => self.find_version(granted, &policy.id.to_string(), Some(last.clone())).await?.1.text,
+            (None, None) => String::new(),
+            (Some(_), _) => policy.text.clone(),
         };
         self.keeps_author(granted, policy.id, text).await
     }

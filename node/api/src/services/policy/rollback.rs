@@ -1,0 +1,62 @@
+//! Takes a policy one step back: from a canary, to the previous version, or from its first version to none.
+
+use aesp_call::Granted;
+use aesp_governance::Sort;
+use aesp_policy::{Change, Policy};
+use aesp_proto::{Error, v1::RollbackPolicyRequest};
+use serde_json::json;
+
+use super::{Policies, records::fields};
+use crate::services::{base::Fields, governed};
+
+impl Policies {
+    /// Returns the policy when the step holds on every node.
+    pub(super) async fn roll_back(&self, granted: &Granted, asked: RollbackPolicyRequest) -> Result<Policy, Error> {
+        let tenant = granted.tenant();
+        let named = asked.policy_id;
+        let resource = format!("policy:{named}");
+        let change = self.change(granted, asked.expected_version);
+        let found = self.find(granted, &named).await;
+        let policy = self.base.checked(granted, &resource, found).await?;
+        if !asked.even_if_locked_out {
+            let kept = self.rollback_keeps_author(granted, &policy).await;
+            self.base.checked(granted, &resource, kept).await?;
+        }
+        if policy.has_nothing_before() {
+            return self.withdraw(granted, resource, &policy, change).await;
+        }
+        let rolled_back = self.base.commit_noting(granted, &resource, move |tx| {
+            let named = named.clone();
+            Box::pin(async move {
+                let before = aesp_policy::find_policy(tx, tenant, &named).await?;
+                let policy = aesp_policy::roll_back_policy(tx, tenant, &named, change).await?;
+                let mut fields = fields(policy.id, policy.active.as_ref(), None);
+                fields.extend(ended(&before));
+                Ok((fields, policy))
+            })
+        });
+        let policy = rolled_back.await?;
+        self.base.propagation.apply(tenant).await?;
+        Ok(policy)
+    }
+
+    /// Takes a policy out of force. That has the effect of a deletion, so it needs the same approval.
+    async fn withdraw(&self, granted: &Granted, resource: String, policy: &Policy, change: Change) -> Result<Policy, Error> {
+        let tenant = granted.tenant();
+        let id = policy.id;
+        let granted = granted.clone().noting([fields(id, None, None), ended(policy)].concat());
+        let version = policy.active.as_ref().map(ToString::to_string);
+        let wanted = governed::known(Sort::Policy, &policy.name, json!({ "out_of_force": version }));
+        let change = Change { seen: change.seen.or(Some(policy.changes)), ..change };
+        let withdrawn = self.base.governed(&granted, resource, wanted, move |tx| {
+            Box::pin(async move { Ok(aesp_policy::withdraw_policy(tx, tenant, &id.to_string(), change).await?) })
+        });
+        withdrawn.await
+    }
+}
+
+/// Says for the record which version a step back ends.
+fn ended(policy: &Policy) -> Fields {
+    let version = policy.canary.as_ref().map(|canary| &canary.version).or(policy.active.as_ref());
+    Vec::from_iter(version.map(|version| ("rolled_back".to_owned(), version.to_string())))
+}
