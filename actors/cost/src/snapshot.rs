@@ -131,6 +131,13 @@ impl Snapshot {
         !self.cards.is_empty() || !self.by_name.is_empty()
     }
 
+    /// Tells whether a rate card that is in force, or will be, has a rate for the tool.
+    #[must_use]
+    pub fn is_priced(&self, tool: &str, now: Timestamp) -> bool {
+        let upcoming = self.cards.iter().map(|card| &**card).filter(|card| card.starts_at > now);
+        self.card_at(now).into_iter().chain(upcoming).any(|card| !card.rates_of(tool).is_empty())
+    }
+
     pub(crate) fn card_at(&self, at: Timestamp) -> Option<&Card> {
         let card = self.cards[..self.cards.partition_point(|card| card.starts_at <= at)].last()?;
         card.ends_at.is_none_or(|end| at < end).then_some(card)

@@ -34,6 +34,10 @@ impl Captures {
         (named && text.len() <= TEXT_BYTES).then_some(Self(chosen))
     }
 
+    pub(crate) fn named_tools(&self) -> impl Iterator<Item = &str> {
+        self.0.keys().map(String::as_str)
+    }
+
     pub(crate) fn of(&self, tool: &str) -> Capture {
         self.0.get(tool).or_else(|| self.0.get(OTHERS)).copied().unwrap_or_default()
     }

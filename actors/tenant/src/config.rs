@@ -100,6 +100,16 @@ impl Config {
         &self.privacy
     }
 
+    /// Returns the names and patterns of tools in the value of a key.
+    #[must_use]
+    pub fn named_tools(&self, key: &str) -> Vec<String> {
+        match (key, self.privacy.rules()) {
+            (CAPTURE, _) => self.captures.named_tools().map(str::to_owned).collect(),
+            (PRIVACY_RULES, Ok(rules)) => rules.named_tools().map(str::to_owned).collect(),
+            _ => Vec::new(),
+        }
+    }
+
     /// Returns what is done about threats.
     #[must_use]
     pub fn threat(&self) -> &Arc<aesp_threat::Settings> {

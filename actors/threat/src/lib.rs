@@ -18,6 +18,7 @@ mod values;
 pub use incident::{incident, incidents, update_incident};
 pub use measure::{Action, Attempt, Measure, Snapshot};
 pub(crate) use playbook::Playbook;
+pub use playbook::PlaybookNames;
 pub use provenance::{Flag, Seen, Source, sensitive};
 pub use responder::{Host, Order, Responder};
 pub use settings::{BEHAVIOUR, KNOWN_DESTINATIONS, Mode, PLAYBOOKS, PROVENANCE, Settings};

@@ -27,6 +27,17 @@ pub(crate) struct Playbook {
     pub(crate) max_per_hour: u32,
 }
 
+/// What a playbook names.
+#[derive(Debug)]
+pub struct PlaybookNames<'a> {
+    /// Its own name.
+    pub playbook: &'a str,
+    /// The alert rules that it answers.
+    pub rules: &'a [String],
+    /// The receivers of its webhooks.
+    pub receivers: Vec<&'a str>,
+}
+
 fn ten() -> u32 {
     10
 }
@@ -81,6 +92,11 @@ impl Playbook {
             checked.map_err(|why| format!("playbook {}: {why}", at + 1))?;
         }
         Ok(all)
+    }
+
+    pub(crate) fn names(&self) -> PlaybookNames<'_> {
+        let receivers = self.actions.iter().filter_map(|step| step.receiver.as_deref()).collect();
+        PlaybookNames { playbook: &self.name, rules: &self.rules, receivers }
     }
 
     pub(crate) fn answers(&self, labels: &BTreeMap<String, String>, severity: Severity) -> bool {

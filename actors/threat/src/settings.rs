@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    Playbook,
+    Playbook, PlaybookNames,
     destination::{Destination, Kind},
 };
 
@@ -70,6 +70,11 @@ impl Settings {
             PLAYBOOKS => Playbook::read(text).map(drop).map_err(|why| format!("is not valid: {why}")),
             _ => known(text).map(drop),
         }
+    }
+
+    /// Returns what each playbook names.
+    pub fn playbook_names(&self) -> impl Iterator<Item = PlaybookNames<'_>> {
+        self.playbooks.iter().map(Playbook::names)
     }
 
     /// Tells whether a destination is on the tenant's list, itself or by a domain above it.

@@ -19,6 +19,7 @@ use super::{
     remembered::Remembered,
     render::to_json,
     server::Server,
+    warnings::Warnings,
 };
 
 const USUAL_ENDPOINT: &str = "https://localhost:9443";
@@ -61,6 +62,8 @@ pub struct Global {
 pub struct Context {
     /// Where answers go.
     pub console: Console,
+    /// Where the Host's warnings go.
+    pub warnings: Warnings,
     /// Runs a node.
     pub server: Box<dyn Server>,
     /// The node's configuration file, if one is named.
@@ -115,6 +118,7 @@ impl Context {
         let console = Console { format: global.output };
         Ok(Self {
             console,
+            warnings: Warnings::default(),
             server,
             config: global.config,
             profile_path,
@@ -190,12 +194,19 @@ impl Context {
     /// Returns a client with these credentials.
     pub fn client_as(&self, credentials: Credentials) -> Result<Client, Failure> {
         let builder = Client::builder(self.tls()?).endpoints(self.endpoints()?).credentials(credentials);
-        Ok(builder.build()?)
+        let warnings = self.warnings.clone();
+        Ok(builder.build()?.on_warning(move |text| warnings.show(text)))
     }
 
     /// Shows an answer of the Host.
     pub fn show<M: Message>(&self, name: &str, answer: Response<M>) -> Result<(), Failure> {
-        self.console.value(&self.with_names(to_json(name, answer.get_ref())?))
+        let mut value = to_json(name, answer.get_ref())?;
+        if self.console.format == Format::Table
+            && let Some(warnings) = value.get_mut("warnings").and_then(serde_json::Value::as_array_mut)
+        {
+            warnings.retain(|warning| !self.warnings.was_shown(warning.as_str().unwrap_or_default()));
+        }
+        self.console.value(&self.with_names(value))
     }
 
     /// Shows a listing of the Host: of each item the named fields.

@@ -15,4 +15,5 @@ pub mod progress;
 pub mod remembered;
 pub mod render;
 pub mod server;
+pub mod warnings;
 pub mod when;

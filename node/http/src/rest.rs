@@ -5,7 +5,7 @@ use std::{convert::Infallible, error::Error as _, sync::Arc, time::Duration};
 use aesp_call::Caller;
 use aesp_node_api::services::STRANGERS_BYTES;
 use aesp_node_tls::PeerInfo;
-use aesp_proto::{Error, ErrorCode, Id, kind};
+use aesp_proto::{Error, ErrorCode, Id, kind, warning};
 use aesp_rest::{Api, Asked, Dynamic, Found, Refusal};
 use axum::{
     Extension, Router,
@@ -123,7 +123,7 @@ impl Rest {
         };
         let (path, output) = (found.route.grpc_path(), found.route.output());
         let answer = if let Some(caller) = caller.filter(|_| path == INVOKE) {
-            Box::pin(self.invoke(HttpCaller { caller, services }, &message, output)).await
+            Box::pin(self.invoke(HttpCaller { caller, services }, &message, output)).await.map(tonic::Response::new)
         } else {
             // What the Host says is as long as it is.
             let mut services = Grpc::new(services).max_decoding_message_size(usize::MAX);
@@ -135,10 +135,16 @@ impl Rest {
                     Err(status) => problem(&Error::from_status(&status)),
                 };
             }
-            services.unary(request, path, codec).await.map(tonic::Response::into_inner)
+            services.unary(request, path, codec).await
         };
         match answer {
-            Ok(answer) => self.api.answer(found, &parts.uri, headers, &answer).map(Body::from),
+            Ok(answer) => {
+                let mut response = self.api.answer(found, &parts.uri, headers, answer.get_ref());
+                for text in warning::of(&answer).filter_map(|text| HeaderValue::from_str(text).ok()) {
+                    response.headers_mut().append(warning::HEADER, text);
+                }
+                response.map(Body::from)
+            }
             Err(status) => {
                 let error = Error::from_status(&status);
                 if error.code() == ErrorCode::StateConflict && headers.contains_key(header::IF_MATCH) {

@@ -42,6 +42,7 @@ pub(super) fn base(node: &Foundation, path: &CallPath, audit: &AuditHandles) -> 
         propagation,
         accounts,
         damage: Damage::default(),
+        listings: aesp_catalog::Listings::default(),
         clock: Arc::clone(&node.clock),
         entropy: node.entropy.clone(),
     }

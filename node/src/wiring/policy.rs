@@ -32,7 +32,6 @@ pub(super) fn start(node: &Foundation, config: &Config, base: &Base, audit: &Aud
     };
     analyser.start(&node.jobs, &ownership, node.recorder.clone());
     PolicyHandles {
-        listings: aesp_catalog::Listings::default(),
         security_tests: Arc::new(config.security_tests.clone()),
         analyser,
     }

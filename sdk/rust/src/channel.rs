@@ -1,16 +1,17 @@
 //! What the generated clients send through.
 
 use std::{
+    fmt,
     sync::Arc,
     task::{Context, Poll},
 };
 
-use aesp_proto::Error;
+use aesp_proto::{Error, warning};
 use futures::future::BoxFuture;
 use http::{HeaderMap, Request, Response, header::AUTHORIZATION};
 use tonic::{Code, Status, body::Body};
 use tower::{Service, ServiceExt};
-use tracing::debug;
+use tracing::{debug, warn};
 
 use crate::{credentials::Authenticator, pool::Pool};
 
@@ -18,8 +19,17 @@ use crate::{credentials::Authenticator, pool::Pool};
 ///
 /// A request goes to the next node when none was connected; once sent, it is not repeated here, because only the caller knows
 /// whether it may be. A node that answers `UNAVAILABLE` is left for the requests that follow.
-#[derive(Clone, Debug)]
-pub struct Channel(Arc<Shared>);
+#[derive(Clone)]
+pub struct Channel {
+    shared: Arc<Shared>,
+    on_warning: Arc<dyn Fn(&str) + Send + Sync>,
+}
+
+impl fmt::Debug for Channel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Channel").field(&self.shared).finish()
+    }
+}
 
 #[derive(Debug)]
 struct Shared {
@@ -29,15 +39,20 @@ struct Shared {
 
 impl Channel {
     pub(crate) fn new(pool: Pool, authenticator: Authenticator) -> Self {
-        Self(Arc::new(Shared { pool, authenticator }))
+        let on_warning = Arc::new(|text: &str| warn!(text, "the Host warns about a request"));
+        Self { shared: Arc::new(Shared { pool, authenticator }), on_warning }
+    }
+
+    pub(crate) fn on_warning(&mut self, handler: Arc<dyn Fn(&str) + Send + Sync>) {
+        self.on_warning = handler;
     }
 
     pub(crate) fn rejections(&self) -> u64 {
-        self.0.authenticator.rejections()
+        self.shared.authenticator.rejections()
     }
 
     async fn send(&self, mut request: Request<Body>) -> Result<Response<Body>, Error> {
-        let Shared { pool, authenticator } = &*self.0;
+        let Shared { pool, authenticator } = &*self.shared;
         let header = authenticator.header(pool).await?;
         if let Some(header) = &header {
             request.headers_mut().insert(AUTHORIZATION, header.clone());
@@ -57,6 +72,9 @@ impl Channel {
             (Some(Code::Unavailable), _) => pool.leave(&connection),
             (Some(Code::Unauthenticated), Some(header)) => authenticator.rejected(&header),
             _ => {}
+        }
+        for text in response.headers().get_all(warning::HEADER).iter().filter_map(|value| value.to_str().ok()) {
+            (self.on_warning)(text);
         }
         Ok(response)
     }

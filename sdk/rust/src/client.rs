@@ -1,4 +1,4 @@
-use std::{fmt, time::Duration};
+use std::{fmt, sync::Arc, time::Duration};
 
 use aesp_proto::{
     Entropy, Error, ErrorCode,
@@ -240,6 +240,14 @@ impl Client {
             retry: Retry::default(),
             entropy: None,
         }
+    }
+
+    /// Passes each warning of the Host to `handler` and not to the log. The Host warns of a setting that it stored and that can have no
+    /// effect, such as a budget for a tool that doesn't exist.
+    #[must_use]
+    pub fn on_warning(mut self, handler: impl Fn(&str) + Send + Sync + 'static) -> Self {
+        self.channel.on_warning(Arc::new(handler));
+        self
     }
 
     /// Creates a session that lives for `ttl` (whole seconds, up to a day) unless it is renewed. If the answer is lost and the

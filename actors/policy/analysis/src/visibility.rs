@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use aesp_catalog::Visible;
 use aesp_governance::TenantView;
-use aesp_policy::{Snapshot, StoredPolicy, Tool};
+use aesp_policy::{Reference, Snapshot, StoredPolicy, Tool};
 use aesp_proto::{Error, ErrorCode, PrincipalId, TenantId, Timestamp, TokenId};
 
 use crate::Analyser;
@@ -25,6 +25,10 @@ pub struct Review {
     faults: Vec<(String, String)>,
     /// What may be wrong.
     pub warnings: Vec<String>,
+    /// The tools, tags, roles and workflows that it names.
+    pub references: BTreeSet<Reference>,
+    /// Whether it reads what the session did before.
+    pub looks_back: bool,
     reads_arguments: bool,
 }
 
@@ -35,7 +39,14 @@ impl Review {
         let policy =
             StoredPolicy::validated(TokenId::from_bytes([0; 16]), "", text.into(), nobody, Timestamp(0));
         let alone = Snapshot::empty(tenant).with_policy(&policy);
-        let mut review = Self { reads_arguments: alone.reads_arguments(), ..Self::default() };
+        let mentions = alone.mentions();
+        let mut review = Self {
+            faults: Vec::new(),
+            warnings: shortened(mentions.impossible_values.into_iter().collect(), LISTED),
+            references: mentions.references,
+            looks_back: alone.looks_back(),
+            reads_arguments: alone.reads_arguments(),
+        };
         review.faults.extend(alone.unmatchable().into_iter().map(|named| {
             let remedy = "name one tool or tag, or compare resource.name in the condition";
             (format!("the policy is about {named}, which can never match"), remedy.to_owned())
@@ -66,6 +77,8 @@ impl Review {
     pub fn of_guard_rail(mut self) -> Self {
         let warning = "the contracts of tenants were not compared: calls with an argument that the guard-rail reads are refused \
                        where it is not visible; aesp policy lint names these tools in each tenant";
+        // They are the tenants' names.
+        self.references.clear();
         self.warnings.extend(self.reads_arguments.then(|| warning.to_owned()));
         self
     }
@@ -75,9 +88,9 @@ impl Review {
         shortened(self.faults.iter().map(|(fault, remedy)| format!("{fault}; {remedy}")).collect(), LISTED)
     }
 
-    /// Returns the warnings of a policy without faults.
-    pub fn accept(self) -> Result<Vec<String>, Error> {
-        refuse(ErrorCode::InvalidRequest, &self.faults).map(|()| self.warnings)
+    /// Refuses a policy with faults.
+    pub fn accept(self) -> Result<Self, Error> {
+        refuse(ErrorCode::InvalidRequest, &self.faults).map(|()| self)
     }
 }
 

@@ -36,10 +36,12 @@ mod index;
 mod lifecycle;
 mod lint;
 mod managed;
+mod mentions;
 mod needs;
 mod obstacles;
 mod pattern;
 mod question;
+mod reference;
 mod request;
 mod role;
 mod role_edit;
@@ -76,9 +78,11 @@ pub use lifecycle::{
 };
 pub use lint::{Finding, Flaw, Known};
 pub use managed::{Change, Policy, PolicyVersion, Stage, Step};
+pub use mentions::Mentions;
 pub use obstacles::obstacles;
 pub use pattern::is_tool_name;
 pub use question::{OwnedAuthentication, OwnedResource, Question, Tool};
+pub use reference::{NameKind, Reference};
 pub use request::{
     Authentication, Context, Data, Found, PolicyArguments, PolicyValue, Request, Resource, Spending,
 };

@@ -6,7 +6,7 @@ use cedar_policy_core::ast;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Error,
+    Error, NameKind, Reference,
     enumerations::canonicalize_resource,
     index::Entry,
     pattern,
@@ -255,6 +255,18 @@ impl Role {
     #[must_use]
     pub fn inert(&self) -> BTreeSet<&str> {
         self.resources().filter(|resource| self.is_inert(resource)).map(String::as_str).collect()
+    }
+
+    /// Returns the tools and tags that its grants name. Resources that can match nothing are left out.
+    #[must_use]
+    pub fn references(&self) -> BTreeSet<Reference> {
+        let resources = self.resources().filter(|resource| !self.is_inert(resource));
+        let named = resources.filter_map(|resource| match resource.parse::<Extent>().ok()? {
+            Extent::Tool(name) | Extent::Versions(name, _) => Some(Reference { kind: NameKind::Tool, name }),
+            Extent::Tag(name) => Some(Reference { kind: NameKind::Tag, name }),
+            _ => None,
+        });
+        named.collect()
     }
 
     fn is_inert(&self, resource: &str) -> bool {

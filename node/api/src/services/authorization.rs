@@ -15,6 +15,7 @@ use aesp_proto::{
         ListRolesRequest, ListRolesResponse, RevokeGroupRoleRequest, RevokeRoleRequest, RevokeRoleResponse,
         enterprise_authorization_service_server,
     },
+    warning,
 };
 use aesp_session::Sessions;
 use tonic::{Request, Response, Status};
@@ -116,17 +117,18 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         let tenant = granted.tenant();
         let role = entry.message.role.ok_or_else(|| Error::invalid("role is missing"));
         let role = Role::from(self.base.checked(&granted, "role", role).await?).canonical(None);
-        let wire = role.to_wire(tenant);
+        let stored = role.clone();
         self.base
             .change(&granted, format!("role:{}", role.name), move |tx| {
-                let role = role.clone();
+                let role = stored.clone();
                 Box::pin(async move {
                     aesp_policy::create_role(tx, tenant, &role).await?;
                     Ok(())
                 })
             })
             .await?;
-        Ok(Response::new(wire))
+        let warnings = self.base.role_warnings(tenant, &role).await;
+        Ok(warning::respond(role.to_wire(tenant), &warnings))
     }
 
     async fn update_role(
@@ -135,7 +137,9 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
     ) -> Result<Response<v1::Role>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        Ok(Response::new(Box::pin(role_edit::update(&self.base, &granted, entry.message)).await?))
+        let role = Box::pin(role_edit::update(&self.base, &granted, entry.message)).await?;
+        let warnings = self.base.role_warnings(granted.tenant(), &role).await;
+        Ok(warning::respond(role.to_wire(granted.tenant()), &warnings))
     }
 
     async fn delete_role(

@@ -34,6 +34,8 @@ pub struct Base {
     pub accounts: Accounts,
     /// Damage to audit logs that was reported already.
     pub damage: super::Damage,
+    /// Cached listings of contracts.
+    pub listings: aesp_catalog::Listings,
     /// The wall clock.
     pub clock: Arc<dyn Clock>,
     /// For ids.

@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use aesp_analysis::Analyser;
 use aesp_call::{Calls, Granted, tenant_access_denied};
-use aesp_catalog::{Contract, Deprecation, Filter, Listings, Origin};
+use aesp_catalog::{Contract, Deprecation, Filter, Origin};
 use aesp_governance::Entitlement;
 use aesp_proto::{
     Error, TenantId, Timestamp, actions,
@@ -28,7 +28,6 @@ use super::{Base, access::owner_of, aside, enter};
 /// Tool contracts: drafts, activation, retirement.
 pub struct Catalog {
     pub(super) base: Base,
-    pub(super) listings: Listings,
     pub(super) analyser: Analyser,
     pub(super) sessions: Sessions,
     pub(super) calls: Calls,
@@ -236,7 +235,7 @@ impl catalog_service_server::CatalogService for Catalog {
             },
         };
         let listed =
-            self.listings.page(&self.base.store, granted.tenant(), filter, after, super::limit(&page));
+            self.base.listings.page(&self.base.store, granted.tenant(), filter, after, super::limit(&page));
         let listed = Box::pin(listed).await.map_err(Error::from);
         self.base.was_read(&granted, "contracts".into(), listed.as_ref().err().map(Error::code)).await?;
         Ok(Response::new(listed?))

@@ -56,8 +56,6 @@ pub struct IdentityHandles {
 
 /// The catalogue and the analysis of policies.
 pub struct PolicyHandles {
-    /// Cached listings of contracts.
-    pub listings: aesp_catalog::Listings,
     /// The section `[security_tests]`.
     pub security_tests: Arc<aesp_screening::Settings>,
     /// Simulation and lint.
@@ -169,7 +167,6 @@ impl Components {
     pub fn catalog_service(&self) -> catalog::Catalog {
         catalog::Catalog {
             base: self.base.clone(),
-            listings: self.policy.listings.clone(),
             analyser: self.policy.analyser.clone(),
             sessions: self.calls.sessions.clone(),
             calls: self.calls.calls.clone(),
@@ -194,7 +191,7 @@ impl Components {
     }
 
     pub fn configuration_service(&self) -> configuration::Configuration {
-        configuration::Configuration { base: self.base.clone() }
+        configuration::Configuration { base: self.base.clone(), alerts: self.audit.alerts.clone() }
     }
 
     pub fn threat_service(&self) -> threat::Threats {

@@ -8,6 +8,7 @@ use aesp_proto::{
         GetConfigValueRequest, ListConfigKeysRequest, ListConfigKeysResponse, RollbackConfigRequest,
         SetConfigValueRequest, SubscribeToChangesRequest, enterprise_configuration_service_server,
     },
+    warning,
 };
 use aesp_storage::Transaction;
 use futures::{Stream, StreamExt, stream};
@@ -22,6 +23,17 @@ use super::{
 /// The tenants' typed configuration.
 pub struct Configuration {
     pub(super) base: Base,
+    pub(super) alerts: aesp_alerts::Alerts,
+}
+
+impl Configuration {
+    /// Answers with a value that was just set, and its warnings.
+    async fn answer(&self, tenant: TenantId, value: ConfigValue) -> Response<ConfigValue> {
+        let receivers = self.alerts.receivers(tenant);
+        let receivers: Vec<&str> = receivers.iter().map(|(receiver, _)| receiver.name.as_str()).collect();
+        let warnings = self.base.setting_warnings(tenant, &value.key, &receivers).await;
+        warning::respond(value, &warnings)
+    }
 }
 
 fn wire(change: aesp_tenant::Change) -> ConfigChange {
@@ -91,7 +103,8 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
                 })
             },
         );
-        Ok(Response::new(set.await?.into()))
+        let value = set.await?;
+        Ok(self.answer(tenant, value.into()).await)
     }
 
     async fn list_config_keys(
@@ -196,6 +209,7 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
                 })
             },
         );
-        Ok(Response::new(set.await?.into()))
+        let value = set.await?;
+        Ok(self.answer(tenant, value.into()).await)
     }
 }

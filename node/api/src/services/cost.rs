@@ -11,6 +11,7 @@ use aesp_proto::{
         self, BudgetScope, EventType, Outcome,
         enterprise_cost_management_service_server::EnterpriseCostManagementService,
     },
+    warning,
 };
 use aesp_runtime::Runtimes;
 use serde_json::{Value, json};
@@ -189,10 +190,10 @@ impl EnterpriseCostManagementService for Cost {
         request: Request<v1::CreateBudgetRequest>,
     ) -> Result<Response<v1::BudgetDefinition>, Status> {
         let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
-        Ok(Response::new(
-            Box::pin(self.put_budget(&granted, &view, asked.budget.unwrap_or_default(), asked.replace))
-                .await?,
-        ))
+        let wanted = asked.budget.unwrap_or_default();
+        let budget = Box::pin(self.put_budget(&granted, &view, wanted, asked.replace)).await?;
+        let warnings = self.base.budget_warnings(granted.tenant(), &view, &budget).await;
+        Ok(warning::respond(budget, &warnings))
     }
 
     async fn set_budget_alerts(

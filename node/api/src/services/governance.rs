@@ -12,6 +12,7 @@ use aesp_proto::{
         RequestApprovalRequest, ReviewOverrideRequest, UpdateApprovalWorkflowRequest,
         enterprise_governance_service_server,
     },
+    warning,
 };
 use serde_json::json;
 use tonic::{Request, Response, Status};
@@ -247,7 +248,9 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
             let workflow = workflow.clone();
             Box::pin(async move { Ok(aesp_governance::create_workflow(tx, tenant, &workflow).await?) })
         });
-        Ok(Response::new(created.await?.to_wire(tenant)))
+        let workflow = created.await?;
+        let warnings = self.base.workflow_warnings(tenant, &workflow).await;
+        Ok(warning::respond(workflow.to_wire(tenant), &warnings))
     }
 
     async fn update_approval_workflow(
@@ -264,7 +267,9 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
             let workflow = workflow.clone();
             Box::pin(async move { Ok(aesp_governance::update_workflow(tx, tenant, &workflow).await?) })
         });
-        Ok(Response::new(updated.await?.to_wire(tenant)))
+        let workflow = updated.await?;
+        let warnings = self.base.workflow_warnings(tenant, &workflow).await;
+        Ok(warning::respond(workflow.to_wire(tenant), &warnings))
     }
 
     async fn delete_approval_workflow(

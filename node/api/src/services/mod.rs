@@ -61,6 +61,7 @@ mod tenant;
 mod threat;
 mod tiles;
 mod usage;
+mod warnings;
 
 use aesp_proto::v1::{
     access_evaluation_service_server::AccessEvaluationServiceServer,

@@ -1,3 +1,4 @@
+mod advice;
 mod precautions;
 mod records;
 mod rollback;
@@ -38,7 +39,7 @@ impl Policies {
         Change { by: granted.caller().principal_id(), at: self.base.clock.now(), seen }
     }
 
-    /// Validates a text, compares it with the contracts and runs its tests; returns the warnings too. A refusal is recorded.
+    /// Validates a text, compares it with the contracts and runs its tests. A refusal is recorded.
     async fn test(
         &self,
         granted: &Granted,
@@ -46,7 +47,7 @@ impl Policies {
         text: &str,
         tests: &str,
         guard_rail: bool,
-    ) -> Result<(Tested, Vec<String>), Error> {
+    ) -> Result<(Tested, Review), Error> {
         let (text, tests) = (text.to_owned(), tests.to_owned());
         let view = self.base.views.get(granted.tenant()).await?;
         let view = TenantView::from(&*view);
@@ -66,6 +67,13 @@ impl Policies {
         let view = self.base.views.get(tenant).await?;
         let view = TenantView::from(&*view);
         aside::compute(move || Ok(Review::of(&view, &text))).await
+    }
+
+    /// Answers with a policy that was just changed, and its warnings.
+    async fn answer(&self, tenant: TenantId, policy: &Policy, review: Review) -> Response<Wire> {
+        let advice = self.advise(tenant, &policy.name, review).await;
+        let warnings = advice.warnings.clone();
+        advice.respond(Wire { warnings, ..policy.to_wire(tenant) })
     }
 
     async fn find(&self, granted: &Granted, named: &str) -> Result<Policy, Error> {
@@ -109,7 +117,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let granted = granted.noting(fields(id, version.as_ref(), None));
         let in_order = self.in_order(&granted, Some("apply")).await;
         self.base.checked(&granted, &resource, in_order).await?;
-        let (tested, warnings) =
+        let (tested, review) =
             self.test(&granted, &resource, &proposal.text, &proposal.tests, proposal.guard_rail).await?;
         let kept = self.keeps_author(&granted, id, proposal.text.clone()).await;
         self.base.checked(&granted, &resource, kept).await?;
@@ -120,7 +128,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
                 Ok(aesp_policy::create_policy(tx, tenant, id, &proposal, &tested, author, now).await?)
             })
         });
-        Ok(Response::new(Wire { warnings, ..created.await?.to_wire(tenant) }))
+        let policy = created.await?;
+        Ok(self.answer(tenant, &policy, review).await)
     }
 
     async fn update_policy(
@@ -143,7 +152,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             guard_rail: asked.guard_rail,
         };
         let (id, tenant) = (TokenId::random(&self.base.entropy), granted.tenant());
-        let (tested, warnings) =
+        let (tested, review) =
             self.test(&granted, &resource, &proposal.text, &proposal.tests, proposal.guard_rail).await?;
         let failed_tests = tested.failed().to_vec();
         let proposed = self.base.commit_noting(&granted, &resource, move |tx| {
@@ -155,7 +164,9 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             })
         });
         let (policy, version) = proposed.await?;
-        Ok(Response::new(WireVersion { failed_tests, warnings, ..version.to_wire(&policy) }))
+        let advice = self.advise(tenant, &policy.name, review).await;
+        let warnings = advice.warnings.clone();
+        Ok(advice.respond(WireVersion { failed_tests, warnings, ..version.to_wire(&policy) }))
     }
 
     async fn activate_policy(
@@ -189,7 +200,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             let kept = self.keeps_author(&granted, policy.id, text.clone()).await;
             self.base.checked(&granted, &resource, kept).await?;
         }
-        let (tested, warnings) =
+        let (tested, review) =
             self.test(&granted, &resource, &chosen.text, &chosen.tests, policy.guard_rail).await?;
         let tried_with = canary.as_ref().map(tried_with);
         // By its id: the name may be another policy's by then.
@@ -206,7 +217,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
                 Ok(aesp_policy::activate_policy(tx, tenant, &named, version, &tested, canary, change).await?)
             })
         });
-        Ok(Response::new(Wire { warnings, ..activated.await?.to_wire(tenant) }))
+        let policy = activated.await?;
+        Ok(self.answer(tenant, &policy, review).await)
     }
 
     async fn simulate_policy(
@@ -271,13 +283,16 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let policy = Box::pin(self.roll_back(&granted, entry.message)).await?;
-        let mut warnings = Vec::new();
-        if policy.active.is_some() {
-            // The way back is never barred, so what would be refused is a warning here.
-            let review = self.review(tenant, policy.text.clone()).await?;
-            warnings = [review.errors(), review.warnings].concat();
+        if policy.active.is_none() {
+            return Ok(Response::new(policy.to_wire(tenant)));
         }
-        Ok(Response::new(Wire { warnings, ..policy.to_wire(tenant) }))
+        // The way back is never barred, so what would be refused is a warning here.
+        let mut review = self.review(tenant, policy.text.clone()).await?;
+        if policy.guard_rail {
+            review = review.of_guard_rail();
+        }
+        review.warnings = [review.errors(), review.warnings.clone()].concat();
+        Ok(self.answer(tenant, &policy, review).await)
     }
 
     async fn delete_policy(
@@ -365,21 +380,20 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let validated = aside::compute(move || {
             let errors = aesp_policy::validate_policy(&text);
             if !errors.is_empty() {
-                return Ok(ValidatePolicyResponse { errors, ..Default::default() });
+                return Ok((ValidatePolicyResponse { errors, ..Default::default() }, Review::default()));
             }
             let view = TenantView::from(&*view);
             let offered = |name: &str, version: Option<&str>| aesp_analysis::offered(&view, name, version);
             let failed_tests = aesp_policy::run_tests_against(&text, &tests, &offered)?;
             let review = Review::of(&view, &text);
             let errors = review.errors();
-            Ok(ValidatePolicyResponse {
-                valid: errors.is_empty(),
-                errors,
-                failed_tests,
-                warnings: review.warnings,
-            })
+            let answer = ValidatePolicyResponse { valid: errors.is_empty(), errors, failed_tests, warnings: Vec::new() };
+            Ok((answer, review))
         });
-        Ok(Response::new(validated.await?))
+        let (mut answer, review) = validated.await?;
+        let advice = self.advise(granted.tenant(), "", review).await;
+        answer.warnings.clone_from(&advice.warnings);
+        Ok(advice.respond(answer))
     }
 }
 

@@ -21,7 +21,7 @@ pub(super) async fn update(
     base: &Base,
     granted: &Granted,
     asked: v1::UpdateRoleRequest,
-) -> Result<v1::Role, Error> {
+) -> Result<Role, Error> {
     let tenant = granted.tenant();
     base.access.permit_tenant(granted.caller(), &actions::ROLE_CREATE, tenant).await?;
     base.access.permit_tenant(granted.caller(), &actions::ROLE_ASSIGN, tenant).await?;
@@ -33,7 +33,8 @@ pub(super) async fn update(
         Some(stored) => edit.keeping_inert(stored),
         None => edit,
     });
-    let (wire, resource) = (edit.after.to_wire(tenant), format!("role:{}", edit.after.name));
+    let updated = edit.after.clone();
+    let resource = format!("role:{}", updated.name);
     let granted = &granted.clone().noting(difference(&edit));
     // Who gets a second role at this very moment has neither: the snapshot sees to that.
     let (role, now) = (edit.after.clone(), base.clock.now());
@@ -60,7 +61,7 @@ pub(super) async fn update(
         },
     );
     changed.await?;
-    Ok(wire)
+    Ok(updated)
 }
 
 /// Says for the record which inherited roles and grants come and go.

@@ -1,0 +1,134 @@
+//! Finds the names and enumerated values that policies mention, in their scopes and conditions.
+
+use std::collections::BTreeSet;
+
+use aesp_proto::nearest;
+use cedar_policy_core::ast::{BinaryOp, Expr, ExprKind, Literal};
+
+use crate::{
+    NameKind, Reference, Snapshot,
+    enumerations::values_of,
+    index::{Entry, Remedy},
+};
+
+/// What policies mention.
+#[derive(Debug, Default)]
+pub struct Mentions {
+    /// The tools, tags, roles and workflows.
+    pub references: BTreeSet<Reference>,
+    /// A warning for each comparison of an attribute with a value that it never has.
+    pub impossible_values: BTreeSet<String>,
+}
+
+impl Snapshot {
+    /// Returns what its rules mention.
+    #[must_use]
+    pub fn mentions(&self) -> Mentions {
+        let mut mentions = Mentions::default();
+        for entry in self.index.entries().filter(|entry| !entry.source.starts_with("role:")) {
+            mentions.add_rule(entry);
+        }
+        mentions
+    }
+}
+
+impl Mentions {
+    fn add_rule(&mut self, entry: &Entry) {
+        if let Some(Remedy::Approval(workflow)) = &entry.remedy {
+            self.add_name(NameKind::Workflow, workflow);
+        }
+        let condition = entry.policy.as_ref().condition();
+        for part in condition.subexpressions() {
+            match part.expr_kind() {
+                ExprKind::Lit(Literal::EntityUID(entity)) => {
+                    self.add_entity(entity.entity_type().name().basename().as_ref(), entity.eid().as_ref());
+                }
+                ExprKind::BinaryApp { op, arg1, arg2 } => self.add_operation(*op, arg1, arg2),
+                ExprKind::Like { expr, pattern } => {
+                    let pattern = pattern.to_string();
+                    let is_prefix = !pattern.strip_suffix('*').unwrap_or(&pattern).contains('*');
+                    if is_prefix && matches!(attribute(expr), Some("name" | "tool")) {
+                        self.add_name(NameKind::Tool, &pattern);
+                    }
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn add_entity(&mut self, type_name: &str, name: &str) {
+        match type_name {
+            "Tool" => self.add_name(NameKind::Tool, name),
+            "Tag" => self.add_name(NameKind::Tag, name),
+            "Role" => self.add_name(NameKind::Role, name),
+            "Classification" => self.add_value("classification", name),
+            _ => {}
+        }
+    }
+
+    fn add_operation(&mut self, op: BinaryOp, left: &Expr, right: &Expr) {
+        let compares = matches!(
+            op,
+            BinaryOp::Eq | BinaryOp::Contains | BinaryOp::ContainsAny | BinaryOp::ContainsAll | BinaryOp::HasTag
+        );
+        if compares {
+            self.add_comparison(left, right);
+            self.add_comparison(right, left);
+        }
+    }
+
+    fn add_comparison(&mut self, read: &Expr, given: &Expr) {
+        let Some(attribute) = attribute(read) else { return };
+        for text in strings(given) {
+            match attribute {
+                "name" | "tool" | "tools" => self.add_name(NameKind::Tool, text),
+                "tags" => self.add_name(NameKind::Tag, text),
+                "total" | "lastMinute" | "lastHour" | "lastDay" => self.add_counter(text),
+                _ => self.add_value(attribute, text),
+            }
+        }
+    }
+
+    /// Adds the key of a count in a session's history.
+    fn add_counter(&mut self, key: &str) {
+        match key.split_once(':') {
+            Some(("tag", tag)) => self.add_name(NameKind::Tag, tag),
+            Some(("classification", name)) => self.add_value("classification", name),
+            _ => self.add_name(NameKind::Tool, key),
+        }
+    }
+
+    fn add_name(&mut self, kind: NameKind, name: &str) {
+        if !name.is_empty() {
+            self.references.insert(Reference::new(kind, name));
+        }
+    }
+
+    fn add_value(&mut self, attribute: &str, text: &str) {
+        let Some(values) = values_of(attribute) else { return };
+        if values.contains(&text) {
+            return;
+        }
+        let remedy = match nearest(text, values) {
+            Some(value) => format!("did you mean {value:?}?"),
+            None => format!("it is one of {}", values.join(", ")),
+        };
+        self.impossible_values.insert(format!("the policy compares {attribute} with {text:?}, which it never is; {remedy}"));
+    }
+}
+
+fn attribute(expression: &Expr) -> Option<&str> {
+    match expression.expr_kind() {
+        ExprKind::GetAttr { attr, .. } => Some(attr.as_str()),
+        _ => None,
+    }
+}
+
+/// Returns a string literal, or those of a set.
+fn strings(expression: &Expr) -> Vec<&str> {
+    match expression.expr_kind() {
+        ExprKind::Lit(Literal::String(text)) => vec![text.as_str()],
+        ExprKind::Set(members) => members.iter().flat_map(strings).collect(),
+        _ => Vec::new(),
+    }
+}

@@ -1,0 +1,123 @@
+//! The names that a setting mentions, and the warning for one that names nothing.
+
+use aesp_proto::nearest;
+
+/// What a name stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum NameKind {
+    /// A tool.
+    Tool,
+    /// A tag of tools.
+    Tag,
+    /// A role.
+    Role,
+    /// An approval workflow.
+    Workflow,
+    /// An alert rule.
+    AlertRule,
+    /// A receiver of alerts.
+    Receiver,
+}
+
+impl NameKind {
+    const ALL: [Self; 6] = [Self::Tool, Self::Tag, Self::Role, Self::Workflow, Self::AlertRule, Self::Receiver];
+
+    fn noun(self) -> &'static str {
+        match self {
+            Self::Tool => "tool",
+            Self::Tag => "tag",
+            Self::Role => "role",
+            Self::Workflow => "workflow",
+            Self::AlertRule => "alert rule",
+            Self::Receiver => "receiver",
+        }
+    }
+
+    fn list_command(self) -> &'static str {
+        match self {
+            Self::Tool | Self::Tag => "aesp tool list",
+            Self::Role => "aesp role list",
+            Self::Workflow => "aesp approval workflow list",
+            Self::AlertRule => "aesp alert rules list",
+            Self::Receiver => "aesp alert receivers",
+        }
+    }
+}
+
+/// A name that a role, policy or other setting mentions.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Reference {
+    /// What it should stand for.
+    pub kind: NameKind,
+    /// A name, or a prefix and `*`.
+    pub name: String,
+}
+
+impl Reference {
+    /// Makes a reference.
+    #[must_use]
+    pub fn new(kind: NameKind, name: &str) -> Self {
+        Self { kind, name: name.to_owned() }
+    }
+
+    /// Tells whether it names `existing`, which is of its kind.
+    #[must_use]
+    pub fn matches(&self, existing: &str) -> bool {
+        match self.name.strip_suffix('*') {
+            Some(prefix) => existing.starts_with(prefix),
+            None => existing == self.name,
+        }
+    }
+
+    /// Returns the warning that `subject` has this reference and that none of `known` is it.
+    #[must_use]
+    pub fn warning(&self, subject: &str, known: &[&str]) -> String {
+        let remedy = match self.suggestion(known) {
+            Some(name) => format!("did you mean {name:?}?"),
+            None => format!("list them: {}", self.kind.list_command()),
+        };
+        format!("{subject} names the {} {:?}, but there is none; {remedy}", self.kind.noun(), self.name)
+    }
+
+    /// Returns the reference that a [`warning`](Self::warning) is about.
+    #[must_use]
+    pub fn of_warning(warning: &str) -> Option<Self> {
+        NameKind::ALL.into_iter().find_map(|kind| {
+            let (_, rest) = warning.split_once(&format!(" names the {} \"", kind.noun()))?;
+            let (name, _) = rest.split_once('"')?;
+            Some(Self::new(kind, name))
+        })
+    }
+
+    fn suggestion(&self, known: &[&str]) -> Option<String> {
+        if let Some(prefix) = self.name.strip_suffix('*') {
+            let beginnings: Vec<&str> = known.iter().filter_map(|name| name.get(..prefix.len())).collect();
+            return nearest(prefix, &beginnings).map(|beginning| format!("{beginning}*"));
+        }
+        // Imports put the server's name before a tool's own, and `server:` before its tag.
+        let with_prefix = known.iter().copied().find(|name| {
+            name.strip_suffix(self.name.as_str()).is_some_and(|before| before.ends_with(['_', ':']))
+        });
+        with_prefix.or_else(|| nearest(&self.name, known)).map(str::to_owned)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_warning_suggests_the_nearest_name_and_gives_its_reference_back() {
+        for (name, remedy) in [
+            ("Search", r#"did you mean "search"?"#),
+            ("read_file", r#"did you mean "files_read_file"?"#),
+            ("fiels_*", r#"did you mean "files_*"?"#),
+            ("transfer", "list them: aesp tool list"),
+        ] {
+            let reference = Reference::new(NameKind::Tool, name);
+            let warning = reference.warning("the role \"r\"", &["search", "files_read_file"]);
+            assert!(warning.ends_with(remedy), "{warning}");
+            assert_eq!(Reference::of_warning(&warning), Some(reference));
+        }
+    }
+}

@@ -1,0 +1,38 @@
+//! What the author of a valid policy is told about it.
+
+use aesp_analysis::Review;
+use aesp_proto::{TenantId, warning};
+use tonic::Response;
+
+use super::Policies;
+
+/// The warnings about a policy.
+pub(super) struct Advice {
+    /// What may be wrong. The answer's `warnings` has these too.
+    pub(super) warnings: Vec<String>,
+    /// A limit of a policy that has nothing wrong with it.
+    note: Option<String>,
+}
+
+impl Advice {
+    pub(super) fn respond<M>(self, message: M) -> Response<M> {
+        let all: Vec<String> = self.note.into_iter().chain(self.warnings).collect();
+        warning::respond(message, &all)
+    }
+}
+
+impl Policies {
+    /// `name` is empty for a text that is only validated.
+    pub(super) async fn advise(&self, tenant: TenantId, name: &str, review: Review) -> Advice {
+        let subject = if name.is_empty() { "the policy".to_owned() } else { format!("the policy {name:?}") };
+        let mut warnings = review.warnings;
+        warnings.extend(self.base.unknown_names(tenant, &subject, &review.references).await);
+        let note = review.looks_back.then(|| {
+            format!(
+                "{subject} reads the session's history or labels, and a new session starts from nothing; \
+                 to bind an agent, give it one session and no permission to create others"
+            )
+        });
+        Advice { warnings, note }
+    }
+}
