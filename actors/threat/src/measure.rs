@@ -51,8 +51,7 @@ impl Action {
     /// # Errors
     /// `INVALID_REQUEST`, with the names.
     pub fn parse(name: &str) -> Result<Self, Error> {
-        serde_json::from_value(name.into())
-            .map_err(|error| Error::invalid(format!("action: {error}")))
+        serde_json::from_value(name.into()).map_err(|error| Error::invalid(format!("action: {error}")))
     }
 
     pub(crate) fn name(self) -> String {

@@ -12,6 +12,7 @@ use crate::{
     kind::{Action, Change, Kind},
     kinds::{Workflows, kinds},
     tenant::Tenant,
+    warnings::HeldWarnings,
 };
 
 /// The options of `aesp apply`.
@@ -33,11 +34,14 @@ impl Apply {
     pub async fn run(self, ctx: &Context, is_confirmed: bool) -> Result<(), Failure> {
         let folder = Folder::new(self.dir);
         folder.check(&kinds().iter().flat_map(|kind| kind.entries()).copied().collect::<Vec<_>>())?;
-        let tenant = Tenant::find(ctx).await?;
+        let warnings = HeldWarnings::default();
+        let mut tenant = Tenant::find(ctx).await?;
+        tenant.client = warnings.attach(tenant.client);
         let mut changes = Vec::new();
         for kind in kinds().into_iter().filter(|kind| folder.has(kind.entries())) {
             changes.extend(kind.plan(&tenant, &folder).await?);
         }
+        let defined: Vec<_> = changes.iter().flat_map(|change| change.defines.clone()).collect();
         let (mut removals, mut changes): (Vec<_>, Vec<_>) =
             changes.into_iter().partition(|change| change.action == Action::Remove);
         // What was created last is removed first, but workflows stay until they have seen every other removal.
@@ -54,8 +58,11 @@ impl Apply {
         let (rows, outcome) = if self.dry_run {
             (changes.iter().map(|change| row(change, "planned")).collect(), Ok(()))
         } else {
+            // The changes give the warnings of the checks again, with the object's name.
+            warnings.take();
             make(changes).await
         };
+        warnings.show(ctx, &defined);
         report(ctx, &rows, &unlisted, self.dry_run)?;
         outcome
     }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use aesp_node_command::failure::Failure;
+use aesp_policy::Reference;
 use async_trait::async_trait;
 use futures::future::LocalBoxFuture;
 use similar::TextDiff;
@@ -45,6 +46,11 @@ pub(crate) trait Kind {
     /// Tells whether the tenant's object needs no change.
     fn is_same(&self, wanted: &Self::Object, held: &Self::Object) -> bool {
         self.text(wanted) == self.text(held)
+    }
+
+    /// Returns the names by which other objects can refer to this one.
+    fn defines(&self, _: &Self::Object) -> Vec<Reference> {
+        Vec::new()
     }
 
     /// Refuses a change that is certain to fail, before anything is changed.
@@ -95,6 +101,8 @@ pub(crate) struct Change<'a> {
     pub(crate) name: String,
     /// A unified diff.
     pub(crate) difference: String,
+    /// The names that exist after it.
+    pub(crate) defines: Vec<Reference>,
     /// Makes the change when it is awaited.
     pub(crate) make: LocalBoxFuture<'a, Result<(), Failure>>,
 }
@@ -139,7 +147,7 @@ impl<K: Kind> AnyKind for K {
             let (old, new) = (format!("{title} in the tenant"), format!("{title} in the files"));
             let difference =
                 TextDiff::from_lines(before, after).unified_diff().header(&old, &new).to_string();
-            Change { action, kind: self.name(), name, difference, make }
+            Change { action, kind: self.name(), name, difference, defines: Vec::new(), make }
         };
         let (mut changes, mut listed) = (Vec::new(), BTreeSet::new());
         for object in wanted {
@@ -156,8 +164,9 @@ impl<K: Kind> AnyKind for K {
             let old = before.filter(|before| self.is_managed(before)).map(|before| self.text(before));
             let action = if old.is_some() { Action::Update } else { Action::Create };
             let new = self.text(&object);
+            let defines = self.defines(&object);
             let make: LocalBoxFuture<'a, _> = Box::pin(self.put(tenant, object, before.cloned()));
-            changes.push(change(action, key, (&old.unwrap_or_default(), &new), make));
+            changes.push(Change { defines, ..change(action, key, (&old.unwrap_or_default(), &new), make) });
         }
         for object in held.iter().filter(|object| self.is_managed(object)) {
             let key = self.key(object);

@@ -13,6 +13,7 @@ pub mod locale;
 pub mod policy;
 pub mod role;
 mod tenant;
+mod warnings;
 pub mod workflow;
 
 pub use self::{apply::Apply, export::Export};

@@ -123,7 +123,9 @@ impl Rest {
         };
         let (path, output) = (found.route.grpc_path(), found.route.output());
         let answer = if let Some(caller) = caller.filter(|_| path == INVOKE) {
-            Box::pin(self.invoke(HttpCaller { caller, services }, &message, output)).await.map(tonic::Response::new)
+            Box::pin(self.invoke(HttpCaller { caller, services }, &message, output))
+                .await
+                .map(tonic::Response::new)
         } else {
             // What the Host says is as long as it is.
             let mut services = Grpc::new(services).max_decoding_message_size(usize::MAX);

@@ -31,8 +31,5 @@ pub(super) fn start(node: &Foundation, config: &Config, base: &Base, audit: &Aud
         entropy: node.entropy.clone(),
     };
     analyser.start(&node.jobs, &ownership, node.recorder.clone());
-    PolicyHandles {
-        security_tests: Arc::new(config.security_tests.clone()),
-        analyser,
-    }
+    PolicyHandles { security_tests: Arc::new(config.security_tests.clone()), analyser }
 }

@@ -73,7 +73,8 @@ impl Channel {
             (Some(Code::Unauthenticated), Some(header)) => authenticator.rejected(&header),
             _ => {}
         }
-        for text in response.headers().get_all(warning::HEADER).iter().filter_map(|value| value.to_str().ok()) {
+        for text in response.headers().get_all(warning::HEADER).iter().filter_map(|value| value.to_str().ok())
+        {
             (self.on_warning)(text);
         }
         Ok(response)

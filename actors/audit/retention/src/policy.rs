@@ -104,9 +104,19 @@ pub async fn set_policy(
         classes.insert(class, RetentionClass { name: rule.name.clone(), days: rule.days });
         rules.push(RetentionRule {
             class,
-            event_types: rule.event_types.iter().filter_map(|text| event_type(text)).map(str::to_owned).collect(),
+            event_types: rule
+                .event_types
+                .iter()
+                .filter_map(|text| event_type(text))
+                .map(str::to_owned)
+                .collect(),
             action_prefix: rule.action_prefix.clone(),
-            classifications: rule.classifications.iter().filter_map(|text| classification(text)).map(str::to_owned).collect(),
+            classifications: rule
+                .classifications
+                .iter()
+                .filter_map(|text| classification(text))
+                .map(str::to_owned)
+                .collect(),
         });
     }
     if classes.len() > MOST_CLASSES {
@@ -162,8 +172,7 @@ fn check(new: &NewPolicy, limits: &Limits) -> Result<(), Error> {
         if rule.action_prefix.len() > TEXT_BYTES {
             return refuse(format!("an action prefix has at most {TEXT_BYTES} bytes"));
         }
-        if let Some(other) = rule.classifications.iter().find(|one| classification(one).is_none())
-        {
+        if let Some(other) = rule.classifications.iter().find(|one| classification(one).is_none()) {
             return refuse(format!("{other} is no classification: {}", CLASSIFICATIONS.join(", ")));
         }
         check_days(name, rule.days, limits)?;

@@ -197,7 +197,8 @@ fn classification(text: &str) -> Result<Classification, Error> {
         Classification::Confidential,
         Classification::Restricted,
     ];
-    let found = all.into_iter().find(|classification| aesp_proto::choice::matches(text, classification.as_str()));
+    let found =
+        all.into_iter().find(|classification| aesp_proto::choice::matches(text, classification.as_str()));
     found.ok_or_else(|| {
         Error::InvalidContract(
             "security_classification is PUBLIC, INTERNAL, CONFIDENTIAL or RESTRICTED".into(),

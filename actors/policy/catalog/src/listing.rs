@@ -227,7 +227,8 @@ impl Filter {
         of_status
             && (!offered || (active && summary.offered_to.contains(&tenant)))
             && (self.tag.is_empty() || summary.tags.contains(&self.tag))
-            && (self.classification.is_empty() || aesp_proto::choice::matches(&self.classification, summary.classification.as_str()))
+            && (self.classification.is_empty()
+                || aesp_proto::choice::matches(&self.classification, summary.classification.as_str()))
             && self.names.as_ref().is_none_or(|names| names.contains(name))
             && summary.texts.iter().any(|text| text.contains(&self.text))
     }

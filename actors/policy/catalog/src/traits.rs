@@ -112,7 +112,8 @@ impl Traits {
     ) -> Result<Option<Self>, Error> {
         let Some(wire) = wire else { return Ok(None) };
         let asking = |name: &String| {
-            let found = Asking::ALL.into_iter().find(|asking| aesp_proto::choice::matches(name, asking.as_str()));
+            let found =
+                Asking::ALL.into_iter().find(|asking| aesp_proto::choice::matches(name, asking.as_str()));
             found.ok_or_else(|| invalid("may_ask are elicitation, sampling and roots"))
         };
         let traits = Self {

@@ -54,7 +54,9 @@ pub(crate) fn read(listed: &[v1::PolicyVisible], parameters: &Value) -> Result<V
 
 fn check(listed: &v1::PolicyVisible, parameters: Parameters<'_>) -> Result<Visible, String> {
     let path = &listed.path;
-    let Some(cedar_type) = CedarType::ALL.into_iter().find(|one| aesp_proto::choice::matches(&listed.cedar_type, one.as_str())) else {
+    let Some(cedar_type) =
+        CedarType::ALL.into_iter().find(|one| aesp_proto::choice::matches(&listed.cedar_type, one.as_str()))
+    else {
         return Err("cedar_type is String, Long, Boolean, Decimal or Set<String>".into());
     };
     let schemas = if path.len() <= MAX_POINTER_BYTES { parameters.at(path) } else { Vec::new() };

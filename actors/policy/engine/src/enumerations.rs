@@ -29,7 +29,8 @@ pub(crate) fn canonicalize(text: &mut String, values: &[&str]) {
 
 /// Writes the classification in a grant's resource in capitals, as contracts have it.
 pub(crate) fn canonicalize_resource(resource: &mut String) {
-    let classification = resource.strip_prefix("classification:").and_then(|name| choice::find(name, CLASSIFICATIONS));
+    let classification =
+        resource.strip_prefix("classification:").and_then(|name| choice::find(name, CLASSIFICATIONS));
     if let Some(classification) = classification {
         *resource = format!("classification:{classification}");
     }

@@ -69,7 +69,11 @@ impl Mentions {
     fn add_operation(&mut self, op: BinaryOp, left: &Expr, right: &Expr) {
         let compares = matches!(
             op,
-            BinaryOp::Eq | BinaryOp::Contains | BinaryOp::ContainsAny | BinaryOp::ContainsAll | BinaryOp::HasTag
+            BinaryOp::Eq
+                | BinaryOp::Contains
+                | BinaryOp::ContainsAny
+                | BinaryOp::ContainsAll
+                | BinaryOp::HasTag
         );
         if compares {
             self.add_comparison(left, right);
@@ -113,7 +117,8 @@ impl Mentions {
             Some(value) => format!("did you mean {value:?}?"),
             None => format!("it is one of {}", values.join(", ")),
         };
-        self.impossible_values.insert(format!("the policy compares {attribute} with {text:?}, which it never is; {remedy}"));
+        self.impossible_values
+            .insert(format!("the policy compares {attribute} with {text:?}, which it never is; {remedy}"));
     }
 }
 

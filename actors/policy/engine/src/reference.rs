@@ -20,7 +20,8 @@ pub enum NameKind {
 }
 
 impl NameKind {
-    const ALL: [Self; 6] = [Self::Tool, Self::Tag, Self::Role, Self::Workflow, Self::AlertRule, Self::Receiver];
+    const ALL: [Self; 6] =
+        [Self::Tool, Self::Tag, Self::Role, Self::Workflow, Self::AlertRule, Self::Receiver];
 
     fn noun(self) -> &'static str {
         match self {
@@ -39,7 +40,7 @@ impl NameKind {
             Self::Role => "aesp role list",
             Self::Workflow => "aesp approval workflow list",
             Self::AlertRule => "aesp alert rules list",
-            Self::Receiver => "aesp alert receivers",
+            Self::Receiver => "aesp alert receivers list",
         }
     }
 }

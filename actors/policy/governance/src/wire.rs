@@ -93,14 +93,18 @@ fn condition(wire: Option<v1::ApprovalCondition>) -> Result<Condition, Error> {
     let least = |text: &str, what: &str| Error::Invalid(format!("{text:?} is no {what}"));
     let min_risk = match wire.min_risk.as_str() {
         "" => None,
-        text => {
-            Some(RISKS.into_iter().find(|risk| aesp_proto::choice::matches(text, risk.as_str())).ok_or_else(|| least(text, "risk"))?)
-        }
+        text => Some(
+            RISKS
+                .into_iter()
+                .find(|risk| aesp_proto::choice::matches(text, risk.as_str()))
+                .ok_or_else(|| least(text, "risk"))?,
+        ),
     };
     let min_classification = match wire.min_classification.as_str() {
         "" => None,
         text => {
-            let found = CLASSIFICATIONS.into_iter().find(|one| aesp_proto::choice::matches(text, one.as_str()));
+            let found =
+                CLASSIFICATIONS.into_iter().find(|one| aesp_proto::choice::matches(text, one.as_str()));
             Some(found.ok_or_else(|| least(text, "classification"))?)
         }
     };

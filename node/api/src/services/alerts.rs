@@ -254,7 +254,10 @@ impl alert_service_server::AlertService for Alerts {
         let (tenant, now) = (granted.tenant(), self.base.clock.now());
         let page = entry.message.page.clone().unwrap_or_default();
         let (before, limit) = (super::cursor::<AlertId>(&page)?, super::limit(&page));
-        let which = match aesp_proto::choice::find(&entry.message.status, &["", "firing", "resolved", "all", "pending"]) {
+        let which = match aesp_proto::choice::find(
+            &entry.message.status,
+            &["", "firing", "resolved", "all", "pending"],
+        ) {
             Some("" | "firing") => Some(Which::Firing),
             Some("resolved") => Some(Which::Resolved),
             Some("all") => Some(Which::Any),

@@ -387,7 +387,12 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             let failed_tests = aesp_policy::run_tests_against(&text, &tests, &offered)?;
             let review = Review::of(&view, &text);
             let errors = review.errors();
-            let answer = ValidatePolicyResponse { valid: errors.is_empty(), errors, failed_tests, warnings: Vec::new() };
+            let answer = ValidatePolicyResponse {
+                valid: errors.is_empty(),
+                errors,
+                failed_tests,
+                warnings: Vec::new(),
+            };
             Ok((answer, review))
         });
         let (mut answer, review) = validated.await?;

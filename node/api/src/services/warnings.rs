@@ -21,22 +21,34 @@ const NAMED_UNPRICED: usize = 3;
 
 impl Base {
     /// Returns a warning for each reference of `subject` that names nothing.
-    pub(super) async fn unknown_names(&self, tenant: TenantId, subject: &str, references: &BTreeSet<Reference>) -> Vec<String> {
+    pub(super) async fn unknown_names(
+        &self,
+        tenant: TenantId,
+        subject: &str,
+        references: &BTreeSet<Reference>,
+    ) -> Vec<String> {
         if references.is_empty() {
             return Vec::new();
         }
         best_effort(Box::pin(self.find_unknown(tenant, subject, references)).await)
     }
 
-    async fn find_unknown(&self, tenant: TenantId, subject: &str, references: &BTreeSet<Reference>) -> Result<Vec<String>, Error> {
+    async fn find_unknown(
+        &self,
+        tenant: TenantId,
+        subject: &str,
+        references: &BTreeSet<Reference>,
+    ) -> Result<Vec<String>, Error> {
         let view = self.views.get(tenant).await?;
-        let doubtful: Vec<&Reference> = references.iter().filter(|reference| !is_in_view(&view, reference)).collect();
+        let doubtful: Vec<&Reference> =
+            references.iter().filter(|reference| !is_in_view(&view, reference)).collect();
         let by_kind: Vec<&[&Reference]> = doubtful.chunk_by(|a, b| a.kind == b.kind).collect();
         let mut warnings = Vec::new();
         for same_kind in by_kind {
             let names = self.names_of(tenant, &view, same_kind[0].kind).await?;
             let known: Vec<&str> = names.iter().map(String::as_str).collect();
-            let missing: Vec<&Reference> = same_kind.iter().copied().filter(|one| is_missing(one, &known)).take(MAX_MISSING).collect();
+            let missing: Vec<&Reference> =
+                same_kind.iter().copied().filter(|one| is_missing(one, &known)).take(MAX_MISSING).collect();
             for reference in missing {
                 if !self.has_draft(tenant, reference).await? {
                     warnings.push(reference.warning(subject, &known));
@@ -46,14 +58,21 @@ impl Base {
         Ok(warnings)
     }
 
-    async fn names_of(&self, tenant: TenantId, view: &View, kind: NameKind) -> Result<BTreeSet<String>, Error> {
+    async fn names_of(
+        &self,
+        tenant: TenantId,
+        view: &View,
+        kind: NameKind,
+    ) -> Result<BTreeSet<String>, Error> {
         Ok(match kind {
             NameKind::Tool => view.catalog.all().map(|tool| tool.contract().name().to_owned()).collect(),
             NameKind::Tag => view.catalog.all().flat_map(|tool| tool.contract().tags()).cloned().collect(),
             NameKind::Role => view.policy.roles().iter().map(|role| role.name.clone()).collect(),
             NameKind::Workflow => {
                 let listed = self.store.run(move |tx| {
-                    Box::pin(async move { Ok::<_, Error>(aesp_governance::list_workflows(tx, tenant).await?) })
+                    Box::pin(
+                        async move { Ok::<_, Error>(aesp_governance::list_workflows(tx, tenant).await?) },
+                    )
                 });
                 listed.await?.into_iter().map(|(_, workflow)| workflow.name).collect()
             }
@@ -103,7 +122,12 @@ impl Base {
         self.unknown_names(tenant, &format!("the workflow {:?}", workflow.name), &references).await
     }
 
-    pub(super) async fn budget_warnings(&self, tenant: TenantId, view: &View, budget: &BudgetDefinition) -> Vec<String> {
+    pub(super) async fn budget_warnings(
+        &self,
+        tenant: TenantId,
+        view: &View,
+        budget: &BudgetDefinition,
+    ) -> Vec<String> {
         let subject = format!("the budget {:?}", budget.name);
         let mut warnings = Vec::new();
         if let Some(tool) = sole_tool(budget) {
@@ -127,7 +151,12 @@ impl Base {
     }
 
     /// Returns the warnings for the value that a key has now. `receivers` are those that the tenant may name.
-    pub(super) async fn setting_warnings(&self, tenant: TenantId, key: &str, receivers: &[&str]) -> Vec<String> {
+    pub(super) async fn setting_warnings(
+        &self,
+        tenant: TenantId,
+        key: &str,
+        receivers: &[&str],
+    ) -> Vec<String> {
         let Ok(view) = self.views.get(tenant).await else { return Vec::new() };
         let config = view.tenant.config();
         if key != aesp_threat::PLAYBOOKS {
@@ -138,10 +167,14 @@ impl Base {
         let mut warnings = Vec::new();
         for names in playbooks {
             let subject = format!("the playbook {:?}", names.playbook);
-            let (patterns, rules): (Vec<String>, Vec<String>) = names.rules.iter().cloned().partition(|name| name.contains('*'));
-            warnings.extend(self.unknown_names(tenant, &subject, &of_kind(NameKind::AlertRule, &rules)).await);
+            let (patterns, rules): (Vec<String>, Vec<String>) =
+                names.rules.iter().cloned().partition(|name| name.contains('*'));
+            warnings
+                .extend(self.unknown_names(tenant, &subject, &of_kind(NameKind::AlertRule, &rules)).await);
             for pattern in patterns {
-                warnings.push(format!("{subject} has {pattern:?} in its rules, which take no patterns; name each rule"));
+                warnings.push(format!(
+                    "{subject} has {pattern:?} in its rules, which take no patterns; name each rule"
+                ));
             }
             for receiver in names.receivers {
                 if !receivers.contains(&receiver) {

@@ -2,6 +2,7 @@ use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
 
 use aesp_catalog::Contract;
 use aesp_node_command::{failure::Failure, file, page, render};
+use aesp_policy::{NameKind, Reference};
 use aesp_proto::{
     Error,
     v1::{self, ContractStatus},
@@ -130,6 +131,11 @@ impl Kind for Contracts {
                 .map_err(|failure| failure.about(path.display()))?;
         }
         Ok(reader.sorted())
+    }
+
+    fn defines(&self, one: &Version) -> Vec<Reference> {
+        let tags = one.contract.tags().iter().map(|tag| Reference::new(NameKind::Tag, tag));
+        tags.chain([Reference::new(NameKind::Tool, one.contract.name())]).collect()
     }
 
     fn key(&self, one: &Version) -> String {

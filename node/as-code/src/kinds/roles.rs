@@ -1,6 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use aesp_node_command::failure::Failure;
+use aesp_policy::{NameKind, Reference};
 use aesp_proto::{TenantId, v1};
 use serde::{Deserialize, Serialize};
 
@@ -86,6 +87,10 @@ impl Kind for Roles {
             v1::Role { name, description, inherits, grants: grants.collect(), ..Default::default() }
         });
         Ok(parents_first(wire.collect()))
+    }
+
+    fn defines(&self, role: &v1::Role) -> Vec<Reference> {
+        vec![Reference::new(NameKind::Role, &role.name)]
     }
 
     fn key(&self, role: &v1::Role) -> String {

@@ -1,5 +1,6 @@
 use aesp_governance::Workflow;
 use aesp_node_command::{failure::Failure, file, render};
+use aesp_policy::{NameKind, Reference};
 use aesp_proto::{Error, PrincipalId, TenantId, v1};
 use serde_json::Value;
 
@@ -96,6 +97,10 @@ impl Kind for Workflows {
             all.push(normal(tenant, workflow).await.map_err(|failure| failure.about(path.display()))?);
         }
         Ok(all)
+    }
+
+    fn defines(&self, workflow: &Self::Object) -> Vec<Reference> {
+        vec![Reference::new(NameKind::Workflow, &workflow.name)]
     }
 
     fn key(&self, workflow: &Self::Object) -> String {

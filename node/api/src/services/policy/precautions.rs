@@ -29,12 +29,18 @@ impl Policies {
     }
 
     /// As [`Policies::keeps_author`], for a step back.
-    pub(super) async fn rollback_keeps_author(&self, granted: &Granted, policy: &Policy) -> Result<(), Error> {
+    pub(super) async fn rollback_keeps_author(
+        &self,
+        granted: &Granted,
+        policy: &Policy,
+    ) -> Result<(), Error> {
         if policy.guard_rail {
             return Ok(());
         }
         let text = match (&policy.canary, policy.before.last()) {
-            (None, Some(last)) => self.find_version(granted, &policy.id.to_string(), Some(last.clone())).await?.1.text,
+            (None, Some(last)) => {
+                self.find_version(granted, &policy.id.to_string(), Some(last.clone())).await?.1.text
+            }
             (None, None) => String::new(),
             (Some(_), _) => policy.text.clone(),
         };

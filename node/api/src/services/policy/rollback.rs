@@ -11,7 +11,11 @@ use crate::services::{base::Fields, governed};
 
 impl Policies {
     /// Returns the policy when the step holds on every node.
-    pub(super) async fn roll_back(&self, granted: &Granted, asked: RollbackPolicyRequest) -> Result<Policy, Error> {
+    pub(super) async fn roll_back(
+        &self,
+        granted: &Granted,
+        asked: RollbackPolicyRequest,
+    ) -> Result<Policy, Error> {
         let tenant = granted.tenant();
         let named = asked.policy_id;
         let resource = format!("policy:{named}");
@@ -41,7 +45,13 @@ impl Policies {
     }
 
     /// Takes a policy out of force. That has the effect of a deletion, so it needs the same approval.
-    async fn withdraw(&self, granted: &Granted, resource: String, policy: &Policy, change: Change) -> Result<Policy, Error> {
+    async fn withdraw(
+        &self,
+        granted: &Granted,
+        resource: String,
+        policy: &Policy,
+        change: Change,
+    ) -> Result<Policy, Error> {
         let tenant = granted.tenant();
         let id = policy.id;
         let granted = granted.clone().noting([fields(id, None, None), ended(policy)].concat());
@@ -49,7 +59,9 @@ impl Policies {
         let wanted = governed::known(Sort::Policy, &policy.name, json!({ "out_of_force": version }));
         let change = Change { seen: change.seen.or(Some(policy.changes)), ..change };
         let withdrawn = self.base.governed(&granted, resource, wanted, move |tx| {
-            Box::pin(async move { Ok(aesp_policy::withdraw_policy(tx, tenant, &id.to_string(), change).await?) })
+            Box::pin(
+                async move { Ok(aesp_policy::withdraw_policy(tx, tenant, &id.to_string(), change).await?) },
+            )
         });
         withdrawn.await
     }
