@@ -26,6 +26,14 @@ fn the_printed_default_is_the_default() {
 }
 
 #[test]
+fn enumerated_values_are_read_in_any_letter_case() {
+    let from_file = load_text("[log]\nformat = \"JSON\"\n", &[]).unwrap();
+    assert_eq!(from_file.log.format, LogFormat::Json);
+    let from_variable = load_text("", &[("AESP_LOG__FORMAT", "Json")]).unwrap();
+    assert_eq!(from_variable.log.format, LogFormat::Json);
+}
+
+#[test]
 fn later_sources_win() {
     let text = "[listen]\ngrpc = \"127.0.0.1:1\"\nhttps = \"127.0.0.1:2\"\nmetrics = \"127.0.0.1:3\"\n";
     let folder = tempfile::tempdir().unwrap();

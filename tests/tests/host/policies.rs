@@ -148,6 +148,30 @@ async fn nobody_locks_themselves_out_by_mistake() {
 }
 
 #[tokio::test]
+async fn a_rollback_takes_a_first_version_out_of_force_with_the_approval_of_a_deletion() {
+    let world = World::new().await.unwrap();
+    let _worker = world.echo().await.unwrap();
+    let session = world.session().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let file = write(folder.path(), "loud.cedar", NO_ECHO);
+    json_of(policy(&world, "acme", &["create", "loud", "-f", &file])).await.unwrap();
+    refused(echoes(&session).await, &[ErrorCode::PolicyViolation]);
+
+    let ended = json_of(policy(&world, "acme", &["rollback", "loud"])).await.unwrap();
+    assert_eq!(ended["enabled"], false);
+    echoes(&session).await.unwrap();
+    assert_eq!(recorded(&world, "policy.activate").await[0].metadata["rolled_back"], "1.0.0");
+    assert!(fails(policy(&world, "acme", &["rollback", "loud"])).await.contains("nothing to go back to"));
+
+    json_of(policy(&world, "acme", &["activate", "loud"])).await.unwrap();
+    let workflow =
+        write(folder.path(), "w.toml", "name = \"w\"\nartifact_types = [\"policy\"]\n[[stages]]\n");
+    json_of(aesp_for(&world, &["approval", "workflow", "apply", "-f", &workflow])).await.unwrap();
+    assert!(fails(policy(&world, "acme", &["rollback", "loud"])).await.contains("APPROVAL_REQUIRED"));
+    refused(echoes(&session).await, &[ErrorCode::PolicyViolation]);
+}
+
+#[tokio::test]
 async fn required_stages_are_passed_in_order_and_each_is_on_record_with_its_version() {
     let world = World::new().await.unwrap();
     json_of(aesp_for(&world, &["tenant", "config", "set", "policy.stages", "REQUIRED"])).await.unwrap();

@@ -30,7 +30,7 @@ impl Policies {
         let note = review.looks_back.then(|| {
             format!(
                 "{subject} reads the session's history or labels, and a new session starts from nothing; \
-                 to bind an agent, give it one session and no permission to create others"
+                 raise sessions.default_ttl_seconds if they must last through an agent's pauses"
             )
         });
         Advice { warnings, note }

@@ -1,0 +1,81 @@
+//! Enumerated values are read in any letter case, and stored in one.
+
+use std::fs;
+
+use aesp_sdk::v1;
+use aesp_tests::{Rest, World, command::json_of};
+use reqwest::StatusCode;
+use serde_json::{Value, json};
+
+use crate::support::{aesp_for, fails};
+
+async fn run(world: &World, line: &str) -> Value {
+    let arguments: Vec<&str> = line.split(' ').collect();
+    json_of(aesp_for(world, &arguments)).await.unwrap()
+}
+
+#[tokio::test]
+async fn settings_and_flags_take_any_letter_case() {
+    let world = World::new().await.unwrap();
+    assert_eq!(run(&world, "tenant config set policy.stages Not-Required").await["value"], "NOT_REQUIRED");
+    assert_eq!(run(&world, "tenant config set privacy.mode enforce").await["value"], "ENFORCE");
+    assert!(
+        fails(aesp_for(&world, &["tenant", "config", "set", "privacy.mode", "on"])).await.contains("ENFORCE")
+    );
+    for line in [
+        r#"tenant config set audit.capture {"echo":"digest"}"#,
+        r#"tenant config set privacy.rules {"presets":["Gdpr"],"rules":[{"direction":"RESULTS","action":"REDACT"}]}"#,
+        r#"tenant config set threat.playbooks [{"name":"p","min_severity":"HIGH","actions":[{"action":"End-Session"}]}]"#,
+    ] {
+        assert_eq!(run(&world, line).await["version"], 1, "{line}");
+    }
+    let role = run(&world, "role create inner --grant tool.invoke=classification:internal").await;
+    assert_eq!(role["grants"][0]["resources"], json!(["classification:INTERNAL"]));
+    let found = run(&world, "audit search --outcome Outcome_Success --action role.create").await;
+    assert!(found.to_string().contains("role:inner"), "{found}");
+}
+
+#[tokio::test]
+async fn documents_take_any_letter_case() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let write = |name: &str, text: &str| {
+        fs::write(folder.path().join(name), text).unwrap();
+        folder.path().join(name).display().to_string()
+    };
+    let rules = "[[rules]]\nname = \"r\"\nseverity = \"HIGH\"\nkind = \"Threshold\"\nevents = { outcomes = [\"outcome_denied\"] }\n\
+                 count = 5\nwindow = \"10m\"\n";
+    run(&world, &format!("alert rules apply -f {}", write("rules.toml", rules))).await;
+    assert!(run(&world, "alert rules show r").await.to_string().contains("\"high\""));
+
+    write("risky.tests.toml", "[[test]]\nname = \"t\"\nrisk = \"high\"\nexpect = \"FORBID\"\n");
+    let policy = write(
+        "risky.cedar",
+        r#"forbid(principal, action == AESP::Action::"tool.invoke", resource) when { resource.risk == "HIGH" };"#,
+    );
+    assert_eq!(run(&world, &format!("policy test {policy}")).await["failed_tests"], json!([]));
+}
+
+#[tokio::test]
+async fn the_api_takes_any_letter_case() {
+    let world = World::new().await.unwrap();
+    let workflow = v1::ApprovalWorkflow {
+        name: "risky".into(),
+        artifact_types: vec!["CONTRACT".into()],
+        when: Some(v1::ApprovalCondition { min_risk: "medium".into(), ..Default::default() }),
+        stages: vec![v1::ApprovalStage::default()],
+        ..Default::default()
+    };
+    let request =
+        v1::CreateApprovalWorkflowRequest { tenant_id: world.acme.id().into(), workflow: Some(workflow) };
+    let stored =
+        world.administrator.governance().create_approval_workflow(request).await.unwrap().into_inner();
+    assert_eq!(stored.artifact_types, ["contract"]);
+    assert_eq!(stored.when.unwrap().min_risk, "MEDIUM");
+
+    let admin = world.acme.account("admin", &["tenant-admin"]).await.unwrap();
+    let rest = Rest::login(&world.host, &admin).await.unwrap();
+    let listed = rest.get("/v1/contracts?status=active").await.unwrap();
+    assert_eq!(listed.body["contracts"][0]["name"], "echo", "{listed:?}");
+    assert_eq!(rest.get("/v1/alerts?status=ALL").await.unwrap().status, StatusCode::OK);
+}

@@ -1,0 +1,175 @@
+//! A setting that can have no effect says so.
+
+use std::{fs, path::Path};
+
+use aesp_tests::{Contract, Rest, World, command::json_of};
+use serde_json::json;
+
+use crate::support::aesp_for;
+
+const FORBID: &str = r#"forbid(principal, action == AESP::Action::"tool.invoke", resource)"#;
+
+/// Runs a command that must succeed, and returns its standard error. No argument has a space.
+async fn warnings(world: &World, line: &str) -> String {
+    let arguments: Vec<&str> = line.split(' ').collect();
+    let output = aesp_for(world, &arguments).output().await.unwrap();
+    let said = String::from_utf8(output.stderr).unwrap();
+    assert!(output.status.success(), "{line}: {said}");
+    said
+}
+
+/// Asserts that a command gives one warning, which has `expected`; or none, if that is empty.
+async fn expect(world: &World, line: &str, expected: &str) {
+    let said = warnings(world, line).await;
+    assert_eq!(said.lines().count(), usize::from(!expected.is_empty()), "{line}: {said}");
+    assert!(said.contains(expected), "{line}: {said}");
+}
+
+fn write(folder: &Path, name: &str, text: &str) -> String {
+    let path = folder.join(name);
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    fs::write(&path, text).unwrap();
+    path.display().to_string()
+}
+
+fn contract(name: &str) -> String {
+    let contract = json!({
+        "name": name, "version": "1.0.0", "description": "Pays", "parameters": {"type": "object"}, "return_type": true,
+        "timeout_ms": 1000, "effects": "non_idempotent", "risk": "high", "classification": "internal", "tags": ["money"],
+    });
+    contract.to_string()
+}
+
+#[tokio::test]
+async fn a_budget_warns_of_unknown_and_unpriced_tools_and_of_new_sessions() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let set = |terms: &str| format!("cost budget set cap --amount 2 {terms}");
+    expect(&world, &set("--for tool:Echo"), r#"the tool "Echo", but there is none; did you mean "echo"?"#)
+        .await;
+    expect(&world, &set("--for tool:echo"), r#"without a price: "echo""#).await;
+
+    let card = write(folder.path(), "card.csv", "tool,unit,price\necho,call,1\n");
+    expect(&world, &format!("cost card add {card}"), "").await;
+    expect(&world, &set("--for tool:echo"), "").await;
+    expect(&world, &set("--for tenant"), "").await;
+    expect(&world, &set("--for session"), "a new session starts from nothing").await;
+    expect(&world, &set("--for tenant --mode approval --workflow spend"), r#"the workflow "spend""#).await;
+    world.acme.offer(Contract::new("free")).await.unwrap();
+    expect(&world, &set("--for tenant --mode hard"), r#"without a price: "free";"#).await;
+}
+
+#[tokio::test]
+async fn a_role_warns_of_unknown_tools_and_tags_but_not_of_drafts() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let draft = write(folder.path(), "pay.json", &contract("pay"));
+    json_of(aesp_for(&world, &["tool", "create", "-f", &draft])).await.unwrap();
+    let cases = [
+        ("tool:ehco", r#"did you mean "echo"?"#),
+        ("tool:Echo@1.*", r#"did you mean "echo"?"#),
+        ("tool:Ech*", r#"did you mean "ech*"?"#),
+        ("tag:nothing", r#"the tag "nothing", but there is none"#),
+        ("tool:echo,tool:ec*,tool:*,tool:pay,tool:pa*,tag:money", ""),
+    ];
+    for (number, (resources, expected)) in cases.into_iter().enumerate() {
+        expect(&world, &format!("role create r{number} --grant tool.invoke={resources}"), expected).await;
+    }
+    expect(&world, "role update r4 --grant tool.invoke=tool:ecko", r#"the role "r4" names the tool "ecko""#)
+        .await;
+
+    let admin = world.acme.account("admin", &["tenant-admin"]).await.unwrap();
+    let rest = Rest::login(&world.host, &admin).await.unwrap();
+    let role =
+        json!({ "name": "by-rest", "grants": [{ "actions": ["tool.invoke"], "resources": ["tool:Echo"] }] });
+    let created = rest.post("/v1/roles", json!({ "role": role })).await.unwrap();
+    assert!(created.header("aesp-warning").ends_with(r#"did you mean "echo"?"#), "{created:?}");
+}
+
+#[tokio::test]
+async fn a_policy_warns_of_unknown_names_and_values_and_of_new_sessions() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let cases = [
+        (r#"resource == AESP::Tool::"Echo""#, r#"did you mean "echo"?"#),
+        (r#"resource.name == "ecko""#, r#"did you mean "echo"?"#),
+        (r#"["echo", "ecko"].contains(resource.name)"#, r#"the tool "ecko""#),
+        (r#"resource.name like "ekh*""#, r#"did you mean "ech*"?"#),
+        (r#"resource.tags.contains("nothing")"#, r#"the tag "nothing""#),
+        (r#"principal in AESP::Role::"agnet""#, r#"did you mean "agent"?"#),
+        (r#"resource.risk == "high""#, r#"did you mean "HIGH"?"#),
+        (r#"context.history.tools.contains("echo")"#, "a new session starts from nothing"),
+        (r#"context.history.labels.contains("pii")"#, "a new session starts from nothing"),
+        (r#"principal in AESP::Role::"agent" && resource.name == "echo" && resource.risk == "HIGH""#, ""),
+    ];
+    for (number, (condition, expected)) in cases.into_iter().enumerate() {
+        let file =
+            write(folder.path(), &format!("p{number}.cedar"), &format!("{FORBID} when {{ {condition} }};"));
+        expect(&world, &format!("policy apply --activate {file}"), expected).await;
+    }
+    let file = write(folder.path(), "held.cedar", &format!("@approval(\"nobody\") {FORBID};"));
+    let validated = json_of(aesp_for(&world, &["policy", "validate", "-f", &file])).await.unwrap();
+    assert!(validated["warnings"][0].as_str().unwrap().contains(r#"the workflow "nobody""#), "{validated}");
+}
+
+#[tokio::test]
+async fn settings_and_workflows_warn_of_unknown_names() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let rules = "[[rules]]\nname = \"refusals\"\nseverity = \"high\"\nevents = { outcomes = [\"denied\"] }\ncount = 5\nwindow = \"10m\"\n";
+    let rules = write(folder.path(), "rules.toml", rules);
+    json_of(aesp_for(&world, &["alert", "rules", "apply", "-f", &rules])).await.unwrap();
+    let playbook = |rule: &str, step| json!([{ "name": "stop", "rules": [rule], "actions": [step] }]);
+    let privacy = |tool: &str| json!({ "rules": [{ "tools": [tool], "action": "redact" }] });
+    for (key, value, expected) in [
+        (
+            "threat.playbooks",
+            playbook("refusal", json!({ "action": "suspend" })),
+            r#"did you mean "refusals"?"#,
+        ),
+        (
+            "threat.playbooks",
+            playbook("refusals", json!({ "action": "webhook", "receiver": "soc" })),
+            r#"the receiver "soc""#,
+        ),
+        ("threat.playbooks", playbook("refusals", json!({ "action": "suspend" })), ""),
+        ("privacy.rules", privacy("Echo"), r#"did you mean "echo"?"#),
+        ("privacy.rules", privacy("ec*"), ""),
+        ("audit.capture", json!({ "*": "DIGEST", "ecko": "CONTENT" }), r#"did you mean "echo"?"#),
+    ] {
+        expect(&world, &format!("tenant config set {key} {value}"), expected).await;
+    }
+    for (sort, name, approver, expected) in [
+        ("call", "ecko", "tenant-admin", r#"did you mean "echo"?"#),
+        ("role", "agnet", "tenant-admin", r#"did you mean "agent"?"#),
+        ("call", "echo", "tenant_admin", r#"did you mean "tenant-admin"?"#),
+        ("access", "agent", "tenant-admin", ""),
+    ] {
+        let workflow = json!({
+            "name": format!("{sort}-{name}"), "artifact_types": [sort], "when": { "names": [name] },
+            "stages": [{ "approvers": [format!("role:{approver}")] }],
+        });
+        let file = write(folder.path(), "workflow.json", &workflow.to_string());
+        expect(&world, &format!("approval workflow apply -f {file}"), expected).await;
+    }
+}
+
+#[tokio::test]
+async fn apply_warns_only_of_names_that_its_files_do_not_define() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    write(folder.path(), "contracts/pay.json", &contract("pay"));
+    write(
+        folder.path(),
+        "policies/no-pay.cedar",
+        &format!(r#"{FORBID} when {{ resource.name == "pay" && principal in AESP::Role::"payer" }};"#),
+    );
+    let role = "[[role]]\nname = \"payer\"\ngrants = [{ actions = [\"tool.invoke\"], resources = [\"tool:pa*\", \"tag:money\", \"tool:ecko\"] }]\n";
+    write(folder.path(), "roles.toml", role);
+    expect(
+        &world,
+        &format!("apply -d {}", folder.path().display()),
+        r#"the role "payer" names the tool "ecko""#,
+    )
+    .await;
+}
