@@ -22,7 +22,7 @@ pub use framework::{Framework, delete_framework, framework, frameworks, put_fram
 pub use profile::{Plan, Profile, weakens_retention, weakens_setting};
 pub use report::Format;
 pub use runs::{Compliance, Platform, Wiring};
-pub use settings::Settings;
+pub use settings::{Settings, stored_limit};
 
 #[cfg(test)]
 mod tests;

@@ -66,6 +66,12 @@ impl Profile {
         })
     }
 
+    /// Returns the name under which it is stored.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
     pub(crate) fn enforces(&self, check: &str) -> bool {
         self.enforces.iter().any(|own| own == check)
     }

@@ -50,6 +50,15 @@ fn own(tenant: TenantId, id: &str) -> Result<&'static Check, Error> {
     Ok(check)
 }
 
+/// Returns a limit of a check in the spelling in which it is stored.
+///
+/// # Errors
+/// `NOT_FOUND`, `INVALID_REQUEST`.
+pub fn stored_limit(check: &str, limit: &str) -> Result<String, Error> {
+    let check = Check::find(check)?;
+    Ok(check.show(check.read(limit)?))
+}
+
 impl Settings {
     /// Reads a tenant's settings.
     ///

@@ -211,6 +211,15 @@ impl Card {
     }
 }
 
+/// Returns rates in the order and the spelling that a stored card has.
+///
+/// # Errors
+/// `INVALID_REQUEST`.
+pub fn stored_rates(rates: Vec<v1::Rate>) -> Result<Vec<v1::Rate>, Error> {
+    let card = Card::from_wire(&v1::RateCard { rates, ..Default::default() }, 0, Timestamp::default())?;
+    Ok(card.to_wire("", true).rates)
+}
+
 /// Adds a rate card.
 ///
 /// # Errors

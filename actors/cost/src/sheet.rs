@@ -1,4 +1,4 @@
-//! Reads rate cards and usage from CSV, as spreadsheets save it.
+//! Reads rate cards and usage from CSV, as spreadsheets save it, and writes rate cards.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -176,6 +176,34 @@ pub fn rates(text: &str, currency: &str) -> Result<Vec<v1::Rate>, String> {
         Ok(())
     })?;
     Ok(rates)
+}
+
+/// Writes rates so that [`rates`] reads them again.
+#[must_use]
+pub fn write_rates(rates: &[v1::Rate]) -> String {
+    let price = |micros: i64| money::decimal(micros.into());
+    let mut text = String::from("tool,unit,price,per,above,monthly_above,charge\n");
+    for rate in rates {
+        let tool = if rate.tool.contains([',', '"']) {
+            format!("\"{}\"", rate.tool.replace('"', "\"\""))
+        } else {
+            rate.tool.clone()
+        };
+        let unit = &rate.unit;
+        text += &format!(
+            "{tool},{unit},{},{},,,{}\n",
+            price(rate.price_micros),
+            rate.per.max(1),
+            rate.charge.join(" ")
+        );
+        for tier in &rate.tiers {
+            text += &format!("{tool},{unit},{},,{},,\n", price(tier.price_micros), tier.above);
+        }
+        for tier in &rate.monthly_tiers {
+            text += &format!("{tool},{unit},{},,,{},\n", price(tier.price_micros), tier.above);
+        }
+    }
+    text
 }
 
 /// Reads usage, each with its idempotency key.

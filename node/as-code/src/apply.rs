@@ -32,7 +32,7 @@ pub struct Apply {
 impl Apply {
     /// Makes the tenant match the files. `is_confirmed` skips the question before removals.
     pub async fn run(self, ctx: &Context, is_confirmed: bool) -> Result<(), Failure> {
-        let folder = Folder::new(self.dir);
+        let folder = Folder::new(self.dir, self.prune);
         folder.check(&kinds().iter().flat_map(|kind| kind.entries()).copied().collect::<Vec<_>>())?;
         let warnings = HeldWarnings::default();
         let mut tenant = Tenant::find(ctx).await?;
@@ -54,6 +54,7 @@ impl Apply {
             }
             changes.extend(removals);
         }
+        changes.sort_by_key(|change| change.can_lock_out);
         let unlisted = if self.prune { Vec::new() } else { unlisted };
         let (rows, outcome) = if self.dry_run {
             (changes.iter().map(|change| row(change, "planned")).collect(), Ok(()))

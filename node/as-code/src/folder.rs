@@ -14,26 +14,30 @@ pub(crate) const KEEP: &str = ".keep";
 /// Extensions of files that are meant to configure something.
 const CONFIGURING: [&str; 5] = ["toml", "json", "cedar", "yaml", "yml"];
 
-pub(crate) struct Folder(PathBuf);
+pub(crate) struct Folder {
+    path: PathBuf,
+    /// Whether what only one side has is removed: `--prune`.
+    pub(crate) prunes: bool,
+}
 
 impl Folder {
-    pub(crate) fn new(path: PathBuf) -> Self {
-        Self(path)
+    pub(crate) fn new(path: PathBuf, prunes: bool) -> Self {
+        Self { path, prunes }
     }
 
     pub(crate) fn path(&self) -> &Path {
-        &self.0
+        &self.path
     }
 
     /// Tells whether one of these files or folders exists.
     pub(crate) fn has(&self, entries: &[&str]) -> bool {
-        entries.iter().any(|entry| self.0.join(entry).exists())
+        entries.iter().any(|entry| self.path.join(entry).exists())
     }
 
     /// Refuses a folder with nothing to apply, or with a file that would be ignored.
     pub(crate) fn check(&self, known: &[&str]) -> Result<(), Failure> {
         let next = || format!("the folder may hold {}", known.join(", "));
-        for path in list(&self.0)? {
+        for path in list(&self.path)? {
             if !known.iter().any(|entry| path.ends_with(entry)) {
                 return Err(Failure::usage("nothing reads it", next()).about(path.display()));
             }
@@ -41,20 +45,20 @@ impl Folder {
         if self.has(known) {
             return Ok(());
         }
-        Err(Failure::usage("there is nothing to apply", next()).about(self.0.display()))
+        Err(Failure::usage("there is nothing to apply", next()).about(self.path.display()))
     }
 
     /// Returns those of these files that exist, and the files in those of these folders.
     pub(crate) fn files(&self, entries: &[&str]) -> Result<Vec<PathBuf>, Failure> {
         let mut found = Vec::new();
-        for path in entries.iter().map(|entry| self.0.join(entry)).filter(|path| path.exists()) {
+        for path in entries.iter().map(|entry| self.path.join(entry)).filter(|path| path.exists()) {
             if path.is_dir() { found.extend(list(&path)?) } else { found.push(path) }
         }
         Ok(found)
     }
 
     pub(crate) fn toml<T: DeserializeOwned>(&self, name: &str) -> Result<T, Failure> {
-        file::parse(&self.0.join(name), |text| {
+        file::parse(&self.path.join(name), |text| {
             toml::from_str(text).map_err(|error| {
                 Failure::usage(error.to_string(), "docs/guides/configuration-as-code.md shows each file")
             })
@@ -62,9 +66,9 @@ impl Folder {
     }
 
     pub(crate) fn write(&self, name: &str, text: &str) -> Result<PathBuf, Failure> {
-        let path = self.0.join(name);
+        let path = self.path.join(name);
         let written =
-            fs::create_dir_all(path.parent().unwrap_or(&self.0)).and_then(|()| fs::write(&path, text));
+            fs::create_dir_all(path.parent().unwrap_or(&self.path)).and_then(|()| fs::write(&path, text));
         written.map_err(|error| failed("write", &path, &error))?;
         Ok(path)
     }

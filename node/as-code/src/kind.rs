@@ -53,6 +53,16 @@ pub(crate) trait Kind {
         Vec::new()
     }
 
+    /// Tells whether objects that the files don't list are reported, and removed with `--prune`.
+    fn is_removable(&self) -> bool {
+        true
+    }
+
+    /// Tells whether setting the object can shut out the caller, so that it must be the last change.
+    fn can_lock_out(&self, _: &Self::Object) -> bool {
+        false
+    }
+
     /// Refuses a change that is certain to fail, before anything is changed.
     async fn check(
         &self,
@@ -71,7 +81,7 @@ pub(crate) trait Kind {
         held: Option<Self::Object>,
     ) -> Result<(), Failure>;
 
-    /// Removes an object. A kind with exactly one object needs none.
+    /// Removes an object. A kind that always has its one object, or isn't removable, needs none.
     async fn remove(&self, _: &Tenant, _held: Self::Object) -> Result<(), Failure> {
         Ok(())
     }
@@ -103,6 +113,8 @@ pub(crate) struct Change<'a> {
     pub(crate) difference: String,
     /// The names that exist after it.
     pub(crate) defines: Vec<Reference>,
+    /// Whether the caller may be unable to make further changes afterwards.
+    pub(crate) can_lock_out: bool,
     /// Makes the change when it is awaited.
     pub(crate) make: LocalBoxFuture<'a, Result<(), Failure>>,
 }
@@ -120,6 +132,8 @@ fn title(kind: &str, name: &str) -> String {
 /// A [`Kind`] without the type of its objects.
 #[async_trait(?Send)]
 pub(crate) trait AnyKind {
+    fn name(&self) -> &'static str;
+
     fn entries(&self) -> &'static [&'static str];
 
     async fn export(&self, tenant: &Tenant) -> Result<Files, Failure>;
@@ -129,6 +143,10 @@ pub(crate) trait AnyKind {
 
 #[async_trait(?Send)]
 impl<K: Kind> AnyKind for K {
+    fn name(&self) -> &'static str {
+        Kind::name(self)
+    }
+
     fn entries(&self) -> &'static [&'static str] {
         Kind::entries(self)
     }
@@ -141,18 +159,19 @@ impl<K: Kind> AnyKind for K {
 
     async fn plan<'a>(&'a self, tenant: &'a Tenant, folder: &Folder) -> Result<Vec<Change<'a>>, Failure> {
         let (wanted, held) = (self.read(tenant, folder).await?, self.fetch(tenant).await?);
+        let kind = Kind::name(self);
         let held_by_key: BTreeMap<_, _> = held.iter().map(|object| (self.key(object), object)).collect();
         let change = |action, name: String, (before, after): (&str, &str), make| {
-            let title = title(self.name(), &name);
+            let title = title(kind, &name);
             let (old, new) = (format!("{title} in the tenant"), format!("{title} in the files"));
             let difference =
                 TextDiff::from_lines(before, after).unified_diff().header(&old, &new).to_string();
-            Change { action, kind: self.name(), name, difference, defines: Vec::new(), make }
+            Change { action, kind, name, difference, defines: Vec::new(), can_lock_out: false, make }
         };
         let (mut changes, mut listed) = (Vec::new(), BTreeSet::new());
         for object in wanted {
             let key = self.key(&object);
-            let about = |failure: Failure| failure.about(title(self.name(), &key));
+            let about = |failure: Failure| failure.about(title(kind, &key));
             if !listed.insert(key.clone()) {
                 return Err(about(Failure::usage("it is in the files twice", "remove one of the two")));
             }
@@ -165,10 +184,12 @@ impl<K: Kind> AnyKind for K {
             let action = if old.is_some() { Action::Update } else { Action::Create };
             let new = self.text(&object);
             let defines = self.defines(&object);
+            let can_lock_out = self.can_lock_out(&object);
             let make: LocalBoxFuture<'a, _> = Box::pin(self.put(tenant, object, before.cloned()));
-            changes.push(Change { defines, ..change(action, key, (&old.unwrap_or_default(), &new), make) });
+            let plain = change(action, key, (&old.unwrap_or_default(), &new), make);
+            changes.push(Change { defines, can_lock_out, ..plain });
         }
-        for object in held.iter().filter(|object| self.is_managed(object)) {
+        for object in held.iter().filter(|object| self.is_removable() && self.is_managed(object)) {
             let key = self.key(object);
             if !listed.contains(&key) {
                 let make = Box::pin(self.remove(tenant, object.clone()));

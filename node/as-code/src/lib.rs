@@ -9,10 +9,12 @@ mod export;
 mod folder;
 mod kind;
 mod kinds;
+mod left_out;
 pub mod locale;
 pub mod policy;
 pub mod role;
 mod tenant;
+mod time;
 mod warnings;
 pub mod workflow;
 

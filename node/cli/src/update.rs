@@ -1,11 +1,6 @@
 //! For commands that change only what their options name.
 
-use aesp_proto::ErrorCode;
-
 use crate::{context::Context, failure::Failure};
-
-const DENIALS: [ErrorCode; 3] =
-    [ErrorCode::PermissionDenied, ErrorCode::AuthorizationDenied, ErrorCode::InsufficientPermissions];
 
 /// Replaces a stored list if its option was given.
 pub(crate) fn replace_list<T>(stored: &mut Vec<T>, given: Vec<T>) {
@@ -28,7 +23,7 @@ pub(crate) fn readable<T>(
     fields: &str,
 ) -> Result<Option<T>, Failure> {
     match read {
-        Err(failure) if DENIALS.into_iter().any(|code| failure.has_code(code)) => {
+        Err(failure) if failure.is_denial() => {
             ctx.console.note(&format!("warning: you may not read {fields}, so what you omit is not kept"))?;
             Ok(None)
         }

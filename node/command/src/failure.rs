@@ -64,6 +64,14 @@ impl Failure {
         self.code == code.as_str_name()
     }
 
+    /// Tells whether the Host refused because the caller lacks a permission.
+    pub fn is_denial(&self) -> bool {
+        use aesp_proto::ErrorCode::{AuthorizationDenied, InsufficientPermissions, PermissionDenied};
+        [PermissionDenied, AuthorizationDenied, InsufficientPermissions]
+            .into_iter()
+            .any(|code| self.has_code(code))
+    }
+
     /// Converts the Host's refusal of a request that was made from a file, and names the file if the request was invalid.
     pub fn of_upload(status: Status, file: &std::path::Path) -> Self {
         if status.code() == Code::InvalidArgument {

@@ -1,7 +1,5 @@
-use std::collections::BTreeMap;
-
-use aesp_node_command::{failure::Failure, page, when};
-use aesp_proto::{Clock, SystemClock, Timestamp, v1};
+use aesp_node_command::failure::Failure;
+use aesp_proto::{Clock, SystemClock, v1};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -29,12 +27,7 @@ pub(super) struct Assignment {
     account: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     group: String,
-    #[serde(
-        default,
-        skip_serializing_if = "never",
-        serialize_with = "write_time",
-        deserialize_with = "read_time"
-    )]
+    #[serde(default, skip_serializing_if = "never", with = "crate::time")]
     expires_at: i64,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     when: String,
@@ -45,34 +38,6 @@ pub(super) struct Assignment {
 
 fn never(ms: &i64) -> bool {
     *ms == 0
-}
-
-fn write_time<S: serde::Serializer>(ms: &i64, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.serialize_str(&Timestamp(*ms).rfc3339().unwrap_or_else(|| ms.to_string()))
-}
-
-fn read_time<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<i64, D::Error> {
-    let text = match toml::Value::deserialize(deserializer)? {
-        toml::Value::String(text) => text,
-        toml::Value::Datetime(time) => time.to_string(),
-        other => other.to_string(),
-    };
-    when::absolute(&text).map_err(serde::de::Error::custom)
-}
-
-impl Tenant {
-    /// Returns the principals that aren't revoked.
-    async fn principals(&self) -> Result<Vec<v1::Principal>, Failure> {
-        let all = page::all(async |page| {
-            let request =
-                v1::ListPrincipalsRequest { tenant_id: self.id.clone(), page, ..Default::default() };
-            let listed = self.client.identity().list_principals(request).await?.into_inner();
-            Ok((listed.principals, listed.next_cursor))
-        });
-        let mut all = all.await?;
-        all.retain(|principal| principal.status() != v1::PrincipalStatus::PrincipalRevoked);
-        Ok(all)
-    }
 }
 
 impl Kind for Assignments {
@@ -103,7 +68,7 @@ impl Kind for Assignments {
                 let message = "the node doesn't report the terms of assignments";
                 return Err(Failure::local(message, "upgrade the nodes to this release"));
             }
-            all.extend(principal.assignments.into_iter().map(|given| Assignment {
+            all.extend(principal.assignments.iter().cloned().map(|given| Assignment {
                 role: given.role,
                 account: principal.name.clone(),
                 group: String::new(),
@@ -118,24 +83,16 @@ impl Kind for Assignments {
 
     async fn read(&self, tenant: &Tenant, folder: &Folder) -> Result<Vec<Assignment>, Failure> {
         let mut all = folder.toml::<AssignmentsFile>(FILE)?.assignment;
-        let principals = tenant.principals().await?;
-        let names: BTreeMap<_, _> = principals
-            .iter()
-            .flat_map(|one| [(&one.name, &one.name), (&one.principal_id, &one.name)])
-            .collect();
+        let accounts = tenant.accounts().await?;
         for one in &mut all {
-            let refused = |message: String, next: &str| Failure::usage(message, next).about(FILE);
             if one.account.is_empty() == one.group.is_empty() {
                 let message = format!("an assignment of {:?} needs either account or group", one.role);
-                return Err(refused(message, "write one assignment for each account or group"));
+                return Err(
+                    Failure::usage(message, "write one assignment for each account or group").about(FILE)
+                );
             }
             if one.group.is_empty() {
-                let missing = || {
-                    let next = "create it first, or let the user log in once: aesp account create NAME";
-                    refused(format!("there is no account {:?}", one.account), next)
-                };
-                let name = *names.get(&one.account).ok_or_else(missing)?;
-                one.account.clone_from(name);
+                one.account = accounts.named_in(FILE, &one.account)?;
             }
         }
         Ok(all)

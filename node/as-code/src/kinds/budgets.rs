@@ -7,7 +7,6 @@ use crate::{
     budget::Terms,
     folder::Folder,
     kind::{Files, Kind, to_toml},
-    locale::Locale,
     tenant::Tenant,
 };
 
@@ -55,7 +54,8 @@ impl Kind for Budgets {
     }
 
     async fn read(&self, tenant: &Tenant, folder: &Folder) -> Result<Vec<Self::Object>, Failure> {
-        let (locale, mut all) = (Locale::of(&tenant.client, tenant.id.clone()).await?, Vec::new());
+        let locale = super::cost_settings::locale(tenant, folder).await?;
+        let mut all = Vec::new();
         for (name, terms) in folder.toml::<BTreeMap<String, Terms>>(FILE)? {
             let budget = terms
                 .over(&name, None, &locale)

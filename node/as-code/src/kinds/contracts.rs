@@ -1,7 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
 
 use aesp_catalog::Contract;
-use aesp_node_command::{failure::Failure, file, page, render};
+use aesp_node_command::{failure::Failure, file, render};
 use aesp_policy::{NameKind, Reference};
 use aesp_proto::{
     Error,
@@ -16,7 +16,7 @@ use crate::{
     tenant::Tenant,
 };
 
-const FOLDER: &str = "contracts";
+pub(super) const FOLDER: &str = "contracts";
 
 /// What `tool show` prints of a stored version, and a file doesn't set.
 const STORED: [&str; 9] = [
@@ -105,15 +105,9 @@ impl Kind for Contracts {
     }
 
     async fn fetch(&self, tenant: &Tenant) -> Result<Vec<Version>, Failure> {
-        let listed = page::all(async |page| {
-            let (tenant_id, owner_tenant_id) = (tenant.id.clone(), tenant.id.clone());
-            let request = v1::ListContractsRequest { tenant_id, owner_tenant_id, page, ..Default::default() };
-            let listed = tenant.client.catalog().list_contracts(request).await?.into_inner();
-            Ok((listed.contracts, listed.next_cursor))
-        });
         let mut reader = Reader::new(tenant);
-        for stored in listed.await? {
-            let added = reader.add(&draft_of(&stored), stored.approval_status()).await;
+        for stored in tenant.contracts().await? {
+            let added = reader.add(&draft_of(stored), stored.approval_status()).await;
             added.map_err(|failure| {
                 failure.about(format!("contract {}@{}", stored.name, stored.contract_version))
             })?;
