@@ -55,7 +55,13 @@ pub fn arguments(given: &str) -> Result<String, Failure> {
 /// Says where and why a TOML text can't be read. The parser's own text quotes the line, which may hold a secret.
 pub fn toml_fault(text: &str, error: &toml::de::Error) -> String {
     let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
-    format!("line {}: {}", before.matches('\n').count() + 1, error.message())
+    let line = before.matches('\n').count() + 1;
+    // A string in the place of a list or table is quoted in the message, and may be a command line or a header with a secret.
+    let mistyped = error.message().strip_prefix("invalid type: string ");
+    match mistyped.and_then(|rest| rest.rsplit_once(", expected ")) {
+        Some((_, expected)) => format!("line {line}: invalid type: string, expected {expected}"),
+        None => format!("line {line}: {}", error.message()),
+    }
 }
 
 /// Decodes UTF-8, or UTF-16 behind a byte order mark.

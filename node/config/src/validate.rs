@@ -99,7 +99,7 @@ impl Check<'_> {
         Err(Error::Invalid {
             origin,
             key: key.into(),
-            found: format!("\"{found}\""),
+            found: format!("\"{}\"", without_secrets(key, found.to_string())),
             expected: expected.into(),
         })
     }
@@ -291,4 +291,11 @@ impl Check<'_> {
 
 fn split(key: &str) -> Vec<String> {
     key.split('.').map(str::to_owned).collect()
+}
+
+/// Cuts a URL after its port. Under a key for URLs, that includes one whose scheme is missing.
+fn without_secrets(key: &str, value: String) -> String {
+    let takes_url = ["target", "url", "crls", "directory", "address"].iter().any(|name| key.ends_with(name));
+    let is_url = value.contains("://") || (takes_url && value.contains(['/', '?', '@']) && !value.starts_with('/'));
+    if is_url { aesp_proto::redact_url(&value) } else { value }
 }

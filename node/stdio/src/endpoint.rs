@@ -118,7 +118,8 @@ impl Endpoint {
             if safe && self.reached.load(Ordering::Relaxed) && Instant::now() < until {
                 sleep(RETRY).await;
             } else if error.is_connect() {
-                let message = format!("the Host at {} can't be reached: {}", self.url, chain(&error));
+                let host = aesp_proto::redact_url(self.url.as_str());
+                let message = format!("the Host at {host} can't be reached: {}", chain(&error));
                 let next = "check that the node runs, and --url and AESP_CA";
                 return Err(Error::new(ErrorCode::TransportError, message).remedy(next));
             } else {

@@ -1,6 +1,7 @@
 use std::{collections::BTreeMap, env, ffi::OsString, path::PathBuf};
 
 use aesp_mcp::Abilities;
+use aesp_proto::Redactor;
 use process_wrap::tokio::{CommandWrap, KillOnDrop, ProcessSession};
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
 use secrecy::{ExposeSecret, SecretString};
@@ -10,6 +11,8 @@ use crate::{Confinement, Error, Late};
 
 /// The variables that a child always inherits; no other one unless it is named.
 const INHERITED: [&str; 4] = ["PATH", "HOME", "LANG", "TZ"];
+/// A variable or option holds a secret if its name has one of these.
+const SECRET_WORDS: [&str; 8] = ["key", "token", "secret", "pass", "pwd", "auth", "credential", "header"];
 
 /// How a stdio MCP server is started.
 #[derive(Clone, Debug, Default)]
@@ -74,6 +77,37 @@ impl McpCommand {
         Ok(Self { program, args: line.collect(), ..Self::default() })
     }
 
+    /// Returns what logs and errors call it. A client's file may have a whole command line, with its secrets, in the program's place.
+    pub(crate) fn name(&self) -> &str {
+        let is_command_line = self.program.contains(['"', '\'']);
+        if is_command_line { self.program.split(' ').next().unwrap_or_default() } else { &self.program }
+    }
+
+    /// Returns a redactor for `secrets`, and for the variables and arguments that are URLs or are named like secrets.
+    pub(crate) fn redactor(&self, secrets: &BTreeMap<String, SecretString>) -> Redactor {
+        let mut redactor = Redactor::default();
+        for secret in secrets.values() {
+            redactor.add(secret.expose_secret());
+        }
+        for (name, value) in &self.env {
+            add_if_secret(&mut redactor, name, value);
+        }
+        for name in &self.inherit {
+            add_if_secret(&mut redactor, name, &env::var(name).unwrap_or_default());
+        }
+        let mut option = "";
+        for argument in &self.args {
+            add_if_secret(&mut redactor, option, argument);
+            // `--token=…`, `TOKEN=…`, or `Authorization: …`.
+            if let Some((name, value)) = argument.split_once(['=', ':']) {
+                add_if_secret(&mut redactor, name, value);
+            }
+            let takes_value = argument.starts_with('-') && !argument.contains('=');
+            option = if takes_value { argument } else { "" };
+        }
+        redactor
+    }
+
     /// Returns the command in a session and process group of its own: it has no terminal to read or to type into, Ctrl-C reaches us only,
     /// and what a wrapper script started is signalled with it.
     pub(crate) fn to_group(&self, secrets: &BTreeMap<String, SecretString>) -> CommandWrap {
@@ -97,9 +131,38 @@ impl McpCommand {
     }
 }
 
+fn add_if_secret(redactor: &mut Redactor, name: &str, value: &str) {
+    let name = name.to_ascii_lowercase();
+    if SECRET_WORDS.iter().any(|word| name.contains(word)) {
+        redactor.add(value);
+    } else if value.contains("://") {
+        redactor.add_url(value);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_secrets_of_a_command_are_known_and_its_other_settings_are_not() {
+        let line = [
+            "server",
+            "--token",
+            "canary-1",
+            "/srv/files",
+            "--api-key=canary-2",
+            "--db=postgres://app:canary-3@db",
+            "--header",
+            "Authorization: Bearer canary-4",
+        ];
+        let mut command = McpCommand::new(line).unwrap();
+        command.env.insert("GITHUB_TOKEN".into(), "canary-5".into());
+        command.env.insert("REGION".into(), "eu-central".into());
+        let redactor = command.redactor(&BTreeMap::from([("ANY".to_owned(), "canary-6".into())]));
+        let redacted = redactor.redact("canary-1 canary-2 canary-3 canary-4 canary-5 canary-6 /srv/files eu-central");
+        assert_eq!(redacted, "[redacted] ".repeat(6) + "/srv/files eu-central");
+    }
 
     #[tokio::test]
     async fn a_program_leads_a_session_without_a_terminal() {

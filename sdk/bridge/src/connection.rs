@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_mcp::Abilities;
+use aesp_proto::Redactor;
 use http::StatusCode;
 use serde_json::Value;
 use tokio::{task::JoinHandle, time::timeout};
@@ -41,9 +42,12 @@ impl Connection {
     }
 
     async fn spawn(command: &McpCommand) -> Result<Self, Error> {
-        let (program, group) = (command.program.clone(), command.to_group(&command.secrets.read().await?));
+        let secrets = command.secrets.read().await?;
+        let redactor = Arc::new(command.redactor(&secrets));
+        let program = command.name().to_owned();
+        let group = command.to_group(&secrets);
         let started =
-            Self::over(command.may_ask, async |inbox, stop| stdio::start(command, group, inbox, stop));
+            Self::over(command.may_ask, redactor, async |inbox, stop| stdio::start(command, group, inbox, stop));
         let mut connection =
             started.await.map_err(|source| Error::Spawn { program: program.clone(), source })?;
         let client = Arc::clone(&connection.client);
@@ -68,7 +72,7 @@ impl Connection {
 
     #[expect(clippy::disallowed_methods, reason = "the task ends with the connection")]
     async fn dial(endpoint: &McpEndpoint) -> Result<Self, Error> {
-        let failed = |fault: Fault| Error::handshake(endpoint.url().to_owned(), fault.to_string());
+        let failed = |fault: Fault| Error::handshake(endpoint.name().to_owned(), fault.to_string());
         let http = Http::new(endpoint).await?;
         let fault = match Self::streamable(&http, endpoint.may_ask).await {
             Err(fault @ Fault::Status { status, .. })
@@ -78,7 +82,7 @@ impl Connection {
             }
             connected => return connected.map_err(failed),
         };
-        let sse = Self::over(endpoint.may_ask, async |inbox, stop| {
+        let sse = Self::over(endpoint.may_ask, Arc::clone(&http.redactor), async |inbox, stop| {
             let (posts, reading) = http.open_sse(Arc::clone(&inbox)).await?;
             let task = tokio::spawn(async move {
                 stop.run_until_cancelled(reading).await;
@@ -99,7 +103,7 @@ impl Connection {
     #[expect(clippy::disallowed_methods, reason = "the task ends with the connection")]
     async fn streamable(http: &Http, may_ask: Abilities) -> Result<Self, Fault> {
         let (agree, agreed) = tokio::sync::oneshot::channel::<String>();
-        let connection = Self::over(may_ask, async |inbox, stop| {
+        let connection = Self::over(may_ask, Arc::clone(&http.redactor), async |inbox, stop| {
             let own = http.clone();
             let task = tokio::spawn(async move {
                 // Nothing is agreed without a handshake, and there is then neither a session nor a stream.
@@ -132,12 +136,15 @@ impl Connection {
     #[expect(clippy::disallowed_methods, reason = "the task ends with the connection")]
     async fn over<E, F>(
         may_ask: Abilities,
+        redactor: Arc<Redactor>,
         open: impl FnOnce(Arc<Inbox>, CancellationToken) -> F,
     ) -> Result<Self, E>
     where
         F: Future<Output = Result<(Transport, JoinHandle<String>), E>>,
     {
-        let ((inbox, requests), stop, desk) = (Inbox::new(), CancellationToken::new(), Desk::default());
+        let (inbox, requests) = Inbox::new(redactor);
+        let stop = CancellationToken::new();
+        let desk = Desk::default();
         let (transport, task) = open(Arc::clone(&inbox), stop.clone()).await?;
         let client = Client::new(transport, inbox, may_ask);
         tokio::spawn(

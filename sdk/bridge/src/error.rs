@@ -26,7 +26,7 @@ pub enum Error {
     /// The address can't be used.
     #[error("`{url}` can't be used: {reason}")]
     Address {
-        /// The address.
+        /// The address, up to its port.
         url: String,
         /// Why.
         reason: String,
@@ -34,7 +34,7 @@ pub enum Error {
     /// A caller's credential was not exchanged for a token.
     #[error("`{url}` gave no token: {reason}")]
     Exchange {
-        /// The token endpoint.
+        /// The token endpoint, up to its port.
         url: String,
         /// Why.
         reason: String,

@@ -4,6 +4,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use aesp_proto::{Redactor, chain};
 use secrecy::{ExposeSecret, SecretString};
 use serde::Deserialize;
 use tokio::time::Instant;
@@ -38,20 +39,26 @@ struct Answer {
 impl Exchange {
     /// Returns the token, and from when on no call should begin with it: after three quarters of its life.
     pub(crate) async fn token_for(&self, subject: &SecretString) -> Result<(SecretString, Instant), Error> {
-        let failed = |reason: String| Error::Exchange { url: self.endpoint.url().to_owned(), reason };
+        let failed = |reason: String| Error::Exchange { url: self.endpoint.name().to_owned(), reason };
+        let broken = |error: reqwest::Error| failed(chain(&error.without_url()));
         let secrets = self.secrets.read().await?;
         let mut form = BTreeMap::from([("subject_token_type", JWT)]);
         form.extend(self.parameters.iter().map(|(name, value)| (name.as_str(), value.as_str())));
         form.extend(secrets.iter().map(|(name, value)| (name.as_str(), value.expose_secret())));
         form.extend([("grant_type", GRANT), ("subject_token", subject.expose_secret())]);
-        let mut request = self.endpoint.client()?.post(self.endpoint.url()).timeout(PATIENCE).form(&form);
+        let mut request = self.endpoint.client()?.post(self.endpoint.url().clone()).timeout(PATIENCE).form(&form);
+        let mut redactor = Redactor::for_url(self.endpoint.url().as_str());
+        for secret in secrets.values().chain([subject]) {
+            redactor.add(secret.expose_secret());
+        }
         for (name, value) in self.endpoint.headers.read().await? {
+            redactor.add(value.expose_secret());
             request = request.header(name, value.expose_secret());
         }
         let asked = Instant::now();
-        let mut response = request.send().await.map_err(|error| failed(error.to_string()))?;
+        let mut response = request.send().await.map_err(broken)?;
         let mut body = Vec::new();
-        while let Some(part) = response.chunk().await.map_err(|error| failed(error.to_string()))? {
+        while let Some(part) = response.chunk().await.map_err(broken)? {
             body.extend_from_slice(&part);
             if body.len() > ANSWER_BYTES {
                 return Err(failed("its answer is too long".into()));
@@ -61,7 +68,7 @@ impl Exchange {
         let answer: Answer = serde_json::from_slice(&body).unwrap_or_default();
         let status = response.status();
         let Some(token) = answer.access_token.filter(|token| status.is_success() && !token.is_empty()) else {
-            return Err(failed(format!("{status} {:.64}", answer.error.unwrap_or_default())));
+            return Err(failed(format!("{status} {:.64}", redactor.redact(&answer.error.unwrap_or_default()))));
         };
         let life = Duration::from_secs(answer.expires_in.unwrap_or(UNSAID_SECONDS).into());
         Ok((token.into(), asked + life * 3 / 4))

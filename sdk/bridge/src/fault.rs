@@ -1,4 +1,5 @@
 use aesp_mcp::upstream::Failed;
+use aesp_proto::Redactor;
 use http::StatusCode;
 
 /// JSON-RPC's codes.
@@ -33,6 +34,14 @@ impl From<Failed> for Fault {
             Failed::TooLong => Self::TooLong,
             Failed::NotJson => Self::Broken("the answer is not valid JSON".to_owned()),
         }
+    }
+}
+
+/// Removes the secrets that a server quotes in a JSON-RPC error.
+pub(crate) fn redacted(failed: Failed, redactor: &Redactor) -> Failed {
+    match failed {
+        Failed::Error { code, message } => Failed::Error { code, message: redactor.redact(&message) },
+        other => other,
     }
 }
 

@@ -6,6 +6,7 @@ use std::{
 };
 
 use aesp_mcp::upstream::{Frame, Incoming};
+use aesp_proto::Redactor;
 use serde::{Deserialize, Serialize};
 use serde_json::{
     Value,
@@ -14,7 +15,7 @@ use serde_json::{
 use tokio::sync::{Notify, broadcast, mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
-use crate::fault::Fault;
+use crate::fault::{Fault, redacted};
 
 /// The longest message of a server: the most that a node can be configured to take.
 pub(crate) const MESSAGE_BYTES: usize = 64 << 20;
@@ -35,6 +36,8 @@ pub(crate) struct Inbox {
     pub(crate) updated: broadcast::Sender<String>,
     /// Cancelled when the connection takes no more requests.
     pub(crate) closed: CancellationToken,
+    /// Knows the secrets that the server was given.
+    pub(crate) redactor: Arc<Redactor>,
 }
 
 struct Pending {
@@ -55,7 +58,7 @@ struct Progress {
 }
 
 impl Inbox {
-    pub(crate) fn new() -> (Arc<Self>, mpsc::Receiver<Asked>) {
+    pub(crate) fn new(redactor: Arc<Redactor>) -> (Arc<Self>, mpsc::Receiver<Asked>) {
         let (asked, requests) = mpsc::channel(WAITING);
         let inbox = Self {
             pending: Mutex::default(),
@@ -63,6 +66,7 @@ impl Inbox {
             changed: Notify::new(),
             updated: broadcast::Sender::new(WAITING),
             closed: CancellationToken::new(),
+            redactor,
         };
         (Arc::new(inbox), requests)
     }
@@ -97,8 +101,9 @@ impl Inbox {
             match message {
                 Incoming::Response(id, outcome) => {
                     if let Some(pending) = self.pending().remove(&id) {
+                        let answer = outcome.map_err(|failed| Fault::from(redacted(failed, &self.redactor)));
                         // The caller may have left just now.
-                        drop(pending.answer.send(outcome.map_err(Fault::from)));
+                        drop(pending.answer.send(answer));
                     }
                 }
                 Incoming::Request { id, method, params } => {

@@ -1,7 +1,8 @@
 //! What a child writes to standard error, into our log.
 
-use std::collections::VecDeque;
+use std::{collections::VecDeque, sync::Arc};
 
+use aesp_proto::Redactor;
 use tokio::io::{AsyncBufReadExt, AsyncRead, BufReader};
 use tracing::info;
 
@@ -10,10 +11,11 @@ use crate::fault::printable;
 const LINE_BYTES: usize = 4096;
 const LAST_LINES: usize = 30;
 
-/// Logs each line, cut at 4 KiB, until the stream ends. Returns the last lines, indented, to explain a crash.
-pub(crate) async fn log(stream: impl AsyncRead + Unpin, program: String) -> String {
+/// Logs each line, cut at 4 KiB and without the child's secrets, until the stream ends. Returns the last lines, indented, to explain a crash.
+pub(crate) async fn log(stream: impl AsyncRead + Unpin, program: String, redactor: Arc<Redactor>) -> String {
     let (mut lines, mut last) = (Lines::new(BufReader::new(stream)), VecDeque::new());
     while let Some((line, cut)) = lines.next().await {
+        let line = redactor.redact(&line);
         info!(program, line, cut, "mcp server wrote to standard error");
         if last.len() == LAST_LINES {
             last.pop_front();

@@ -1,6 +1,7 @@
-use std::{path::PathBuf, time::Duration};
+use std::{fmt, path::PathBuf, time::Duration};
 
 use aesp_mcp::Abilities;
+use aesp_proto::redact_url;
 use reqwest::{Client, Url, redirect::Policy, tls};
 use secrecy::{ExposeSecret, SecretString};
 
@@ -18,9 +19,11 @@ pub enum Upstream {
 }
 
 /// Where an MCP server answers over HTTPS.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct McpEndpoint {
     url: Url,
+    /// The URL without the parts that may be secret.
+    name: String,
     /// The authorities of its certificate, PEM; those of the system without it.
     pub ca: Option<PathBuf>,
     /// Headers of each request: its credentials.
@@ -29,33 +32,42 @@ pub struct McpEndpoint {
     pub may_ask: Abilities,
 }
 
+impl fmt::Debug for McpEndpoint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("McpEndpoint").field("url", &self.name).field("ca", &self.ca).finish_non_exhaustive()
+    }
+}
+
 impl McpEndpoint {
     /// Takes an address: `https://…`, or `http://…` of this machine.
     ///
     /// # Errors
     /// [`Error::Address`].
     pub fn new(url: &str) -> Result<Self, Error> {
-        let refused = |reason: &str| Error::Address { url: url.to_owned(), reason: reason.to_owned() };
+        let refused = |reason: &str| Error::Address { url: redact_url(url), reason: reason.to_owned() };
         let parsed = Url::parse(url).map_err(|error| refused(&error.to_string()))?;
         match parsed.scheme() {
             "https" => {}
             "http" if is_local(&parsed) => {}
             _ => return Err(refused("it must begin with https://")),
         }
-        Ok(Self { url: parsed, ca: None, headers: Late::default(), may_ask: Abilities::default() })
+        let name = redact_url(parsed.as_str());
+        Ok(Self { url: parsed, name, ca: None, headers: Late::default(), may_ask: Abilities::default() })
     }
 
-    pub(crate) fn url(&self) -> &str {
-        self.url.as_str()
+    /// Returns what logs and errors call it.
+    pub(crate) fn name(&self) -> &str {
+        &self.name
     }
 
-    pub(crate) fn parsed(&self) -> &Url {
+    /// Returns the whole URL, which is for requests only.
+    pub(crate) fn url(&self) -> &Url {
         &self.url
     }
 
     /// Makes the client: TLS 1.3, and no other origin than the one that it was given.
     pub(crate) fn client(&self) -> Result<Client, Error> {
-        let refused = |reason: String| Error::Address { url: self.url.to_string(), reason };
+        let refused = |reason: String| Error::Address { url: self.name.clone(), reason };
         let origin = self.url.origin();
         // Servers on Starlette redirect between `/mcp` and `/mcp/`.
         let redirects = Policy::custom(move |attempt| {
@@ -104,8 +116,8 @@ impl Upstream {
     /// Returns what its operator knows it by.
     pub(crate) fn name(&self) -> &str {
         match self {
-            Self::Command(command) => &command.program,
-            Self::Http(endpoint) => endpoint.url(),
+            Self::Command(command) => command.name(),
+            Self::Http(endpoint) => endpoint.name(),
         }
     }
 }
@@ -133,6 +145,15 @@ mod tests {
         }
         for url in ["http://tools.example/mcp", "file:///mcp", "tools.example", ""] {
             assert!(matches!(McpEndpoint::new(url), Err(Error::Address { .. })), "{url}");
+        }
+    }
+
+    #[test]
+    fn an_endpoint_is_shown_without_its_secrets() {
+        for scheme in ["https", "http"] {
+            let made = McpEndpoint::new(&format!("{scheme}://bob:canary@tools.example/canary?key=canary"));
+            let shown = format!("{made:?}");
+            assert!(shown.contains("tools.example") && !shown.contains("canary"), "{shown}");
         }
     }
 }

@@ -66,7 +66,8 @@ impl Client {
         let headers = HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static("text/plain"))]);
         let answer = self.http.post(self.url.clone(), headers, asked.text().into()).await;
         let answer = answer.map_err(|failure| Trouble::new(failure.cause.name(), failure.why))?;
-        read(answer.status, answer.content_type == SIZE_TYPE, &String::from_utf8_lossy(&answer.body))
+        let body = answer.redactor.redact(&String::from_utf8_lossy(&answer.body));
+        read(answer.status, answer.content_type == SIZE_TYPE, &body)
     }
 }
 

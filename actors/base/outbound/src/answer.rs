@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use aesp_proto::Redactor;
 use reqwest::{
     StatusCode,
     header::{HeaderMap, HeaderValue, RETRY_AFTER, SET_COOKIE},
@@ -22,6 +23,8 @@ pub struct Answer {
     pub cookies: Option<HeaderValue>,
     /// The body, bounded.
     pub body: Vec<u8>,
+    /// Knows the secrets of the request, which the body of an error may quote.
+    pub redactor: Redactor,
 }
 
 impl Answer {
@@ -41,7 +44,7 @@ impl Answer {
     #[must_use]
     pub fn failure(self) -> Failure {
         let status = self.status;
-        let words = String::from_utf8_lossy(&self.body);
+        let words = self.redactor.redact(&String::from_utf8_lossy(&self.body));
         let words = words.trim();
         let why = if words.is_empty() || status.is_redirection() {
             format!("HTTP status {}", status.as_u16())

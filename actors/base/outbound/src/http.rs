@@ -5,10 +5,11 @@ use std::{
     time::Duration,
 };
 
+use aesp_proto::Redactor;
 use bytes::Bytes;
 use reqwest::{
     Client, RequestBuilder, Url,
-    header::{CONTENT_TYPE, HeaderMap, HeaderValue},
+    header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue},
 };
 use tokio::time::Instant;
 use zeroize::Zeroizing;
@@ -130,14 +131,22 @@ impl Http {
     }
 
     async fn answer(&self, request: RequestBuilder) -> Result<Answer, Failure> {
-        let mut answer = request.send().await.map_err(|error| failed(&self.endpoint, error))?;
+        let (client, request) = request.build_split();
+        let request = request.map_err(|error| failed(&self.endpoint, error))?;
+        let authorization = request.headers().get(AUTHORIZATION).cloned();
+        let mut answer = client.execute(request).await.map_err(|error| failed(&self.endpoint, error))?;
         let status = answer.status();
         let retry_after = retry_after(answer.headers());
         let content_type = answer.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let content_type = content_type.unwrap_or_default().to_owned();
         let cookies = cookies(answer.headers());
         let body = self.body(&mut answer).await?;
-        Ok(Answer { status, retry_after, content_type, cookies, body })
+        let redactor = if status.is_success() {
+            Redactor::default()
+        } else {
+            redactor(answer.url(), authorization.as_ref())
+        };
+        Ok(Answer { status, retry_after, content_type, cookies, body, redactor })
     }
 
     async fn body(&self, answer: &mut reqwest::Response) -> Result<Vec<u8>, Failure> {
@@ -168,6 +177,16 @@ fn failed(endpoint: &Endpoint, error: reqwest::Error) -> Failure {
         );
     }
     Failure::new(Cause::Unreachable, aesp_http::describe(error))
+}
+
+/// Returns a redactor for the secrets in a request's URL and `authorization` header.
+#[must_use]
+pub fn redactor(url: &Url, authorization: Option<&HeaderValue>) -> Redactor {
+    let mut redactor = Redactor::for_url(url.as_str());
+    if let Some(Ok(value)) = authorization.map(HeaderValue::to_str) {
+        redactor.add(value);
+    }
+    redactor
 }
 
 /// Returns what stands in an `authorization` header.

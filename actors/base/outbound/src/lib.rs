@@ -12,6 +12,6 @@ mod webhook;
 pub use aesp_http::{Endpoint, Material, url};
 pub use answer::Answer;
 pub use failure::{Cause, Failure, cut};
-pub use http::{Http, credential};
+pub use http::{Http, credential, redactor};
 pub use secret::LateSecret;
 pub use webhook::sign_webhook;

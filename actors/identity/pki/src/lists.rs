@@ -28,6 +28,8 @@ pub struct Lists {
 /// Where one list comes from.
 pub struct Source {
     url: Url,
+    /// The URL without the parts that may be secret.
+    name: String,
     http: Http,
     file: PathBuf,
     list: Option<List>,
@@ -66,7 +68,7 @@ impl Lists {
             if let (None, Some((why, _))) = (&source.list, &source.trouble) {
                 return Err(Failure::new(
                     Cause::Unreachable,
-                    format!("no revocation list from {}: {why}", source.url),
+                    format!("no revocation list from {}: {why}", source.name),
                 ));
             }
         }
@@ -80,8 +82,8 @@ impl Lists {
             let before = source.trouble.is_some();
             source.step(&self.authorities, self.every, now, &self.metrics).await;
             match (before, source.trouble.is_some()) {
-                (false, true) => away.push(source.url.to_string()),
-                (true, false) => back.push(source.url.to_string()),
+                (false, true) => away.push(source.name.clone()),
+                (true, false) => back.push(source.name.clone()),
                 _ => {}
             }
         }
@@ -97,7 +99,8 @@ impl Lists {
 
 impl Source {
     fn new(config: &Config, url: &str, folder: &Path) -> Result<Self, String> {
-        let parsed = Url::parse(url).map_err(|error| format!("{url} is no address: {error}"))?;
+        let name = aesp_proto::redact_url(url);
+        let parsed = Url::parse(url).map_err(|error| format!("{name} is no address: {error}"))?;
         let endpoint =
             Endpoint { ca: config.crl_ca.clone(), ..Endpoint::new("revocation list", url, TIMEOUT) };
         let file = Lists::file(folder, url);
@@ -105,6 +108,7 @@ impl Source {
         Ok(Self {
             http: Http::new(&endpoint)?.bounded(LONGEST_BYTES),
             url: parsed,
+            name,
             file,
             list,
             fetched_at: None,
@@ -126,7 +130,7 @@ impl Source {
             }
             Err(failure) => {
                 let failures = self.trouble.as_ref().map_or(0, |(_, failures)| *failures) + 1;
-                tracing::warn!(url = %self.url, %failure, failures, "failed to fetch revocation list; keeping the previous one");
+                tracing::warn!(url = self.name, %failure, failures, "failed to fetch revocation list; keeping the previous one");
                 self.next = now.plus(self.backoff.fail(1.0, failure.retry_after));
                 self.trouble = Some((failure.to_string(), failures));
                 metrics.fetched("failed");
@@ -146,15 +150,15 @@ impl Source {
         // A file that did not change is not read again by who serves TLS.
         if std::fs::read(&self.file).ok().as_ref() != Some(&answer) {
             file::replace(&self.file, &answer).map_err(|error| here(error, &self.file))?;
-            tracing::info!(url = %self.url, revoked = list.revoked, "fetched a new revocation list");
+            tracing::info!(url = self.name, revoked = list.revoked, "fetched a new revocation list");
         }
         Ok(list)
     }
 
-    /// Returns where it comes from.
+    /// Returns where it comes from: the URL up to its port.
     #[must_use]
     pub fn url(&self) -> &str {
-        self.url.as_str()
+        &self.name
     }
 
     /// Returns where it lies.

@@ -118,12 +118,14 @@ impl Server {
             };
             request = request.header(AUTHORIZATION, value);
         }
-        let response = self.http.send(request.body(Bytes::new())?).await?;
+        let request = request.body(Bytes::new())?;
+        let redactor = aesp_outbound::redactor(url, request.headers().get(AUTHORIZATION));
+        let response = self.http.send(request).await?;
         let status = response.status();
         if !status.is_success() {
             let body = response.into_body().into();
             let answer =
-                Answer { status, retry_after: None, content_type: String::new(), cookies: None, body };
+                Answer { status, retry_after: None, content_type: String::new(), cookies: None, body, redactor };
             return Err(answer.failure().into());
         }
         Ok(response)

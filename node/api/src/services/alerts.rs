@@ -407,9 +407,8 @@ impl alert_service_server::AlertService for Alerts {
             self.alerts.receivers(granted.tenant()).into_iter().map(|(one, by_default)| AlertReceiver {
                 name: one.name.clone(),
                 kind: one.kind.name().into(),
-                // What is asked for behind the path may be a secret.
-                target: if own {
-                    one.target.split('?').next().unwrap_or_default().to_owned()
+                target: if own && !one.target.is_empty() {
+                    aesp_proto::redact_url(&one.target)
                 } else {
                     String::new()
                 },

@@ -8,11 +8,19 @@ use aesp_proto::{
         TestAuditSinkRequest, TestAuditSinkResponse, audit_sink_service_server,
     },
 };
-use aesp_sinks::{Config, Sinks, Start};
+use aesp_sinks::{Config, Kind, Sinks, Start};
 use data_encoding::HEXLOWER;
 use tonic::{Request, Response, Status};
 
 use super::{Base, Entry, enter};
+
+/// Returns a sink's target without the parts that may be secret. An object store's path is a bucket's prefix or a folder.
+fn shown_target(config: &Config) -> String {
+    if config.kind == Kind::Objects {
+        return config.target.split('?').next().unwrap_or_default().to_owned();
+    }
+    aesp_proto::redact_url(&config.target)
+}
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
 
@@ -59,8 +67,7 @@ impl AuditSinks {
         Ok(AuditSink {
             name: config.name.clone(),
             kind: config.kind.name().into(),
-            // What is asked for behind the path may be a secret.
-            target: config.target.split('?').next().unwrap_or_default().to_owned(),
+            target: shown_target(config),
             since_ms: row.since.0,
             from_beginning: config.start == Start::Beginning,
             min_severity: config.min_severity.name().into(),

@@ -107,7 +107,7 @@ fn describe(config: &Config, row: WitnessRow, head: Option<&Checkpoint>) -> Witn
     let behind = head.map_or(0, |head| head.size.saturating_sub(row.seen(&head.origin)));
     Witness {
         name: config.name.clone(),
-        url: config.url.clone(),
+        url: aesp_proto::redact_url(&config.url),
         key: config.key.clone(),
         origin: row.origin,
         size: row.size,

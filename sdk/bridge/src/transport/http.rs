@@ -8,7 +8,7 @@ use std::{
 };
 
 use aesp_mcp::upstream::{EventStream, Frame, Incoming};
-use aesp_proto::chain;
+use aesp_proto::{Redactor, chain};
 use data_encoding::BASE64;
 use http::{
     HeaderMap, HeaderName, HeaderValue, Method, StatusCode,
@@ -21,7 +21,7 @@ use tokio::time::sleep;
 use super::Outgoing;
 use crate::{
     Error, McpEndpoint,
-    fault::Fault,
+    fault::{Fault, redacted},
     inbox::{Inbox, MESSAGE_BYTES},
 };
 
@@ -38,6 +38,8 @@ pub(crate) struct Http {
     client: Client,
     url: Url,
     headers: HeaderMap,
+    /// Knows the secrets in the URL and the headers.
+    pub(crate) redactor: Arc<Redactor>,
     session: Arc<OnceLock<HeaderValue>>,
 }
 
@@ -45,9 +47,11 @@ impl Http {
     /// Reads the endpoint's secrets; nothing is sent yet.
     pub(crate) async fn new(endpoint: &McpEndpoint) -> Result<Self, Error> {
         let mut headers = HeaderMap::new();
+        let mut redactor = Redactor::for_url(endpoint.url().as_str());
         for (name, value) in endpoint.headers.read().await? {
+            redactor.add(value.expose_secret());
             let refused =
-                || Error::Address { url: endpoint.url().to_owned(), reason: format!("{name} is no header") };
+                || Error::Address { url: endpoint.name().to_owned(), reason: format!("{name} is no header") };
             let key = HeaderName::try_from(&name).map_err(|_| refused())?;
             let mut value = HeaderValue::try_from(value.expose_secret()).map_err(|_| refused())?;
             value.set_sensitive(true);
@@ -55,8 +59,9 @@ impl Http {
         }
         Ok(Self {
             client: endpoint.client()?,
-            url: endpoint.parsed().clone(),
+            url: endpoint.url().clone(),
             headers,
+            redactor: Arc::new(redactor),
             session: Arc::default(),
         })
     }
@@ -80,7 +85,7 @@ impl Http {
             request = request.header(name, encoded(value));
         }
         let request = request.header(ACCEPT, "application/json, text/event-stream").body(message.body);
-        let response = succeeded(request, message.id).await?;
+        let response = succeeded(request, message.id, &self.redactor).await?;
         // Only `initialize` is sent without a revision.
         if let Some(session) = response.headers().get(SESSION).filter(|_| message.revision.is_empty()) {
             self.session.get_or_init(|| session.clone());
@@ -94,7 +99,7 @@ impl Http {
         if let Some(id) = after {
             request = request.header("last-event-id", id);
         }
-        let response = succeeded(request, None).await?;
+        let response = succeeded(request, None, &self.redactor).await?;
         if is_stream(&response) {
             Ok(response)
         } else {
@@ -193,7 +198,7 @@ fn pause(events: &EventStream, usual: Duration) -> Duration {
         .clamp(Duration::from_millis(50), Duration::from_secs(30))
 }
 
-async fn succeeded(request: RequestBuilder, id: Option<u64>) -> Result<Response, Fault> {
+async fn succeeded(request: RequestBuilder, id: Option<u64>, redactor: &Redactor) -> Result<Response, Fault> {
     let mut response = request.send().await.map_err(|error| match error.is_connect() {
         true => Fault::NotRun(chain(&error.without_url())),
         false => broken(error),
@@ -213,7 +218,8 @@ async fn succeeded(request: RequestBuilder, id: Option<u64>) -> Result<Response,
         Incoming::Response(answered, outcome) if Some(answered) == id => outcome.err(),
         _ => None,
     });
-    Err(Fault::Status { status, body: body.text().into_owned(), refusal })
+    let refusal = refusal.map(|failed| redacted(failed, redactor));
+    Err(Fault::Status { status, body: redactor.redact(&body.text()), refusal })
 }
 
 fn broken(error: reqwest::Error) -> Fault {

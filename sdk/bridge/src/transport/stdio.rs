@@ -36,7 +36,7 @@ pub(crate) fn start(
 ) -> io::Result<(Transport, JoinHandle<String>)> {
     group.command_mut().stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.confinement.spawn(|| group.spawn())?;
-    let program = command.program.clone();
+    let program = command.name().to_owned();
     debug!(program, pid = child.id(), "mcp server started");
     if let Some(pid) = child.id() {
         command.limits.apply(pid)?;
@@ -46,7 +46,7 @@ pub(crate) fn start(
     else {
         return Err(io::Error::other("it has no standard streams"));
     };
-    let errors = tokio::spawn(stderr::log(errors, program));
+    let errors = tokio::spawn(stderr::log(errors, program, Arc::clone(&inbox.redactor)));
     let (lines, written) = mpsc::channel(LINES);
     let task = tokio::spawn(async move {
         let mut output = BufReader::with_capacity(64 << 10, output);

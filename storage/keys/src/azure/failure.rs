@@ -44,6 +44,7 @@ impl Failure {
     }
 
     pub(super) fn plain(self, address: &str) -> Error {
+        let address = aesp_proto::redact_url(address);
         match self {
             Self::Away(why) => Error::KeyProviderAway(format!("{address}: {why}").into()),
             Self::Denied(why) => Error::KeyProviderDenied(format!("{address}: {why}").into()),

@@ -29,6 +29,7 @@ impl Failure {
 
     /// Returns the error, for a question that has no special answers.
     pub(super) fn plain(self, address: &str) -> Error {
+        let address = aesp_proto::redact_url(address);
         match self {
             Self::Away(why) => Error::KeyProviderAway(format!("{address}: {why}").into()),
             Self::Denied(why) => Error::KeyProviderDenied(format!("{address}: {why}").into()),
@@ -43,7 +44,7 @@ impl Failure {
         let gone =
             ["too old", "too new", "encryption key not found", "disallowed by policy", "version not found"];
         if gone.iter().any(|part| why.contains(part)) {
-            return Error::MasterKeyGone(format!("{what} at {address}: {why}").into());
+            return Error::MasterKeyGone(format!("{what} at {}: {why}", aesp_proto::redact_url(address)).into());
         }
         if ["authentication failed", "invalid ciphertext"].iter().any(|part| why.contains(part)) {
             return Error::WrongMasterKey;

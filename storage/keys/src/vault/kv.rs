@@ -41,7 +41,7 @@ impl SecretSource for VaultSecrets {
                 Failure::Refused(why) => (why, false),
                 Failure::Setup(error) => (error.to_string(), false),
             };
-            let why = format!("{}: {why}", self.client.config.address);
+            let why = format!("{}: {why}", aesp_proto::redact_url(&self.client.config.address));
             Unresolved { away, ..reference.unresolved(why) }
         })?;
         match answer["data"]["data"][field].as_str() {

@@ -34,10 +34,10 @@ impl LogKey {
         public: &[u8; 32],
         text: &[u8],
     ) -> Result<Vec<u8>, Error> {
-        let address = &client.config.address;
+        let address = aesp_proto::redact_url(&client.config.address);
         let body = json!({ "input": BASE64.encode(text), "key_version": self.number(client, public).await? });
         let answer = client.ask(Method::POST, &self.path(client, "sign"), Some(&body)).await;
-        let answer = answer.map_err(|failure| failure.plain(address))?;
+        let answer = answer.map_err(|failure| failure.plain(&client.config.address))?;
         // `vault:v7:BASE64`
         let signature = answer["data"]["signature"].as_str().and_then(|text| text.rsplit_once(':'));
         let signature = signature.and_then(|(_, signature)| BASE64.decode(signature.as_bytes()).ok());

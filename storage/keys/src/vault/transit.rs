@@ -86,7 +86,7 @@ impl KeyProvider for Vault {
         // What names no version can't be told from others later: it is not stored.
         let wrapped = wrapped.filter(|wrapped| version_of(wrapped).is_some());
         wrapped
-            .ok_or_else(|| Error::KeyProviderAway(format!("{}: nothing was wrapped", self.address()).into()))
+            .ok_or_else(|| Error::KeyProviderAway(format!("{}: nothing was wrapped", aesp_proto::redact_url(self.address())).into()))
     }
 
     async fn unwrap(&self, wrapped: &[u8], aad: &[u8]) -> Result<Vec<u8>, Error> {
@@ -103,7 +103,7 @@ impl KeyProvider for Vault {
         let plain = answer["data"]["plaintext"].as_str();
         let plain = plain.and_then(|plain| BASE64.decode(plain.as_bytes()).ok());
         plain.ok_or_else(|| {
-            Error::KeyProviderAway(format!("{}: nothing was unwrapped", self.address()).into())
+            Error::KeyProviderAway(format!("{}: nothing was unwrapped", aesp_proto::redact_url(self.address())).into())
         })
     }
 
@@ -140,7 +140,7 @@ impl KeyProvider for Vault {
         let namespace = config.namespace.trim_matches('/');
         let namespace = if namespace.is_empty() { String::new() } else { format!("{namespace}/") };
         let (mount, key) = (config.mount.trim_matches('/'), &config.key);
-        format!("vault:{namespace}{mount}/{key} at {}", config.address.trim_end_matches('/'))
+        format!("vault:{namespace}{mount}/{key} at {}", aesp_proto::redact_url(config.address.trim_end_matches('/')))
     }
 }
 

@@ -210,6 +210,7 @@ mod tests {
             content_type: String::new(),
             cookies: None,
             body: body.as_bytes().to_vec(),
+            redactor: aesp_proto::Redactor::default(),
         };
         refused(answer, sent)
     }

@@ -47,7 +47,7 @@ async fn a_revocation_list_is_fetched_checked_and_kept() {
     // Its source may go: what is known stays, here and after a restart, and both are told once.
     bao.kill().await.unwrap();
     let (away, _) = fetched.step(now.plus(Duration::from_secs(3))).await;
-    assert_eq!(away, [url.as_str()]);
+    assert_eq!(away, [format!("{}/…", bao.address())]);
     let mut restarted = lists(&url, folder.path());
     restarted.complete(now).await.unwrap();
     assert_eq!(restarted.sources()[0].list().unwrap().revoked, 1);
