@@ -46,6 +46,7 @@ struct Server {
     #[serde(default = "yes")]
     network: bool,
     credential_in: Option<String>,
+    credential: Option<String>,
     exchange: Option<TokenEndpoint>,
     #[serde(default)]
     may_ask: Vec<Asking>,
@@ -126,18 +127,23 @@ impl BridgeFile {
     }
 
     pub(crate) fn into_servers(self) -> Result<Vec<servers::Server>, Failure> {
-        let named = |mut server: Server| {
-            Ok(servers::Server {
-                name: server.name.take(),
-                options: server.into_options()?,
-                exclude: Vec::new(),
-            })
-        };
-        self.servers.into_iter().map(named).collect()
+        self.servers.into_iter().map(Server::into_server).collect()
     }
 }
 
 impl Server {
+    fn into_server(mut self) -> Result<servers::Server, Failure> {
+        let name = self.name.take();
+        let credential = self.credential.take();
+        let credential_in = self.credential_in.clone();
+        let mut server =
+            servers::Server { name, options: self.into_options()?, exclude: Vec::new(), credential: None };
+        server
+            .set_credential(credential_in, credential)
+            .map_err(|fault| Failure::usage(fault, "see docs/guides/bridge.md"))?;
+        Ok(server)
+    }
+
     fn into_options(self) -> Result<BridgeOptions, Failure> {
         let may_ask = Asking::abilities(&self.may_ask);
         let upstream = match (&self.url, self.command.is_empty()) {
@@ -182,7 +188,6 @@ impl Server {
             ));
         }
         options.exchange = self.exchange.map(TokenEndpoint::into_exchange).transpose()?;
-        options.shown_in = self.credential_in;
         Ok(options)
     }
 }
@@ -253,6 +258,9 @@ mod tests {
             "[[servers]]\nurl = \"http://elsewhere.example\"",
             "[[servers]]\ncommand = [\"a\"]\nsecrets = { TOKEN = \"s3cr3t\" }",
             "[[servers]]\ncommand = [\"a\"]\nmemory = 1",
+            "[[servers]]\ncommand = [\"a\"]\ncredential = \"a\"",
+            "[[servers]]\ncommand = [\"a\"]\ncredential_in = \"\"",
+            "[[servers]]\ncommand = [\"a\"]\ncredential_in = \"TOKEN\"\ncredential = \"A b\"",
             "[[servers]]\ncommand = [\"a\"]\nexchange = { url = \"https://b\" }",
         ] {
             assert!(refused(wrong), "{wrong}");

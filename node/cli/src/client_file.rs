@@ -128,7 +128,9 @@ impl Entry<'_> {
         let mut options = BridgeOptions::new(upstream);
         options.selection = Selection { prefix, include };
         let exclude = self.list(&["excludeTools", "disabledTools"])?.unwrap_or_default();
-        Ok(Some(Server { name: Some(name.to_owned()), options, exclude }))
+        let mut server = Server { name: Some(name.to_owned()), options, exclude, credential: None };
+        server.set_credential(self.text(&["credential_in"])?, self.text(&["credential"])?)?;
+        Ok(Some(server))
     }
 
     fn command(&mut self, program: String) -> Result<McpCommand, String> {

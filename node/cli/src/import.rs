@@ -148,7 +148,8 @@ async fn from_mcp(
         ));
     }
     let request = v1::ImportMcpRequest { name_prefix: flags.prefix, ..request };
-    store(client, &request, &list, (&flags.include, &[]), &mut answer).await?;
+    let wanted = Wanted { include: &flags.include, exclude: &[], credential: list["callerCredential"].as_str() };
+    store(client, &request, &list, wanted, &mut answer).await?;
     Ok(answer)
 }
 
@@ -173,6 +174,9 @@ pub(super) async fn import(
     servers: &Servers,
 ) -> Result<v1::ImportResponse, Failure> {
     servers.notes.iter().try_for_each(|note| ctx.console.note(note))?;
+    for note in servers.usable.iter().filter_map(Server::credential_note) {
+        ctx.console.note(&note)?;
+    }
     let mut answer = v1::ImportResponse { refused: servers.refused.clone(), ..Default::default() };
     let asked = servers.usable.iter().map(|server| Box::pin(list_tools_json(&server.options.upstream)));
     ctx.console.note(&format!("asking the MCP servers ({}) for their tools …", servers.usable.len()))?;
@@ -209,7 +213,9 @@ async fn store_server(
             .collect::<Vec<_>>(),
     );
     let before = answer.refused.len();
-    store(client, &request, list, (&selection.include, &server.exclude), answer).await?;
+    let wanted =
+        Wanted { include: &selection.include, exclude: &server.exclude, credential: server.credential.as_deref() };
+    store(client, &request, list, wanted, answer).await?;
     if let Some(name) = &server.name {
         answer.refused[before..]
             .iter_mut()
@@ -218,12 +224,21 @@ async fn store_server(
     Ok(())
 }
 
+/// What is imported of a server's list.
+#[derive(Clone, Copy)]
+struct Wanted<'a> {
+    include: &'a [String],
+    exclude: &'a [String],
+    /// The caller's credential that the drafts name.
+    credential: Option<&'a str>,
+}
+
 /// Sends one server's list to the Host, in parts that fit into a message.
 async fn store(
     client: &Client,
     request: &v1::ImportMcpRequest,
     list: &Value,
-    (include, exclude): (&[String], &[String]),
+    Wanted { include, exclude, credential }: Wanted<'_>,
     answer: &mut v1::ImportResponse,
 ) -> Result<(), Failure> {
     let refusal =
@@ -239,7 +254,10 @@ async fn store(
     };
     // Every part has the contract that completes arguments.
     let mut seen = HashSet::new();
-    for part in split(list, &request.name_prefix, wanted, PART) {
+    for mut part in split(list, &request.name_prefix, wanted, PART) {
+        if let Some(credential) = credential {
+            part["callerCredential"] = credential.into();
+        }
         let request = v1::ImportMcpRequest { tools_json: part.to_string().into_bytes(), ..request.clone() };
         let stored = client.catalog().import_mcp(request).await?.into_inner();
         answer.drafts.extend(stored.drafts.into_iter().filter(|draft| seen.insert(draft.name.clone())));

@@ -19,6 +19,9 @@ use super::{
     file,
 };
 
+/// Begins the name of a credential that the Host issues for each call.
+const AUDIENCE: &str = "audience:";
+
 #[derive(Clone, Debug)]
 pub(crate) struct Server {
     /// Its contracts get the tag `server:NAME`.
@@ -26,6 +29,57 @@ pub(crate) struct Server {
     pub(crate) options: BridgeOptions,
     /// Tools that are not imported.
     pub(crate) exclude: Vec<String>,
+    /// The caller's credential that its contracts name.
+    pub(crate) credential: Option<String>,
+}
+
+impl Server {
+    /// Has the server take each caller's own credential in a header or variable. The credential is named after the server by default.
+    pub(crate) fn set_credential(
+        &mut self,
+        credential_in: Option<String>,
+        credential: Option<String>,
+    ) -> Result<(), String> {
+        let Some(credential_in) = credential_in else {
+            return match credential {
+                Some(_) => Err("credential has no effect without credential_in".to_owned()),
+                None => Ok(()),
+            };
+        };
+        if credential_in.trim().is_empty() {
+            return Err("credential_in is empty; name a header or variable".to_owned());
+        }
+        if credential.as_deref().is_some_and(|name| !is_credential_name(name)) {
+            return Err("credential is a name of 1 to 64 of a-z, 0-9, - and _, or audience:NAME".to_owned());
+        }
+        let plain = |name: &String| name.to_ascii_lowercase().replace(|c| !is_in_credential_name(c), "_");
+        self.credential = credential.or_else(|| self.name.as_ref().map(plain));
+        self.options.shown_in = Some(credential_in);
+        Ok(())
+    }
+
+    /// Returns what is left to do before a server that takes its callers' credentials can be called.
+    pub(crate) fn credential_note(&self) -> Option<String> {
+        self.options.shown_in.as_ref()?;
+        let server = self.name.as_deref().unwrap_or("a server");
+        match self.credential.as_deref() {
+            Some(name) if name.starts_with(AUDIENCE) => None,
+            Some(name) => {
+                Some(format!("{server} takes each caller's own credential; each runs: aesp credential set {name}"))
+            }
+            None => Some(format!(
+                "{server} has credential_in, but neither name nor credential: the bridge refuses calls of contracts that name no credential"
+            )),
+        }
+    }
+}
+
+fn is_credential_name(name: &str) -> bool {
+    name.starts_with(AUDIENCE) || ((1..=64).contains(&name.len()) && name.chars().all(is_in_credential_name))
+}
+
+fn is_in_credential_name(c: char) -> bool {
+    matches!(c, 'a'..='z' | '0'..='9' | '-' | '_')
 }
 
 #[derive(Debug, Default)]
@@ -157,7 +211,7 @@ impl ServerFlags {
             }),
         };
         options.selection = Selection { prefix: self.prefix.clone(), include: self.include.clone() };
-        Ok(Server { name: None, options, exclude: Vec::new() })
+        Ok(Server { name: None, options, exclude: Vec::new(), credential: None })
     }
 }
 

@@ -25,8 +25,8 @@ pub struct BridgeOptions {
     pub upstream: Upstream,
     /// Which of its tools are offered, and by which names.
     pub selection: Selection,
-    /// The header, or the variable of a program, in which a caller's own credential is shown: it then has a server of its own. Without it,
-    /// everybody is served by the one server.
+    /// The header, or the variable of a program, in which a caller's own credential is shown: it then has a server of its own, and a
+    /// call without a credential is refused. Without it, everybody is served by the one server.
     pub shown_in: Option<String>,
     /// Where that credential is exchanged for the one that is shown; it is shown itself without.
     pub exchange: Option<Exchange>,

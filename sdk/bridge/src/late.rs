@@ -21,7 +21,7 @@ impl Late {
         Self(Some(Arc::new(move || Box::pin(read()))))
     }
 
-    /// Adds one more, that is known.
+    /// Adds one that is known. It replaces those of its name in any letter case, because headers ignore the case.
     pub(crate) fn with(&self, name: &str, secret: SecretString) -> Self {
         let (before, name) = (self.0.clone(), name.to_owned());
         Self::new(move || {
@@ -31,6 +31,7 @@ impl Late {
                     Some(read) => read().await?,
                     None => Values::new(),
                 };
+                all.retain(|other, _| !other.eq_ignore_ascii_case(&name));
                 all.insert(name, secret);
                 Ok(all)
             }

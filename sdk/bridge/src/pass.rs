@@ -17,6 +17,9 @@ use crate::{bridge::Line, client::Request, convert, selection::Offered, server::
 const RESTART_WAIT: (u32, Duration) = (10, Duration::from_millis(500));
 /// How many progress notifications wait for a slow caller; more are dropped.
 const PROGRESS: usize = 256;
+const NO_CREDENTIAL: &str = "the MCP server takes each caller's own credential (credential_in), but this contract names none; the tool did \
+    not run. An administrator must import a new version: aesp import mcp --file FILE --contract 1.1.0 --activate. Each caller then runs: \
+    aesp credential set NAME";
 
 pub(crate) type Outcome = Result<Box<RawValue>, ToolFailure>;
 
@@ -127,9 +130,11 @@ impl Pinned {
         })
     }
 
-    /// Returns our end of the line to the server: the caller's own, if there is one for it.
+    /// Returns our end of the line to the server: the caller's own, if the server takes callers' credentials.
     async fn server(&self, context: &CallContext) -> Result<End, ToolFailure> {
-        if let (Some(personal), Some(credential)) = (&self.line.personal, &context.credential) {
+        if let Some(personal) = &self.line.personal {
+            // The shared server only lists the tools: its credential is not the caller's.
+            let credential = context.credential.as_ref().ok_or_else(|| ToolFailure::new(NO_CREDENTIAL))?;
             return Box::pin(personal.end(context, credential, &self.behind.shape)).await;
         }
         let mut shared = self.line.shared.clone();

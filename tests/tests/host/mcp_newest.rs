@@ -61,11 +61,13 @@ async fn a_server_of_the_newest_revision_asks_tells_and_knows_who_calls() {
     });
     let mut options = BridgeOptions::new(endpoint);
     options.selection.prefix = "their_".into();
-    options.shown_in = Some("authorization".into());
+    let mut personal = options.clone();
+    personal.selection.include = vec!["note".into()];
+    personal.shown_in = Some("authorization".into());
     // Not as it is imported: its callers show who they are there.
     world.acme.offer(Contract::new("their_note").with_credential("globex")).await.unwrap();
     adopt(&world, &options.upstream, "1.0.0", "their_").await;
-    let _bridge = bridge(&world, vec![options]).await;
+    let _bridge = bridge(&world, vec![personal, options]).await;
 
     let ada = globex.account("ada", &["caller"]).await.unwrap();
     let own = world.agent.client(&world.host).unwrap();

@@ -52,6 +52,16 @@ pub enum Error {
         /// The version.
         version: String,
     },
+    /// Import it under a new version: the MCP server takes its callers' credentials, and the stored version names none.
+    #[error(
+        "{name} {version} is stored without the caller's credential, so the bridge refuses its calls; import it under a new version"
+    )]
+    NoCredential {
+        /// The contract.
+        name: String,
+        /// The version.
+        version: String,
+    },
     /// Import it under a new version: the MCP server's tool is not the one that the stored version was made of.
     #[error(
         "{name} {version} is stored, and the server's tool differs from it: {differences}; import it under a new version"
@@ -153,6 +163,7 @@ impl Error {
             Self::NotFound => ErrorCode::ToolNotFound,
             Self::VersionTaken { .. }
             | Self::ToolChanged { .. }
+            | Self::NoCredential { .. }
             | Self::DigestMismatch
             | Self::NameTaken { .. }
             | Self::Breaking { .. }
@@ -185,7 +196,7 @@ impl From<Error> for aesp_proto::Error {
             Error::VersionTaken { .. } => {
                 "choose a new version; a draft that was never activated can also be replaced: aesp tool create --replace"
             }
-            Error::Retired | Error::ToolChanged { .. } => "choose a new version",
+            Error::Retired | Error::ToolChanged { .. } | Error::NoCredential { .. } => "choose a new version",
             Error::Breaking { .. } => {
                 "give the draft the next major version; those who use the last one go on with it"
             }

@@ -37,7 +37,7 @@ pub fn import_mcp(json: &[u8], version: &str, prefix: &str) -> Result<Import, Er
     })
 }
 
-/// As [`import_mcp`], with the request's timeout and tags.
+/// As [`import_mcp`], with the request's timeout and tags. If the list has a `callerCredential`, every draft names that credential.
 ///
 /// # Errors
 /// As [`import_mcp`].
@@ -86,9 +86,17 @@ pub fn import_mcp_with(request: &v1::ImportMcpRequest) -> Result<Import, Error> 
             0 => TIMEOUT_MS,
             given => given,
         };
+        let draft = draft.map(|draft| with_credential(draft, said(list, "callerCredential")));
         import.add(one.original, draft.map(|draft| v1::ContractDraft { tags, timeout_ms, ..draft }));
     }
     Ok(import)
+}
+
+fn with_credential(mut draft: v1::ContractDraft, credential: &str) -> v1::ContractDraft {
+    if !credential.is_empty() {
+        credential.clone_into(&mut draft.traits.get_or_insert_default().credential);
+    }
+    draft
 }
 
 fn tool(

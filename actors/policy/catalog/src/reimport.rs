@@ -5,7 +5,7 @@ use aesp_storage::Transaction;
 use serde_json::json;
 
 use crate::{
-    Contract, Error, Origin, StoredContract, WITHHOLD_TAG,
+    Contract, Error, Origin, Status, StoredContract, WITHHOLD_TAG,
     contract::{SHAPE_TAG, SOURCE_TAG},
     create_draft, difference, get_contract,
 };
@@ -14,7 +14,7 @@ use crate::{
 /// earlier release may have made it, or the server's defaults may differ at each start.
 ///
 /// # Errors
-/// [`Error::ToolChanged`]; [`Error::VersionTaken`] if the stored contract lacks a tag, tenant, question or given timeout of this one; as
+/// [`Error::ToolChanged`]; [`Error::NoCredential`]; [`Error::VersionTaken`] if the stored contract lacks a tag, tenant, question or given timeout of this one; as
 /// [`create_draft`].
 pub async fn import_draft(
     tx: &Transaction,
@@ -43,6 +43,10 @@ pub async fn import_draft(
             None => Error::VersionTaken { name, version },
         });
     }
+    // A reviewer may have named another credential.
+    if names_credential(contract) && !names_credential(&stored) && row.status != Status::Retired {
+        return Err(Error::NoCredential { name, version });
+    }
     let proposed = |tag: &&String| {
         ["mcp", WITHHOLD_TAG].contains(&tag.as_str())
             || tag.starts_with(SOURCE_TAG)
@@ -56,4 +60,8 @@ pub async fn import_draft(
             && may_ask(&stored) == may_ask(contract)
             && (!timeout_given || stored.timeout() == contract.timeout());
     if has_all_asked_for { Ok(row) } else { Err(Error::VersionTaken { name, version }) }
+}
+
+fn names_credential(contract: &Contract) -> bool {
+    contract.traits().is_some_and(|traits| !traits.credential.is_empty())
 }
