@@ -1,18 +1,21 @@
 //! `aesp setup`: reads a client's file of MCP servers, and sets up an agent account that can call their tools through the Host.
 
+mod access;
+mod tools;
+
 use std::{
     path::{Path, PathBuf},
     time::Duration,
 };
 
-use aesp_proto::{Error, ErrorCode, v1};
+use aesp_proto::{Error, v1};
 use aesp_sdk::{Client, Enrolment};
 use clap::Args;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
-use tonic::{Response, Status};
 
-use super::{console::Format, context::Context, failure::Failure, import, servers::Servers};
+use self::{access::Access, tools::History};
+use super::{console::Format, context::Context, failure::Failure, import, page, servers::Servers};
 
 /// The account that `aesp setup` and `aesp dev` make for the client.
 pub(super) const AGENT: &str = "assistant";
@@ -22,7 +25,8 @@ const NODE_START: Duration = Duration::from_secs(15);
 /// Put the MCP servers of a file behind the Host, and print the configuration for an MCP client.
 ///
 /// Makes what is missing of: the tenant (`default` without --tenant), active contracts, a role for each server, an agent's account with these roles,
-/// and a certificate for the bridge. Run it again after you add a server. Approval workflows still apply.
+/// and a certificate for the bridge. Run it again after you add a server: it restores nothing that was revoked, narrowed or
+/// retired, and lists what it left. Approval workflows still apply.
 #[derive(Args, Debug)]
 pub(crate) struct Setup {
     /// A client's mcpServers file, or the bridge's TOML file with a name for each server.
@@ -44,22 +48,28 @@ pub(super) struct Onboarded {
     pub(super) imported: v1::ImportResponse,
     /// Nothing if the account was there already.
     pub(super) api_key: Option<String>,
+    /// What an administrator has changed since an earlier run, and so was left as it is.
+    left: Vec<String>,
 }
 
 impl Setup {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let (servers, client) = (Servers::read(&self.servers)?, ctx.client()?);
         let tenant = ctx.profile.tenant.clone().unwrap_or_else(|| "default".to_owned());
-        if !has_tenant(&client, &tenant).await? {
+        let is_new_tenant = !has_tenant(&client, &tenant).await?;
+        if is_new_tenant {
             client
                 .tenants()
                 .create_tenant(v1::CreateTenantRequest { name: tenant.clone(), ..Default::default() })
                 .await?;
         }
         // Before the account is made, whose key is shown once.
-        let runtime_id = Box::pin(self.enrol(ctx, &client, &tenant)).await?;
-        let Onboarded { imported, api_key } =
+        let runtime_id = format!("{tenant}-mcp");
+        let wanted = crate::dev::tenant::registration(&runtime_id, &tenant);
+        let runtime_left = Box::pin(self.enrol(ctx, &client, wanted, is_new_tenant)).await?;
+        let Onboarded { imported, api_key, mut left } =
             Box::pin(onboard(ctx, &client, &tenant, &servers, &self.agent)).await?;
+        left.extend(runtime_left);
         let rest = self.rest.clone().unwrap_or_else(|| {
             let endpoint =
                 ctx.endpoints().ok().and_then(|all| all.first().map(ToString::to_string)).unwrap_or_default();
@@ -69,7 +79,7 @@ impl Setup {
         if ctx.console.format == Format::Json {
             ctx.console.value(&json!({
                 "tenant": tenant, "agent": self.agent, "api_key": api_key, "runtime_id": runtime_id, "dir": self.dir,
-                "tools": active(&imported).collect::<Vec<_>>(), "refused": refusals(&imported), "client": snippet,
+                "tools": active(&imported).collect::<Vec<_>>(), "refused": refusals(&imported), "left": left, "client": snippet,
             }))?;
         } else {
             let key =
@@ -84,29 +94,61 @@ impl Setup {
                 "\nNext, to run the servers:  aesp runtime mcp --enrolled {dir} --file {file}"
             ))?;
         }
+        for what in &left {
+            ctx.console.note(&format!("left as it is: {what}"))?;
+        }
         import::report(ctx, &imported)
     }
 
-    /// Registers the bridge for the tenant and gets its certificate, unless the folder has it. Returns the Runtime's id.
-    async fn enrol(&self, ctx: &Context, client: &Client, tenant: &str) -> Result<String, Failure> {
-        let runtime_id = format!("{tenant}-mcp");
-        if let Ok(enrolled) = Enrolment::open(&self.dir) {
-            if enrolled.runtime_id() == runtime_id {
-                return Ok(runtime_id);
-            }
-            let message = format!(
-                "{} has the certificate of the Runtime {}",
-                self.dir.display(),
-                enrolled.runtime_id()
-            );
+    /// Registers the bridge unless it is registered, and gets its certificate unless the folder has it. Returns what it left as it is.
+    async fn enrol(
+        &self,
+        ctx: &Context,
+        client: &Client,
+        wanted: v1::RegisterRuntimeRequest,
+        is_new_tenant: bool,
+    ) -> Result<Option<String>, Failure> {
+        let runtime_id = wanted.runtime_id.clone();
+        let enrolled = Enrolment::open(&self.dir).ok();
+        if let Some(other) = enrolled.as_ref().map(Enrolment::runtime_id).filter(|id| *id != runtime_id) {
+            let message = format!("{} has the certificate of the Runtime {other}", self.dir.display());
             return Err(Failure::usage(message, "name another folder with --dir"));
         }
-        client.runtimes().register_runtime(crate::dev::tenant::registration(&runtime_id, tenant)).await?;
+        let stored = match registration(client, &runtime_id).await {
+            // A tenant's administrator may add servers, but not read the registrations.
+            Err(_) if enrolled.is_some() => return Ok(None),
+            stored => stored?,
+        };
+        if stored.as_ref().is_some_and(|stored| stored.revoked) {
+            return Ok(Some(format!(
+                "the Runtime {runtime_id} is revoked; to admit it again: aesp runtime register {runtime_id} --identity {} --serves {}",
+                wanted.certificate_identity,
+                wanted.tenant_ids.join(","),
+            )));
+        }
+        if enrolled.is_some() {
+            return Ok(None);
+        }
+        // Registering it again would lift its quarantines, key pins and limits on contracts.
+        let keeps_registration =
+            !is_new_tenant && stored.is_some_and(|stored| stored.certificate_identity == wanted.certificate_identity);
+        if !keeps_registration {
+            client.runtimes().register_runtime(wanted).await?;
+        }
         let request = v1::CreateRuntimeTokenRequest { runtime_id: runtime_id.clone(), ttl_seconds: 60 };
         let token = client.pki().create_runtime_token(request).await?.into_inner().join_token;
         Enrolment::begin(&self.dir, ctx.tls()?, ctx.endpoints()?, &token.into()).await?;
-        Ok(runtime_id)
+        Ok(keeps_registration.then(|| format!("the Runtime {runtime_id} keeps its registration")))
     }
+}
+
+async fn registration(client: &Client, runtime_id: &str) -> Result<Option<v1::RuntimeRegistration>, Failure> {
+    let all = page::all(async |page| {
+        let request = v1::ListRuntimeRegistrationsRequest { page };
+        let listed = client.runtimes().list_runtime_registrations(request).await?.into_inner();
+        Ok((listed.registrations, listed.next_cursor))
+    });
+    Ok(all.await?.into_iter().find(|one| one.runtime_id == runtime_id))
 }
 
 /// Returns whether the tenant is there. Waits for a node that was started by the command before.
@@ -125,7 +167,7 @@ async fn has_tenant(client: &Client, tenant: &str) -> Result<bool, Failure> {
     }
 }
 
-/// Imports and activates the servers' tools, and gives the agent a role for each server.
+/// Imports and activates the servers' new tools, and gives the agent a role for each new server.
 pub(super) async fn onboard(
     ctx: &Context,
     client: &Client,
@@ -134,69 +176,29 @@ pub(super) async fn onboard(
     agent: &str,
 ) -> Result<Onboarded, Failure> {
     let names: Option<Vec<_>> = servers.usable.iter().map(|server| server.name.as_deref()).collect();
-    let names = names.ok_or_else(|| {
+    let mut names = names.ok_or_else(|| {
         Failure::usage(
             "a server has no name",
             "add `name = \"…\"` to each server: its role is named after it",
         )
     })?;
-    let tenant_id = || tenant.to_owned();
+    // Several entries of a TOML file may share a name, and so a role.
+    names.sort_unstable();
+    names.dedup();
+    let history = History::read(client, tenant).await?;
+    let mut access = Access::read(client, tenant, agent).await?;
     let request =
-        v1::ImportMcpRequest { tenant_id: tenant_id(), version: "1.0.0".into(), ..Default::default() };
+        v1::ImportMcpRequest { tenant_id: tenant.into(), version: "1.0.0".into(), ..Default::default() };
     let mut imported = Box::pin(import::import(ctx, client, &request, servers)).await?;
-    import::activate_all(ctx, client, tenant, &mut imported).await?;
     if imported.drafts.is_empty() {
         import::report(ctx, &imported)?;
     }
-    let (mut roles, mut authorization) = (Vec::new(), client.authorization());
-    for name in names {
-        let grant =
-            v1::Grant { actions: vec!["tool.invoke".into()], resources: vec![format!("tag:server:{name}")] };
-        let description = format!("Calls the tools of the MCP server {name}.");
-        let role =
-            v1::Role { name: format!("mcp-{name}"), description, grants: vec![grant], ..Default::default() };
-        roles.push(role.name.clone());
-        let (tenant_id, role) = (tenant_id(), Some(role));
-        let request = v1::CreateRoleRequest { tenant_id: tenant_id.clone(), role: role.clone() };
-        if unless_there(authorization.create_role(request).await)?.is_none() {
-            // Changes nothing, and fails if the role of this name grants anything else.
-            let same =
-                v1::UpdateRoleRequest { tenant_id, expected: role.clone(), role, even_if_locked_out: false };
-            authorization.update_role(same).await.map_err(|_| {
-                let message =
-                    format!("the role mcp-{name} exists, and is not the one that this command makes");
-                Failure::local(message, "rename the server in the file, or import it with aesp import mcp")
-            })?;
-        }
-    }
-    let all = roles.iter().cloned().chain(["agent".to_owned()]).collect();
-    let request = v1::CreateServiceAccountRequest {
-        tenant_id: tenant_id(),
-        name: agent.to_owned(),
-        roles: all,
-        ..Default::default()
-    };
-    let api_key =
-        unless_there(client.identity().create_service_account(request).await)?.map(|made| made.api_key);
-    for role in roles.into_iter().filter(|_| api_key.is_none()) {
-        let request = v1::AssignRoleRequest {
-            tenant_id: tenant_id(),
-            principal_id: agent.to_owned(),
-            role,
-            ..Default::default()
-        };
-        unless_there(authorization.assign_role(request).await)?;
-    }
-    Ok(Onboarded { imported, api_key })
-}
-
-/// Returns nothing for what exists already.
-fn unless_there<T>(made: Result<Response<T>, Status>) -> Result<Option<T>, Failure> {
-    match made.map_err(|status| Error::from_status(&status)) {
-        Ok(made) => Ok(Some(made.into_inner())),
-        Err(error) if error.code() == ErrorCode::StateConflict => Ok(None),
-        Err(error) => Err(error.into()),
-    }
+    // Before the activation, after which a repeated run would not take the servers for new.
+    let mut left = Box::pin(access.grant(&names, &history)).await?;
+    left.extend(history.set_aside(&mut imported));
+    import::activate_all(ctx, client, tenant, &mut imported).await?;
+    let api_key = access.create_account().await?;
+    Ok(Onboarded { imported, api_key, left })
 }
 
 /// Returns the names of the contracts that are in service.

@@ -1,0 +1,126 @@
+//! Gives the agent a role for each server. An account that exists gets only the roles of new servers, so that no revocation is undone.
+
+use aesp_proto::{ErrorCode, v1};
+use aesp_sdk::Client;
+
+use super::tools::History;
+use crate::{failure::Failure, page};
+
+/// The agent's account and the tenant's roles, as they were before the command ran.
+pub(super) struct Access<'a> {
+    client: &'a Client,
+    tenant: &'a str,
+    agent: &'a str,
+    account: Option<v1::Principal>,
+    roles: Vec<v1::Role>,
+    /// The roles for an account that is still to be created.
+    initial_roles: Vec<String>,
+}
+
+impl<'a> Access<'a> {
+    pub(super) async fn read(client: &'a Client, tenant: &'a str, agent: &'a str) -> Result<Self, Failure> {
+        let request = v1::GetPrincipalDetailsRequest { tenant_id: tenant.into(), principal_id: agent.into() };
+        let account = match client.identity().get_principal_details(request).await.map_err(Failure::from) {
+            Ok(found) => Some(found.into_inner()),
+            Err(failure) if failure.has_code(ErrorCode::NotFound) => None,
+            Err(failure) => return Err(failure),
+        };
+        let roles = page::all(async |page| {
+            let request = v1::ListRolesRequest { tenant_id: tenant.into(), page };
+            let listed = client.authorization().list_roles(request).await?.into_inner();
+            Ok((listed.roles, listed.next_cursor))
+        });
+        let roles = roles.await?;
+        Ok(Self { client, tenant, agent, account, roles, initial_roles: vec!["agent".to_owned()] })
+    }
+
+    /// Creates and assigns the roles of new servers. Returns what it left as it is.
+    pub(super) async fn grant(&mut self, servers: &[&str], history: &History) -> Result<Vec<String>, Failure> {
+        if self.account.as_ref().is_some_and(|one| one.status() != v1::PrincipalStatus::PrincipalActive) {
+            let agent = self.agent;
+            return Ok(vec![format!("the account {agent} is revoked or disabled; name a new one with --agent")]);
+        }
+        let mut left = Vec::new();
+        for server in servers {
+            left.extend(self.grant_server(server, history.has_server(server)).await?);
+        }
+        Ok(left)
+    }
+
+    async fn grant_server(&mut self, server: &str, is_known: bool) -> Result<Option<String>, Failure> {
+        let wanted = role_for(server);
+        let name = wanted.name.clone();
+        let assign = format!("aesp role assign {name} --to {} -t {}", self.agent, self.tenant);
+        let Some(stored) = self.roles.iter().find(|role| role.name == name) else {
+            if is_known && self.account.is_some() {
+                let create =
+                    format!("aesp role create {name} --grant tool.invoke=tag:server:{server} -t {}", self.tenant);
+                return Ok(Some(format!(
+                    "the server {server} was imported before, and has no role {name}; to grant it: {create}, then {assign}"
+                )));
+            }
+            self.create_role(wanted).await?;
+            return Ok(None);
+        };
+        if stored.grants != wanted.grants || !stored.inherits.is_empty() {
+            if !is_known {
+                return Err(Failure::local(
+                    format!("the role {name} exists, and is not the one that this command makes"),
+                    "rename the server in the file, or import it with aesp import mcp",
+                ));
+            }
+            return Ok(Some(format!("the role {name} was changed; this command neither resets nor assigns it")));
+        }
+        match &self.account {
+            Some(account) if account.roles.contains(&name) => Ok(None),
+            Some(_) => Ok(Some(format!("{} does not have the role {name}; to grant it: {assign}", self.agent))),
+            None => {
+                self.initial_roles.push(name);
+                Ok(None)
+            }
+        }
+    }
+
+    async fn create_role(&mut self, role: v1::Role) -> Result<(), Failure> {
+        let mut authorization = self.client.authorization();
+        let request = v1::CreateRoleRequest { tenant_id: self.tenant.into(), role: Some(role.clone()) };
+        authorization.create_role(request).await?;
+        if self.account.is_none() {
+            self.initial_roles.push(role.name);
+            return Ok(());
+        }
+        let request = v1::AssignRoleRequest {
+            tenant_id: self.tenant.into(),
+            principal_id: self.agent.into(),
+            role: role.name,
+            ..Default::default()
+        };
+        authorization.assign_role(request).await?;
+        Ok(())
+    }
+
+    /// Creates the account unless it exists, and returns its API key.
+    pub(super) async fn create_account(self) -> Result<Option<String>, Failure> {
+        if self.account.is_some() {
+            return Ok(None);
+        }
+        let request = v1::CreateServiceAccountRequest {
+            tenant_id: self.tenant.into(),
+            name: self.agent.into(),
+            roles: self.initial_roles,
+            ..Default::default()
+        };
+        Ok(Some(self.client.identity().create_service_account(request).await?.into_inner().api_key))
+    }
+}
+
+fn role_for(server: &str) -> v1::Role {
+    let grant =
+        v1::Grant { actions: vec!["tool.invoke".into()], resources: vec![format!("tag:server:{server}")] };
+    v1::Role {
+        name: format!("mcp-{server}"),
+        description: format!("Calls the tools of the MCP server {server}."),
+        grants: vec![grant],
+        ..Default::default()
+    }
+}
