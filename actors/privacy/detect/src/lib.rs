@@ -24,6 +24,7 @@ mod pairs;
 mod plausible;
 mod rule;
 mod schema;
+mod source_code;
 mod stream;
 mod tables;
 mod tenant;

@@ -8,6 +8,7 @@ use crate::{
     keys::{Key, MAX_KEY_BYTES, Role},
     plausible,
     rule::Rule,
+    source_code,
     text::Scan,
     words::{escape_rest, run_end, run_start},
 };
@@ -63,6 +64,14 @@ impl<'d> Scan<'d, '_> {
         let strong = key.rules.iter().map(|rule| (&**rule, Basis::Surroundings));
         let mut read = sign;
         for (rule, basis) in strong.chain(key.weak.map(|rule| (rule, Basis::Weak))) {
+            let is_code = if is_quoted {
+                source_code::ends_prompt(bytes, start, end)
+            } else {
+                source_code::is_name(self.text, sign, start)
+            };
+            if is_code && rule.data_type.is_secret() {
+                continue;
+            }
             let (end, read_to) =
                 if is_quoted { (end, sign) } else { self.unquoted_end(rule, start, is_word) };
             read = read.max(read_to);

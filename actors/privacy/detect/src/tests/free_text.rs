@@ -78,6 +78,50 @@ fn ordinary_text_has_no_findings() {
 }
 
 #[test]
+fn source_code_has_no_passwords() {
+    for text in [
+        "def connect(host, password=None):\n    return open(host, password=password)",
+        "def connect(password=None,timeout=3): pass",
+        "def connect(password: str, api_key: bytes) -> None:",
+        "def connect(password: str|None=None):",
+        "class Settings:\n    password: SecretStr\n    secret: Optional[str] = None\n",
+        "login({password: null}); login({password:undefined,user:u}); let password = nil;",
+        "ask_password=true\nsave_password = False\n",
+        "login(password=pw, client_secret=client_secret, passphrase=user_input)",
+        "connect(\n    password=db_password\n)\npassword = DB_PASSWORD\n",
+        "self.password = value\nlogin(password=self.password2)\nthis.password = newPassword;",
+        "$password = $dbPassword;\nconst password = options?.password;",
+        "Config{Password: password, ApiKey: apiKey}",
+        "password = os.environ[\"X\"]\npassword = getpass()\npassword = base64.b64decode(text)\n",
+        "password = getpass(\"Password: \").strip()\n",
+        "DB_PASSWORD=${VAR}\npassword: \"${VAR:-}\"\nPASSWORD=$VAR\n",
+    ] {
+        assert!(scan(text).is_empty(), "{text}: {:?}", scan(text));
+    }
+}
+
+#[test]
+fn passwords_that_resemble_source_code_are_found() {
+    for (text, password) in [
+        ("DB_PASSWORD=Wint3r-Otter\n", "Wint3r-Otter"),
+        ("password: \"hunter2\"", "hunter2"),
+        ("password = hunter\n", "hunter"),
+        ("login(password=\"db_password\")", "db_password"),
+        ("DB_PASSWORD=my_secret_password\n", "my_secret_password"),
+        ("password: correct_horse_key\n", "correct_horse_key"),
+        ("password=None4you", "None4you"),
+        ("password=null!x9", "null!x9"),
+        ("password=Wint3r.Otter", "Wint3r.Otter"),
+        ("Uid=sa;Pwd=monkey;Db=a", "monkey"),
+        ("User(id=7, password=hunter)", "hunter"),
+        ("password: \")x9-Otter\"", ")x9-Otter"),
+        ("login(api_key=None,password=hunter22)", "hunter22"),
+    ] {
+        assert_eq!(masked(text.as_bytes(), &scan(text)), text.replace(password, "[PASSWORD]"));
+    }
+}
+
+#[test]
 fn a_record_is_a_pair_of_braces_or_a_line() {
     let text =
         "{'rows': [{'a': 'a@x.org', 'b': {'c': 'b@x.org'}}, {'a': 'c@x.org'}]}\nd@x.org e@x.org\nf%40x.org";
