@@ -1,3 +1,5 @@
+mod urls;
+
 use std::{fs, path::Path};
 
 use aesp_sdk::{Credentials, v1};
