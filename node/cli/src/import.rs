@@ -148,7 +148,8 @@ async fn from_mcp(
         ));
     }
     let request = v1::ImportMcpRequest { name_prefix: flags.prefix, ..request };
-    let wanted = Wanted { include: &flags.include, exclude: &[], credential: list["callerCredential"].as_str() };
+    let wanted =
+        Wanted { include: &flags.include, exclude: &[], credential: list["callerCredential"].as_str() };
     store(client, &request, &list, wanted, &mut answer).await?;
     Ok(answer)
 }
@@ -213,8 +214,11 @@ async fn store_server(
             .collect::<Vec<_>>(),
     );
     let before = answer.refused.len();
-    let wanted =
-        Wanted { include: &selection.include, exclude: &server.exclude, credential: server.credential.as_deref() };
+    let wanted = Wanted {
+        include: &selection.include,
+        exclude: &server.exclude,
+        credential: server.credential.as_deref(),
+    };
     store(client, &request, list, wanted, answer).await?;
     if let Some(name) = &server.name {
         answer.refused[before..]

@@ -64,9 +64,9 @@ impl Server {
         let server = self.name.as_deref().unwrap_or("a server");
         match self.credential.as_deref() {
             Some(name) if name.starts_with(AUDIENCE) => None,
-            Some(name) => {
-                Some(format!("{server} takes each caller's own credential; each runs: aesp credential set {name}"))
-            }
+            Some(name) => Some(format!(
+                "{server} takes each caller's own credential; each runs: aesp credential set {name}"
+            )),
             None => Some(format!(
                 "{server} has credential_in, but neither name nor credential: the bridge refuses calls of contracts that name no credential"
             )),

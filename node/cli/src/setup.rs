@@ -130,8 +130,8 @@ impl Setup {
             return Ok(None);
         }
         // Registering it again would lift its quarantines, key pins and limits on contracts.
-        let keeps_registration =
-            !is_new_tenant && stored.is_some_and(|stored| stored.certificate_identity == wanted.certificate_identity);
+        let keeps_registration = !is_new_tenant
+            && stored.is_some_and(|stored| stored.certificate_identity == wanted.certificate_identity);
         if !keeps_registration {
             client.runtimes().register_runtime(wanted).await?;
         }

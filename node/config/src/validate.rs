@@ -296,6 +296,7 @@ fn split(key: &str) -> Vec<String> {
 /// Cuts a URL after its port. Under a key for URLs, that includes one whose scheme is missing.
 fn without_secrets(key: &str, value: String) -> String {
     let takes_url = ["target", "url", "crls", "directory", "address"].iter().any(|name| key.ends_with(name));
-    let is_url = value.contains("://") || (takes_url && value.contains(['/', '?', '@']) && !value.starts_with('/'));
+    let is_url =
+        value.contains("://") || (takes_url && value.contains(['/', '?', '@']) && !value.starts_with('/'));
     if is_url { aesp_proto::redact_url(&value) } else { value }
 }

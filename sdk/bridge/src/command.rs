@@ -160,7 +160,8 @@ mod tests {
         command.env.insert("GITHUB_TOKEN".into(), "canary-5".into());
         command.env.insert("REGION".into(), "eu-central".into());
         let redactor = command.redactor(&BTreeMap::from([("ANY".to_owned(), "canary-6".into())]));
-        let redacted = redactor.redact("canary-1 canary-2 canary-3 canary-4 canary-5 canary-6 /srv/files eu-central");
+        let redacted =
+            redactor.redact("canary-1 canary-2 canary-3 canary-4 canary-5 canary-6 /srv/files eu-central");
         assert_eq!(redacted, "[redacted] ".repeat(6) + "/srv/files eu-central");
     }
 

@@ -46,8 +46,9 @@ impl Connection {
         let redactor = Arc::new(command.redactor(&secrets));
         let program = command.name().to_owned();
         let group = command.to_group(&secrets);
-        let started =
-            Self::over(command.may_ask, redactor, async |inbox, stop| stdio::start(command, group, inbox, stop));
+        let started = Self::over(command.may_ask, redactor, async |inbox, stop| {
+            stdio::start(command, group, inbox, stop)
+        });
         let mut connection =
             started.await.map_err(|source| Error::Spawn { program: program.clone(), source })?;
         let client = Arc::clone(&connection.client);

@@ -46,7 +46,8 @@ impl Exchange {
         form.extend(self.parameters.iter().map(|(name, value)| (name.as_str(), value.as_str())));
         form.extend(secrets.iter().map(|(name, value)| (name.as_str(), value.expose_secret())));
         form.extend([("grant_type", GRANT), ("subject_token", subject.expose_secret())]);
-        let mut request = self.endpoint.client()?.post(self.endpoint.url().clone()).timeout(PATIENCE).form(&form);
+        let mut request =
+            self.endpoint.client()?.post(self.endpoint.url().clone()).timeout(PATIENCE).form(&form);
         let mut redactor = Redactor::for_url(self.endpoint.url().as_str());
         for secret in secrets.values().chain([subject]) {
             redactor.add(secret.expose_secret());
@@ -68,7 +69,10 @@ impl Exchange {
         let answer: Answer = serde_json::from_slice(&body).unwrap_or_default();
         let status = response.status();
         let Some(token) = answer.access_token.filter(|token| status.is_success() && !token.is_empty()) else {
-            return Err(failed(format!("{status} {:.64}", redactor.redact(&answer.error.unwrap_or_default()))));
+            return Err(failed(format!(
+                "{status} {:.64}",
+                redactor.redact(&answer.error.unwrap_or_default())
+            )));
         };
         let life = Duration::from_secs(answer.expires_in.unwrap_or(UNSAID_SECONDS).into());
         Ok((token.into(), asked + life * 3 / 4))

@@ -97,7 +97,8 @@ async fn a_revoked_account_and_a_narrowed_or_revoked_runtime_stay_so() {
     let shop = Shop::new().await;
     shop.set_up(&["docs"], "first").await;
     let identity = "spiffe://aesp.local/runtime/shop-mcp";
-    shop.run(&format!("runtime register shop-mcp --identity {identity} --serves shop --contract docs_run")).await;
+    shop.run(&format!("runtime register shop-mcp --identity {identity} --serves shop --contract docs_run"))
+        .await;
     let narrowed = shop.run("runtime registrations").await;
     assert_left(&shop.set_up(&["docs"], "second").await, &["keeps its registration"]);
     assert_eq!(shop.run("runtime registrations").await, narrowed);

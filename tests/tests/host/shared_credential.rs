@@ -51,7 +51,8 @@ async fn import(world: &World, file: &str, version: &str) {
 }
 
 async fn store_credential(world: &World) {
-    let request = PutCredentialRequest { name: "hub".into(), secret: "of-the-agent".into(), expires_at_ms: 0 };
+    let request =
+        PutCredentialRequest { name: "hub".into(), secret: "of-the-agent".into(), expires_at_ms: 0 };
     world.agent.client(&world.host).unwrap().credentials().put_credential(request).await.unwrap();
 }
 

@@ -124,8 +124,14 @@ impl Server {
         let status = response.status();
         if !status.is_success() {
             let body = response.into_body().into();
-            let answer =
-                Answer { status, retry_after: None, content_type: String::new(), cookies: None, body, redactor };
+            let answer = Answer {
+                status,
+                retry_after: None,
+                content_type: String::new(),
+                cookies: None,
+                body,
+                redactor,
+            };
             return Err(answer.failure().into());
         }
         Ok(response)

@@ -35,10 +35,16 @@ impl<'a> Access<'a> {
     }
 
     /// Creates and assigns the roles of new servers. Returns what it left as it is.
-    pub(super) async fn grant(&mut self, servers: &[&str], history: &History) -> Result<Vec<String>, Failure> {
+    pub(super) async fn grant(
+        &mut self,
+        servers: &[&str],
+        history: &History,
+    ) -> Result<Vec<String>, Failure> {
         if self.account.as_ref().is_some_and(|one| one.status() != v1::PrincipalStatus::PrincipalActive) {
             let agent = self.agent;
-            return Ok(vec![format!("the account {agent} is revoked or disabled; name a new one with --agent")]);
+            return Ok(vec![format!(
+                "the account {agent} is revoked or disabled; name a new one with --agent"
+            )]);
         }
         let mut left = Vec::new();
         for server in servers {
@@ -53,8 +59,10 @@ impl<'a> Access<'a> {
         let assign = format!("aesp role assign {name} --to {} -t {}", self.agent, self.tenant);
         let Some(stored) = self.roles.iter().find(|role| role.name == name) else {
             if is_known && self.account.is_some() {
-                let create =
-                    format!("aesp role create {name} --grant tool.invoke=tag:server:{server} -t {}", self.tenant);
+                let create = format!(
+                    "aesp role create {name} --grant tool.invoke=tag:server:{server} -t {}",
+                    self.tenant
+                );
                 return Ok(Some(format!(
                     "the server {server} was imported before, and has no role {name}; to grant it: {create}, then {assign}"
                 )));
@@ -69,11 +77,15 @@ impl<'a> Access<'a> {
                     "rename the server in the file, or import it with aesp import mcp",
                 ));
             }
-            return Ok(Some(format!("the role {name} was changed; this command neither resets nor assigns it")));
+            return Ok(Some(format!(
+                "the role {name} was changed; this command neither resets nor assigns it"
+            )));
         }
         match &self.account {
             Some(account) if account.roles.contains(&name) => Ok(None),
-            Some(_) => Ok(Some(format!("{} does not have the role {name}; to grant it: {assign}", self.agent))),
+            Some(_) => {
+                Ok(Some(format!("{} does not have the role {name}; to grant it: {assign}", self.agent)))
+            }
             None => {
                 self.initial_roles.push(name);
                 Ok(None)

@@ -48,10 +48,9 @@ impl History {
         match contract.approval_status() {
             v1::ContractStatus::Retired => Some(format!("the tool {name} {version} is retired")),
             // Activating it would bring a retired tool back, or replace a reviewed version as the default.
-            v1::ContractStatus::Draft => self
-                .versions
-                .get(name)
-                .map(|other| format!("the tool {name} {version} stays a draft, because there is a version {other}")),
+            v1::ContractStatus::Draft => self.versions.get(name).map(|other| {
+                format!("the tool {name} {version} stays a draft, because there is a version {other}")
+            }),
             _ => None,
         }
     }

@@ -120,7 +120,11 @@ impl KeyProvider for AzureKeyVault {
     }
 
     fn describe(&self) -> String {
-        format!("azkv:{} at {}", self.client.config.key, aesp_proto::redact_url(self.address().trim_end_matches('/')))
+        format!(
+            "azkv:{} at {}",
+            self.client.config.key,
+            aesp_proto::redact_url(self.address().trim_end_matches('/'))
+        )
     }
 }
 

@@ -40,7 +40,11 @@ impl SecretSource for AzureSecrets {
                 Failure::NotFound(why) => (format!("there is no such secret ({why})"), false),
                 Failure::Denied(why) | Failure::Gone(why) | Failure::Refused(why) => (why, false),
             };
-            Unresolved { away, ..reference.unresolved(format!("{}: {why}", aesp_proto::redact_url(&self.client.config.address))) }
+            Unresolved {
+                away,
+                ..reference
+                    .unresolved(format!("{}: {why}", aesp_proto::redact_url(&self.client.config.address)))
+            }
         })?;
         match answer["value"].as_str() {
             Some("") | None => Err(reference.unresolved("it is empty".into())),

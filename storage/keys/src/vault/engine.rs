@@ -43,7 +43,10 @@ impl VaultEngine {
                 Failure::Denied(why) | Failure::Refused(why) => (why, false),
                 Failure::Setup(error) => (error.to_string(), false),
             };
-            Unanswered { why: format!("{}: {why}", aesp_proto::redact_url(&self.client.config.address)), away }
+            Unanswered {
+                why: format!("{}: {why}", aesp_proto::redact_url(&self.client.config.address)),
+                away,
+            }
         })?;
         Ok(answer["data"].take())
     }

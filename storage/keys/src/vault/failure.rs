@@ -44,7 +44,9 @@ impl Failure {
         let gone =
             ["too old", "too new", "encryption key not found", "disallowed by policy", "version not found"];
         if gone.iter().any(|part| why.contains(part)) {
-            return Error::MasterKeyGone(format!("{what} at {}: {why}", aesp_proto::redact_url(address)).into());
+            return Error::MasterKeyGone(
+                format!("{what} at {}: {why}", aesp_proto::redact_url(address)).into(),
+            );
         }
         if ["authentication failed", "invalid ciphertext"].iter().any(|part| why.contains(part)) {
             return Error::WrongMasterKey;

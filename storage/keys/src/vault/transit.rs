@@ -85,8 +85,11 @@ impl KeyProvider for Vault {
         let wrapped = answer["data"]["ciphertext"].as_str().map(|text| text.as_bytes().to_vec());
         // What names no version can't be told from others later: it is not stored.
         let wrapped = wrapped.filter(|wrapped| version_of(wrapped).is_some());
-        wrapped
-            .ok_or_else(|| Error::KeyProviderAway(format!("{}: nothing was wrapped", aesp_proto::redact_url(self.address())).into()))
+        wrapped.ok_or_else(|| {
+            Error::KeyProviderAway(
+                format!("{}: nothing was wrapped", aesp_proto::redact_url(self.address())).into(),
+            )
+        })
     }
 
     async fn unwrap(&self, wrapped: &[u8], aad: &[u8]) -> Result<Vec<u8>, Error> {
@@ -103,7 +106,9 @@ impl KeyProvider for Vault {
         let plain = answer["data"]["plaintext"].as_str();
         let plain = plain.and_then(|plain| BASE64.decode(plain.as_bytes()).ok());
         plain.ok_or_else(|| {
-            Error::KeyProviderAway(format!("{}: nothing was unwrapped", aesp_proto::redact_url(self.address())).into())
+            Error::KeyProviderAway(
+                format!("{}: nothing was unwrapped", aesp_proto::redact_url(self.address())).into(),
+            )
         })
     }
 
@@ -140,7 +145,10 @@ impl KeyProvider for Vault {
         let namespace = config.namespace.trim_matches('/');
         let namespace = if namespace.is_empty() { String::new() } else { format!("{namespace}/") };
         let (mount, key) = (config.mount.trim_matches('/'), &config.key);
-        format!("vault:{namespace}{mount}/{key} at {}", aesp_proto::redact_url(config.address.trim_end_matches('/')))
+        format!(
+            "vault:{namespace}{mount}/{key} at {}",
+            aesp_proto::redact_url(config.address.trim_end_matches('/'))
+        )
     }
 }
 

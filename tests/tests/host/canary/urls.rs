@@ -51,7 +51,12 @@ async fn the_import_and_setup_show_no_secret_of_a_server_that_fails() {
     } });
     let file = write(folder.path(), "mcp.json", &servers.to_string());
     let imported = fails(aesp_for(&world, &["import", "mcp", "--file", &file])).await;
-    for cause in ["cannot serve /gone/[redacted]", &format!("127.0.0.1:{closed}/…"), "ftp://127.0.0.1/…", "cannot log in"] {
+    for cause in [
+        "cannot serve /gone/[redacted]",
+        &format!("127.0.0.1:{closed}/…"),
+        "ftp://127.0.0.1/…",
+        "cannot log in",
+    ] {
         assert_clean(&imported, cause);
     }
     let dir = folder.path().join("bridge").display().to_string();
@@ -60,7 +65,8 @@ async fn the_import_and_setup_show_no_secret_of_a_server_that_fails() {
     setup.args(["--output", "table", "setup", "--servers", &file, "--dir", &dir]);
     assert_clean(&fails(setup).await, "cannot serve /gone/[redacted]");
 
-    let mistyped = write(folder.path(), "servers.toml", "[[servers]]\ncommand = \"server --token canary-3g4\"");
+    let mistyped =
+        write(folder.path(), "servers.toml", "[[servers]]\ncommand = \"server --token canary-3g4\"");
     assert_clean(&fails(aesp_for(&world, &["import", "mcp", "--file", &mistyped])).await, "line 2");
 }
 
@@ -70,14 +76,20 @@ async fn a_bridge_shows_no_secret_in_its_log_or_to_callers() {
     let origin = mcp_mock::start().await;
     let closed = reserve_port().unwrap();
     let header = write(folder.path(), "header", "Bearer canary-header-5c6");
-    let server = format!("url = \"{origin}/{SECRET_PARTS}\"\nheaders = {{ authorization = \"file:{header}\" }}");
-    let personal = format!("{server}\ninclude = [\"refuses\"]\ncredential_in = \"authorization\"\ncredential = \"own\"");
+    let server =
+        format!("url = \"{origin}/{SECRET_PARTS}\"\nheaders = {{ authorization = \"file:{header}\" }}");
+    let personal =
+        format!("{server}\ninclude = [\"refuses\"]\ncredential_in = \"authorization\"\ncredential = \"own\"");
     let exchange = format!("exchange = {{ url = \"http://127.0.0.1:{closed}/{SECRET_PARTS}\" }}");
     let working = format!(
         "[[servers]]\n{server}\n[[servers]]\nprefix = \"own_\"\n{personal}\n[[servers]]\nprefix = \"exchanged_\"\n{personal}\n{exchange}\n"
     );
     let imported = write(folder.path(), "working.toml", &working);
-    let file = write(folder.path(), "all.toml", &format!("{working}[[servers]]\nurl = \"{origin}/gone/{SECRET_PARTS}\""));
+    let file = write(
+        folder.path(),
+        "all.toml",
+        &format!("{working}[[servers]]\nurl = \"{origin}/gone/{SECRET_PARTS}\""),
+    );
     let mut world = World::new().await.unwrap();
     json_of(aesp_for(&world, &["import", "mcp", "--activate", "--file", &imported])).await.unwrap();
     let mut bridge = world.host.command();
@@ -87,7 +99,8 @@ async fn a_bridge_shows_no_secret_in_its_log_or_to_callers() {
     let log = world.host.folder().join("bridge.log");
     let mut bridge = Process::start(bridge, &log).unwrap();
 
-    let request = PutCredentialRequest { name: "own".into(), secret: "canary-own-5h6".into(), expires_at_ms: 0 };
+    let request =
+        PutCredentialRequest { name: "own".into(), secret: "canary-own-5h6".into(), expires_at_ms: 0 };
     world.agent.client(&world.host).unwrap().credentials().put_credential(request).await.unwrap();
     let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
     calls(&client, "whoami", json!({})).await;
@@ -99,11 +112,15 @@ async fn a_bridge_shows_no_secret_in_its_log_or_to_callers() {
     ] {
         assert_clean(&client.call(tool, json!({}), json!({})).await.unwrap().to_string(), cause);
     }
-    assert_clean(&format!("{:?}", world.acme.events(QueryEventsRequest::default()).await.unwrap()), "refuses");
+    assert_clean(
+        &format!("{:?}", world.acme.events(QueryEventsRequest::default()).await.unwrap()),
+        "refuses",
+    );
     bridge.stop().await.unwrap();
     world.host.process().stop().await.unwrap();
     let logged = fs::read_to_string(log).unwrap();
-    for cause in ["mcp server is bridged", "cannot serve /gone/[redacted]", "failed a call", "gave no token"] {
+    for cause in ["mcp server is bridged", "cannot serve /gone/[redacted]", "failed a call", "gave no token"]
+    {
         assert_clean(&logged, cause);
     }
     assert_no_file_has_a_secret(world.host.folder());
@@ -116,7 +133,9 @@ async fn a_node_shows_no_secret_of_its_sinks_receivers_feeds_and_servers() {
     let url = format!("{origin}/gone/{SECRET_PARTS}");
     let secret = write(folder.path(), "secret", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw");
     let servers = write(folder.path(), "servers.toml", &format!("[[servers]]\nurl = \"{url}\""));
-    let webhook = format!("[{{ name = \"hook\", kind = \"webhook\", target = \"{url}\", secret = \"file:{secret}\" }}]");
+    let webhook = format!(
+        "[{{ name = \"hook\", kind = \"webhook\", target = \"{url}\", secret = \"file:{secret}\" }}]"
+    );
     let set = vec![
         format!("audit.sinks={webhook}"),
         format!("alerts.receivers={webhook}"),
@@ -152,7 +171,8 @@ async fn a_node_shows_no_secret_of_its_sinks_receivers_feeds_and_servers() {
 #[tokio::test]
 async fn a_wrong_url_in_the_configuration_is_not_repeated() {
     for url in ["https://bob:canary-user-7d8@127.0.0.1", "127.0.0.1"] {
-        let sink = format!("audit.sinks=[{{ name = \"a\", kind = \"otlp\", target = \"{url}/{SECRET_PARTS}\" }}]");
+        let sink =
+            format!("audit.sinks=[{{ name = \"a\", kind = \"otlp\", target = \"{url}/{SECRET_PARTS}\" }}]");
         let started = World::with(HostOptions { set: vec![sink], ..HostOptions::default() }).await;
         assert_clean(&format!("{:#}", started.err().expect(url)), "audit.sinks.0.target");
     }
