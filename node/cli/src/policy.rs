@@ -1,3 +1,4 @@
+mod canary;
 mod explain;
 mod lint;
 mod simulate;
@@ -11,9 +12,9 @@ use aesp_node_as_code::policy::{
 };
 use aesp_proto::v1;
 use aesp_sdk::Client;
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 
-use self::{explain::Explain, lint::Lint, simulate::Simulate};
+use self::{canary::Canary, explain::Explain, lint::Lint, simulate::Simulate};
 use super::{context::Context, failure::Failure, file, page::Page};
 
 const COLUMNS: &[&str] = &["name", "active_version", "version", "guard_rail", "canary", "updated_at"];
@@ -110,32 +111,6 @@ pub(crate) enum Policy {
     },
 }
 
-/// Whom a version is tried with.
-#[derive(Args, Debug)]
-pub(crate) struct Canary {
-    /// Apply the version to only this percentage of sessions.
-    #[arg(long, value_name = "PERCENT", default_value_t = 0)]
-    canary: u32,
-    /// Always apply the version to these principals, by name or id.
-    #[arg(long = "for", value_name = "PRINCIPAL")]
-    principals: Vec<String>,
-    /// Don't enforce the version; only record where it would decide differently.
-    #[arg(long)]
-    shadow: bool,
-}
-
-impl From<Canary> for Option<v1::PolicyCanary> {
-    fn from(canary: Canary) -> Self {
-        let Canary { canary: percent, principals: principal_ids, shadow } = canary;
-        if percent == 0 && principal_ids.is_empty() && !shadow {
-            return None;
-        }
-        // In shadow nobody is hurt: everybody, if nobody is named.
-        let percent = if shadow && percent == 0 && principal_ids.is_empty() { 100 } else { percent };
-        Some(v1::PolicyCanary { percent, principal_ids, shadow, ..Default::default() })
-    }
-}
-
 impl Policy {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let tenant_id = ctx.tenant();
@@ -179,7 +154,7 @@ impl Policy {
             }
             Self::Activate { policy, given, version, canary, even_if_locked_out } => {
                 let (policy_id, version) = crate::named::split(&policy, [given, version])?;
-                let canary = canary.into();
+                let canary = canary.resolve(ctx, &policy_id, &version).await?;
                 let request = v1::ActivatePolicyRequest {
                     tenant_id,
                     policy_id,

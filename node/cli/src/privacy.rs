@@ -18,7 +18,7 @@ const FLOWS: &[&str] = &["tool", "data_type", "labels", "direction", "principal_
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Privacy {
-    /// Mask personal data in the tenant's calls. What the options don't name stays as it is stored.
+    /// Mask personal data in the tenant's calls. --preset adds to the stored rules, and --file replaces them.
     Enable(enable::Enable),
     /// Stop masking. The rules stay stored.
     Disable,

@@ -100,7 +100,9 @@ impl Tenant {
             }
             Self::Quota { tenant: tenant_id, quotas } => {
                 let request = v1::GetTenantRequest { tenant_id: tenant_id.clone() };
-                let stored = tenants.get_tenant(request).await?.into_inner().quotas.unwrap_or_default();
+                let read = tenants.get_tenant(request).await.map_err(Failure::from);
+                let found = read.map(|tenant| tenant.into_inner().quotas);
+                let stored = crate::update::readable(ctx, found, "the tenant's quotas")?.unwrap_or_default();
                 let request = v1::UpdateTenantQuotasRequest { tenant_id, quotas: Some(quotas.over(stored)) };
                 tenants.update_tenant_quotas(request).await?
             }

@@ -225,13 +225,19 @@ impl Tool {
             }
             Self::Deprecate { contract, successor, retire_at, reason } => {
                 let (name, version) = contract.required()?;
-                let request =
-                    v1::GetContractRequest { tenant_id: ctx.tenant(), name, version, allow_draft: false };
-                let stored = catalog.get_contract(request).await?.into_inner();
+                let request = v1::GetContractRequest {
+                    tenant_id: ctx.tenant(),
+                    name: name.clone(),
+                    version: version.clone(),
+                    allow_draft: false,
+                };
+                let read = catalog.get_contract(request).await.map_err(Failure::from);
+                let found = read.map(|contract| Some(contract.into_inner()));
+                let stored = crate::update::readable(ctx, found, "the contract")?.unwrap_or_default();
                 let request = v1::DeprecateContractRequest {
                     tenant_id,
-                    name: stored.name,
-                    version: stored.contract_version,
+                    name,
+                    version,
                     successor: successor.unwrap_or(stored.successor),
                     retire_at_ms: retire_at.unwrap_or(stored.retire_at_ms),
                     reason,

@@ -24,7 +24,7 @@ pub(crate) fn readable<T>(
 ) -> Result<Option<T>, Failure> {
     match read {
         Err(failure) if failure.is_denial() => {
-            ctx.console.note(&format!("warning: you may not read {fields}, so what you omit is not kept"))?;
+            ctx.warnings.show(&format!("you may not read {fields}, so what you omit is not kept"));
             Ok(None)
         }
         read => read,

@@ -54,7 +54,9 @@ impl Set {
         };
         if !self.replace {
             let latest = v1::GetRetentionPolicyRequest { tenant_id: ctx.tenant(), version: 0 };
-            let stored = retention.get_retention_policy(latest).await?.into_inner();
+            let read = retention.get_retention_policy(latest).await.map_err(Failure::from);
+            let found = read.map(|policy| Some(policy.into_inner()));
+            let stored = crate::update::readable(ctx, found, "the retention rules")?.unwrap_or_default();
             if request.rules.is_empty() {
                 request.rules = stored.rules;
             }

@@ -3,7 +3,7 @@
 use aesp_proto::v1;
 use clap::Args;
 
-use crate::{context::Context, failure::Failure};
+use crate::{context::Context, failure::Failure, update::readable};
 
 #[derive(Args, Debug)]
 pub(crate) struct Assign {
@@ -27,8 +27,9 @@ impl Assign {
                 principal_id: self.principal.clone(),
                 page: None,
             };
-            let mut stored = costs.list_cost_assignments(request).await?.into_inner().assignments;
-            kept = stored.pop().unwrap_or_default();
+            let listed = costs.list_cost_assignments(request).await.map_err(Failure::from);
+            let found = listed.map(|listed| listed.into_inner().assignments.pop());
+            kept = readable(ctx, found, "the cost centre and project of an account")?.unwrap_or_default();
         }
         let assignment = v1::CostAssignment {
             principal_id: self.principal,

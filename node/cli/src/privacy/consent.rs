@@ -7,9 +7,9 @@ use aesp_proto::{
     Clock, SystemClock,
     v1::{self, LegalBasis},
 };
-use clap::Subcommand;
+use clap::{Args, Subcommand};
 
-use crate::{context::Context, failure::Failure, file, progress, when};
+use crate::{context::Context, failure::Failure, file, progress, update::readable, when};
 
 const SHOWN: &[&str] =
     &["purpose", "valid", "legal_basis", "source", "granted_at_ms", "expires_at_ms", "withdrawn_at_ms"];
@@ -18,24 +18,8 @@ const COLUMNS: [&str; 7] =
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Consent {
-    /// Record a legal basis for a purpose. This ends a withdrawal.
-    Give {
-        /// What tools identify the person by, such as a customer number or an e-mail address.
-        #[arg(long)]
-        subject: String,
-        /// The purpose, as in the contract's tag data-purpose:PURPOSE.
-        #[arg(long)]
-        purpose: String,
-        /// consent, contract, legal-obligation, vital-interests, public-task or legitimate-interests.
-        #[arg(long, default_value = "consent", value_parser = basis)]
-        basis: LegalBasis,
-        /// Where it was collected.
-        #[arg(long, default_value = "", hide_default_value = true)]
-        source: String,
-        /// When it ends: a date or time, or 365d for a year from now.
-        #[arg(long, value_parser = when::future, value_name = "TIME")]
-        expires: Option<i64>,
-    },
+    /// Record a legal basis for a purpose. This ends a withdrawal. If a valid record exists, omitted options stay unchanged.
+    Give(Give),
     /// Withdraw consent. No node starts or answers a call on it once this returns.
     Withdraw {
         /// What tools identify the person by.
@@ -58,29 +42,58 @@ pub(crate) enum Consent {
     },
 }
 
+#[derive(Args, Debug)]
+pub(crate) struct Give {
+    /// What tools identify the person by, such as a customer number or an e-mail address.
+    #[arg(long)]
+    subject: String,
+    /// The purpose, as in the contract's tag data-purpose:PURPOSE.
+    #[arg(long)]
+    purpose: String,
+    /// consent, contract, legal-obligation, vital-interests, public-task or legitimate-interests [default: consent].
+    #[arg(long, value_parser = basis)]
+    basis: Option<LegalBasis>,
+    /// Where it was collected.
+    #[arg(long)]
+    source: Option<String>,
+    /// When it ends: a date or time, or 365d for a year from now; 0 for never.
+    #[arg(long, value_parser = when::future, value_name = "TIME")]
+    expires: Option<i64>,
+}
+
+impl Give {
+    /// Stores the record, and returns all of the subject's.
+    async fn run(self, ctx: &Context) -> Result<tonic::Response<v1::Consents>, Failure> {
+        let mut privacy = ctx.client()?.privacy();
+        let listing = v1::GetConsentsRequest { tenant_id: ctx.tenant(), subject: self.subject.clone() };
+        let read = privacy.get_consents(listing.clone()).await.map_err(Failure::from);
+        let purpose = self.purpose.trim().to_lowercase();
+        let found = read.map(|all| all.into_inner().consents.into_iter().find(|one| one.valid && one.purpose == purpose));
+        let new = v1::Consent { legal_basis: LegalBasis::Consent.into(), ..Default::default() };
+        let kept = readable(ctx, found, "consent records")?.unwrap_or(new);
+        if self.expires.is_none() && kept.expires_at_ms != 0 {
+            ctx.console.note("The record keeps its expiry; --expires 0 removes it.")?;
+        }
+        let consent = v1::Consent {
+            subject: self.subject,
+            purpose: self.purpose,
+            legal_basis: self.basis.map_or(kept.legal_basis, Into::into),
+            source: self.source.unwrap_or(kept.source),
+            granted_at_ms: SystemClock.now().0,
+            expires_at_ms: self.expires.unwrap_or(kept.expires_at_ms),
+            ..Default::default()
+        };
+        let request = v1::PutConsentsRequest { tenant_id: ctx.tenant(), consents: vec![consent], reinstate: true };
+        privacy.put_consents(request).await?;
+        Ok(privacy.get_consents(listing).await?)
+    }
+}
+
 impl Consent {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let (mut privacy, tenant_id) = (ctx.client()?.privacy(), ctx.tenant());
         let answer = match self {
-            Self::Give { subject, purpose, basis, source, expires } => {
-                let consent = v1::Consent {
-                    subject: subject.clone(),
-                    purpose,
-                    legal_basis: basis.into(),
-                    source,
-                    granted_at_ms: SystemClock.now().0,
-                    expires_at_ms: expires.unwrap_or_default(),
-                    ..v1::Consent::default()
-                };
-                privacy
-                    .put_consents(v1::PutConsentsRequest {
-                        tenant_id: tenant_id.clone(),
-                        consents: vec![consent],
-                        reinstate: true,
-                    })
-                    .await?;
-                privacy.get_consents(v1::GetConsentsRequest { tenant_id, subject }).await?
-            }
+            Self::Give(give) => give.run(ctx).await?,
             Self::Withdraw { subject, purpose } => {
                 privacy
                     .withdraw_consent(v1::WithdrawConsentRequest {

@@ -8,15 +8,12 @@ use serde_json::{Map, Value};
 use super::{MODE, RULES, get, read_rules, set};
 use crate::{context::Context, failure::Failure};
 
-/// Keys of the rules that have two spellings.
-const SYNONYMS: [[&str; 2]; 2] = [["rules", "rule"], ["types", "type"]];
-
 #[derive(Args, Debug)]
 pub(crate) struct Enable {
     /// Add the rules for a regulation; may be repeated.
     #[arg(long, value_enum, value_delimiter = ',', ignore_case = true)]
     preset: Vec<Preset>,
-    /// Rules and types of your own, in TOML or JSON. Each key of the file replaces the stored one.
+    /// Rules and types of your own, in TOML or JSON. The file replaces all stored presets, rules, types and lists of tools.
     #[arg(long, short)]
     file: Option<PathBuf>,
     /// Let a tool that changes things take tokens and other placeholders as they are; may be repeated. Given alone, it leaves the mode
@@ -56,7 +53,15 @@ impl Enable {
         let before: Map<String, Value> = serde_json::from_str(&stored.value).map_err(anyhow::Error::from)?;
         let rules = self.over(before.clone(), file);
         if rules != before {
+            let dropped = dropped(&before, &rules);
             set(ctx, RULES, Value::Object(rules).to_string(), stored.version).await?;
+            if !dropped.is_empty() && !self.replace {
+                ctx.warnings.show(&format!(
+                    "the file has replaced the stored rules, which drops {}; to undo it: aesp tenant config rollback {RULES} {}",
+                    dropped.join(", "),
+                    stored.version
+                ));
+            }
         }
         let wanted = if self.shadow { "SHADOW" } else { "ENFORCE" };
         if mode.value != wanted && !self.only_adds_placeholder_tools() {
@@ -72,16 +77,10 @@ impl Enable {
 
     /// Returns the rules that the options make of the stored ones.
     fn over(&self, mut rules: Map<String, Value>, file: Option<Value>) -> Map<String, Value> {
-        if self.replace {
-            rules.clear();
-        }
         if let Some(Value::Object(file)) = file {
-            for spellings in SYNONYMS {
-                if spellings.iter().any(|key| file.contains_key(*key)) {
-                    rules.retain(|key, _| !spellings.contains(&key.as_str()));
-                }
-            }
-            rules.extend(file);
+            rules = file;
+        } else if self.replace {
+            rules.clear();
         }
         for preset in &self.preset {
             add(&mut rules, "presets", &format!("{preset:?}").to_lowercase());
@@ -91,6 +90,27 @@ impl Enable {
         }
         rules
     }
+}
+
+/// Returns the entries of a list of the rules. Its key may be in the singular too.
+fn entries<'a>(rules: &'a Map<String, Value>, list: &str) -> &'a [Value] {
+    let found = rules.get(list).or_else(|| rules.get(list.trim_end_matches('s')));
+    found.and_then(Value::as_array).map_or(&[], Vec::as_slice)
+}
+
+/// Describes what the earlier rules had and the new ones lack.
+fn dropped(before: &Map<String, Value>, after: &Map<String, Value>) -> Vec<String> {
+    let mut dropped = Vec::new();
+    for list in ["presets", "name_tools", "placeholder_tools"] {
+        let gone = entries(before, list).iter().filter(|name| !entries(after, list).contains(name));
+        dropped.extend(gone.map(|name| format!("{name} from {list}")));
+    }
+    for list in ["rules", "types"] {
+        if entries(after, list).is_empty() && !entries(before, list).is_empty() {
+            dropped.push(format!("your own {list}"));
+        }
+    }
+    dropped
 }
 
 /// Adds a name to a list of the rules, unless it is there.
