@@ -1,5 +1,7 @@
 //! `aesp export` and `aesp apply`.
 
+mod settings;
+
 use std::{collections::BTreeMap, fs, path::Path};
 
 use aesp_tests::{Host, Trio, World, command::json_of};

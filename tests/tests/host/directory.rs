@@ -246,3 +246,28 @@ async fn calls_go_on_beside_a_storm_of_logins_and_a_slow_directory() {
     assert!(figure("logins at a slow directory, s") >= 6.0, "{report}");
     assert!(figure("calls beside the slow directory, p99 ms") < 2_000.0, "{report}");
 }
+
+#[tokio::test]
+async fn a_directory_that_is_added_again_keeps_its_ca_until_it_is_replaced() {
+    let ldap = match Ldap::open(&person("alice")).await {
+        Ok(ldap) => ldap,
+        Err(error) => return peers::skip(&error.to_string()),
+    };
+    let world = aesp_tests::World::new().await.unwrap();
+    let terminal = crate::terminal::Terminal::of(&world);
+    terminal.write("corp.toml", &ldap.settings().unwrap());
+    let is_trusted = async || {
+        let request = v1::TestDirectoryRequest {
+            tenant_id: world.acme.id().into(),
+            name: "corp".into(),
+            ..Default::default()
+        };
+        let tested = world.host.administrator().unwrap().directories().test_directory(request).await.unwrap();
+        tested.get_ref().servers[0].trouble.is_empty()
+    };
+    terminal.run(&format!("directory add corp -f corp.toml --trust {}", ldap.ca().display())).await;
+    terminal.run("directory add corp -f corp.toml").await;
+    assert!(is_trusted().await);
+    terminal.run("directory add corp -f corp.toml --replace").await;
+    assert!(!is_trusted().await);
+}

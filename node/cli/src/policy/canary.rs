@@ -22,7 +22,12 @@ pub(crate) struct Canary {
 
 impl Canary {
     /// Returns the canary that the options ask for; none puts the version in force for everybody. An empty `version` is the latest.
-    pub(super) async fn resolve(self, ctx: &Context, policy: &str, version: &str) -> Result<Option<v1::PolicyCanary>, Failure> {
+    pub(super) async fn resolve(
+        self,
+        ctx: &Context,
+        policy: &str,
+        version: &str,
+    ) -> Result<Option<v1::PolicyCanary>, Failure> {
         let shadow = self.shadow;
         if self.percent.unwrap_or(0) == 0 && self.principals.is_empty() {
             return Ok(shadow.then(|| v1::PolicyCanary { percent: 100, shadow, ..Default::default() }));

@@ -68,7 +68,8 @@ impl Give {
         let listing = v1::GetConsentsRequest { tenant_id: ctx.tenant(), subject: self.subject.clone() };
         let read = privacy.get_consents(listing.clone()).await.map_err(Failure::from);
         let purpose = self.purpose.trim().to_lowercase();
-        let found = read.map(|all| all.into_inner().consents.into_iter().find(|one| one.valid && one.purpose == purpose));
+        let found = read
+            .map(|all| all.into_inner().consents.into_iter().find(|one| one.valid && one.purpose == purpose));
         let new = v1::Consent { legal_basis: LegalBasis::Consent.into(), ..Default::default() };
         let kept = readable(ctx, found, "consent records")?.unwrap_or(new);
         if self.expires.is_none() && kept.expires_at_ms != 0 {
@@ -83,7 +84,8 @@ impl Give {
             expires_at_ms: self.expires.unwrap_or(kept.expires_at_ms),
             ..Default::default()
         };
-        let request = v1::PutConsentsRequest { tenant_id: ctx.tenant(), consents: vec![consent], reinstate: true };
+        let request =
+            v1::PutConsentsRequest { tenant_id: ctx.tenant(), consents: vec![consent], reinstate: true };
         privacy.put_consents(request).await?;
         Ok(privacy.get_consents(listing).await?)
     }
