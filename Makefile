@@ -219,8 +219,8 @@ soak: setup ## Runs three nodes at half of their capacity, with a kill or a roll
 	$(BENCH_BUILD) --bin aesp-chaos --bin aesp-chaos-runtime --bin aesp-faulty
 	$(CARGO_TARGET_DIR)/release/aesp-chaos soak --minutes $(MINUTES) --out $(OUT)/soak
 
-test-upgrade: setup debug ## Rolls three nodes from release b18f26f to this build and back, under load. No call may fail.
-	old=$$(scripts/build-released b18f26f); $(CARGO_TARGET_DIR)/debug/aesp-chaos upgrade --from "$$old" --out $(OUT)/upgrade
+test-upgrade: setup debug ## Rolls three nodes from release 3109fc28 to this build and back, under load. No call may fail.
+	old=$$(scripts/build-released 3109fc28); $(CARGO_TARGET_DIR)/debug/aesp-chaos upgrade --from "$$old" --out $(OUT)/upgrade
 
 simulate: setup ## Shakes clusters on a simulated network and checks the invariants. SEEDS=300; AESP_SEED=17 runs one.
 	AESP_SEEDS=$(SEEDS) cargo test --workspace --locked --test simulation invariants_hold -- --nocapture

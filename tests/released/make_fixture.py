@@ -4,6 +4,7 @@ usage: make_fixture.py AESP_BINARY OUTPUT_FOLDER
 """
 
 import base64
+import contextlib
 import hmac
 import json
 import os
@@ -15,20 +16,18 @@ import tarfile
 import time
 import urllib.parse
 import urllib.request
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any
 
-from stage import BAO, CLUSTER_SECRET, HTTPS, LDAP, MASTER_KEYS, SAML, WEBHOOK, WITNESS, Stage, until, write
+import controls
+import search_index
+from stage import BAO, HTTPS, LDAP, MASTER_KEYS, SAML, WEBHOOK, WITNESS, Stage, contract, until, write
 
 HERE = Path(__file__).resolve().parent
 SCRATCH = Path("/tmp/aesp-fixture")  # noqa: S108 - Paths below it are stored in rows, so it is the same for everybody.
 SERVER = ["python3", str(HERE / "mcp_server.py")]
-SEGMENT_EVENTS = 4096
 FORBID = 'forbid (principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"{}")\nwhen {{ {} }};\n'
 POLICIES = {
     "small-payments": FORBID.format("pay", 'context.arguments.longs.hasTag("/amount") && context.arguments.longs.getTag("/amount") > 100'),
-    # The imported contract of s_read shows no argument to policies, so this one never applied.
     "no-etc": FORBID.format(
         "s_read", 'context.arguments.strings.hasTag("/path") && context.arguments.strings.getTag("/path") like "/etc/*"'
     ),
@@ -52,41 +51,25 @@ LISTINGS = [
     "-t acme audit retention show --version 1",
     "-t acme audit hold list",
     "runtime registrations",
+    *controls.LISTINGS,
 ]
-
-
-def contract(name: str, **more: Any) -> str:
-    """Writes a contract and returns its file."""
-    parameters = {"type": "object", "properties": {"amount": {"type": "integer"}}}
-    usual = {"version": "1.0.0", "description": "For a test.", "effects": "read_only", "risk": "low", "timeout_ms": 60_000}
-    schemas = {"parameters": parameters, "return_type": {"type": "object"}}
-    return write(f"{name}.json", {"name": name, "classification": "INTERNAL", **usual, **schemas, **more})
 
 
 def install(stage: Stage) -> str:
     """Makes the data directory and a tenant whose first events are days older than the rest; returns the tenant's id."""
-    now = stage.environment["FAKETIME"]
-    stage.environment["FAKETIME"] = f"{int(now.removesuffix('d')) - 5}d"
-    master_key = write("master.key", MASTER_KEYS[1])
-    settings = ["--set", f"keys.master_key_file={master_key}", "--set", f"tokens.issuer=https://localhost:{HTTPS}"]
-    stage.key = stage.aesp("init --data-dir data --name n1 --listen-peers 127.0.0.1:9444", *settings)["administrator_api_key"]
-    config = Path("data/aesp.toml")
-    config.write_text(config.read_text().replace(master_key, "master.key"))
-    shutil.copy(config, "aesp.toml")
-    Path(master_key).rename("data/master.key")
-    write("data/cluster.secret", CLUSTER_SECRET)
-    for name in ["n1", "n2", "witness", "ldap"]:
-        stage.aesp(f"pki node {name} --host localhost --host 127.0.0.1")
-    stage.node("n1")
-    tenant = stage.aesp("tenant create acme --sessions 100 --calls-per-second 1000")["tenant_id"]
-    stage.aesp("-t acme audit retention set --rule name=logins,days=1,type=authentication")
-    stage.aesp("whoami", key=stage.aesp("-t acme account create early")["api_key"])
-    stage.aesp("audit key rotate")
-    witness_key = stage.aesp("witness init --dir witness --name witness.example")["key"]
-    stage.stop("n1")
-    stage.environment["FAKETIME"] = now
+    with stage.days_earlier(5):
+        stage.initialise()
+        stage.node("n1")
+        tenant = stage.aesp("tenant create acme --sessions 100 --calls-per-second 1000")["tenant_id"]
+        stage.aesp("-t acme audit retention set --rule name=logins,days=1,type=authentication")
+        stage.aesp("whoami", key=stage.aesp("-t acme account create early")["api_key"])
+        stage.aesp("audit key rotate")
+        witness_key = stage.aesp("witness init --dir witness --name witness.example")["key"]
+        stage.stop("n1")
 
+    config = Path("data/aesp.toml")
     hook, secret = f"http://127.0.0.1:{WEBHOOK}", write("secret", "s3cret")
+    feed = write("blocked.txt", "evil.example")
     receiver = '[[alerts.receivers]]\nname = "{0}"\nkind = "webhook"\ntarget = "{1}/{0}"\nsecret = "file:{2}"\ngroup_wait_seconds = 0\n'
     config.write_text(
         config.read_text().replace('receiver = ""', 'receiver = "down"')
@@ -95,6 +78,7 @@ def install(stage: Stage) -> str:
         + f'[audit.anchor]\ntarget = "file://{SCRATCH}/anchors"\n'
         + f'[[audit.witness]]\nname = "w"\nurl = "https://localhost:{WITNESS}"\nkey = "{witness_key}"\nca = "pki/ca.pem"\n'
         + f'[[audit.sinks]]\nname = "soc"\nkind = "webhook"\ntarget = "{hook}/soc"\nsecret = "file:{secret}"\n'
+        + f'[threat.feeds.local]\nfile = "{feed}"\n'
         + '[alerts]\ndefault = ["ops"]\n'
         + "".join(receiver.format(name, hook, secret) for name in ["ops", "down"])
     )
@@ -131,8 +115,7 @@ def tools_and_policies(stage: Stage) -> dict[str, str]:
     for name in ["pay", "hang", "large", "retired", *(draft["name"] for draft in imported["drafts"])]:
         stage.aesp(f"-t acme tool activate {name} 1.0.0")
     stage.aesp("-t acme tool retire retired 1.0.0 --reason unused")
-    stage.aesp("-t acme role create caller --inherits agent --grant tool.invoke=tag:mcp,tool:pay,tool:hang")
-    # This release takes the star as part of a name, so the grant gives nothing.
+    stage.aesp("-t acme role create caller --inherits agent --grant tool.invoke=tag:mcp,tool:pay,tool:hang,tool:advertise")
     stage.aesp("-t acme role create starred --inherits agent --grant tool.invoke=tool:s_*")
     stage.aesp("-t acme role separate apart starred approver")
     for name, text in POLICIES.items():
@@ -144,7 +127,7 @@ def tools_and_policies(stage: Stage) -> dict[str, str]:
     for value in ["STAGING", "PRODUCTION"]:
         stage.aesp(f"-t acme tenant config set policy.environment {value}")
     accounts = {"agent": "caller", "starred": "starred", "ada": "approver --role tenant-admin --role emergency", "bob": "approver"}
-    accounts |= {"revoked": "caller", "coded": "agent", "scim": "provisioner"}
+    accounts |= {"revoked": "caller", "coded": "agent", "scim": "provisioner", "frugal": "caller"}
     return {name: stage.aesp(f"-t acme account create {name} --role {roles}")["api_key"] for name, roles in accounts.items()}
 
 
@@ -160,9 +143,9 @@ def calls(stage: Stage, keys: dict[str, str]) -> None:
     sandbox = stage.aesp("-t sandbox account create tester --role caller")["api_key"]
     stage.start("bridge", stage.binary, "runtime", "mcp", "--enrolled", "notes", "--prefix", "s_", "--", *SERVER)
     session = stage.aesp("session create", key=keys["agent"])["session_id"]
-    call = f'call s_read --session {session} --args {{"path":"/etc/motd"}}'
+    call = f'call s_read --session {session} --args {{"path":"motd"}}'
     until(lambda: stage.aesp(call, key=keys["agent"]))
-    stage.aesp("tool try s_read --args", '{"path":"a"}', key=keys["starred"], refused="code")
+    stage.aesp("tool try s_read --args", '{"path":"/etc/motd"}', key=keys["starred"], refused="POLICY_VIOLATION")
     stage.aesp("tool try pay --args", '{"amount":101}', key=keys["agent"], refused="POLICY_VIOLATION")
     meta = {"io.modelcontextprotocol/protocolVersion": "2026-07-28", "io.modelcontextprotocol/clientCapabilities": {}}
     request = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "s_stat", "arguments": {}, "_meta": meta}}
@@ -231,20 +214,14 @@ def governance(stage: Stage, keys: dict[str, str]) -> None:
     stage.aesp("override begin --action tool.invoke --tool hang --minutes 5 --reason stuck --ticket INC-1", key=keys["ada"])
 
 
-def log_event(stage: Stage, tenant: str, action: str, link: Any = None) -> None:
-    """Reports an event to a tenant's audit log."""
-    event = {"tenant_id": tenant, "action": action, "event_type": "SYSTEM_EVENT", "outcome": "OUTCOME_SUCCESS"}
-    stage.post("/v1/audit/events", {"event": event}, link=link)
-
-
 def audit(stage: Stage, tenant: str) -> None:
     """Fires an alert, has a sink refuse an event, and erases, archives and holds events."""
     rule = '[[rules]]\nname = "knocks"\nevents = { external = true }\ncount = 1\nwindow = "10m"\nmanual_resolve = true\n'
     rule += '[[rules]]\nname = "new"\nkind = "first_seen"\nevents = { external = true }\ngroup_by = ["principal"]\nlearn = "1h"\n'
     stage.aesp("-t acme alert rules apply -f", write("rules.toml", rule))
     stage.aesp("-t acme alert silence alertname=other --for 2h --reason noise")
-    log_event(stage, tenant, "door.knock")
-    log_event(stage, tenant, "door.poison")
+    stage.log_event(tenant, "door.knock")
+    stage.log_event(tenant, "door.poison")
     until(lambda: "knocks" in str(stage.aesp("-t acme alert list")))
     until(lambda: "event_id" in str(stage.aesp("-t acme audit sink dead-letters soc")))
     stage.aesp("-t acme audit retention set --standard-days 0 --rule name=logins,days=2,type=authentication")
@@ -272,23 +249,6 @@ def a_node_that_dies(stage: Stage) -> None:
     until(lambda: [node["shards"] for node in stage.aesp("cluster status")["nodes"]] == [256])
 
 
-def fill_a_segment(stage: Stage) -> str:
-    """Logs enough events in a tenant of its own for one segment of the search index; returns the tenant's id."""
-    tenant = stage.aesp("tenant create busy")["tenant_id"]
-
-    stage.aesp("whoami", key=stage.aesp("-t busy account create erased")["api_key"])
-
-    def log_some(_: int) -> None:
-        link = stage.connect()
-        for _ in range(SEGMENT_EVENTS // 64):
-            log_event(stage, tenant, "a.b", link)
-
-    with ThreadPoolExecutor(64) as pool:
-        list(pool.map(log_some, range(64)))
-    until(lambda: stage.aesp("-t busy audit index status")["segments"])
-    return tenant
-
-
 def crash(stage: Stage, keys: dict[str, str]) -> None:
     """Kills both nodes in the middle of work, so that rows which live for moments stay."""
     stage.stop("bridge")
@@ -313,6 +273,10 @@ def make(stage: Stage, output: Path) -> None:
     witness(stage)
     stage.aesp("backup now --wait 60")
     calls(stage, keys)
+    controls.privacy(stage, keys)
+    controls.cost(stage, keys)
+    controls.threats(stage, keys)
+    controls.compliance(stage)
     accounts(stage, keys)
     users_of_other_systems(stage, tenant, keys)
     governance(stage, keys)
@@ -330,18 +294,22 @@ def make(stage: Stage, output: Path) -> None:
     config = Path("data/aesp.toml")
     config.write_text(re.sub(r"\[backup\][^[]*", "", config.read_text()))
     stage.node("n1")
-    fill_a_segment(stage)
+    search_index.fill_a_segment(stage)
     crash(stage, keys)
 
     Path("data/store/lock.mdb").unlink()
     with tarfile.open(output / "data.tar.xz", "w:xz") as archive:
-        for name in ["aesp.toml", "data/store", "cold", "backup", "store.export", "audit.jsonl"]:
+        for name in ["aesp.toml", "data/store", "cold", "backup", "store.export", "audit.jsonl", "statement.json"]:
             archive.add(name, Path(name).name)
     manifest = {
-        "keys": {"administrator": stage.key} | {name: keys[name] for name in ["agent", "starred", "revoked", "coded"]},
+        "keys": {"administrator": stage.key} | {name: keys[name] for name in ["agent", "starred", "revoked", "coded", "frugal"]},
         "verified": verified,
         "listings": listings,
     }
+    Path("index").mkdir()
+    with contextlib.chdir("index"):
+        search_index.fill_a_block(stage, output)
+    manifest["keys"]["index"] = stage.key
     (output / "manifest.json").write_text(json.dumps(manifest, indent=1) + "\n")
 
 

@@ -1,15 +1,17 @@
 """Runs a released `aesp` and its counterparts in a scratch folder, for make_fixture.py."""
 
+import contextlib
 import http.client
 import http.server
 import json
 import os
 import select
+import shutil
 import ssl
 import subprocess
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -46,6 +48,14 @@ def write(name: str, content: Any) -> str:
     path.touch(0o600)
     path.write_text(content if isinstance(content, str) else json.dumps(content))
     return str(path.absolute())
+
+
+def contract(name: str, **more: Any) -> str:
+    """Writes a contract and returns its file."""
+    parameters = {"type": "object", "properties": {"amount": {"type": "integer"}}}
+    usual = {"version": "1.0.0", "description": "For a test.", "effects": "read_only", "risk": "low", "timeout_ms": 60_000}
+    schemas = {"parameters": parameters, "return_type": {"type": "object"}}
+    return write(f"{name}.json", {"name": name, "classification": "INTERNAL", **usual, **schemas, **more})
 
 
 class Webhook(http.server.BaseHTTPRequestHandler):
@@ -89,6 +99,27 @@ class Stage:
             raise RuntimeError(f"aesp {line} {words}: exit code {done.returncode}: {done.stderr}{done.stdout}")
         return json.JSONDecoder().raw_decode(done.stdout)[0]  # Some print several values.
 
+    @contextlib.contextmanager
+    def days_earlier(self, days: int) -> Iterator[None]:
+        """Sets back the clock of the processes that start meanwhile."""
+        now = self.environment["FAKETIME"]
+        self.environment["FAKETIME"] = f"{int(now.removesuffix('d')) - days}d"
+        yield
+        self.environment["FAKETIME"] = now
+
+    def initialise(self) -> None:
+        """Makes the folder `data` with the known secrets and with certificates, and keeps a copy of its first configuration."""
+        master_key = write("master.key", MASTER_KEYS[1])
+        settings = ["--set", f"keys.master_key_file={master_key}", "--set", f"tokens.issuer=https://localhost:{HTTPS}"]
+        self.key = self.aesp("init --data-dir data --name n1 --listen-peers 127.0.0.1:9444", *settings, key="")["administrator_api_key"]
+        config = Path("data/aesp.toml")
+        config.write_text(config.read_text().replace(master_key, "master.key"))
+        shutil.copy(config, "aesp.toml")
+        Path(master_key).rename("data/master.key")
+        write("data/cluster.secret", CLUSTER_SECRET)
+        for name in ["n1", "n2", "witness", "ldap"]:
+            self.aesp(f"pki node {name} --host localhost --host 127.0.0.1")
+
     def connect(self) -> http.client.HTTPSConnection:
         """Returns a connection to n1."""
         return http.client.HTTPSConnection("localhost", HTTPS, context=ssl.create_default_context(cafile="data/pki/ca.pem"))
@@ -104,6 +135,11 @@ class Stage:
         if response.status >= http.HTTPStatus.BAD_REQUEST:
             raise RuntimeError(f"{path}: {response.status}: {text}")
         return json.loads(text) if text.startswith("{") else text
+
+    def log_event(self, tenant: str, action: str, link: http.client.HTTPSConnection | None = None) -> None:
+        """Reports an event to a tenant's audit log."""
+        event = {"tenant_id": tenant, "action": action, "event_type": "SYSTEM_EVENT", "outcome": "OUTCOME_SUCCESS"}
+        self.post("/v1/audit/events", {"event": event}, link=link)
 
     def start(self, name: str, *command: str, **variables: str) -> None:
         """Starts a process, with its output in NAME.log."""

@@ -60,6 +60,8 @@ def configuration(binary: str, file: Path, header: str = "", path: str = "") -> 
         yield f"configuration {key}"
         for table in [f"[{key}]\n", f"[[{key}]]\n"]:
             yield from configuration(binary, file, header + table, f"{key}.")
+        # A table of tables that the operator names, such as threat.feeds.
+        yield from configuration(binary, file, f"{header}[{key}.NAME]\n", f"{key}.NAME.")
 
 
 def metrics(source: Path) -> Iterator[str]:

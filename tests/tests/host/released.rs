@@ -1,6 +1,8 @@
-//! What release b18f26f stored still works: its data directory, backup archive and exports, from `tests/released`.
+//! What each release stored still works: its data directory, backup archive and exports, from `tests/released`.
 //!
 //! The data was years old when it was committed, so whatever expires in it has expired already.
+
+mod controls;
 
 use std::{
     collections::BTreeSet,
@@ -18,22 +20,45 @@ use tokio::process::Command;
 
 use crate::{mcp_servers::calls, support::refused};
 
-const FIXTURE: &str = concat!(env!("AESP_REPOSITORY"), "/tests/released/b18f26f");
+const FIXTURES: &str = concat!(env!("AESP_REPOSITORY"), "/tests/released");
 const SERVER: &str = concat!(env!("AESP_REPOSITORY"), "/tests/released/mcp_server.py");
+
+const V0_1: &str = "b18f26f";
+const V0_2: &str = "3109fc28";
+const RELEASES: [&str; 2] = [V0_1, V0_2];
+
+/// A row as it lies in the store.
+struct StoredRow {
+    kind: [u8; 2],
+    value: Vec<u8>,
+}
 
 /// The release's files and configuration, with certificates issued now.
 struct Released {
+    commit: &'static str,
     site: Site,
+    /// The name of the platform administrator's key in the manifest.
+    administrator: &'static str,
     /// API keys, and what the release's command line printed.
     manifest: Value,
 }
 
 impl Released {
-    async fn unpack() -> Self {
+    async fn unpack(commit: &'static str) -> Self {
+        Self::unpack_archive(commit, "data.tar.xz", "administrator").await
+    }
+
+    /// Unpacks the store that has a block of the search index.
+    async fn unpack_index(commit: &'static str) -> Self {
+        Self::unpack_archive(commit, "index.tar.xz", "index").await
+    }
+
+    async fn unpack_archive(commit: &'static str, archive: &str, administrator: &'static str) -> Self {
+        let fixture = Path::new(FIXTURES).join(commit);
         let site = Site::cluster_from(&["store.path=lmdb:unused".into()], Vec::new()).await.unwrap();
         let data = site.folder().join("data");
         let mut tar = Command::new("tar");
-        tar.args(["--no-same-owner", "-xf"]).arg(Path::new(FIXTURE).join("data.tar.xz")).arg("-C").arg(&data);
+        tar.args(["--no-same-owner", "-xf"]).arg(fixture.join(archive)).arg("-C").arg(&data);
         assert!(tar.status().await.unwrap().success());
         // As in tests/released/stage.py.
         fs::write(data.join("master.key"), format!("2 {}\n1 {}\n", "02".repeat(32), "01".repeat(32)))
@@ -43,8 +68,8 @@ impl Released {
         let cold =
             format!("[audit.archive]\ntarget = \"file://{}/cold\"\nafter_days = 36500\n", data.display());
         fs::write(site.config(), fs::read_to_string(site.config()).unwrap() + &cold).unwrap();
-        let manifest = fs::read(Path::new(FIXTURE).join("manifest.json")).unwrap();
-        Self { site, manifest: serde_json::from_slice(&manifest).unwrap() }
+        let manifest = fs::read(fixture.join("manifest.json")).unwrap();
+        Self { commit, site, administrator, manifest: serde_json::from_slice(&manifest).unwrap() }
     }
 
     fn file(&self, name: &str) -> PathBuf {
@@ -53,6 +78,14 @@ impl Released {
 
     fn key(&self, account: &str) -> &str {
         self.manifest["keys"][account].as_str().unwrap()
+    }
+
+    async fn rows(&self) -> Vec<StoredRow> {
+        let engine = LmdbEngine::open(&self.file("store"), LmdbOptions::default()).await.unwrap();
+        let rows = engine.snapshot().await.unwrap().range(&Range::prefix(&[])).await.unwrap();
+        rows.iter()
+            .map(|(key, value)| StoredRow { kind: [key[16], key[17]], value: value.to_vec() })
+            .collect()
     }
 
     /// Returns a command that works on the files, without a node.
@@ -64,7 +97,7 @@ impl Released {
 
     async fn aesp(&self, host: &Host, line: &str) -> anyhow::Result<Value> {
         let mut command = self.offline(line);
-        command.env("AESP_ENDPOINT", host.url()).env("AESP_API_KEY", self.key("administrator"));
+        command.env("AESP_ENDPOINT", host.url()).env("AESP_API_KEY", self.key(self.administrator));
         json_of(command).await
     }
 
@@ -74,9 +107,15 @@ impl Released {
         for name in names {
             nodes.push(self.site.node(name).await.unwrap());
         }
-        let administrator = nodes[0].client(Credentials::ApiKey(self.key("administrator").into())).unwrap();
+        let administrator =
+            nodes[0].client(Credentials::ApiKey(self.key(self.administrator).into())).unwrap();
         balanced(&administrator, names.len()).await.unwrap();
         nodes
+    }
+
+    async fn shows(&self, host: &Host, line: &str, expected: &str) {
+        let shown = self.aesp(host, line).await.unwrap().to_string();
+        assert!(shown.contains(expected), "aesp {line}: {shown:.2000}");
     }
 
     async fn shows_what_the_release_showed(&self, host: &Host) {
@@ -86,13 +125,18 @@ impl Released {
         }
     }
 
-    /// Bridges the MCP server under the old registration, and calls it by the old contracts, roles, policies and keys.
-    async fn serves_calls(&self, runtime_node: &Host, host: &Host) {
+    /// Bridges the MCP server under the old registration.
+    async fn bridge(&self, host: &Host) -> Process {
         let certificate = host.issue("notes").await.unwrap();
-        let mut bridge = runtime_node.command();
+        let mut bridge = host.command();
         bridge.env("AESP_CLIENT_CERT", certificate.certificate).env("AESP_CLIENT_KEY", certificate.key);
         bridge.args(["runtime", "mcp", "--runtime-id", "notes", "--prefix", "s_", "--", "python3", SERVER]);
-        let _bridge = Process::start(bridge, &self.file("bridge.log")).unwrap();
+        Process::start(bridge, &self.file("bridge.log")).unwrap()
+    }
+
+    /// Calls the MCP server by the old contracts, roles, policies and keys.
+    async fn serves_calls(&self, runtime_node: &Host, host: &Host) {
+        let _bridge = self.bridge(runtime_node).await;
 
         // The Host refuses a Runtime whose fingerprints are not those that the release's import pinned.
         let mcp = McpClient::new(host, Some(self.key("agent")), None).unwrap();
@@ -118,12 +162,20 @@ impl Released {
             "an account is let in without its one-time code"
         );
 
-        // The grant `tool:s_*` gave nothing in the release.
-        let starred = McpClient::new(host, Some(self.key("starred")), None).unwrap();
-        assert_eq!(starred.ask("tools/list", json!({})).await.unwrap()["result"]["tools"], json!([]));
         let starred = client("starred").session(HOUR).await.unwrap();
-        let hidden = [ErrorCode::InsufficientPermissions, ErrorCode::ToolNotFound];
-        refused(starred.call("s_read", json!({ "path": "notes.txt" })).await, &hidden);
+        let read = starred.call("s_read", json!({ "path": "notes.txt" })).await;
+        if self.commit == V0_1 {
+            // The grant `tool:s_*` gave nothing in that release.
+            refused(read, &[ErrorCode::InsufficientPermissions, ErrorCode::ToolNotFound]);
+            let starred = McpClient::new(host, Some(self.key("starred")), None).unwrap();
+            assert_eq!(starred.ask("tools/list", json!({})).await.unwrap()["result"]["tools"], json!([]));
+        } else {
+            read.unwrap();
+            refused(
+                starred.call("s_read", json!({ "path": "/etc/motd" })).await,
+                &[ErrorCode::PolicyViolation],
+            );
+        }
     }
 
     /// Exports the tenant's log, old events and new, and verifies that it extends the release's export.
@@ -148,13 +200,10 @@ fn includes(now: &Value, then: &Value) -> bool {
     }
 }
 
-#[tokio::test]
-async fn the_store_has_every_row_kind_but_one_and_their_codes_are_unchanged() {
-    let released = Released::unpack().await;
-    let engine = LmdbEngine::open(&released.file("store"), LmdbOptions::default()).await.unwrap();
-    let rows = engine.snapshot().await.unwrap().range(&Range::prefix(&[])).await.unwrap();
-    let stored: BTreeSet<_> = rows.iter().map(|(key, _)| [key[16], key[17]]).collect();
-    let kinds = fs::read_to_string(Path::new(FIXTURE).join("row-kinds.txt")).unwrap();
+/// Returns the row kinds of a release that these rows lack.
+fn missing_kinds(commit: &str, rows: &[StoredRow]) -> Vec<&'static str> {
+    let stored: BTreeSet<_> = rows.iter().map(|row| row.kind).collect();
+    let kinds = fs::read_to_string(Path::new(FIXTURES).join(commit).join("row-kinds.txt")).unwrap();
     let mut missing = Vec::new();
     for line in kinds.lines() {
         let found = Kind::ALL.iter().find(|(name, kind)| line == format!("{name} = {:#06X}", kind.code()));
@@ -163,59 +212,74 @@ async fn the_store_has_every_row_kind_but_one_and_their_codes_are_unchanged() {
             missing.push(*name);
         }
     }
-    // A block of the search index takes 65,536 audit events: tens of megabytes.
-    assert_eq!(missing, ["SEARCH_BLOCK"]);
+    missing
+}
+
+#[tokio::test]
+async fn the_stores_have_every_released_row_kind_and_their_codes_are_unchanged() {
+    let first = Released::unpack(V0_1).await.rows().await;
+    assert_eq!(missing_kinds(V0_1, &first), ["SEARCH_BLOCK"]);
+
+    let mut second = Released::unpack(V0_2).await.rows().await;
+    second.extend(Released::unpack_index(V0_2).await.rows().await);
+    assert_eq!(missing_kinds(V0_2, &second), Vec::<&str>::new());
 }
 
 #[tokio::test]
 async fn three_nodes_open_the_store_and_serve_calls() {
-    let released = Released::unpack().await;
-    let nodes = released.start(&["a", "b", "c"]).await;
-    released.shows_what_the_release_showed(&nodes[0]).await;
-    released.serves_calls(&nodes[1], &nodes[2]).await;
-    released.continues_the_audit_log(&nodes[0]).await;
+    for commit in RELEASES {
+        let released = Released::unpack(commit).await;
+        let nodes = released.start(&["a", "b", "c"]).await;
+        released.shows_what_the_release_showed(&nodes[0]).await;
+        released.serves_calls(&nodes[1], &nodes[2]).await;
+        released.continues_the_audit_log(&nodes[0]).await;
+    }
 }
 
 #[tokio::test]
 async fn rows_that_change_with_time_are_read_and_interrupted_work_is_finished() {
-    let released = Released::unpack().await;
-    let nodes = released.start(&["a"]).await;
-    for (line, expected) in [
-        ("-t acme tool show large", "long long"),
-        ("-t acme account show lena", "corp"),
-        ("-t acme account show sam", "scim:eng"),
-        ("-t acme role list", "tool:s_*"),
-        ("-t acme policy versions trial", "CANARY"),
-        ("policy list", "rail"),
-        ("-t acme approval history", "draft"),
-        ("-t acme access list --all", "invoices"),
-        ("-t acme access review list", "caller"),
-        ("-t acme override list", "INC-1"),
-        ("-t acme directory list", "corp"),
-        ("-t acme alert rules list", "knocks"),
-        ("-t acme alert list --status all", "knocks"),
-        ("-t acme audit destructions", "request"),
-        // The tenant's first event, which lies in the cold archive.
-        ("-t acme audit search --limit 1", "retention.write"),
-        ("-t busy audit search --text a.b --limit 1", "a.b"),
-        ("-t moved audit search --action store.restored", "store.restored"),
-        ("pki status", "notes"),
-    ] {
-        let shown = released.aesp(&nodes[0], line).await.unwrap().to_string();
-        assert!(shown.contains(expected), "aesp {line}: {shown:.2000}");
+    for commit in RELEASES {
+        let released = Released::unpack(commit).await;
+        let nodes = released.start(&["a"]).await;
+        for (line, expected) in [
+            ("-t acme tool show large", "long long"),
+            ("-t acme account show lena", "corp"),
+            ("-t acme account show sam", "scim:eng"),
+            ("-t acme role list", "tool:s_*"),
+            ("-t acme policy versions trial", "CANARY"),
+            ("policy list", "rail"),
+            ("-t acme approval history", "draft"),
+            ("-t acme access list --all", "invoices"),
+            ("-t acme access review list", "caller"),
+            ("-t acme override list", "INC-1"),
+            ("-t acme directory list", "corp"),
+            ("-t acme alert rules list", "knocks"),
+            ("-t acme alert list --status all", "knocks"),
+            ("-t acme audit destructions", "request"),
+            // The tenant's first event, which lies in the cold archive.
+            ("-t acme audit search --limit 1", "retention.write"),
+            ("-t busy audit search --text a.b --limit 1", "a.b"),
+            ("-t moved audit search --action store.restored", "store.restored"),
+            ("pki status", "notes"),
+        ] {
+            released.shows(&nodes[0], line, expected).await;
+        }
+        // The release was killed as it began to rotate this tenant's data key.
+        let rotated = until("the rotation has ended", async || {
+            let status = released.aesp(&nodes[0], "-t busy key status").await?;
+            ensure!(
+                status["rotations"] == json!([]) && status["tenant"]["oldest_data_version"] == 2,
+                "{status}"
+            );
+            Ok(())
+        });
+        rotated.await.unwrap();
     }
-    // The release was killed as it began to rotate this tenant's data key.
-    let rotated = until("the rotation has ended", async || {
-        let status = released.aesp(&nodes[0], "-t busy key status").await?;
-        ensure!(status["rotations"] == json!([]) && status["tenant"]["oldest_data_version"] == 2, "{status}");
-        Ok(())
-    });
-    rotated.await.unwrap();
 }
 
 #[tokio::test]
 async fn a_policy_on_a_hidden_argument_is_named_by_lint_and_by_an_alert() {
-    let released = Released::unpack().await;
+    let released = Released::unpack(V0_1).await;
     let nodes = released.start(&["a"]).await;
     let lint = released.aesp(&nodes[0], "-t acme policy lint").await.unwrap();
     let findings = lint["findings"].as_array().unwrap().iter().map(Value::to_string);
@@ -232,43 +296,49 @@ async fn a_policy_on_a_hidden_argument_is_named_by_lint_and_by_an_alert() {
 
 #[tokio::test]
 async fn the_backup_archive_is_restored_and_serves_calls() {
-    let released = Released::unpack().await;
-    fs::remove_dir_all(released.file("store")).unwrap();
-    let mut restore = released.offline("restore --at latest --into store");
-    restore.env("AESP_BACKUP__TARGET", format!("file://{}", released.file("backup").display()));
-    let restored = json_of(restore).await.unwrap();
-    assert!(
-        restored["events_verified"].as_u64() > released.manifest["verified"]["events"].as_u64(),
-        "{restored}"
-    );
-    let nodes = released.start(&["a"]).await;
-    released.shows_what_the_release_showed(&nodes[0]).await;
-    released.serves_calls(&nodes[0], &nodes[0]).await;
-    released.continues_the_audit_log(&nodes[0]).await;
+    for commit in RELEASES {
+        let released = Released::unpack(commit).await;
+        fs::remove_dir_all(released.file("store")).unwrap();
+        let mut restore = released.offline("restore --at latest --into store");
+        restore.env("AESP_BACKUP__TARGET", format!("file://{}", released.file("backup").display()));
+        let restored = json_of(restore).await.unwrap();
+        assert!(
+            restored["events_verified"].as_u64() > released.manifest["verified"]["events"].as_u64(),
+            "{restored}"
+        );
+        let nodes = released.start(&["a"]).await;
+        released.shows_what_the_release_showed(&nodes[0]).await;
+        released.serves_calls(&nodes[0], &nodes[0]).await;
+        released.continues_the_audit_log(&nodes[0]).await;
+    }
 }
 
 #[tokio::test]
 async fn the_store_export_is_imported_and_serves_calls() {
-    let released = Released::unpack().await;
-    fs::remove_dir_all(released.file("store")).unwrap();
-    json_of(released.offline("store import -f store.export")).await.unwrap();
-    let nodes = released.start(&["a"]).await;
-    released.shows_what_the_release_showed(&nodes[0]).await;
-    released.serves_calls(&nodes[0], &nodes[0]).await;
+    for commit in RELEASES {
+        let released = Released::unpack(commit).await;
+        fs::remove_dir_all(released.file("store")).unwrap();
+        json_of(released.offline("store import -f store.export")).await.unwrap();
+        let nodes = released.start(&["a"]).await;
+        released.shows_what_the_release_showed(&nodes[0]).await;
+        released.serves_calls(&nodes[0], &nodes[0]).await;
+    }
 }
 
 #[tokio::test]
 async fn the_audit_export_verifies_until_an_event_is_removed() {
-    let released = Released::unpack().await;
-    let verified = json_of(released.offline("audit verify audit.jsonl")).await.unwrap();
-    assert!(
-        verified["verified"] == true && includes(&verified, &released.manifest["verified"]),
-        "{verified}"
-    );
-    let export = fs::read_to_string(released.file("audit.jsonl")).unwrap();
-    let mut lines: Vec<_> = export.split_inclusive('\n').collect();
-    lines.remove(lines.len() / 2);
-    fs::write(released.file("audit.jsonl"), lines.concat()).unwrap();
-    let output = released.offline("audit verify audit.jsonl").output().await.unwrap();
-    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    for commit in RELEASES {
+        let released = Released::unpack(commit).await;
+        let verified = json_of(released.offline("audit verify audit.jsonl")).await.unwrap();
+        assert!(
+            verified["verified"] == true && includes(&verified, &released.manifest["verified"]),
+            "{verified}"
+        );
+        let export = fs::read_to_string(released.file("audit.jsonl")).unwrap();
+        let mut lines: Vec<_> = export.split_inclusive('\n').collect();
+        lines.remove(lines.len() / 2);
+        fs::write(released.file("audit.jsonl"), lines.concat()).unwrap();
+        let output = released.offline("audit verify audit.jsonl").output().await.unwrap();
+        assert_eq!(output.status.code(), Some(1), "{output:?}");
+    }
 }

@@ -50,6 +50,7 @@ async fn a_file_with_a_customer_and_a_password_is_edited_and_stays_intact() {
         officer.run(line).await;
     }
     let mut quota = world.host.command();
+    quota.env("AESP_API_KEY", world.host.administrator_key());
     quota.args(["--output", "json", "tenant", "quota", world.acme.name(), "--calls-per-second", "100"]);
     json_of(quota).await.unwrap();
     let url = format!("https://localhost:{}/mcp", world.host.https().port());
