@@ -30,10 +30,9 @@ async fn every_control_holds_on_every_path() {
     let mut runs = Vec::new();
     for control in Control::ALL {
         for enabled in [Enabled::Alone, Enabled::WithAll] {
-            runs.push(Box::pin(Run::prepare(&cluster, &server, control, enabled)));
+            runs.push(Box::pin(Run::prepare(&cluster, &server, control, enabled)).await.unwrap());
         }
     }
-    let runs = try_join_all(runs).await.unwrap();
     let tenants = Vec::from_iter(runs.iter().map(|run| &run.tenant));
     let _bridge = server.bridge(&cluster.nodes[0], &tenants).await.unwrap();
     try_join_all(runs.iter().map(Run::wait_for_tools)).await.unwrap();
