@@ -118,7 +118,7 @@ impl Loaded {
             other => (found(), format!("as `aesp config default` shows ({other})")),
         };
         // A URL may hold a secret.
-        let found = if found.contains("://") { "a URL".to_owned() } else { found };
+        let found = if found.contains("://") { "a text with a URL".to_owned() } else { found };
         Error::Invalid { origin: self.origin(&path), key, found, expected }
     }
 }

@@ -3,7 +3,7 @@
 use std::{fs, path::Path};
 
 use aesp_sdk::v1::{PutCredentialRequest, QueryEventsRequest};
-use aesp_tests::{HostOptions, McpClient, Process, World, command::json_of, reserve_port, until};
+use aesp_tests::{Host, McpClient, Process, World, command::json_of, reserve_port, until};
 use anyhow::ensure;
 use serde_json::json;
 
@@ -133,17 +133,17 @@ async fn a_node_shows_no_secret_of_its_sinks_receivers_feeds_and_servers() {
     let url = format!("{origin}/gone/{SECRET_PARTS}");
     let secret = write(folder.path(), "secret", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw");
     let servers = write(folder.path(), "servers.toml", &format!("[[servers]]\nurl = \"{url}\""));
-    let webhook = format!(
-        "[{{ name = \"hook\", kind = \"webhook\", target = \"{url}\", secret = \"file:{secret}\" }}]"
+    let webhook = format!("name = 'hook'\nkind = 'webhook'\ntarget = '{url}'\nsecret = 'file:{secret}'");
+    let mut world = World::new().await.unwrap();
+    let config = world.host.site().config();
+    let original = fs::read_to_string(&config).unwrap();
+    let sections = format!(
+        "[[audit.sinks]]\n{webhook}\n[[alerts.receivers]]\n{webhook}\n[threat.feeds.bad]\nurl = '{url}'\n\
+         [bridge]\nruntime_id = 'tools'\nfile = '{servers}'\n"
     );
-    let set = vec![
-        format!("audit.sinks={webhook}"),
-        format!("alerts.receivers={webhook}"),
-        format!("threat.feeds.bad.url={url}"),
-        "bridge.runtime_id=tools".into(),
-        format!("bridge.file={servers}"),
-    ];
-    let mut world = World::with(HostOptions { set, ..HostOptions::default() }).await.unwrap();
+    fs::write(&config, format!("{original}\n{sections}")).unwrap();
+    world.host.process().stop().await.unwrap();
+    world.host.restart().await.unwrap();
     let register = ["runtime", "register", "tools", "--identity", "node:tools", "--serves", "acme"];
     json_of(aesp_for(&world, &register)).await.unwrap();
     for (line, expected) in [
@@ -165,15 +165,20 @@ async fn a_node_shows_no_secret_of_its_sinks_receivers_feeds_and_servers() {
         assert_clean(&shown.await.unwrap(), expected);
     }
     world.host.process().stop().await.unwrap();
+    fs::write(config, original).unwrap();
     assert_no_file_has_a_secret(world.host.folder());
 }
 
 #[tokio::test]
 async fn a_wrong_url_in_the_configuration_is_not_repeated() {
-    for url in ["https://bob:canary-user-7d8@127.0.0.1", "127.0.0.1"] {
-        let sink =
-            format!("audit.sinks=[{{ name = \"a\", kind = \"otlp\", target = \"{url}/{SECRET_PARTS}\" }}]");
-        let started = World::with(HostOptions { set: vec![sink], ..HostOptions::default() }).await;
-        assert_clean(&format!("{:#}", started.err().expect(url)), "audit.sinks.0.target");
+    let host = Host::start().await.unwrap();
+    let config = host.site().config();
+    let original = fs::read_to_string(&config).unwrap();
+    for start in ["https://bob:canary-user-7d8@127.0.0.1", "127.0.0.1"] {
+        let sink = format!("[[audit.sinks]]\nname = 'a'\nkind = 'otlp'\ntarget = '{start}/{SECRET_PARTS}'");
+        fs::write(&config, format!("{original}\n{sink}")).unwrap();
+        let mut check = host.command();
+        check.args(["config", "check"]);
+        assert_clean(&fails(check).await, "audit.sinks.0.target");
     }
 }
