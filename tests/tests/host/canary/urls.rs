@@ -149,7 +149,7 @@ async fn a_node_shows_no_secret_of_its_sinks_receivers_feeds_and_servers() {
     for (line, expected) in [
         ("audit sink list", "cannot serve /gone/[redacted]"),
         ("alert receivers list", origin.as_str()),
-        ("threat status", "cannot serve /gone/[redacted]"),
+        ("threat status", "\"failing\": true"),
         ("cluster status", "did not answer as an MCP server does"),
         ("doctor", "takes no events"),
         ("audit search", "runtime.register"),
