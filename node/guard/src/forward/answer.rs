@@ -49,6 +49,13 @@ impl Gathered {
         self.ended || in_head()
     }
 
+    /// Tells whether it says only that the call may have had its effect.
+    pub(super) fn is_outcome_unknown(&self) -> bool {
+        let status = Status::from_header_map(&wire::headers_from_wire(self.head.headers.clone()));
+        self.frames.is_empty()
+            && status.is_some_and(|status| Error::from_status(&status).code() == ErrorCode::OutcomeUnknown)
+    }
+
     /// Returns how long the owner worked.
     pub(super) fn served(&self) -> Duration {
         Duration::from_micros(self.head.served_us)

@@ -270,7 +270,8 @@ where
             }
         }
         // INVARIANT R1: what the owner permitted may have been revoked while it was on its way.
-        if self.gateway.changed(&self.caller, rights.as_ref()) {
+        // An unknown outcome discloses nothing, and a refusal in its place would say that the tool didn't run.
+        if self.gateway.changed(&self.caller, rights.as_ref()) && !gathered.is_outcome_unknown() {
             if self.method.repeatable {
                 return Err(Again::because("rights"));
             }
