@@ -242,5 +242,5 @@ impl Calls {
 fn required(id: ApprovalId) -> Error {
     Error::new(ErrorCode::ApprovalRequired, format!("the call must be approved first: {id}"))
         .detail(APPROVAL_ID, id)
-        .remedy("make the same call again once it is approved, with the same invocation_id if you chose one")
+        .remedy("make the same call again once it is approved, with the same invocation_id if you chose one; over REST, both requests need the same Idempotency-Key")
 }
