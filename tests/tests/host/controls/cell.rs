@@ -48,6 +48,7 @@ impl<'a> Cell<'a> {
             customer: self.customer.clone(),
             text: text.to_owned(),
             to: None,
+            is_repeated: false,
             number: self.calls.fetch_add(1, Ordering::Relaxed),
         }
     }

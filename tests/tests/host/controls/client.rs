@@ -1,4 +1,4 @@
-//! Makes a call on any path, as an ordinary client does: over MCP and REST it sends no idempotency key.
+//! Makes a call on any path, as an ordinary client does: it sends no idempotency key unless it must.
 
 use std::fmt;
 
@@ -28,6 +28,8 @@ pub(super) struct Call {
     pub(super) to: Option<String>,
     /// Its number in the cell, for the JSON-RPC id and gRPC's invocation id.
     pub(super) number: u32,
+    /// Whether it is sent again after its approval. Over REST, only an `Idempotency-Key` makes that the same call.
+    pub(super) is_repeated: bool,
 }
 
 impl Call {
@@ -147,7 +149,11 @@ async fn over_mcp(client: &McpClient, call: &Call) -> anyhow::Result<Answer> {
 async fn over_rest(client: &Rest, session_id: &str, call: &Call) -> anyhow::Result<Answer> {
     let address = call.address().replace(':', "%3A").replace('/', "%2F");
     let verb = if call.kind == Target::StreamingTool { "stream" } else { "call" };
-    let request = client.request(Method::POST, &format!("/v1/sessions/{session_id}/tools/{address}:{verb}"));
+    let path = format!("/v1/sessions/{session_id}/tools/{address}:{verb}");
+    let mut request = client.request(Method::POST, &path);
+    if call.is_repeated {
+        request = request.header("idempotency-key", format!("call-{}", call.number));
+    }
     Answer::from_rest(messages(request.json(&json!({ "args": call.arguments() })).send().await?).await?)
 }
 

@@ -20,11 +20,11 @@ pub(in crate::controls) async fn enable(run: &Run<'_>) -> anyhow::Result<()> {
 }
 
 pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
-    let approved = cell.call(SENSITIVE);
+    let approved = Call { is_repeated: true, ..cell.call(SENSITIVE) };
     decide(cell, &approved, ApprovalDecision::Approve).await?;
     cell.passes(&approved).await.context("after the approval")?;
 
-    let rejected = cell.call(SENSITIVE);
+    let rejected = Call { is_repeated: true, ..cell.call(SENSITIVE) };
     decide(cell, &rejected, ApprovalDecision::Reject).await?;
     cell.is_refused(&rejected, ErrorCode::AuthorizationDenied).await.context("after the rejection")?;
 

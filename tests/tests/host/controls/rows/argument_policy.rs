@@ -23,7 +23,7 @@ pub(in crate::controls) async fn enable(run: &Run<'_>) -> anyhow::Result<()> {
 }
 
 pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
-    let refusal = cell.is_refused(&cell.call(FORBIDDEN), ErrorCode::AuthorizationDenied).await?;
+    let refusal = cell.is_refused(&cell.call(FORBIDDEN), ErrorCode::PolicyViolation).await?;
     ensure!(refusal.message().contains(REASON), "the refusal lacks the policy's reason: {refusal}");
     cell.passes(&cell.call(PLAIN)).await?;
     Ok(())

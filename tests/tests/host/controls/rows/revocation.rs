@@ -4,12 +4,10 @@ use aesp_sdk::ErrorCode;
 use aesp_tests::until;
 use anyhow::{Context, ensure};
 
-use crate::{
-    controls::{
-        cell::Cell,
-        server::{PLAIN, SLOW},
-    },
-    support::DENIALS,
+use crate::controls::{
+    cell::Cell,
+    column::Target,
+    server::{PLAIN, SLOW},
 };
 
 pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
@@ -18,9 +16,16 @@ pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
         ensure!(cancelled == 1, "the revocation cancelled {cancelled} calls");
         Ok(())
     };
+    // The client must learn that a tool which changes things may have done so.
+    let expected = match cell.column.target {
+        Target::UnannotatedTool => ErrorCode::OutcomeUnknown,
+        Target::ReadOnlyTool | Target::StreamingTool | Target::Resource | Target::Prompt => {
+            ErrorCode::InsufficientPermissions
+        }
+    };
     for answer in cell.while_running(&[cell.call(SLOW)], revoke).await? {
-        let is_denied = answer.result.as_ref().is_err_and(|error| DENIALS.contains(&error.code()));
-        ensure!(is_denied, "the running call got {answer:?}");
+        let is_expected = answer.result.as_ref().is_err_and(|error| error.code() == expected);
+        ensure!(is_expected, "the running call should get {expected:?}, but got {answer:?}");
     }
     let next = cell.call(PLAIN);
     cell.is_refused(&next, ErrorCode::InsufficientPermissions).await.context("after the revocation")?;
