@@ -138,6 +138,7 @@ impl Privacy {
                         "the token {token} is not of this session, or its value was erased"
                     ))
                     .remedy("read the data again in this session, and pass the token exactly as it came")
+                    .detail("token", token)
                 };
                 restored.insert((*token).to_owned(), value.ok_or_else(unknown)?);
             }

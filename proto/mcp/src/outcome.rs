@@ -89,7 +89,12 @@ pub fn refused(error: &Error) -> Outcome {
 #[must_use]
 pub fn failed(error: &Error) -> bool {
     use aesp_proto::ErrorCode as E;
-    matches!(error.code(), E::ToolNotFound | E::InvalidRequest | E::InternalError | E::ConfigurationError)
+    match error.code() {
+        // The model can replace an unknown data token by reading the data again.
+        E::InvalidRequest => error.told("token").is_none(),
+        E::ToolNotFound | E::InternalError | E::ConfigurationError => true,
+        _ => false,
+    }
 }
 
 impl Outcome {
@@ -224,6 +229,14 @@ mod tests {
         let text = "too many calls. Next: call less often. Try again in 1.5 s";
         assert_eq!((&found["isError"], &found["content"][0]["text"]), (&json!(true), &json!(text)));
         assert_eq!(found["_meta"]["aesp/error"]["code"], "RATE_LIMIT_EXCEEDED");
+    }
+
+    #[test]
+    fn an_unknown_data_token_is_reported_to_the_model() {
+        let malformed = Error::invalid("the request is malformed");
+        assert!(failed(&malformed));
+        let unknown = Error::invalid("the token is unknown").detail("token", "<EMAIL_ADDRESS_1>");
+        assert!(!failed(&unknown));
     }
 
     fn value() -> impl Strategy<Value = Value> {
