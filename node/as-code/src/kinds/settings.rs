@@ -57,8 +57,9 @@ impl Setting {
             Toml::String(text) => text,
             other => serde_json::to_string(&other).expect("every value of TOML has a form in JSON"),
         };
-        key.check(&value).map_err(Error::from)?;
-        Ok(Self { key, value: key.canonical(&value).to_owned(), is_default: false })
+        let value = key.canonical(&value);
+        key.check(value).map_err(Error::from)?;
+        Ok(Self { key, value: value.to_owned(), is_default: false })
     }
 }
 
@@ -154,7 +155,7 @@ impl Kind for Settings {
     fn is_same(&self, wanted: &Setting, held: &Setting) -> bool {
         match wanted.json() {
             Some(json) => held.json() == Some(json),
-            None => wanted.value.eq_ignore_ascii_case(&held.value),
+            None => wanted.value == held.value,
         }
     }
 

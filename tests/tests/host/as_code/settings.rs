@@ -251,3 +251,16 @@ async fn a_fault_in_a_file_of_settings_is_named_before_any_change() {
     }
     assert_ne!(terminal.run(&format!("tenant show {}", terminal.tenant)).await["quotas"]["sessions"], 50);
 }
+
+#[tokio::test]
+async fn letter_case_counts_in_a_text_but_not_in_an_enumerated_value() {
+    let world = World::new().await.unwrap();
+    let terminal = Terminal::of(&world);
+    for destination in ["https://own.example/A", "https://own.example/a"] {
+        let settings = format!("privacy.mode = 'shadow'\nthreat.known_destinations = '{destination}'");
+        terminal.write("files/settings.toml", &settings);
+        terminal.run("apply -d files").await;
+        assert_eq!(terminal.run("tenant config get privacy.mode").await["value"], "SHADOW");
+        assert_eq!(terminal.run("tenant config get threat.known_destinations").await["value"], destination);
+    }
+}
