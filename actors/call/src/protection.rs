@@ -363,6 +363,18 @@ impl Protection {
         self.data.named.iter().map(of).collect()
     }
 
+    /// Takes the values out of an error that quotes a contract's schema, which the list of tools shows masked.
+    pub(crate) fn redact_error(&self, error: Error) -> Error {
+        if !self.enforced {
+            return error;
+        }
+        let mut details = error.to_details();
+        for text in std::iter::once(&mut details.message).chain(details.details.values_mut()) {
+            *text = self.without_values(text);
+        }
+        Error::from_details(details)
+    }
+
     fn without_values(&self, text: &str) -> String {
         let found = self.rules.detector().scan_text(text, &Hints { schema: None, known: &self.data.known });
         found

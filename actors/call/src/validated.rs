@@ -51,7 +51,13 @@ impl Admitted {
                     before: None,
                 })
             }
-            Err(error) => Err(Box::new((self, error.into()))),
+            Err(error) => {
+                let error = match &self.protection {
+                    Some(protection) => protection.redact_error(error.into()),
+                    None => error.into(),
+                };
+                Err(Box::new((self, error)))
+            }
         }
     }
 }

@@ -178,8 +178,11 @@ impl CallData {
         let masked = splice(raw, findings, |finding| {
             let data = &finding.data_type;
             if data.name == TOKEN {
-                // Not in a name: a schema violation would quote it to the caller.
-                let restored = plan.restore.get(&finding.value).filter(|_| finding.place != Place::Name)?;
+                // A schema violation would quote an argument's name to the caller. It quotes nothing from inside a string.
+                if finding.place == Place::Name && finding.depth == 1 {
+                    return None;
+                }
+                let restored = plan.restore.get(&finding.value)?;
                 restored_bytes += restored.value.len();
                 return (restored_bytes <= MAX_RESTORED_BYTES)
                     .then(|| self.restore(raw, finding, restored))?;

@@ -24,6 +24,7 @@ const STARS_ALONE: std::ops::RangeInclusive<usize> = 4..=14;
 /// A token or a hash, also with its brackets escaped or dropped.
 static KEYED: LazyLock<Regex> = LazyLock::new(|| pattern(r"([A-Z][A-Z0-9_]*)([_:])[0-9a-f]{16}(?-u:\b)"));
 static REDACTED: LazyLock<Regex> = LazyLock::new(|| pattern(r"\[([A-Z][A-Z0-9_]*)\]"));
+static MARKDOWN_ESCAPE: LazyLock<Regex> = LazyLock::new(|| pattern(r"\\+([_*\[\]])"));
 static STARS: LazyLock<Regex> = LazyLock::new(|| pattern(r"\*{3,}"));
 
 fn pattern(text: &str) -> Regex {
@@ -119,12 +120,14 @@ impl Privacy {
         sent: &[u8],
         outgoing: &[u8],
     ) -> Result<Option<Placeholder>, Error> {
-        if let Some(placeholder) = passed_on(sent, outgoing, &data.detector) {
+        let sent = MARKDOWN_ESCAPE.replace_all(sent, b"$1");
+        let outgoing = MARKDOWN_ESCAPE.replace_all(outgoing, b"$1");
+        if let Some(placeholder) = passed_on(&sent, &outgoing, &data.detector) {
             return Ok(Some(placeholder));
         }
         let tenant = data.scope.tenant;
         let now = self.0.clock.now();
-        let forms = Vec::from_iter(possible_forms(sent, &data.detector));
+        let forms = Vec::from_iter(possible_forms(&sent, &data.detector));
         for some in forms.chunks(ROWS_AT_ONCE) {
             let keys = Vec::from_iter(some.iter().map(|form| PlaceholderRow::key(data, form)));
             let rows = self.0.store.run_borrowing(|tx| {

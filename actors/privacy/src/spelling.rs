@@ -1,9 +1,10 @@
-//! How a value was written in a JSON file, so that a file that is written back keeps its bytes.
+//! How a value was written in a file, so that a file that is written back keeps its bytes.
 //!
-//! A tool returns such a file as JSON inside a JSON string, and the detector decodes both levels. `"Ren\u00e9"` and `"René"` are then one
-//! value, but the file must get back what it had.
+//! A tool returns a JSON file as JSON inside a JSON string, and the detector decodes both levels. `"Ren\u00e9"` and `"René"` are then one
+//! value, but the file must get back what it had. The same holds for `ada%40example.org` in a URL.
 
 use aesp_detect::Finding;
+use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
 
 use crate::mask::escaped;
@@ -16,29 +17,49 @@ const QUOTE: &str = "\\\"";
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Spelling {
     pub(crate) text: String,
-    /// How many JSON strings enclosed it.
-    depth: u8,
+    encoding: Encoding,
+}
+
+#[derive(Clone, Copy, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Encoding {
+    /// JSON's escapes, inside this many strings.
+    Json {
+        depth: u8,
+    },
+    Percent,
 }
 
 impl Spelling {
     /// Returns how a finding was written, if that differs from its value.
     pub(crate) fn of(raw: &[u8], finding: &Finding) -> Option<Self> {
-        if finding.depth < 2 {
+        let written = std::str::from_utf8(&raw[finding.span.clone()]).ok()?;
+        if written == finding.value {
             return None;
         }
-        let text = unescaped(std::str::from_utf8(&raw[finding.span.clone()]).ok()?)?;
-        if text == finding.value {
-            return None;
+        let decoded = (0..finding.depth).try_fold(written.to_owned(), |text, _| unescaped(&text))?;
+        if decoded != finding.value {
+            // Otherwise it is the part of a value that one chunk of a stream has.
+            let is_percent_encoded = percent_decode_str(&decoded).decode_utf8_lossy() == finding.value;
+            return is_percent_encoded.then_some(Self { text: decoded, encoding: Encoding::Percent });
         }
-        // A stream's chunk may have only a part of the value.
-        let value = (1..finding.depth).try_fold(text.clone(), |text, _| unescaped(&text))?;
-        (value == finding.value).then_some(Self { text, depth: finding.depth })
+        let text = unescaped(written)?;
+        let encoding = Encoding::Json { depth: finding.depth };
+        (text != finding.value).then_some(Self { text, encoding })
     }
 
-    /// Returns the text to put in place of a token, if the token stands in JSON as the value did: in a whole file, or in a piece of one.
+    /// Returns the text to put in place of a token, if the token stands as the value did: in a whole file, or in a piece of one.
     pub(crate) fn at(&self, raw: &[u8], token: &Finding) -> Option<String> {
-        let is_in_piece = token.depth == 1 && follows_member_name(&raw[..token.span.start]);
-        (token.depth == self.depth || is_in_piece).then(|| escaped(&self.text, 1))
+        match self.encoding {
+            Encoding::Json { depth } => {
+                let is_in_piece = token.depth == 1 && follows_member_name(&raw[..token.span.start]);
+                (token.depth == depth || is_in_piece).then(|| escaped(&self.text, 1))
+            }
+            Encoding::Percent => {
+                let is_whole_argument = token.start == 0 && raw.get(token.span.end) == Some(&b'"');
+                (!is_whole_argument).then(|| escaped(&self.text, token.depth))
+            }
+        }
     }
 }
 

@@ -28,10 +28,13 @@ async fn a_file_comes_back_byte_for_byte() {
         "DEBUG=false\r\nADMIN=marit@post.example\r\nDB_PASSWORD=Wint3r\\Otter\r\n",
         r#"{"last_name": "Ren\u00e9e", "password": "Wint3r\/\"Otter\\9"}"#,
         r#"[{"last_name": "Renée"}, {"last_name": "Ren\u00E9e"}, {"last_name": "Ren\u00e9e"}]"#,
+        r#"{"marit@post.example": {"plan": "gold"}}"#,
+        "https://shop.example/leave?email=marit%2Bnews%40post.example&x=1",
+        r#"{"link": "mailto:marit%40post.example"}"#,
         r#"{"inner": "{\"password\": \"Wint3r\\\"Otter\"}"}"#,
     ] {
         let seen = fixture.read(file, Action::Tokenize).await;
-        assert!(!seen.contains("Otter") && !seen.contains("Ren"), "{seen}");
+        assert!(!["Otter", "Ren", "marit"].iter().any(|value| seen.contains(value)), "{seen}");
         assert_eq!(fixture.write(&seen).await, file);
     }
 }
@@ -50,6 +53,14 @@ async fn a_piece_of_a_json_file_gets_its_escapes_and_an_argument_the_plain_value
 }
 
 #[tokio::test]
+async fn an_address_from_a_url_is_decoded_where_it_is_a_whole_argument() {
+    let fixture = Fixture::new().await;
+    let seen = fixture.read("mailto:marit%2Bnews%40post.example", Action::Tokenize).await;
+    let token = seen.strip_prefix("mailto:").unwrap();
+    assert_eq!(fixture.write(token).await, "marit+news@post.example");
+}
+
+#[tokio::test]
 async fn every_placeholder_that_was_given_is_recognised() {
     for action in MASKS {
         for file in [
@@ -62,6 +73,9 @@ async fn every_placeholder_that_was_given_is_recognised() {
             let seen = fixture.read(file, action).await;
             assert_ne!(seen, file);
             assert!(fixture.placeholder_in(&seen).await.is_some(), "{seen}");
+            let markdown =
+                seen.replace('_', r"\_").replace('*', r"\*").replace('[', r"\[").replace(']', r"\]");
+            assert!(fixture.placeholder_in(&markdown).await.is_some(), "{markdown}");
         }
     }
 }

@@ -8,7 +8,7 @@ use super::{Officer, assert_masked, import_stub};
 #[tokio::test]
 async fn lists_show_no_value_and_what_they_name_can_still_be_used() {
     let world = World::new().await.unwrap();
-    let to = json!({ "type": "string", "default": "charles@example.org" });
+    let to = json!({ "type": "string", "default": "charles@example.org", "enum": ["charles@example.org"] });
     let schema =
         json!({ "type": "object", "properties": { "to": to, "last_name": { "title": "Last Name" } } });
     let uri = "crm://customers/ada@example.org";
@@ -39,6 +39,9 @@ async fn lists_show_no_value_and_what_they_name_can_still_be_used() {
     let tools = list("tools").await;
     let mail = tools.iter().find(|tool| tool["name"] == "mail").unwrap();
     assert_eq!(mail["inputSchema"]["properties"]["last_name"]["title"], "Last Name");
+    let refusal = client.call("mail", json!({ "to": "nobody" }), json!({})).await.unwrap();
+    assert_eq!(refusal["_meta"]["aesp/error"]["code"], "SCHEMA_VIOLATION", "{refusal}");
+    assert!(!refusal.to_string().contains("charles"), "{refusal}");
     let resources = list("resources").await;
     let (plans, customer): (Vec<_>, Vec<_>) = resources.iter().partition(|one| one["name"] == "plans");
     assert_eq!(plans[0]["uri"], "crm://plans");
