@@ -218,7 +218,7 @@ async fn export_names_what_it_leaves_out() {
     assert_eq!(source.run("tenant config get notification.webhook_secret").await["is_default"], false);
 
     let actions =
-        "tenant.read,alert.read,policy.*,role.list,contract.list,cost.read,principal.list,approval.list";
+        "tenant.read,alert.read,policy.*,role.list,contract.list,budget.list,principal.list,approval.list";
     source.run(&format!("role create exporter --grant {actions}=*")).await;
     let created = source.run("account create pipeline --role exporter").await;
     let pipeline = Terminal { key: created["api_key"].as_str().unwrap(), ..source };
