@@ -74,15 +74,8 @@ impl Cluster {
         back.query_pairs().find(|(name, _)| name == "code").unwrap().1.into_owned()
     }
 
-    /// Returns nothing for `invalid_grant`.
     async fn token_endpoint(&self, node: usize, form: &[(&str, &str)]) -> Option<Tokens> {
-        let answer = self.http.post(self.url(node, "/oauth/token")).form(form).send().await.unwrap();
-        let answer: Value = answer.json().await.unwrap();
-        if answer["error"] == "invalid_grant" {
-            return None;
-        }
-        let text = |field: &str| answer[field].as_str().unwrap_or_else(|| panic!("{answer}")).to_owned();
-        Some(Tokens { access: text("access_token"), refresh: text("refresh_token") })
+        tokens_for(self.http.post(self.url(node, "/oauth/token")).form(form)).await
     }
 
     async fn redeem(&self, client: &str, code: &str) -> Option<Tokens> {
@@ -104,6 +97,12 @@ impl Cluster {
         let form =
             [("grant_type", "refresh_token"), ("refresh_token", &tokens.refresh), ("client_id", client)];
         self.token_endpoint(node, &form).await
+    }
+
+    async fn refresh_by_basic(&self, client: &str, tokens: &Tokens) -> Option<Tokens> {
+        let form = [("grant_type", "refresh_token"), ("refresh_token", &tokens.refresh)];
+        let request = self.http.post(self.url(0, "/oauth/token")).basic_auth(client, Some(""));
+        tokens_for(request.form(&form)).await
     }
 
     async fn api_login(&self) -> Tokens {
@@ -169,6 +168,16 @@ impl Cluster {
     }
 }
 
+/// Returns nothing for `invalid_grant`.
+async fn tokens_for(request: RequestBuilder) -> Option<Tokens> {
+    let answer: Value = request.send().await.unwrap().json().await.unwrap();
+    if answer["error"] == "invalid_grant" {
+        return None;
+    }
+    let text = |field: &str| answer[field].as_str().unwrap_or_else(|| panic!("{answer}")).to_owned();
+    Some(Tokens { access: text("access_token"), refresh: text("refresh_token") })
+}
+
 fn cookies(response: &Response) -> String {
     let set = response.headers().get_all("set-cookie").iter();
     let pairs = set.map(|value| value.to_str().unwrap().split(';').next().unwrap());
@@ -202,6 +211,39 @@ async fn processes_of_one_oauth_client_share_a_login() {
     let first = cluster.oauth_login(&editor).await;
     cluster.refresh(0, &editor, &first).await.unwrap();
     assert!(cluster.refresh_by_grpc(1, &first).await.is_none(), "the API is another client");
+}
+
+#[tokio::test]
+async fn another_client_is_refused_without_spending_the_token() {
+    let cluster = Cluster::new().await;
+    // Without a grace period, a token that a refusal had spent would not work again.
+    cluster.set("logins.refresh_grace_seconds", "0").await;
+    let editor = cluster.register("editor").await;
+    let other = cluster.register("other").await;
+    let mut tokens = cluster.oauth_login(&editor).await;
+    for node in 0..3 {
+        assert!(cluster.refresh(node, &other, &tokens).await.is_none());
+        assert!(cluster.refresh_by_basic(&other, &tokens).await.is_none());
+        assert_eq!(cluster.open_link(node, &tokens).await.status(), 401);
+        assert_eq!(cluster.accepted_at(&tokens).await, 3);
+        tokens = cluster.refresh(node, &editor, &tokens).await.unwrap();
+    }
+
+    let form = [("grant_type", "refresh_token"), ("refresh_token", &tokens.refresh)];
+    let unnamed = cluster.token_endpoint(0, &form).await.expect("a request may omit the client's id");
+    let unnamed = cluster.refresh_by_grpc(1, &unnamed).await.unwrap();
+    assert!(cluster.refresh(2, &other, &unnamed).await.is_none(), "the login stays the editor's");
+    assert!(cluster.refresh_by_basic(&editor, &unnamed).await.is_some());
+}
+
+#[tokio::test]
+async fn a_login_without_a_client_goes_to_the_first_that_names_itself() {
+    let cluster = Cluster::new().await;
+    let first = cluster.api_login().await;
+    let second = cluster.refresh(0, "urn:editor", &first).await.unwrap();
+    assert!(cluster.refresh(1, "urn:other", &second).await.is_none());
+    let third = cluster.refresh_by_basic("urn%3Aeditor", &second).await.unwrap();
+    assert!(cluster.refresh_by_basic("urn:editor", &third).await.is_some());
 }
 
 #[tokio::test]

@@ -31,6 +31,9 @@ pub enum Refusal {
     /// It was replaced and has no grace period left, so somebody else may have it.
     #[error("refresh token was used before")]
     Reused,
+    /// It was issued to another OAuth client, for which it stays valid.
+    #[error("refresh token was issued to another client")]
+    OtherClient,
     /// Its time is over.
     #[error("expired")]
     Expired,

@@ -26,18 +26,25 @@ pub enum RefreshClient {
     OAuth(String),
     /// The console, with the token of its cookie.
     Console,
-    /// The holder of a console login link or an authorisation code. These pass through a browser's address bar, so they have no grace period.
-    SingleUse,
+    /// The holder of a console login link.
+    Link,
+    /// The OAuth client of this id, with an authorisation code.
+    Code(String),
 }
 
 impl RefreshClient {
+    /// Tells whether the token has passed through a browser's address bar, and so has no grace period.
+    pub(crate) fn is_single_use(&self) -> bool {
+        matches!(self, Self::Link | Self::Code(_))
+    }
+
     /// Returns what the row keeps of a client that has a grace period.
     fn fingerprint(&self, keys: &TenantKeys) -> Option<Fingerprint> {
         let name = match self {
             Self::Api => "api".to_owned(),
             Self::OAuth(id) => format!("oauth:{id}"),
             Self::Console => "console".to_owned(),
-            Self::SingleUse => return None,
+            Self::Link | Self::Code(_) => return None,
         };
         Some(Fingerprint::of_client(keys, &name))
     }

@@ -138,6 +138,7 @@ pub(crate) async fn begin_family(
         family: Fingerprint::of_family(&keys, &token),
         current: Fingerprint::of(&keys, &token),
         grace: Grace::default(),
+        client: None,
         generation: 0,
         created_at: now,
         refreshed_at: None,

@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use aesp_proto::{PrincipalId, TenantId, Timestamp, TokenId};
-use aesp_storage::Transaction;
+use aesp_storage::{TenantKeys, Transaction};
 
 use crate::{
     ClientKey, Error, Grant, Principal, RefreshClient, RefreshTerms, RefreshToken, Refusal,
@@ -17,7 +17,7 @@ use crate::{
 pub struct ReuseRules {
     /// For how long after its replacement a token still gets the current one.
     pub grace: Duration,
-    /// Whether any other reuse ends the login. That of a [single-use](RefreshClient::SingleUse) token always does.
+    /// Whether any other reuse ends the login. That of a [link](RefreshClient::Link) or a [code](RefreshClient::Code) always does.
     pub ends_login: bool,
 }
 
@@ -58,7 +58,8 @@ impl Reuse {
 /// login. A family that is bound to no key yet is bound to the one that is shown with its current token.
 ///
 /// # Errors
-/// [`Error::Credentials`], the same to the client for an unknown, wrong, expired and revoked token; the store's.
+/// [`Error::Credentials`], the same to the client for an unknown, wrong, expired and revoked token, and for another OAuth client's;
+/// the store's.
 ///
 /// Source: RFC 9700 §4.14.2 (refresh token rotation).
 pub async fn refresh(
@@ -80,6 +81,7 @@ pub async fn refresh(
     let key = binding(&row, lifetime.key);
     let is_current = row.current.matches(&Fingerprint::of(&keys, token));
     let current = if is_current {
+        bind_client(&mut row, &keys, client)?;
         row.generation += 1;
         row.grace.replace(&keys, &presented)?
     } else {
@@ -87,7 +89,7 @@ pub async fn refresh(
             // Another key is another client.
             Some(current) if key == row.key => current,
             _ => {
-                let ended = rules.ends_login || *client == RefreshClient::SingleUse;
+                let ended = rules.ends_login || client.is_single_use();
                 let reuse = Reuse { tenant, principal: row.principal, family, ended };
                 if ended {
                     end_family(tx, tenant, family, row, now).await?;
@@ -115,6 +117,23 @@ pub async fn refresh(
         key,
     });
     Ok(if is_current { Refresh::Granted(grant) } else { Refresh::Repeated(grant) })
+}
+
+/// Binds a login to the first OAuth client that names itself, and refuses other clients from then on.
+///
+/// A caller that names no client passes: released programs may omit the id, and it is no secret.
+///
+/// Source: RFC 6749 §6.
+fn bind_client(row: &mut RefreshFamilyRow, keys: &TenantKeys, client: &RefreshClient) -> Result<(), Error> {
+    let is_allowed = match client {
+        RefreshClient::Api => true,
+        RefreshClient::Console | RefreshClient::Link => row.client.is_none(),
+        RefreshClient::OAuth(id) | RefreshClient::Code(id) => {
+            let named = Fingerprint::of_client(keys, id);
+            row.client.get_or_insert_with(|| named.clone()).matches(&named)
+        }
+    };
+    if is_allowed { Ok(()) } else { Err(Error::Credentials(Refusal::OtherClient)) }
 }
 
 /// Returns the key that a client which has shown `shown` wants the family's tokens bound to.

@@ -169,6 +169,9 @@ pub(crate) struct RefreshFamilyRow {
     /// The tokens before it that may come again.
     #[serde(default, skip_serializing_if = "Grace::is_empty")]
     pub(crate) grace: Grace,
+    /// Of the OAuth client that the tokens are issued to, from the first request that names one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) client: Option<Fingerprint>,
     /// How many tokens came before the current one.
     pub(crate) generation: u64,
     pub(crate) created_at: Timestamp,

@@ -143,7 +143,7 @@ pub(super) async fn log_in(
             authentication.authenticate_user(user(tenant, method)).await
         }
         Credentials::Link { token } => {
-            authentication.refresh_token(refresh::request(token, RefreshClient::SingleUse)).await
+            authentication.refresh_token(refresh::request(token, RefreshClient::Link)).await
         }
         Credentials::Provider { tenant, provider } => {
             let (address, pending) =

@@ -114,7 +114,7 @@ impl Server {
             verifier: shown.need("code_verifier")?,
         };
         let token = Code::redeem(shown, &seal, self.front.handles.clock.now())?;
-        self.by_refresh(headers, peer, token, RefreshClient::SingleUse).await
+        self.by_refresh(headers, peer, token, RefreshClient::Code(shown.client_id.to_owned())).await
     }
 
     async fn by_refresh(
@@ -177,13 +177,13 @@ impl Server {
 
 /// Returns the client that a request names, in its form or its header.
 fn refreshing_client(headers: &HeaderMap, parameters: &Parameters) -> RefreshClient {
-    let id = parameters.get("client_id").map(str::to_owned).or_else(|| Some(basic(headers)?.client_id));
+    let id = parameters.get("client_id").map(str::to_owned).or_else(|| basic(headers)?.client_id);
     id.map_or(RefreshClient::Api, RefreshClient::OAuth)
 }
 
 /// A client's credentials in the `Authorization` header.
 struct Basic {
-    client_id: String,
+    client_id: Option<String>,
     secret: String,
 }
 
@@ -191,7 +191,8 @@ struct Basic {
 fn basic(headers: &HeaderMap) -> Option<Basic> {
     let pair = credentials(headers, "Basic")?;
     let pair = String::from_utf8(BASE64.decode(pair.as_bytes()).ok()?).ok()?;
-    // API keys have no character that a form would write otherwise, and an id is only compared with itself.
-    let (client_id, secret) = pair.split_once(':')?;
-    Some(Basic { client_id: client_id.to_owned(), secret: secret.to_owned() })
+    // An API key has no colon, nor any character that a form escapes. An id may be a URL.
+    let (escaped_id, secret) = pair.rsplit_once(':')?;
+    let form = Parameters::read(&format!("client_id={escaped_id}")).ok()?;
+    Some(Basic { client_id: form.get("client_id").map(str::to_owned), secret: secret.to_owned() })
 }

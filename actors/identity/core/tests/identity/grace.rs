@@ -111,6 +111,8 @@ async fn a_token_alone_does_not_determine_its_successor() {
 struct Model {
     /// When each token but the newest was replaced, and by whom.
     replaced: Vec<(Timestamp, RefreshClient)>,
+    /// The first OAuth client that got a token.
+    client_id: Option<String>,
     key: Option<ClientKey>,
     used_at: Timestamp,
     ends_at: Timestamp,
@@ -123,7 +125,7 @@ impl Model {
         if self.logged_out {
             return Outcome::Refused;
         }
-        let single_use = caller.client == RefreshClient::SingleUse;
+        let single_use = matches!(caller.client, RefreshClient::Link | RefreshClient::Code(_));
         let since = &self.replaced[number..];
         if let Some((at, _)) = since.first() {
             let same_client = since.iter().all(|(_, by)| *by == caller.client) && caller.key == self.key;
@@ -135,6 +137,15 @@ impl Model {
         }
         let expired = now.since(self.used_at) >= lifetime().idle || now >= self.ends_at;
         if self.revoked || expired || (self.key.is_some() && self.key != caller.key) {
+            return Outcome::Refused;
+        }
+        let named = match &caller.client {
+            RefreshClient::OAuth(id) | RefreshClient::Code(id) => Some(id.clone()),
+            _ => None,
+        };
+        if self.client_id.is_none() {
+            self.client_id = named;
+        } else if self.client_id != named && caller.client != RefreshClient::Api {
             return Outcome::Refused;
         }
         self.used_at = now;
@@ -157,7 +168,8 @@ fn any_caller(entropy: &Entropy) -> Caller {
         RefreshClient::OAuth("api".into()),
         RefreshClient::OAuth("editor".into()),
         RefreshClient::Console,
-        RefreshClient::SingleUse,
+        RefreshClient::Link,
+        RefreshClient::Code("editor".into()),
     ];
     let keys = [None, None, None, Some(ClientKey::Dpop([1; 32])), Some(ClientKey::Dpop([2; 32]))];
     Caller { client: clients[below(entropy, clients.len())].clone(), key: keys[below(entropy, keys.len())] }
@@ -170,6 +182,7 @@ async fn history(seed: u64) -> Vec<Outcome> {
     let world = login.world.clone();
     let mut model = Model {
         replaced: Vec::new(),
+        client_id: None,
         key: None,
         used_at: world.now(),
         ends_at: world.now().plus(lifetime().total),
