@@ -31,7 +31,7 @@ pub(crate) enum Access {
         #[arg(long)]
         justification: String,
         /// How long the access lasts, such as 8h or 90d [default: no expiry].
-        #[arg(long = "for")]
+        #[arg(long = "for", value_parser = duration)]
         time: Option<Wait>,
         /// Request it for a service account that you own, by name or id [default: yourself].
         #[arg(long = "to", default_value = "", value_name = "ACCOUNT")]
@@ -156,4 +156,13 @@ impl Access {
             Self::Review(review) => review.run(ctx).await,
         }
     }
+}
+
+/// Refuses 0 seconds, which the Host reads as no expiry.
+fn duration(text: &str) -> Result<Wait, String> {
+    let time = text.parse::<Wait>().map_err(|error| error.to_string())?;
+    if time.0.as_secs() == 0 {
+        return Err("use at least 1m, or omit --for to request access without expiry".into());
+    }
+    Ok(time)
 }

@@ -34,11 +34,19 @@ pub(crate) struct Activate {
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     prefix: Option<String>,
     /// Activate only if the stored contract has this digest, which ensures that it is what was reviewed. Single version only.
-    #[arg(long)]
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     digest: Option<String>,
-    /// Activate for this percentage of sessions; the others keep their current version. Single version only.
-    #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..=99))]
-    share: u32,
+    /// Activate for this percentage of sessions, 1 to 99; the others keep their current version. Single version only.
+    #[arg(long, value_parser = share)]
+    share: Option<u32>,
+}
+
+/// Refuses 0, which the Host reads as all sessions.
+fn share(text: &str) -> Result<u32, &'static str> {
+    match text.parse() {
+        Ok(percent @ 1..=99) => Ok(percent),
+        _ => Err("use 1 to 99, or omit --share to activate for all sessions"),
+    }
 }
 
 /// What became of some drafts.
@@ -128,12 +136,12 @@ impl Activate {
                 expected_digest: HEXLOWER_PERMISSIVE.decode(digest.as_bytes()).map_err(|_| {
                     Failure::usage("--digest is not hexadecimal", "take it from aesp tool show")
                 })?,
-                share_percent: self.share,
+                share_percent: self.share.unwrap_or_default(),
             };
             return ctx
                 .show("EnterpriseToolContract", ctx.client()?.catalog().activate_contract(request).await?);
         }
-        if self.digest.is_some() || self.share > 0 {
+        if self.digest.is_some() || self.share.is_some() {
             return Err(Failure::usage(
                 "--digest and --share are for one version",
                 "aesp tool activate NAME VERSION",

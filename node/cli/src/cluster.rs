@@ -1,5 +1,5 @@
 use aesp_proto::v1;
-use clap::Subcommand;
+use clap::{Subcommand, builder::NonEmptyStringValueParser};
 use serde_json::json;
 
 use super::{console::Format, context::Context, failure::Failure};
@@ -48,7 +48,7 @@ pub(crate) enum Cluster {
     /// Create a token that lets one new node join with aesp node join. The token is shown once.
     JoinToken {
         /// The only node name that can join with the token [default: any name that no live node has].
-        #[arg(long)]
+        #[arg(long, value_parser = NonEmptyStringValueParser::new())]
         node: Option<String>,
         /// A host name or address at which clients will reach the node, for its certificate; may be repeated.
         #[arg(long = "host", value_name = "NAME")]

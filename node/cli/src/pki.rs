@@ -5,7 +5,7 @@ use std::{
 
 use aesp_node_ops::init::{Authority, Error, Subject};
 use aesp_proto::{Clock, Entropy, SystemClock, v1};
-use clap::Subcommand;
+use clap::{Subcommand, builder::NonEmptyStringValueParser};
 use serde_json::{Value, json};
 
 use super::{config, context::Context, failure::Failure, keep::Keep};
@@ -18,7 +18,7 @@ pub(crate) enum Pki {
     /// Renew node certificates now, with new keys, on nodes that have automatic renewal.
     Renew {
         /// Only this node.
-        #[arg(long)]
+        #[arg(long, value_parser = NonEmptyStringValueParser::new())]
         node: Option<String>,
     },
     /// Get a client or Runtime certificate from Vault, OpenBao or an ACME server, and keep renewing it until stopped.

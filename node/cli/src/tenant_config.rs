@@ -15,7 +15,7 @@ pub(crate) enum TenantConfig {
     Set {
         key: String,
         value: String,
-        /// Change the value only if this is its current version.
+        /// Change the value only if this is its current version; 0 for any version.
         #[arg(long, default_value_t = 0, hide_default_value = true)]
         expected_version: u32,
         /// A comment to store in the history.

@@ -219,9 +219,16 @@ async fn a_canary_keeps_what_is_omitted_and_no_shadow_ends_it() {
     let ann = world.acme.account("ann", &[]).await.unwrap().principal.principal_id;
     terminal.write("quiet.cedar", NO_ECHO);
     terminal.run("policy apply quiet.cedar").await;
+    for nobody in ["--canary 0", "--canary 0 --shadow", "--canary 0 --for ''", "--for ''"] {
+        let refusal = terminal.fails(&format!("policy activate quiet {nobody}")).await;
+        assert!(refusal.contains("--for PRINCIPAL"), "{nobody}: {refusal}");
+    }
+    call(&session, "echo", json!({})).await.unwrap();
     let steps = [
         ("--shadow", json!([100, []])),
         ("--for ann", json!([0, [ann]])),
+        ("--canary 20", json!([20, [ann]])),
+        ("--canary 0", json!([0, [ann]])),
         ("--canary 10", json!([10, [ann]])),
         ("--for ''", json!([10, []])),
         ("--canary 100", json!([100, []])),
@@ -235,6 +242,24 @@ async fn a_canary_keeps_what_is_omitted_and_no_shadow_ends_it() {
     terminal.run("policy rollback quiet").await;
     terminal.run("policy activate quiet --shadow").await;
     call(&session, "echo", json!({})).await.unwrap();
+}
+
+#[tokio::test]
+async fn zero_or_an_empty_value_does_not_stand_for_everything() {
+    let world = World::new().await.unwrap();
+    let terminal = Terminal::of(&world);
+    for (line, expected) in [
+        ("tool activate pay 1.1.0 --share 0", "omit --share"),
+        ("tool activate pay 1.1.0 --digest ''", "a value is required"),
+        ("access request --role agent --justification audit --for 0s", "omit --for"),
+        ("access request --role agent --justification audit --for 500ms", "omit --for"),
+        ("cluster join-token --node ''", "a value is required"),
+        ("pki renew --node ''", "a value is required"),
+        ("privacy consent withdraw --subject ann --purpose ''", "a value is required"),
+    ] {
+        let refusal = terminal.fails(line).await;
+        assert!(refusal.contains(expected), "{line}: {refusal}");
+    }
 }
 
 #[tokio::test]

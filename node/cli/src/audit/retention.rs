@@ -35,7 +35,7 @@ pub(crate) struct Set {
     /// Days to keep events that match no rule; 0 for forever.
     #[arg(long, value_name = "DAYS")]
     standard_days: Option<u32>,
-    /// Fail unless this is the current version of the rules.
+    /// Fail unless this is the current version of the rules; 0 for any version.
     #[arg(long, default_value_t = 0, hide_default_value = true, value_name = "VERSION")]
     expect: u64,
     /// Reset what is omitted: no rules, and the platform's days.

@@ -9,7 +9,7 @@ use crate::{context::Context, failure::Failure, update};
 /// Whom a version is tried with.
 #[derive(Args, Debug)]
 pub(crate) struct Canary {
-    /// Apply the version to only this percentage of sessions. If it is a canary already, its principals stay.
+    /// Apply the version to only this percentage of sessions; 0 needs principals. If it is a canary already, its principals stay.
     #[arg(long = "canary", value_name = "PERCENT")]
     percent: Option<u32>,
     /// Always apply the version to these principals, by name or id; "" for none. If it is a canary already, its percentage stays.
@@ -29,7 +29,7 @@ impl Canary {
         version: &str,
     ) -> Result<Option<v1::PolicyCanary>, Failure> {
         let shadow = self.shadow;
-        if self.percent.unwrap_or(0) == 0 && self.principals.is_empty() {
+        if self.percent.is_none() && self.principals.is_empty() {
             return Ok(shadow.then(|| v1::PolicyCanary { percent: 100, shadow, ..Default::default() }));
         }
         let mut canary = v1::PolicyCanary { shadow, ..Default::default() };
@@ -43,6 +43,14 @@ impl Canary {
         update::replace_value(&mut canary.percent, self.percent);
         update::replace_list(&mut canary.principal_ids, self.principals);
         canary.principal_ids.retain(|principal| !principal.is_empty());
+        if canary.percent == 0 && canary.principal_ids.is_empty() {
+            return Err(Failure::usage(
+                "a canary of 0 percent without principals applies to nobody",
+                format!(
+                    "give --canary 1 to 100 or --for PRINCIPAL, or omit both to activate for everybody; to end a canary: aesp policy rollback {policy}"
+                ),
+            ));
+        }
         Ok(Some(canary))
     }
 }

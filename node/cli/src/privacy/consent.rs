@@ -7,7 +7,7 @@ use aesp_proto::{
     Clock, SystemClock,
     v1::{self, LegalBasis},
 };
-use clap::{Args, Subcommand};
+use clap::{Args, Subcommand, builder::NonEmptyStringValueParser};
 
 use crate::{context::Context, failure::Failure, file, progress, update::readable, when};
 
@@ -26,7 +26,7 @@ pub(crate) enum Consent {
         #[arg(long)]
         subject: String,
         /// The purpose [default: every purpose that has a record].
-        #[arg(long)]
+        #[arg(long, value_parser = NonEmptyStringValueParser::new())]
         purpose: Option<String>,
     },
     /// Show a subject's records.
