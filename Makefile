@@ -128,6 +128,7 @@ console: debug ## Lints the console, checks its types against the REST API, and 
 compatible: debug ## Checks that no released RPC, field, route, command, flag, configuration key or metric is gone, or undocumented.
 	scripts/check-compatible $(CARGO_TARGET_DIR)/debug/aesp
 	scripts/check-reference $(CARGO_TARGET_DIR)/debug/aesp
+	scripts/check-messages $(CARGO_TARGET_DIR)/debug/aesp
 
 test-mcp-servers: ## Imports a dozen popular MCP servers, and compares their tools with what the Host lists. They get no network.
 	@scripts/setup test

@@ -65,16 +65,18 @@ impl Host for Node {
         };
         let (what, list) = match measure.action {
             Action::QuarantineTool if !view.catalog.all().any(|tool| tool.contract().name() == target) => {
-                ("tool", "contract")
+                ("tool", "aesp tool list")
             }
-            Action::Webhook if !self.receivers.iter().any(serves) => ("webhook receiver", "alert receivers"),
+            Action::Webhook if !self.receivers.iter().any(serves) => {
+                ("webhook receiver", "aesp alert receivers list")
+            }
             action if action.is_of_principal() && view.identity.principal(principal(target)?).is_none() => {
-                ("principal", "account")
+                ("principal", "aesp account list")
             }
             _ => return Ok(()),
         };
         Err(Error::new(ErrorCode::NotFound, format!("there is no {what} {target:?}"))
-            .remedy(format!("list them: aesp {list} list")))
+            .remedy(format!("list them: {list}")))
     }
 
     async fn effect(

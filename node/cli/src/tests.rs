@@ -25,57 +25,6 @@ fn the_commands_that_ask_first_exist() {
     }
 }
 
-/// Returns the first word of a command in a message that the command line doesn't know. The sentence may go on after the command.
-fn unknown_word<'a>(root: &clap::Command, text: &'a str) -> Option<&'a str> {
-    let mut words = text.split(['"', '`', ',', ';', ':', '.', '(', ')', '\\']).next()?.split(' ').peekable();
-    let mut at = root.find_subcommand(words.next()?)?;
-    while let Some(inner) = words.peek().and_then(|word| at.find_subcommand(word)) {
-        at = inner;
-        words.next();
-    }
-    if at.is_subcommand_required_set() {
-        return words.next().filter(|word| word.starts_with(char::is_lowercase));
-    }
-    let known = |flag: &str| {
-        let mut all = at.get_arguments().chain(root.get_arguments());
-        all.any(|arg| arg.get_long_and_visible_aliases().is_some_and(|names| names.contains(&flag)))
-    };
-    let flags = words.take_while(|word| !["or", "and", "then", "aesp", "--"].contains(word));
-    flags
-        .filter_map(|word| word.strip_prefix("--")?.split('=').next())
-        .find(|flag| *flag != "help" && !known(flag))
-}
-
-#[test]
-fn every_remedy_and_hint_names_a_command_that_exists() {
-    let root = command();
-    assert_eq!(unknown_word(&root, "audit search --event-type X"), Some("event-type"));
-    assert_eq!(unknown_word(&root, "config list"), Some("list"));
-    let repository = std::path::Path::new(env!("AESP_REPOSITORY"));
-    let mut paths: Vec<_> =
-        ["actors", "cluster", "node", "proto", "storage"].map(|folder| repository.join(folder)).into();
-    let (mut seen, mut wrong) = (0, Vec::new());
-    while let Some(path) = paths.pop() {
-        if path.is_dir() {
-            paths.extend(std::fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
-        } else if path.extension().is_some_and(|kind| kind == "rs" || kind == "toml") {
-            // Byte strings are the labels of signatures and keys.
-            for line in
-                std::fs::read_to_string(&path).unwrap().lines().filter(|line| !line.contains("b\"aesp "))
-            {
-                for text in line.split("aesp ").skip(1) {
-                    seen += 1;
-                    wrong.extend(
-                        unknown_word(&root, text).map(|word| format!("{}: {word}: {line}", path.display())),
-                    );
-                }
-            }
-        }
-        paths.retain(|path| path.file_stem().is_none_or(|name| name != "tests"));
-    }
-    assert!(wrong.is_empty() && seen > 100, "{seen} commands:\n{}", wrong.join("\n"));
-}
-
 #[test]
 fn usual_lines_are_understood() {
     for line in [

@@ -115,7 +115,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let proposal = Proposal { name, description, text, ..Proposal::default() };
         let (id, resource) = (TokenId::random(&self.base.entropy), format!("policy:{}", proposal.name));
         let granted = granted.noting(fields(id, version.as_ref(), None));
-        let in_order = self.in_order(&granted, Some("apply")).await;
+        let in_order = self.in_order(&granted, Some("aesp policy apply")).await;
         self.base.checked(&granted, &resource, in_order).await?;
         let (tested, review) =
             self.test(&granted, &resource, &proposal.text, &proposal.tests, proposal.guard_rail).await?;

@@ -156,19 +156,31 @@ async fn sinks(client: &Client) -> Vec<Check> {
 
 fn sink(sink: &v1::AuditSink) -> Check {
     let (name, lag) = (format!("audit sink {}", sink.name), Duration::from_millis(sink.lag_ms));
-    let row = |status, finding: String, verb: &str| {
-        Check::new(&name, status, finding, &format!("aesp audit sink {verb} {}", sink.name))
+    let row = |status, finding: String, command: &str| {
+        Check::new(&name, status, finding, &format!("{command} {}", sink.name))
     };
     let delivered: u64 = sink.nodes.iter().map(|node| node.delivered).sum();
     let refused: u64 = sink.nodes.iter().map(|node| node.refused).sum();
     if !sink.trouble.is_empty() {
-        row(Status::Failed, format!("{} takes no events: {}", sink.target, sink.trouble), "status")
+        row(
+            Status::Failed,
+            format!("{} takes no events: {}", sink.target, sink.trouble),
+            "aesp audit sink status",
+        )
     } else if lag > LATE {
-        row(Status::Warning, format!("it is {} behind", roughly(lag)), "status")
+        row(Status::Warning, format!("it is {} behind", roughly(lag)), "aesp audit sink status")
     } else if refused > 0 {
-        row(Status::Warning, format!("events rejected since the nodes started: {refused}"), "dead-letters")
+        row(
+            Status::Warning,
+            format!("events rejected since the nodes started: {refused}"),
+            "aesp audit sink dead-letters",
+        )
     } else if delivered == 0 {
-        row(Status::Skipped, "not checked: it has had no event since the nodes started".into(), "test")
+        row(
+            Status::Skipped,
+            "not checked: it has had no event since the nodes started".into(),
+            "aesp audit sink test",
+        )
     } else {
         Check::ok(&name, format!("{} takes events, {} behind", sink.target, roughly(lag)))
     }

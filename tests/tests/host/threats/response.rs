@@ -137,7 +137,8 @@ async fn each_action_holds_when_it_returns_and_ends_when_it_is_undone() {
     );
     undo(hold).await;
 
-    fails(officer.command("threat contain quarantine-tool nothing")).await;
+    let unknown = fails(officer.command("threat contain quarantine-tool nothing")).await;
+    assert!(unknown.contains("aesp tool list"), "{unknown}");
     assert!(fails(officer.command("threat contain suspend officer")).await.contains("last administrator"));
     officer.run("threat contain throttle assistant --calls-per-minute 1").await;
     works().await.unwrap();

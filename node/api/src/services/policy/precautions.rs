@@ -54,7 +54,7 @@ impl Policies {
             return Ok(());
         }
         let why = "in this tenant a version is simulated on at least one call, then runs in shadow, before it decides";
-        Err(Error::new(ErrorCode::StateConflict, why).remedy(format!("first: aesp policy {missing}")))
+        Err(Error::new(ErrorCode::StateConflict, why).remedy(format!("first: {missing}")))
     }
 }
 
@@ -69,9 +69,9 @@ pub(super) fn missing_stage(
         return None;
     }
     if !version.simulated {
-        return Some("simulate");
+        return Some("aesp policy simulate");
     }
     // A guard-rail has no shadow.
     let ready = version.shadowed || policy.guard_rail || canary.is_some_and(|canary| canary.shadow);
-    (!ready).then_some("activate --shadow")
+    (!ready).then_some("aesp policy activate --shadow")
 }
