@@ -4,7 +4,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use aesp_proto::{Redactor, chain};
+use aesp_proto::chain;
 use secrecy::{ExposeSecret, SecretString};
 use serde::Deserialize;
 use tokio::time::Instant;
@@ -46,9 +46,9 @@ impl Exchange {
         form.extend(self.parameters.iter().map(|(name, value)| (name.as_str(), value.as_str())));
         form.extend(secrets.iter().map(|(name, value)| (name.as_str(), value.expose_secret())));
         form.extend([("grant_type", GRANT), ("subject_token", subject.expose_secret())]);
-        let mut request =
-            self.endpoint.client()?.post(self.endpoint.url().clone()).timeout(PATIENCE).form(&form);
-        let mut redactor = Redactor::for_url(self.endpoint.url().as_str());
+        let client = self.endpoint.client()?;
+        let mut request = client.post(self.endpoint.url().clone()).timeout(PATIENCE).form(&form);
+        let mut redactor = self.endpoint.redactor(&client);
         for secret in secrets.values().chain([subject]) {
             redactor.add(secret.expose_secret());
         }

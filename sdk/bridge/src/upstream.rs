@@ -1,7 +1,8 @@
 use std::{fmt, path::PathBuf, time::Duration};
 
 use aesp_mcp::Abilities;
-use aesp_proto::redact_url;
+use aesp_proto::{Redactor, redact_url};
+use http::header::AUTHORIZATION;
 use reqwest::{Client, Url, redirect::Policy, tls};
 use secrecy::{ExposeSecret, SecretString};
 
@@ -63,6 +64,17 @@ impl McpEndpoint {
     /// Returns the whole URL, which is for requests only.
     pub(crate) fn url(&self) -> &Url {
         &self.url
+    }
+
+    /// Returns a redactor for the URL's secrets, and for the `Basic` credential that `client` makes of its user part.
+    pub(crate) fn redactor(&self, client: &Client) -> Redactor {
+        let mut redactor = Redactor::for_url(self.url.as_str());
+        if let Ok(request) = client.get(self.url.clone()).build()
+            && let Some(basic) = request.headers().get(AUTHORIZATION)
+        {
+            redactor.add(basic.to_str().unwrap_or_default());
+        }
+        redactor
     }
 
     /// Makes the client: TLS 1.3, and no other origin than the one that it was given.

@@ -47,7 +47,8 @@ impl Http {
     /// Reads the endpoint's secrets; nothing is sent yet.
     pub(crate) async fn new(endpoint: &McpEndpoint) -> Result<Self, Error> {
         let mut headers = HeaderMap::new();
-        let mut redactor = Redactor::for_url(endpoint.url().as_str());
+        let client = endpoint.client()?;
+        let mut redactor = endpoint.redactor(&client);
         for (name, value) in endpoint.headers.read().await? {
             redactor.add(value.expose_secret());
             let refused =
@@ -58,7 +59,7 @@ impl Http {
             headers.insert(key, value);
         }
         Ok(Self {
-            client: endpoint.client()?,
+            client,
             url: endpoint.url().clone(),
             headers,
             redactor: Arc::new(redactor),

@@ -71,6 +71,17 @@ async fn the_import_and_setup_show_no_secret_of_a_server_that_fails() {
 }
 
 #[tokio::test]
+async fn the_basic_credential_made_of_a_urls_user_part_is_not_shown() {
+    let world = World::new().await.unwrap();
+    let origin = mcp_mock::start().await;
+    for user in ["bob:canary-user-7d8", "bob:canary-%40%2F7d8", "canary-token-7d8"] {
+        let url = format!("{}/gone", origin.replace("://", &format!("://{user}@")));
+        let refused = fails(aesp_for(&world, &["import", "mcp", "--url", &url])).await;
+        assert_clean(&refused, "cannot serve /gone for [redacted]");
+    }
+}
+
+#[tokio::test]
 async fn a_bridge_shows_no_secret_in_its_log_or_to_callers() {
     let folder = tempfile::tempdir().unwrap();
     let origin = mcp_mock::start().await;
