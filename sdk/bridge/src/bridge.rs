@@ -26,7 +26,7 @@ pub struct BridgeOptions {
     /// Which of its tools are offered, and by which names.
     pub selection: Selection,
     /// The header, or the variable of a program, in which a caller's own credential is shown: it then has a server of its own, and a
-    /// call without a credential is refused. Without it, everybody is served by the one server.
+    /// call without a credential is refused. Without it, everybody is served by the one server, and a call with a credential is refused.
     pub shown_in: Option<String>,
     /// Where that credential is exchanged for the one that is shown; it is shown itself without.
     pub exchange: Option<Exchange>,

@@ -20,6 +20,9 @@ const PROGRESS: usize = 256;
 const NO_CREDENTIAL: &str = "the MCP server takes each caller's own credential (credential_in), but this contract names none; the tool did \
     not run. An administrator must import a new version: aesp import mcp --file FILE --contract 1.1.0 --activate. Each caller then runs: \
     aesp credential set NAME";
+const NO_CREDENTIAL_IN: &str = "this contract names the caller's own credential, but the bridge runs the MCP server without credential_in; \
+    the tool did not run. An administrator must add credential_in to the server's entry and restart the bridge, or activate a version \
+    that names no credential";
 
 pub(crate) type Outcome = Result<Box<RawValue>, ToolFailure>;
 
@@ -136,6 +139,9 @@ impl Pinned {
             // The shared server only lists the tools: its credential is not the caller's.
             let credential = context.credential.as_ref().ok_or_else(|| ToolFailure::new(NO_CREDENTIAL))?;
             return Box::pin(personal.end(context, credential, &self.behind.shape)).await;
+        }
+        if context.credential.is_some() {
+            return Err(ToolFailure::new(NO_CREDENTIAL_IN));
         }
         let mut shared = self.line.shared.clone();
         let open = |end: &Option<End>| end.as_ref().is_some_and(|end| !end.is_closed());

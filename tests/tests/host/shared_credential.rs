@@ -36,11 +36,11 @@ impl Files {
         Self { folder, personal, shared }
     }
 
-    fn start_bridge(&self, world: &World) -> Process {
+    fn start_bridge(&self, world: &World, file: &str) -> Process {
         let mut bridge = world.host.command();
         bridge.env("AESP_CLIENT_CERT", &world.certificate.certificate);
         bridge.env("AESP_CLIENT_KEY", &world.certificate.key);
-        bridge.args(["runtime", "mcp", "--runtime-id", "worker", "--file", &self.personal]);
+        bridge.args(["runtime", "mcp", "--runtime-id", "worker", "--file", file]);
         Process::start(bridge, &self.folder.path().join("bridge.log")).unwrap()
     }
 }
@@ -92,12 +92,27 @@ async fn a_contract_that_names_no_credential_is_refused_until_it_is_imported_aga
     let files = Files::new().await;
     let world = World::new().await.unwrap();
     import(&world, &files.shared, "1.0.0").await;
-    let _bridge = files.start_bridge(&world);
+    let _bridge = files.start_bridge(&world, &files.personal);
     store_credential(&world).await;
     all_answer(&world, "aesp import mcp --file FILE --contract 1.1.0").await;
 
     let refused = fails(aesp_for(&world, &["import", "mcp", "--file", &files.personal])).await;
     assert!(refused.contains("stored without the caller's credential"), "{refused}");
     import(&world, &files.personal, "1.1.0").await;
+    all_answer(&world, "Bearer of-the-agent").await;
+}
+
+#[tokio::test]
+async fn a_bridge_that_runs_without_credential_in_refuses_until_it_is_restarted() {
+    let files = Files::new().await;
+    let world = World::new().await.unwrap();
+    import(&world, &files.shared, "1.0.0").await;
+    let mut stale = files.start_bridge(&world, &files.shared);
+    import(&world, &files.personal, "1.1.0").await;
+    store_credential(&world).await;
+    all_answer(&world, "add credential_in to the server's entry and restart the bridge").await;
+
+    stale.stop().await.unwrap();
+    let _bridge = files.start_bridge(&world, &files.personal);
     all_answer(&world, "Bearer of-the-agent").await;
 }
