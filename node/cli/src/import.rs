@@ -1,5 +1,7 @@
 //! `aesp import`: creates draft contracts from ADM manifests and MCP servers.
 
+mod dropped;
+
 use std::{collections::HashSet, path::PathBuf};
 
 use aesp_bridge::list_tools_json;
@@ -61,7 +63,7 @@ pub(crate) enum Import {
 
 #[derive(Args, Debug)]
 pub(crate) struct Drafts {
-    /// The version to give the drafts.
+    /// The version to give the drafts. A new version keeps the tags, roles and other settings of the current one.
     #[arg(long = "contract", default_value = "1.0.0")]
     version: String,
     /// A tenant to offer the contracts to; may be repeated.
@@ -108,6 +110,7 @@ impl Import {
                 (Box::pin(from_mcp(ctx, &client, request, file, *server)).await?, activate)
             }
         };
+        Box::pin(dropped::note(ctx, &client, &tenant_id, &answer.drafts)).await?;
         if activates {
             activate_all(ctx, &client, &tenant_id, &mut answer).await?;
         }

@@ -79,6 +79,7 @@ mod privacy;
 mod raw_runtime;
 mod receipts;
 mod refresh;
+mod reimport;
 mod released;
 mod repeats;
 mod rest;

@@ -59,9 +59,7 @@ impl Contract {
             (false, false) => return invalid("a contract with a chunk schema supports streaming"),
         };
         let effects = effects(draft)?;
-        check_subject(&draft.tags, &parameters)?;
-        check_units(&draft.tags)?;
-        crate::exposure::check_tags(&draft.tags)?;
+        check_tags(&draft.tags, &parameters)?;
         Ok(Self::new(Content {
             name: draft.name.clone(),
             version: version(&draft.version)?,
@@ -73,7 +71,7 @@ impl Contract {
             timeout_ms: draft.timeout_ms,
             classification: classification(&draft.security_classification)?,
             required_roles: listed("required_roles", &draft.required_roles)?,
-            tags: listed("tags", &draft.tags)?,
+            tags: draft.tags.clone(),
             offered_to,
             policy_visible: visible::read(&draft.policy_visible, &parameters)
                 .map_err(Error::InvalidContract)?,
@@ -110,6 +108,14 @@ pub(crate) fn check_name(name: &str) -> Result<(), Error> {
         return Ok(());
     }
     invalid("a name is a letter or underscore, then at most 63 letters, digits, underscores or hyphens")
+}
+
+/// Checks a contract's tags, also against its parameters.
+pub(crate) fn check_tags(tags: &[String], parameters: &Value) -> Result<(), Error> {
+    check_subject(tags, parameters)?;
+    check_units(tags)?;
+    crate::exposure::check_tags(tags)?;
+    listed("tags", tags).map(drop)
 }
 
 fn check_units(tags: &[String]) -> Result<(), Error> {

@@ -42,6 +42,11 @@ impl Exposure {
     }
 }
 
+/// Returns whether one tag says yes where the other says no.
+pub(crate) fn are_opposites(one: &str, other: &str) -> bool {
+    one != other && [UNTRUSTED, ACTS].iter().any(|pair| pair.contains(&one) && pair.contains(&other))
+}
+
 pub(crate) fn check_tags(tags: &[String]) -> Result<(), Error> {
     match [UNTRUSTED, ACTS].into_iter().find(|pair| pair.iter().all(|one| tags.iter().any(|tag| tag == one)))
     {

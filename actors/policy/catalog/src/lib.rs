@@ -14,6 +14,7 @@ mod exposure;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod import;
+mod inherit;
 mod listing;
 mod mcp;
 mod pages;

@@ -5,7 +5,7 @@ use aesp_storage::{Error as StoreError, Kind, Transaction};
 use futures::future::try_join_all;
 
 use crate::{
-    Error, Status,
+    Contract, Error, Status,
     changes::{key_of, name_prefix},
     rows::{DefaultVersion, StoredContract},
 };
@@ -86,6 +86,24 @@ async fn default_of(tx: &Transaction, owner: TenantId, name: &str) -> Result<Opt
     let Some(default) = tx.get::<DefaultVersion>(owner, &key).await? else { return Ok(None) };
     let key = key_of(tx, owner, name, &default.version.to_string()).await?;
     Ok(tx.get::<StoredContract>(owner, &key).await?)
+}
+
+/// Returns the version whose settings an import of `contract` keeps: the default one, or else the highest. If the imported version is
+/// stored already, that one.
+pub(crate) async fn predecessor(
+    tx: &Transaction,
+    owner: TenantId,
+    contract: &Contract,
+) -> Result<Option<StoredContract>, Error> {
+    let mut rows = versions(tx, owner, contract.name()).await?;
+    if rows.is_empty() {
+        return Ok(None);
+    }
+    if let Some(stored) = rows.iter().position(|row| row.content.version == *contract.version()) {
+        return Ok(Some(rows.swap_remove(stored)));
+    }
+    let highest = rows.into_iter().max_by(|a, b| a.content.version.cmp(&b.content.version));
+    Ok(default_of(tx, owner, contract.name()).await?.or(highest))
 }
 
 /// Returns the active versions of a name.

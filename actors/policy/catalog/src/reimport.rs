@@ -7,10 +7,14 @@ use serde_json::json;
 use crate::{
     Contract, Error, Origin, Status, StoredContract, WITHHOLD_TAG,
     contract::{SHAPE_TAG, SOURCE_TAG},
-    create_draft, difference, get_contract,
+    create_draft, difference,
+    inherit::inherit,
+    read::predecessor,
 };
 
-/// Stores an imported draft. If its version is stored for the same tool of the server, returns that instead: a reviewer may have edited it, an
+/// Stores an imported draft, with the tags and other settings of the tool's current version.
+///
+/// If its version is stored for the same tool of the server, returns that instead: a reviewer may have edited it, an
 /// earlier release may have made it, or the server's defaults may differ at each start.
 ///
 /// # Errors
@@ -23,12 +27,16 @@ pub async fn import_draft(
     origin: Origin,
     timeout_given: bool,
 ) -> Result<StoredContract, Error> {
-    let (name, version) = match create_draft(tx, owner, contract, origin).await {
-        Err(Error::VersionTaken { name, version }) if contract.source().is_some() => (name, version),
-        stored => return stored,
+    let Some(row) = predecessor(tx, owner, contract).await? else {
+        return create_draft(tx, owner, contract, origin).await;
     };
-    let (_, row) = get_contract(tx, owner, &name, Some(&version)).await?;
     let stored = row.contract();
+    // A contract without a fingerprint is the stored one only if it has the same content, with what it inherited.
+    if stored.version() != contract.version() || contract.source().is_none() {
+        return create_draft(tx, owner, &inherit(contract, &stored, timeout_given)?, origin).await;
+    }
+    let name = contract.name().to_owned();
+    let version = contract.version().to_string();
     if stored.source() != contract.source()
         && stored.shape().is_none_or(|shape| Some(shape) != contract.shape())
     {

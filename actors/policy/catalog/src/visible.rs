@@ -52,6 +52,27 @@ pub(crate) fn read(listed: &[v1::PolicyVisible], parameters: &Value) -> Result<V
     Ok(visible)
 }
 
+/// Returns what a new version with these parameters shows: the arguments of the earlier version's list that still fit, and the default
+/// ones that it didn't leave out.
+pub(crate) fn inherited(earlier: &Contract, parameters: &Value) -> Vec<Visible> {
+    let parameters = Parameters(parameters);
+    let listed = earlier.to_wire().policy_visible;
+    let mut visible: Vec<_> = listed.iter().filter_map(|one| check(one, parameters).ok()).collect();
+    let mut settled = HashSet::new();
+    // An empty list is no reviewer's choice: the first release imported every tool so.
+    if !listed.is_empty() {
+        settled.extend(Parameters(earlier.parameters()).showable().into_iter().map(|(path, _)| path));
+    }
+    for one in &listed {
+        settled.remove(&one.path);
+    }
+    settled.extend(visible.iter().map(|one| one.path.clone()));
+    let others = parameters.showable().into_iter().filter(|(path, _)| !settled.contains(path));
+    visible.extend(others.map(|(path, cedar_type)| Visible { path, cedar_type, redacted: true }));
+    visible.truncate(MAX_VISIBLE);
+    visible
+}
+
 fn check(listed: &v1::PolicyVisible, parameters: Parameters<'_>) -> Result<Visible, String> {
     let path = &listed.path;
     let Some(cedar_type) =
