@@ -1,6 +1,7 @@
 //! `aesp setup`: reads a client's file of MCP servers, and sets up an agent account that can call their tools through the Host.
 
 mod access;
+mod renamed;
 mod tools;
 
 use std::{
@@ -14,7 +15,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use self::{access::Access, tools::History};
+use self::{access::Access, renamed::Renamed, tools::History};
 use super::{console::Format, context::Context, failure::Failure, import, page, servers::Servers};
 
 /// The account that `aesp setup` and `aesp dev` make for the client.
@@ -187,15 +188,35 @@ pub(super) async fn onboard(
     names.dedup();
     let history = History::read(client, tenant).await?;
     let mut access = Access::read(client, tenant, agent).await?;
-    let request =
-        v1::ImportMcpRequest { tenant_id: tenant.into(), version: "1.0.0".into(), ..Default::default() };
+    let request = v1::ImportMcpRequest {
+        tenant_id: tenant.into(),
+        version: tools::VERSION.into(),
+        ..Default::default()
+    };
     let mut imported = Box::pin(import::import(ctx, client, &request, servers)).await?;
-    if imported.drafts.is_empty() {
+    let mut left = Vec::new();
+    for Renamed { server, former, was_restricted } in renamed::find(&names, &imported, &history, &access) {
+        let found = format!("the server {server} has the tools of {former}, which is no longer in the file");
+        if !was_restricted {
+            ctx.console.note(&format!(
+                "warning: {found}; policies, budgets and other settings that name {former} or its tools don't apply to {server}"
+            ))?;
+            continue;
+        }
+        names.retain(|name| *name != server);
+        imported.drafts.retain(|draft| !tools::is_of_server(draft, server));
+        let grant = access.commands_to_grant(server);
+        left.push(format!(
+            "{found} and whose role or tools were changed; it is not granted, and its tools stay drafts. \
+             To grant it: aesp tool activate --tag server:{server} -t {tenant}, {grant}"
+        ));
+    }
+    left.extend(history.set_aside(&mut imported));
+    if imported.drafts.is_empty() && left.is_empty() {
         import::report(ctx, &imported)?;
     }
     // Before the activation, after which a repeated run would not take the servers for new.
-    let mut left = Box::pin(access.grant(&names, &history)).await?;
-    left.extend(history.set_aside(&mut imported));
+    left.extend(Box::pin(access.grant(&names, &history)).await?);
     import::activate_all(ctx, client, tenant, &mut imported).await?;
     let api_key = access.create_account().await?;
     Ok(Onboarded { imported, api_key, left })

@@ -60,7 +60,9 @@ impl Shop {
         for name in arguments {
             schema["properties"][name] = json!({ "type": "string" });
         }
-        self.file(&json!([{ "name": "send", "inputSchema": schema, "annotations": { "readOnlyHint": true } }]))
+        self.file(
+            &json!([{ "name": "send", "inputSchema": schema, "annotations": { "readOnlyHint": true } }]),
+        )
     }
 }
 
@@ -101,9 +103,13 @@ async fn a_changed_tool_keeps_the_settings_and_the_import_names_the_schema_that_
         assert_same(&earlier, &later, field);
     }
     let tags = later["compliance_tags"].to_string();
-    assert!(tags.contains("external") && tags.contains("acts:inside") && !tags.contains("acts:outside"), "{tags}");
+    assert!(
+        tags.contains("external") && tags.contains("acts:inside") && !tags.contains("acts:outside"),
+        "{tags}"
+    );
     assert_eq!(tags.matches("mcp-tool:").count(), 1, "{tags}");
-    let visible: Vec<_> = later["policy_visible"].as_array().unwrap().iter().map(|one| &one["path"]).collect();
+    let visible: Vec<_> =
+        later["policy_visible"].as_array().unwrap().iter().map(|one| &one["path"]).collect();
     assert_eq!(visible, ["/to", "/copy"]);
 
     let import = format!("import mcp --contract 3.0.0 --file {}", shop.list(&["body"]));

@@ -18,18 +18,28 @@ impl Shop {
         Self { host: Host::start().await.unwrap(), folder: tempfile::tempdir().unwrap() }
     }
 
+    async fn try_run(&self, line: &str) -> (Option<i32>, Value, String) {
+        let arguments: Vec<_> = ["--yes", "--tenant", "shop"].into_iter().chain(line.split(' ')).collect();
+        aesp(&self.host, &arguments).await
+    }
+
     /// Runs a command that must succeed.
     async fn run(&self, line: &str) -> Value {
-        let arguments: Vec<_> = ["--yes", "--tenant", "shop"].into_iter().chain(line.split(' ')).collect();
-        let (code, shown, said) = aesp(&self.host, &arguments).await;
+        let (code, shown, said) = self.try_run(line).await;
         assert_eq!(code, Some(0), "{line}: {shown} {said}");
         shown
     }
 
     /// Writes a file of servers that each have the tool `run`, and returns its path.
     fn file(&self, servers: &[&str]) -> String {
-        let [command, args @ ..] = stub(self.folder.path(), "stub", &json!({ "lists": lists(&["run"]) }));
-        let entry = json!({ "command": command, "args": args });
+        self.file_with(servers, "run", json!({}))
+    }
+
+    /// Writes a file of servers that each have this tool and these settings, and returns its path.
+    fn file_with(&self, servers: &[&str], tool: &str, mut entry: Value) -> String {
+        let [command, args @ ..] = stub(self.folder.path(), "stub", &json!({ "lists": lists(&[tool]) }));
+        entry["command"] = json!(command);
+        entry["args"] = json!(args);
         let entries: Map<_, _> = servers.iter().map(|name| ((*name).to_owned(), entry.clone())).collect();
         let path = self.folder.path().join("mcp.json");
         fs::write(&path, json!({ "mcpServers": entries }).to_string()).unwrap();
@@ -37,8 +47,11 @@ impl Shop {
     }
 
     async fn set_up(&self, servers: &[&str], dir: &str) -> Value {
-        let dir = self.folder.path().join(dir);
-        self.run(&format!("setup --servers {} --dir {}", self.file(servers), dir.display())).await
+        self.run(&self.setup_line(&self.file(servers), dir)).await
+    }
+
+    fn setup_line(&self, file: &str, dir: &str) -> String {
+        format!("setup --servers {file} --dir {}", self.folder.path().join(dir).display())
     }
 }
 
@@ -110,4 +123,62 @@ async fn a_revoked_account_and_a_narrowed_or_revoked_runtime_stay_so() {
     assert_left(&again, &["shop-mcp is revoked", "assistant is revoked"]);
     assert_eq!(again["api_key"], Value::Null);
     assert_eq!(shop.run("runtime registrations").await, revoked);
+}
+
+#[tokio::test]
+async fn renaming_a_server_lifts_no_restriction() {
+    let shop = Shop::new().await;
+    for (server, restriction) in [
+        ("revoked", "role revoke mcp-revoked --from assistant"),
+        ("narrowed", "role update mcp-narrowed --grant tool.invoke=tool:other"),
+        ("expiring", "role assign mcp-expiring --to assistant --expires-at 1h"),
+        ("retired", "tool retire retired_retired 1.0.0 --reason unsafe"),
+    ] {
+        let first = shop.run(&shop.setup_line(&shop.file_with(&[server], server, json!({})), "bridge")).await;
+        assert_left(&first, &[]);
+        shop.run(restriction).await;
+        let roles = shop.run("role list").await;
+        let renamed = shop.file_with(&[&format!("{server}2")], server, json!({}));
+        for _ in 0..2 {
+            let again = shop.run(&shop.setup_line(&renamed, "bridge")).await;
+            assert_left(&again, &[&format!("{server}2 has the tools of {server}")]);
+            assert_eq!(again["tools"], json!([]));
+        }
+        // With the earlier prefix the tools keep their names, and the import refuses them.
+        let same_names = shop.file_with(&["third"], server, json!({ "prefix": format!("{server}_") }));
+        let (_, again, _) = shop.try_run(&shop.setup_line(&same_names, "bridge")).await;
+        assert!(again["left"].to_string().contains(&format!("third has the tools of {server}")), "{again}");
+        assert_eq!(shop.run("role list").await, roles);
+    }
+    assert_eq!(shop.run("tool list --status active").await["contracts"].as_array().unwrap().len(), 3);
+}
+
+#[tokio::test]
+async fn a_renamed_server_without_restrictions_is_granted_with_a_warning() {
+    let shop = Shop::new().await;
+    shop.set_up(&["docs"], "bridge").await;
+    let setup = shop.setup_line(&shop.file(&["wiki"]), "bridge");
+    let (code, _, said) = shop.try_run(&format!("--output table {setup}")).await;
+    assert_eq!(code, Some(0), "{said}");
+    assert!(said.contains("warning: the server wiki has the tools of docs"), "{said}");
+    let account = shop.run("account show assistant").await;
+    assert!(account["roles"].as_array().unwrap().contains(&json!("mcp-wiki")), "{account}");
+}
+
+#[tokio::test]
+async fn a_refused_tool_is_left_once_it_has_a_new_version() {
+    let shop = Shop::new().await;
+    shop.set_up(&["docs"], "bridge").await;
+    let file = shop.file_with(&["docs"], "run", json!({ "credential_in": "TOKEN" }));
+    let setup = shop.setup_line(&file, "bridge");
+    let (code, _, said) = shop.try_run(&setup).await;
+    assert_eq!(code, Some(1), "{said}");
+
+    shop.run(&format!("import mcp --contract 1.1.0 --file {file}")).await;
+    assert_left(&shop.run(&setup).await, &["aesp tool activate docs_run 1.1.0"]);
+    shop.run("tool activate docs_run 1.1.0").await;
+    let again = shop.run(&setup).await;
+    assert_left(&again, &["docs_run has another version, 1.1.0"]);
+    assert_eq!(again["tools"], json!(["docs_run"]));
+    assert_eq!(shop.run("tool show docs_run").await["contract_version"], "1.1.0");
 }

@@ -12,7 +12,11 @@ use crate::{
 ///
 /// # Errors
 /// [`Error::InvalidContract`] if the earlier version's tags don't fit the new one.
-pub(crate) fn inherit(imported: &Contract, earlier: &Contract, timeout_given: bool) -> Result<Contract, Error> {
+pub(crate) fn inherit(
+    imported: &Contract,
+    earlier: &Contract,
+    timeout_given: bool,
+) -> Result<Contract, Error> {
     let before = earlier.content();
     let mut content = imported.content().clone();
     // The server's definition is unchanged, so any difference is a reviewer's edit.
@@ -53,7 +57,9 @@ fn stricter(one: Effects, other: Effects) -> Effects {
 fn is_kept(tag: &str, imported: &[String]) -> bool {
     let is_fingerprint = tag.starts_with(SOURCE_TAG) || tag.starts_with(SHAPE_TAG);
     let replaces = |new: &String| {
-        new == tag || are_opposites(new, tag) || capped_unit(new).is_some_and(|unit| capped_unit(tag) == Some(unit))
+        new == tag
+            || are_opposites(new, tag)
+            || capped_unit(new).is_some_and(|unit| capped_unit(tag) == Some(unit))
     };
     !is_fingerprint && !imported.iter().any(replaces)
 }

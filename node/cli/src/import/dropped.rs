@@ -24,7 +24,9 @@ pub(super) async fn note(
         return Ok(());
     }
     let Ok(active) = active_by_name(client, tenant_id).await else {
-        return ctx.console.note("the active contracts can't be listed, so the drafts were not compared with them");
+        return ctx
+            .console
+            .note("the active contracts can't be listed, so the drafts were not compared with them");
     };
     for draft in drafts {
         let Some(earlier) = active.get(&draft.name) else { continue };

@@ -34,6 +34,28 @@ impl<'a> Access<'a> {
         Ok(Self { client, tenant, agent, account, roles, initial_roles: vec!["agent".to_owned()] })
     }
 
+    /// Returns whether a server's role is as this command made it, and the account, if it exists, has it without an end or a condition.
+    pub(super) fn has_whole_role(&self, server: &str) -> bool {
+        let wanted = role_for(server);
+        let is_whole = |one: &v1::RoleAssignment| {
+            one.role == wanted.name && one.expires_at_ms == 0 && one.condition.is_empty()
+        };
+        self.roles.iter().any(|role| role.name == wanted.name && is_unchanged(role, &wanted))
+            && self.account.as_ref().is_none_or(|account| account.assignments.iter().any(is_whole))
+    }
+
+    /// Returns the commands that create a server's role and give it to the agent.
+    pub(super) fn commands_to_grant(&self, server: &str) -> String {
+        let role = role_for(server).name;
+        let create =
+            format!("aesp role create {role} --grant tool.invoke=tag:server:{server} -t {}", self.tenant);
+        format!("{create}, then {}", self.command_to_assign(&role))
+    }
+
+    fn command_to_assign(&self, role: &str) -> String {
+        format!("aesp role assign {role} --to {} -t {}", self.agent, self.tenant)
+    }
+
     /// Creates and assigns the roles of new servers. Returns what it left as it is.
     pub(super) async fn grant(
         &mut self,
@@ -56,21 +78,17 @@ impl<'a> Access<'a> {
     async fn grant_server(&mut self, server: &str, is_known: bool) -> Result<Option<String>, Failure> {
         let wanted = role_for(server);
         let name = wanted.name.clone();
-        let assign = format!("aesp role assign {name} --to {} -t {}", self.agent, self.tenant);
         let Some(stored) = self.roles.iter().find(|role| role.name == name) else {
             if is_known && self.account.is_some() {
-                let create = format!(
-                    "aesp role create {name} --grant tool.invoke=tag:server:{server} -t {}",
-                    self.tenant
-                );
+                let grant = self.commands_to_grant(server);
                 return Ok(Some(format!(
-                    "the server {server} was imported before, and has no role {name}; to grant it: {create}, then {assign}"
+                    "the server {server} was imported before, and has no role {name}; to grant it: {grant}"
                 )));
             }
             self.create_role(wanted).await?;
             return Ok(None);
         };
-        if stored.grants != wanted.grants || !stored.inherits.is_empty() {
+        if !is_unchanged(stored, &wanted) {
             if !is_known {
                 return Err(Failure::local(
                     format!("the role {name} exists, and is not the one that this command makes"),
@@ -84,6 +102,7 @@ impl<'a> Access<'a> {
         match &self.account {
             Some(account) if account.roles.contains(&name) => Ok(None),
             Some(_) => {
+                let assign = self.command_to_assign(&name);
                 Ok(Some(format!("{} does not have the role {name}; to grant it: {assign}", self.agent)))
             }
             None => {
@@ -124,6 +143,10 @@ impl<'a> Access<'a> {
         };
         Ok(Some(self.client.identity().create_service_account(request).await?.into_inner().api_key))
     }
+}
+
+fn is_unchanged(stored: &v1::Role, wanted: &v1::Role) -> bool {
+    stored.grants == wanted.grants && stored.inherits.is_empty()
 }
 
 fn role_for(server: &str) -> v1::Role {

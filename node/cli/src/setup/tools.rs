@@ -1,17 +1,23 @@
 //! Tells the tools that are new to a tenant from those that were in service before, which stay as its administrators left them.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 
 use aesp_proto::v1;
 use aesp_sdk::Client;
 
 use crate::{failure::Failure, page};
 
-/// The versions that were in service or retired before the command ran.
+/// The version that this command gives to what it imports.
+pub(super) const VERSION: &str = "1.0.0";
+/// Begins the tag that names a contract's server.
+pub(super) const SERVER_TAG: &str = "server:";
+
+pub(super) type Contract = v1::EnterpriseToolContract;
+
+/// The tenant's contracts before the command ran.
 pub(super) struct History {
-    /// The highest version of each name.
-    versions: HashMap<String, String>,
-    tags: HashSet<String>,
+    /// The versions of each name, the highest last.
+    versions: BTreeMap<String, Vec<Contract>>,
 }
 
 impl History {
@@ -21,37 +27,87 @@ impl History {
             let listed = client.catalog().list_contracts(request).await?.into_inner();
             Ok((listed.contracts, listed.next_cursor))
         });
-        let mut history = Self { versions: HashMap::new(), tags: HashSet::new() };
+        let mut versions = BTreeMap::<_, Vec<_>>::new();
         for contract in contracts.await? {
-            if contract.approval_status() != v1::ContractStatus::Draft {
-                history.versions.insert(contract.name, contract.contract_version);
-                history.tags.extend(contract.compliance_tags);
-            }
+            versions.entry(contract.name.clone()).or_default().push(contract);
         }
-        Ok(history)
+        Ok(Self { versions })
+    }
+
+    /// Returns the versions that were in service or retired.
+    pub(super) fn reviewed(&self) -> impl Iterator<Item = &Contract> {
+        self.versions.values().flatten().filter(|one| !is_draft(one))
     }
 
     pub(super) fn has_server(&self, name: &str) -> bool {
-        self.tags.contains(&format!("server:{name}"))
+        self.reviewed().any(|contract| is_of_server(contract, name))
     }
 
-    /// Takes out of an import what must not be activated, and returns why for each.
+    fn versions_of(&self, name: &str) -> &[Contract] {
+        self.versions.get(name).map(Vec::as_slice).unwrap_or_default()
+    }
+
+    /// Takes out of an import what must not be activated, and the refusals that an administrator has dealt with. Returns why for each.
     pub(super) fn set_aside(&self, imported: &mut v1::ImportResponse) -> Vec<String> {
-        let left = imported.drafts.iter().filter_map(|contract| self.reason_to_leave(contract)).collect();
+        let mut left: Vec<_> =
+            imported.drafts.iter().filter_map(|contract| self.reason_to_leave(contract)).collect();
         imported.drafts.retain(|contract| self.reason_to_leave(contract).is_none());
+        let mut names: HashSet<_> = imported.drafts.iter().map(|contract| contract.name.clone()).collect();
+        for refusal in std::mem::take(&mut imported.refused) {
+            let versions = refused_tool(&refusal).map(|(_, tool)| self.versions_of(tool)).unwrap_or_default();
+            let Some(reason) = reason_to_ignore_refusal(versions) else {
+                imported.refused.push(refusal);
+                continue;
+            };
+            left.push(reason);
+            // It still counts among the server's active tools.
+            let active = versions.iter().rfind(|one| one.approval_status() == v1::ContractStatus::Active);
+            imported.drafts.extend(active.filter(|one| names.insert(one.name.clone())).cloned());
+        }
         left
     }
 
-    fn reason_to_leave(&self, contract: &v1::EnterpriseToolContract) -> Option<String> {
+    fn reason_to_leave(&self, contract: &Contract) -> Option<String> {
         let name = &contract.name;
         let version = &contract.contract_version;
         match contract.approval_status() {
             v1::ContractStatus::Retired => Some(format!("the tool {name} {version} is retired")),
             // Activating it would bring a retired tool back, or replace a reviewed version as the default.
-            v1::ContractStatus::Draft => self.versions.get(name).map(|other| {
-                format!("the tool {name} {version} stays a draft, because there is a version {other}")
-            }),
+            v1::ContractStatus::Draft => {
+                let other = &self.versions_of(name).iter().rfind(|one| !is_draft(one))?.contract_version;
+                Some(format!("the tool {name} {version} stays a draft, because there is a version {other}"))
+            }
             _ => None,
         }
     }
+}
+
+/// Returns why it doesn't matter that a tool with these versions differs from its stored [`VERSION`], if it doesn't.
+fn reason_to_ignore_refusal(versions: &[Contract]) -> Option<String> {
+    let stored = versions.iter().find(|one| one.contract_version == VERSION)?;
+    let name = &stored.name;
+    let Some(other) = versions.iter().rfind(|one| one.contract_version != VERSION) else {
+        let is_retired = stored.approval_status() == v1::ContractStatus::Retired;
+        return is_retired.then(|| format!("the tool {name} {VERSION} is retired"));
+    };
+    let version = &other.contract_version;
+    if is_draft(other) {
+        return Some(format!(
+            "the tool {name} has a draft {version}; to use it: aesp tool activate {name} {version}"
+        ));
+    }
+    Some(format!("the tool {name} has another version, {version}"))
+}
+
+/// Returns the server and the tool that a refusal is about, if it is about one tool.
+pub(super) fn refused_tool(refusal: &v1::ImportRefusal) -> Option<(&str, &str)> {
+    refusal.name.rsplit_once(": ")
+}
+
+pub(super) fn is_of_server(contract: &Contract, server: &str) -> bool {
+    contract.compliance_tags.iter().any(|tag| tag.strip_prefix(SERVER_TAG) == Some(server))
+}
+
+fn is_draft(contract: &Contract) -> bool {
+    contract.approval_status() == v1::ContractStatus::Draft
 }
