@@ -3,7 +3,7 @@
 use std::sync::{Arc, LazyLock};
 
 use aesp_detect::{BINARY, DataType, Detector, TOKEN};
-use aesp_proto::{Error, ErrorCode};
+use aesp_proto::{Error, ErrorCode, choice, nearest};
 use quick_cache::sync::Cache;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -115,6 +115,8 @@ struct Rule {
 }
 
 impl Action {
+    const ALL: [Self; 7] = [Self::Allow, Self::Record, Self::Partial, Self::Hash, Self::Tokenize, Self::Redact, Self::Refuse];
+
     /// Returns the name in rules and records.
     #[must_use]
     pub fn as_str(self) -> &'static str {
@@ -129,14 +131,36 @@ impl Action {
         }
     }
 
-    /// Reads a policy's obligation: `mask:ACTION`, or the action alone. A `mask:` that names no action refuses.
+    /// Reads the obligation of a permit for `data.disclose`, in any letter case: `mask:ACTION`, or the action alone. `audit:NOTE` asks for
+    /// no action. Any other text refuses, because the permit holds only if its obligation is met.
     #[must_use]
     pub fn of_obligation(text: &str) -> Option<Self> {
-        let named = |name: &str| serde_json::from_value(name.trim().into()).ok();
-        match text.strip_prefix("mask:") {
-            Some(name) => named(name).or(Some(Self::Refuse)),
-            None => named(text),
+        if after_verb(text, "audit").is_some() {
+            return None;
         }
+        Some(Self::asked_by(text).unwrap_or(Self::Refuse))
+    }
+
+    /// Returns the warning for an obligation that refuses only because it names no action.
+    #[must_use]
+    pub fn obligation_warning(text: &str) -> Option<String> {
+        if Self::of_obligation(text) == Self::asked_by(text) {
+            return None;
+        }
+        let names = Self::ALL.map(Self::as_str);
+        let last_word = text.trim().rsplit(|letter: char| !letter.is_alphabetic()).next().unwrap_or(text);
+        // `mask` is a slip away from `hash`.
+        let meant = if choice::matches(last_word, "mask") { None } else { nearest(last_word, &names) };
+        let remedy = match meant {
+            Some(name) => format!("did you mean \"mask:{name}\"?"),
+            None => format!("write mask:ACTION with one of {}", names.join(", ")),
+        };
+        Some(format!("the obligation {text:?} names no action, so the data that it applies to are refused; {remedy}"))
+    }
+
+    fn asked_by(obligation: &str) -> Option<Self> {
+        let name = after_verb(obligation, "mask").unwrap_or(obligation);
+        serde_json::from_value(name.trim().to_lowercase().into()).ok()
     }
 
     /// Tells whether the value passes unchanged.
@@ -197,15 +221,15 @@ impl Rules {
         if text.len() > MAX_TEXT_BYTES {
             return Err("it is longer than 1 MiB".into());
         }
-        let Written { presets, rules, types, name_tools, placeholder_tools } =
+        let Written { presets, mut rules, types, name_tools, placeholder_tools } =
             serde_json::from_str(text).map_err(|error| error.to_string())?;
         if rules.len() > MAX_RULES {
             return Err(format!("it has more than {MAX_RULES} rules"));
         }
         let detector =
             Detector::with_types(&Value::from(types).to_string()).map_err(|error| error.to_string())?;
-        for (number, rule) in (1..).zip(&rules) {
-            rule.check(&detector).map_err(|why| format!("rule {number}: {why}"))?;
+        for (number, rule) in (1..).zip(&mut rules) {
+            rule.resolve(&detector).map_err(|why| format!("rule {number}: {why}"))?;
         }
         check_tools(&name_tools).map_err(|why| format!("name_tools: {why}"))?;
         check_tools(&placeholder_tools).map_err(|why| format!("placeholder_tools: {why}"))?;
@@ -271,18 +295,37 @@ impl Rule {
         self.types.contains(&data.name) || data.labels.iter().any(|label| self.labels.contains(label))
     }
 
-    fn check(&self, detector: &Detector) -> Result<(), String> {
-        if let Some(name) =
-            self.types.iter().find(|name| *name == TOKEN || detector.data_type(name).is_none())
-        {
-            return Err(format!("there is no type {name:?}; aesp privacy types lists them"));
+    /// Checks its names, and spells its types and labels as the detector does.
+    fn resolve(&mut self, detector: &Detector) -> Result<(), String> {
+        let types: Vec<&str> = detector.types().map(|data| data.name.as_str()).filter(|name| *name != TOKEN).collect();
+        for name in &mut self.types {
+            *name = spelling(name, &types).map_err(|remedy| format!("there is no type {name:?}; {remedy}"))?;
         }
-        let is_known = |label: &String| detector.types().any(|data| data.labels.contains(label));
-        if let Some(label) = self.labels.iter().find(|label| !is_known(label)) {
-            return Err(format!("no type has the label {label:?}"));
+        let labels: Vec<&str> = detector.types().flat_map(|data| &data.labels).map(String::as_str).collect();
+        for label in &mut self.labels {
+            *label = spelling(label, &labels).map_err(|remedy| format!("no type has the label {label:?}; {remedy}"))?;
         }
         check_tools(&self.tools)
     }
+}
+
+/// Returns the one of `known` that `name` spells, or else the remedy.
+fn spelling(name: &str, known: &[&str]) -> Result<String, String> {
+    let exact = known.iter().copied().find(|one| *one == name);
+    if let Some(found) = exact.or_else(|| choice::find(name, known)) {
+        return Ok(found.to_owned());
+    }
+    let has_as_word = |one: &&str| one.split('_').any(|word| choice::matches(name, word));
+    Err(match nearest(name, known).or_else(|| known.iter().copied().find(has_as_word)) {
+        Some(meant) => format!("did you mean {meant:?}?"),
+        None => "aesp privacy types lists them".to_owned(),
+    })
+}
+
+/// Returns what follows `VERB:` in an obligation.
+fn after_verb<'a>(obligation: &'a str, verb: &str) -> Option<&'a str> {
+    let (first, rest) = obligation.split_once(':')?;
+    choice::matches(first.trim(), verb).then_some(rest)
 }
 
 fn names(patterns: &[String], tool: &str) -> bool {

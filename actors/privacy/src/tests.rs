@@ -356,7 +356,7 @@ fn the_first_rule_that_matches_comes_before_the_presets() {
     assert_eq!(action(BINARY, Direction::Results, "mail"), Action::Refuse);
     for (rules, why) in [
         (json!({ "rules": [{ "types": ["EMAIL"], "action": "redact" }] }), "rule 1: there is no type"),
-        (json!({ "rules": [{ "labels": ["PII"], "action": "redact" }] }), "no type has the label"),
+        (json!({ "rules": [{ "labels": ["personal"], "action": "redact" }] }), "no type has the label"),
         (json!({ "rules": [{ "tools": ["a*b"], "action": "redact" }] }), "prefix"),
         (json!({ "rules": [{ "action": "hide" }] }), "hide"),
         (json!({ "preset": ["gdpr"] }), "unknown field"),
@@ -365,8 +365,8 @@ fn the_first_rule_that_matches_comes_before_the_presets() {
         assert!(refusal.contains(why), "{refusal}");
     }
     assert_eq!(
-        ["mask:Tokenise", "redact", "mask:hide", "log it"].map(Action::of_obligation),
-        [Some(Action::Tokenize), Some(Action::Redact), Some(Action::Refuse), None]
+        ["MASK:Tokenise", "redact", "mask:hide", "log it", "audit:p"].map(Action::of_obligation),
+        [Some(Action::Tokenize), Some(Action::Redact), Some(Action::Refuse), Some(Action::Refuse), None]
     );
 }
 

@@ -3,7 +3,7 @@
 use std::fs;
 
 use aesp_sdk::v1;
-use aesp_tests::{Rest, World, command::json_of};
+use aesp_tests::{Rest, Worker, World, command::json_of};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
@@ -78,4 +78,57 @@ async fn the_api_takes_any_letter_case() {
     let listed = rest.get("/v1/contracts?status=active").await.unwrap();
     assert_eq!(listed.body["contracts"][0]["name"], "echo", "{listed:?}");
     assert_eq!(rest.get("/v1/alerts?status=ALL").await.unwrap().status, StatusCode::OK);
+}
+
+/// Returns what the caller gets of a result with a card's number, or nothing if it is refused.
+async fn card_seen(world: &World) -> Option<Value> {
+    let session = world.session().await.unwrap();
+    let reply = session.call("echo", json!({})).await.ok()?;
+    Some(reply.into_content().ok()?["card"].clone())
+}
+
+async fn serve_card(world: &World) -> Worker {
+    let runtime = world.runtime().unwrap().tool("echo", async |_, _| Ok(json!({ "card": "4111 1111 1111 1111" })));
+    Worker::start(runtime).await.unwrap()
+}
+
+#[tokio::test]
+async fn no_spelling_of_an_obligation_discloses_in_clear() {
+    let world = World::new().await.unwrap();
+    let _worker = serve_card(&world).await;
+    run(&world, "privacy enable --preset pci").await;
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("disclose.cedar");
+    let partial = Some("************1111");
+    for (annotation, expected) in [
+        ("", Some("4111 1111 1111 1111")),
+        (r#"@obligation("MASK:partial")"#, partial),
+        (r#"@Obligation("Mask: Partial")"#, partial),
+        (r#"@obligations("mask:partial")"#, partial),
+        (r#"@obligation("audit:cards") @mask("partial")"#, partial),
+        (r#"@obligation("mask:partail")"#, None),
+        (r#"@obligation("msak:partial")"#, None),
+        (r#"@obligation("mask")"#, None),
+    ] {
+        let permit = r#"permit(principal, action == AESP::Action::"data.disclose", resource);"#;
+        fs::write(&file, format!("{annotation} {permit}")).unwrap();
+        run(&world, &format!("policy apply --activate {}", file.display())).await;
+        assert_eq!(card_seen(&world).await, expected.map(Value::from), "{annotation}");
+    }
+}
+
+#[tokio::test]
+async fn privacy_rules_take_types_and_labels_in_any_letter_case() {
+    let world = World::new().await.unwrap();
+    let _worker = serve_card(&world).await;
+    run(&world, "tenant config set privacy.mode enforce").await;
+    let rules = |field: &str, name: &str| json!({ "rules": [{ field: [name], "action": "partial" }] }).to_string();
+    for (field, name) in [("types", "credit_card"), ("labels", "PCI")] {
+        run(&world, &format!("tenant config set privacy.rules {}", rules(field, name))).await;
+        assert_eq!(card_seen(&world).await, Some(json!("************1111")), "{name}");
+    }
+    for (field, name, meant) in [("types", "email", "EMAIL_ADDRESS"), ("labels", "secrets", "secret")] {
+        let said = fails(aesp_for(&world, &["tenant", "config", "set", "privacy.rules", &rules(field, name)])).await;
+        assert!(said.split_once("did you mean").is_some_and(|(_, rest)| rest.contains(meant)), "{said}");
+    }
 }

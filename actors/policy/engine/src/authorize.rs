@@ -146,8 +146,8 @@ fn decide(snapshot: &Snapshot, request: &Request<'_>, mut basis: Basis, lot: Lot
         None => evaluate(snapshot, &candidates, &case, key),
     };
     let permits = combine(found, &candidates, &case, &mut basis)?;
-    let obligations = permits.iter().filter_map(|entry| {
-        entry.obligation.clone().map(|text| Obligation { policy: entry.source.clone(), text })
+    let obligations = permits.iter().flat_map(|entry| {
+        entry.obligations.iter().map(|text| Obligation { policy: entry.source.clone(), text: text.clone() })
     });
     let obligations = obligations.collect();
     Ok(Permit::new(request.principal, request.on_behalf_of, request.action, obligations, basis))

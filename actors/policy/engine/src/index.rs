@@ -12,7 +12,7 @@ use rpds::HashTrieMapSync;
 
 use self::buckets::Buckets;
 use crate::{
-    Canary, Resource,
+    Canary, Resource, annotations,
     arguments::Reads,
     engine::{Cedar, Engine},
     entities::{Lineage, Parties},
@@ -28,7 +28,7 @@ pub(crate) struct Entry {
     pub(crate) serial: u64,
     /// `role:NAME` or the policy's id.
     pub(crate) source: Arc<str>,
-    pub(crate) obligation: Option<Arc<str>>,
+    pub(crate) obligations: Vec<Arc<str>>,
     /// Why it forbids, for the client's eyes.
     pub(crate) reason: Option<Arc<str>>,
     /// What would lift this forbid.
@@ -70,16 +70,18 @@ impl Entry {
         };
         let needs = residual.as_deref().map(Needs::of).unwrap_or_default();
         let note = |key: &str| policy.annotation(key).map(Arc::from);
-        let (obligation, remedy) = match policy.effect() {
-            Effect::Permit => (note("obligation"), None),
-            Effect::Forbid => {
-                (None, note("step_up").map(Remedy::StepUp).or_else(|| note("approval").map(Remedy::Approval)))
-            }
+        let obligations = match policy.effect() {
+            Effect::Permit => annotations::obligations(&policy).map(Arc::from).collect(),
+            Effect::Forbid => Vec::new(),
+        };
+        let remedy = match policy.effect() {
+            Effect::Permit => None,
+            Effect::Forbid => note("step_up").map(Remedy::StepUp).or_else(|| note("approval").map(Remedy::Approval)),
         };
         let reason = note("reason").filter(|_| policy.effect() == Effect::Forbid);
         Self {
             serial: SERIALS.fetch_add(1, Ordering::Relaxed),
-            obligation,
+            obligations,
             reason,
             remedy,
             needs,

@@ -15,6 +15,7 @@
 //! the scope only where it asks more (`is`, some `==`). Only the entities and context that the candidate policies read are built
 //! (`needs.rs`), or all of them where that can't be determined. A condition must give the same result either way.
 
+mod annotations;
 mod arguments;
 mod assignments;
 mod authorize;
