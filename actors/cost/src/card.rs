@@ -5,6 +5,7 @@ use std::{
     sync::Arc,
 };
 
+use aesp_catalog::Contract;
 use aesp_proto::{Error, ErrorCode, TenantId, Timestamp, v1};
 use aesp_storage::{Kind, Row, Transaction};
 use serde::{Deserialize, Serialize};
@@ -278,6 +279,38 @@ pub fn check_caps(card: &v1::RateCard, catalog: &aesp_catalog::Snapshot) -> Resu
         }
     }
     Ok(())
+}
+
+/// Tells whether calls of a contract are charged in a unit: the Host measures it, or the Runtime can report it and the contract caps it.
+pub(crate) fn is_charged_in(contract: &Contract, unit: &str) -> bool {
+    let is_bridged = contract.source().is_some();
+    [CALL, SECOND, BYTE].contains(&unit) || (!is_bridged && contract.max_units(unit).is_some())
+}
+
+/// Returns a warning for each rate whose tools are in service, and are never charged in its unit.
+pub fn idle_rates<'a>(
+    card: &'a v1::RateCard,
+    catalog: &'a aesp_catalog::Snapshot,
+) -> impl Iterator<Item = String> + 'a {
+    card.rates.iter().filter_map(move |rate| {
+        let contracts: Vec<&Contract> = match rate.tool.strip_suffix('*') {
+            Some(prefix) => {
+                let all = catalog.all().map(|tool| tool.contract());
+                all.filter(|contract| contract.name().starts_with(prefix)).collect()
+            }
+            None => vec![catalog.find(&rate.tool, None)?.contract()],
+        };
+        let unit = &rate.unit;
+        if contracts.is_empty() || contracts.iter().any(|contract| is_charged_in(contract, unit)) {
+            return None;
+        }
+        let remedy = if contracts.iter().all(|contract| contract.source().is_some()) {
+            "the MCP bridge reports no units, so price by call, second or byte".to_owned()
+        } else {
+            format!("give the contracts a tag such as max-units:{unit}=1000")
+        };
+        Some(format!("the rate for {:?} by {unit} charges no call; {remedy}", rate.tool))
+    })
 }
 
 /// Deletes a rate card that has not started.

@@ -45,7 +45,7 @@ mod usage;
 
 pub use budget::{Budget, budgets, delete_budget, put_budget};
 pub use calendar::{Period, Span, Zone};
-pub use card::{add_card, cards, check_caps, delete_card, stored_rates};
+pub use card::{add_card, cards, check_caps, delete_card, idle_rates, stored_rates};
 pub use charge::{Attribution, Charge, Ended};
 pub use costs::{Costs, Recall, Wiring};
 pub use forecast::{Estimate, Forecast};

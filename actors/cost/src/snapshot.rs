@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, ops::Bound, sync::Arc};
 
+use aesp_catalog::Contract;
 use aesp_proto::{Error, PrincipalId, TenantId, Timestamp, v1};
 use aesp_storage::{Blind, Changes, Transaction};
 use rpds::{HashTrieMapSync, RedBlackTreeMapSync};
@@ -9,7 +10,7 @@ use rpds::{HashTrieMapSync, RedBlackTreeMapSync};
 use crate::{
     Attribution, Budget, Settings,
     budget::{Applied, Scope, no_budget},
-    card::Card,
+    card::{Card, is_charged_in},
     settings::{Assignment, LABEL_CHARS},
 };
 
@@ -131,11 +132,16 @@ impl Snapshot {
         !self.cards.is_empty() || !self.by_name.is_empty()
     }
 
-    /// Tells whether a rate card that is in force, or will be, has a rate for the tool.
+    /// Tells whether a tool's calls are charged: by its contract's cost, or by a rate card that is in force or will be. A tool that isn't in
+    /// service has no `contract`, and any rate counts.
     #[must_use]
-    pub fn is_priced(&self, tool: &str, now: Timestamp) -> bool {
+    pub fn is_priced(&self, tool: &str, contract: Option<&Contract>, now: Timestamp) -> bool {
+        if contract.and_then(Contract::cost_micros).is_some_and(|cost| cost > 0) {
+            return true;
+        }
         let upcoming = self.cards.iter().map(|card| &**card).filter(|card| card.starts_at > now);
-        self.card_at(now).into_iter().chain(upcoming).any(|card| !card.rates_of(tool).is_empty())
+        let mut rates = self.card_at(now).into_iter().chain(upcoming).flat_map(|card| card.rates_of(tool));
+        rates.any(|rate| contract.is_none_or(|contract| is_charged_in(contract, &rate.unit)))
     }
 
     pub(crate) fn card_at(&self, at: Timestamp) -> Option<&Card> {

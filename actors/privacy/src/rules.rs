@@ -115,7 +115,8 @@ struct Rule {
 }
 
 impl Action {
-    const ALL: [Self; 7] = [Self::Allow, Self::Record, Self::Partial, Self::Hash, Self::Tokenize, Self::Redact, Self::Refuse];
+    const ALL: [Self; 7] =
+        [Self::Allow, Self::Record, Self::Partial, Self::Hash, Self::Tokenize, Self::Redact, Self::Refuse];
 
     /// Returns the name in rules and records.
     #[must_use]
@@ -155,7 +156,9 @@ impl Action {
             Some(name) => format!("did you mean \"mask:{name}\"?"),
             None => format!("write mask:ACTION with one of {}", names.join(", ")),
         };
-        Some(format!("the obligation {text:?} names no action, so the data that it applies to are refused; {remedy}"))
+        Some(format!(
+            "the obligation {text:?} names no action, so the data that it applies to are refused; {remedy}"
+        ))
     }
 
     fn asked_by(obligation: &str) -> Option<Self> {
@@ -297,13 +300,16 @@ impl Rule {
 
     /// Checks its names, and spells its types and labels as the detector does.
     fn resolve(&mut self, detector: &Detector) -> Result<(), String> {
-        let types: Vec<&str> = detector.types().map(|data| data.name.as_str()).filter(|name| *name != TOKEN).collect();
+        let types: Vec<&str> =
+            detector.types().map(|data| data.name.as_str()).filter(|name| *name != TOKEN).collect();
         for name in &mut self.types {
-            *name = spelling(name, &types).map_err(|remedy| format!("there is no type {name:?}; {remedy}"))?;
+            *name =
+                spelling(name, &types).map_err(|remedy| format!("there is no type {name:?}; {remedy}"))?;
         }
         let labels: Vec<&str> = detector.types().flat_map(|data| &data.labels).map(String::as_str).collect();
         for label in &mut self.labels {
-            *label = spelling(label, &labels).map_err(|remedy| format!("no type has the label {label:?}; {remedy}"))?;
+            *label = spelling(label, &labels)
+                .map_err(|remedy| format!("no type has the label {label:?}; {remedy}"))?;
         }
         check_tools(&self.tools)
     }

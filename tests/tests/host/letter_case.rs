@@ -88,7 +88,8 @@ async fn card_seen(world: &World) -> Option<Value> {
 }
 
 async fn serve_card(world: &World) -> Worker {
-    let runtime = world.runtime().unwrap().tool("echo", async |_, _| Ok(json!({ "card": "4111 1111 1111 1111" })));
+    let runtime =
+        world.runtime().unwrap().tool("echo", async |_, _| Ok(json!({ "card": "4111 1111 1111 1111" })));
     Worker::start(runtime).await.unwrap()
 }
 
@@ -122,13 +123,15 @@ async fn privacy_rules_take_types_and_labels_in_any_letter_case() {
     let world = World::new().await.unwrap();
     let _worker = serve_card(&world).await;
     run(&world, "tenant config set privacy.mode enforce").await;
-    let rules = |field: &str, name: &str| json!({ "rules": [{ field: [name], "action": "partial" }] }).to_string();
+    let rules =
+        |field: &str, name: &str| json!({ "rules": [{ field: [name], "action": "partial" }] }).to_string();
     for (field, name) in [("types", "credit_card"), ("labels", "PCI")] {
         run(&world, &format!("tenant config set privacy.rules {}", rules(field, name))).await;
         assert_eq!(card_seen(&world).await, Some(json!("************1111")), "{name}");
     }
     for (field, name, meant) in [("types", "email", "EMAIL_ADDRESS"), ("labels", "secrets", "secret")] {
-        let said = fails(aesp_for(&world, &["tenant", "config", "set", "privacy.rules", &rules(field, name)])).await;
+        let said =
+            fails(aesp_for(&world, &["tenant", "config", "set", "privacy.rules", &rules(field, name)])).await;
         assert!(said.split_once("did you mean").is_some_and(|(_, rest)| rest.contains(meant)), "{said}");
     }
 }

@@ -60,6 +60,86 @@ async fn a_budget_warns_of_unknown_and_unpriced_tools_and_of_new_sessions() {
 }
 
 #[tokio::test]
+async fn rates_that_charge_nothing_are_no_price() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let mut reporting = Contract::new("llm");
+    reporting.0.tags = vec!["max-units:token=1000".into()];
+    let mut bridged = Contract::new("files_read");
+    bridged.0.tags = vec!["max-units:token=1000".into(), format!("mcp-tool:{}", "a".repeat(32))];
+    for contract in [reporting, bridged] {
+        world.acme.offer(contract).await.unwrap();
+    }
+    let rates = "tool,unit,price\nfiles_*,token,1\nec*,token,1\nllm,token,1\necko,call,1\n";
+    let card = write(folder.path(), "card.csv", rates);
+    let said = warnings(&world, &format!("cost card add {card}")).await;
+    assert_eq!(said.lines().count(), 3, "{said}");
+    for expected in [
+        r#"the tool "ecko", but there is none; did you mean "echo"?"#,
+        r#""files_*" by token charges no call; the MCP bridge reports no units"#,
+        r#""ec*" by token charges no call; give the contracts a tag"#,
+    ] {
+        assert!(said.contains(expected), "{said}");
+    }
+    for (tool, expected) in [("files_read", "without a price"), ("echo", "without a price"), ("llm", "")] {
+        expect(&world, &format!("cost budget set {tool} --amount 2 --for tool:{tool}"), expected).await;
+    }
+}
+
+#[tokio::test]
+async fn owners_and_groups_warn_of_unknown_roles_and_providers() {
+    let world = World::new().await.unwrap();
+    for (line, expected) in [
+        ("access set-owners --tool echo --owner role:agnet", r#"did you mean "agent"?"#),
+        ("access set-owners --tool echo --owner group:okt:eng", r#"directory "okt", but there is none"#),
+        ("access set-owners --tool echo --owner role:agent", ""),
+        ("role assign agent --group scin:eng", r#"did you mean "scim"?"#),
+        ("role assign agent --group scim:eng", ""),
+    ] {
+        expect(&world, line, expected).await;
+    }
+}
+
+#[tokio::test]
+async fn a_policy_warns_of_principals_data_and_annotations_that_do_nothing() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let id = world.acme.account("assistant", &[]).await.unwrap().principal.principal_id;
+    let disclose = r#"permit(principal, action == AESP::Action::"data.disclose", resource)"#;
+    let invoke = FORBID.replace("forbid", "permit");
+    let when = |condition: &str| format!("{FORBID} when {{ {condition} }}");
+    let of_data = |name: &str, value: &str| {
+        format!("{disclose} when {{ resource has {name} && resource.{name} == {value:?} }}")
+    };
+    let cases = [
+        (when(r#"principal == AESP::Principal::"assistant""#), id.as_str()),
+        (when(&format!("principal == AESP::Principal::{id:?}")), ""),
+        (when(r#"principal in AESP::Group::"okt:eng""#), r#"directory "okt""#),
+        (when(r#"principal.kind == "user""#), r#"did you mean "USER"?"#),
+        (when(r#"context.labels.contains("PII")"#), r#"did you mean "pii"?"#),
+        (when(r#"context.threatFlags.contains("Exfiltration")"#), r#"did you mean "exfiltration"?"#),
+        (when(r#"context.threatFlags.contains("indicator") && context.labels.contains("pii")"#), ""),
+        (of_data("dataType", "EMAIL"), r#"did you mean "EMAIL_ADDRESS"?"#),
+        (of_data("dataType", "EMAIL_ADDRESS"), ""),
+        (of_data("direction", "result"), r#"did you mean "results"?"#),
+        (format!(r#"@obligation("mask:partail") {disclose}"#), r#"did you mean "mask:partial"?"#),
+        (format!(r#"@obligation("log it") {disclose}"#), "names no action"),
+        (format!(r#"@obligations("mask:partial") {disclose}"#), "is read as @obligation"),
+        (format!(r#"@Obligation("MASK:Partial") @mitigation("none") {disclose}"#), ""),
+        (format!(r#"@obligation("mask:partial") {invoke}"#), "masks nothing here"),
+        (format!(r#"@obligation("log it") {invoke}"#), ""),
+        (format!(r#"@obligation("mask:partial") {FORBID}"#), "does nothing on a forbid"),
+        (format!(r#"@approval("payments") {invoke}"#), "does nothing on a permit"),
+        (format!(r#"@Approval("payments") {FORBID}"#), "did you mean @approval?"),
+        (format!(r#"@stepup("again") {FORBID}"#), "did you mean @step_up?"),
+    ];
+    for (number, (rule, expected)) in cases.into_iter().enumerate() {
+        let file = write(folder.path(), &format!("p{number}.cedar"), &format!("{rule};"));
+        expect(&world, &format!("policy apply --activate {file}"), expected).await;
+    }
+}
+
+#[tokio::test]
 async fn a_role_warns_of_unknown_tools_and_tags_but_not_of_drafts() {
     let world = World::new().await.unwrap();
     let folder = tempfile::tempdir().unwrap();
@@ -75,6 +155,13 @@ async fn a_role_warns_of_unknown_tools_and_tags_but_not_of_drafts() {
     for (number, (resources, expected)) in cases.into_iter().enumerate() {
         expect(&world, &format!("role create r{number} --grant tool.invoke={resources}"), expected).await;
     }
+    expect(
+        &world,
+        "role create v9 --grant tool.invoke=tool:echo@9.*",
+        r#"version "echo@9.*", but there is none"#,
+    )
+    .await;
+    expect(&world, "role create v1 --grant tool.invoke=tool:echo@1.*,tool:echo@1.0.0,tool:pay@1.*", "").await;
     expect(&world, "role update r4 --grant tool.invoke=tool:ecko", r#"the role "r4" names the tool "ecko""#)
         .await;
 
@@ -164,6 +251,11 @@ async fn apply_warns_only_of_names_that_its_files_do_not_define() {
         "policies/no-pay.cedar",
         &format!(r#"{FORBID} when {{ resource.name == "pay" && principal in AESP::Role::"payer" }};"#),
     );
+    let by_label = format!(r#"{FORBID} when {{ context.labels.contains("staff") }};"#);
+    write(folder.path(), "policies/no-staff.cedar", &by_label);
+    let types =
+        "[[privacy.rules.types]]\nname = \"STAFF_ID\"\npatterns = ['EMP-[0-9]{6}']\nlabels = [\"staff\"]\n";
+    write(folder.path(), "settings.toml", types);
     let role = "[[role]]\nname = \"payer\"\ngrants = [{ actions = [\"tool.invoke\"], resources = [\"tool:pa*\", \"tag:money\", \"tool:ecko\"] }]\n";
     write(folder.path(), "roles.toml", role);
     expect(

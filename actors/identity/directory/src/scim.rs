@@ -19,7 +19,7 @@ pub(crate) use rows::{GroupRow, NameRow, ScimId, UserRow};
 use crate::Error;
 
 /// The source of everybody whom SCIM tells of.
-const SOURCE: &str = "scim";
+pub const SOURCE: &str = "scim";
 /// Resources that one answer has.
 const MOST: usize = 500;
 

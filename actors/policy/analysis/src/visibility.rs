@@ -25,8 +25,10 @@ pub struct Review {
     faults: Vec<(String, String)>,
     /// What may be wrong.
     pub warnings: Vec<String>,
-    /// The tools, tags, roles and workflows that it names.
+    /// The tools, roles, principals and the like that it names.
     pub references: BTreeSet<Reference>,
+    /// The obligations of its permits for `data.disclose`.
+    pub disclosure_obligations: BTreeSet<String>,
     /// Whether it reads what the session did before.
     pub looks_back: bool,
     reads_arguments: bool,
@@ -42,8 +44,9 @@ impl Review {
         let mentions = alone.mentions();
         let mut review = Self {
             faults: Vec::new(),
-            warnings: shortened(mentions.impossible_values.into_iter().collect(), LISTED),
+            warnings: shortened(mentions.warnings.into_iter().collect(), LISTED),
             references: mentions.references,
+            disclosure_obligations: mentions.disclosure_obligations,
             looks_back: alone.looks_back(),
             reads_arguments: alone.reads_arguments(),
         };

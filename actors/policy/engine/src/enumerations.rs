@@ -7,6 +7,9 @@ pub(crate) const EFFECTS: &[&str] = &["READ_ONLY", "IDEMPOTENT", "NON_IDEMPOTENT
 pub(crate) const RISKS: &[&str] = &["LOW", "MEDIUM", "HIGH"];
 pub(crate) const ENVIRONMENTS: &[&str] = &["PRODUCTION", "STAGING", "TEST", "DEVELOPMENT"];
 pub(crate) const BUDGET_STATES: &[&str] = &["WITHIN", "WARNING", "EXCEEDED"];
+const THREAT_FLAGS: &[&str] = &["destination", "destructive", "exfiltration", "indicator"];
+const DIRECTIONS: &[&str] = &["arguments", "results"];
+const PRINCIPAL_KINDS: &[&str] = &["USER", "SERVICE_ACCOUNT", "SYSTEM_ACCOUNT", "UNSPECIFIED"];
 
 /// Returns the values that an attribute, or the members of one that is a set, can have.
 pub(crate) fn values_of(attribute: &str) -> Option<&'static [&'static str]> {
@@ -16,6 +19,9 @@ pub(crate) fn values_of(attribute: &str) -> Option<&'static [&'static str]> {
         "risk" => Some(RISKS),
         "environment" => Some(ENVIRONMENTS),
         "budget" => Some(BUDGET_STATES),
+        "threatFlags" => Some(THREAT_FLAGS),
+        "direction" => Some(DIRECTIONS),
+        "kind" => Some(PRINCIPAL_KINDS),
         _ => None,
     }
 }

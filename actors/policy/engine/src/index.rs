@@ -76,7 +76,9 @@ impl Entry {
         };
         let remedy = match policy.effect() {
             Effect::Permit => None,
-            Effect::Forbid => note("step_up").map(Remedy::StepUp).or_else(|| note("approval").map(Remedy::Approval)),
+            Effect::Forbid => {
+                note("step_up").map(Remedy::StepUp).or_else(|| note("approval").map(Remedy::Approval))
+            }
         };
         let reason = note("reason").filter(|_| policy.effect() == Effect::Forbid);
         Self {

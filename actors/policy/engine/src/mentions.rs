@@ -1,4 +1,4 @@
-//! Finds the names and enumerated values that policies mention, in their scopes and conditions.
+//! Finds the names and enumerated values that policies mention, in their scopes, conditions and annotations.
 
 use std::collections::BTreeSet;
 
@@ -6,18 +6,21 @@ use aesp_proto::nearest;
 use cedar_policy_core::ast::{BinaryOp, Expr, ExprKind, Literal};
 
 use crate::{
-    NameKind, Reference, Snapshot,
+    NameKind, Reference, Snapshot, annotations,
     enumerations::values_of,
-    index::{Entry, Remedy},
+    index::{Entry, Remedy, scopes},
+    schema::vocabulary,
 };
 
 /// What policies mention.
 #[derive(Debug, Default)]
 pub struct Mentions {
-    /// The tools, tags, roles and workflows.
+    /// The names of tools, roles, principals and the like.
     pub references: BTreeSet<Reference>,
-    /// A warning for each comparison of an attribute with a value that it never has.
-    pub impossible_values: BTreeSet<String>,
+    /// A warning for each comparison of an attribute with a value that it never has, and for each annotation that misleads.
+    pub warnings: BTreeSet<String>,
+    /// The obligations of the permits for `data.disclose`.
+    pub disclosure_obligations: BTreeSet<String>,
 }
 
 impl Snapshot {
@@ -37,6 +40,7 @@ impl Mentions {
         if let Some(Remedy::Approval(workflow)) = &entry.remedy {
             self.add_name(NameKind::Workflow, workflow);
         }
+        self.add_annotations(entry);
         let condition = entry.policy.as_ref().condition();
         for part in condition.subexpressions() {
             match part.expr_kind() {
@@ -56,12 +60,29 @@ impl Mentions {
         }
     }
 
+    fn add_annotations(&mut self, entry: &Entry) {
+        self.warnings.extend(annotations::warnings(&entry.policy));
+        for text in &entry.obligations {
+            if is_about_disclosure(entry) {
+                self.disclosure_obligations.insert(text.to_string());
+            } else if annotations::is_mask(text) {
+                self.warnings.insert(format!(
+                    "the obligation {text:?} masks nothing here; put it on a permit for the action data.disclose"
+                ));
+            }
+        }
+    }
+
     fn add_entity(&mut self, type_name: &str, name: &str) {
         match type_name {
             "Tool" => self.add_name(NameKind::Tool, name),
             "Tag" => self.add_name(NameKind::Tag, name),
             "Role" => self.add_name(NameKind::Role, name),
-            "Classification" => self.add_value("classification", name),
+            "Principal" => self.add_name(NameKind::Principal, name),
+            "Group" => {
+                self.references.insert(Reference::to_provider_of(name));
+            }
+            "Classification" | "Data" => self.add_value("classification", name),
             _ => {}
         }
     }
@@ -87,6 +108,8 @@ impl Mentions {
             match attribute {
                 "name" | "tool" | "tools" => self.add_name(NameKind::Tool, text),
                 "tags" => self.add_name(NameKind::Tag, text),
+                "dataType" => self.add_name(NameKind::DataType, text),
+                "labels" => self.add_name(NameKind::Label, text),
                 "total" | "lastMinute" | "lastHour" | "lastDay" => self.add_counter(text),
                 _ => self.add_value(attribute, text),
             }
@@ -117,9 +140,14 @@ impl Mentions {
             Some(value) => format!("did you mean {value:?}?"),
             None => format!("it is one of {}", values.join(", ")),
         };
-        self.impossible_values
+        self.warnings
             .insert(format!("the policy compares {attribute} with {text:?}, which it never is; {remedy}"));
     }
+}
+
+fn is_about_disclosure(entry: &Entry) -> bool {
+    let disclose = vocabulary().action("data.disclose").map(|(index, _)| index);
+    scopes(&entry.policy).iter().any(|(action, ..)| action.is_none() || *action == disclose)
 }
 
 fn attribute(expression: &Expr) -> Option<&str> {

@@ -17,11 +17,32 @@ pub enum NameKind {
     AlertRule,
     /// A receiver of alerts.
     Receiver,
+    /// Versions of a tool: `NAME@VERSION`.
+    ToolVersion,
+    /// A principal, by its id.
+    Principal,
+    /// An identity provider or a directory.
+    Provider,
+    /// A type of personal data.
+    DataType,
+    /// A label of such types.
+    Label,
 }
 
 impl NameKind {
-    const ALL: [Self; 6] =
-        [Self::Tool, Self::Tag, Self::Role, Self::Workflow, Self::AlertRule, Self::Receiver];
+    const ALL: [Self; 11] = [
+        Self::Tool,
+        Self::Tag,
+        Self::Role,
+        Self::Workflow,
+        Self::AlertRule,
+        Self::Receiver,
+        Self::ToolVersion,
+        Self::Principal,
+        Self::Provider,
+        Self::DataType,
+        Self::Label,
+    ];
 
     fn noun(self) -> &'static str {
         match self {
@@ -31,16 +52,24 @@ impl NameKind {
             Self::Workflow => "workflow",
             Self::AlertRule => "alert rule",
             Self::Receiver => "receiver",
+            Self::ToolVersion => "tool version",
+            Self::Principal => "principal",
+            Self::Provider => "identity provider or directory",
+            Self::DataType => "data type",
+            Self::Label => "label",
         }
     }
 
     fn list_command(self) -> &'static str {
         match self {
-            Self::Tool | Self::Tag => "aesp tool list",
+            Self::Tool | Self::Tag | Self::ToolVersion => "aesp tool list",
             Self::Role => "aesp role list",
             Self::Workflow => "aesp approval workflow list",
             Self::AlertRule => "aesp alert rules list",
             Self::Receiver => "aesp alert receivers list",
+            Self::Principal => "aesp account list",
+            Self::Provider => "aesp identity provider list, aesp directory list",
+            Self::DataType | Self::Label => "aesp privacy types",
         }
     }
 }
@@ -59,6 +88,12 @@ impl Reference {
     #[must_use]
     pub fn new(kind: NameKind, name: &str) -> Self {
         Self { kind, name: name.to_owned() }
+    }
+
+    /// Makes a reference to the provider of a group, `SOURCE:GROUP`. The group itself is unknown until a member logs in.
+    #[must_use]
+    pub fn to_provider_of(group: &str) -> Self {
+        Self::new(NameKind::Provider, group.split_once(':').map_or(group, |(source, _)| source))
     }
 
     /// Tells whether it names `existing`, which is of its kind.
@@ -99,7 +134,9 @@ impl Reference {
         let with_prefix = known.iter().copied().find(|name| {
             name.strip_suffix(self.name.as_str()).is_some_and(|before| before.ends_with(['_', ':']))
         });
-        with_prefix.or_else(|| nearest(&self.name, known)).map(str::to_owned)
+        let has_as_word = |name: &&str| name.split('_').any(|word| word.eq_ignore_ascii_case(&self.name));
+        let found = with_prefix.or_else(|| nearest(&self.name, known));
+        found.or_else(|| known.iter().copied().find(has_as_word)).map(str::to_owned)
     }
 }
 

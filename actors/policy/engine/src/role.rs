@@ -257,16 +257,24 @@ impl Role {
         self.resources().filter(|resource| self.is_inert(resource)).map(String::as_str).collect()
     }
 
-    /// Returns the tools and tags that its grants name. Resources that can match nothing are left out.
+    /// Returns the tools, versions and tags that its grants name. Resources that can match nothing are left out.
     #[must_use]
     pub fn references(&self) -> BTreeSet<Reference> {
-        let resources = self.resources().filter(|resource| !self.is_inert(resource));
-        let named = resources.filter_map(|resource| match resource.parse::<Extent>().ok()? {
-            Extent::Tool(name) | Extent::Versions(name, _) => Some(Reference { kind: NameKind::Tool, name }),
-            Extent::Tag(name) => Some(Reference { kind: NameKind::Tag, name }),
-            _ => None,
-        });
-        named.collect()
+        let mut references = BTreeSet::new();
+        for resource in self.resources().filter(|resource| !self.is_inert(resource)) {
+            match resource.parse::<Extent>() {
+                Ok(Extent::Tool(name)) => references.insert(Reference { kind: NameKind::Tool, name }),
+                Ok(Extent::Tag(name)) => references.insert(Reference { kind: NameKind::Tag, name }),
+                Ok(Extent::Versions(name, like)) => {
+                    // A reference ends at its first `*`.
+                    let versions = like.find('*').map_or(like.as_str(), |star| &like[..=star]);
+                    references.insert(Reference::new(NameKind::ToolVersion, &format!("{name}@{versions}")));
+                    references.insert(Reference { kind: NameKind::Tool, name })
+                }
+                _ => false,
+            };
+        }
+        references
     }
 
     fn is_inert(&self, resource: &str) -> bool {

@@ -12,6 +12,7 @@ use aesp_proto::{
         ListAccessRequestsResponse, ListHoldersRequest, ListHoldersResponse, ListOwnersRequest,
         ListOwnersResponse, RequestAccessRequest, ResourceOwners, SetOwnersRequest, access_service_server,
     },
+    warning,
 };
 use aesp_storage::Transaction;
 use tonic::{Request, Response, Status};
@@ -206,7 +207,8 @@ impl access_service_server::AccessService for Access {
             Box::pin(async move { Ok(aesp_governance::set_owners(tx, tenant, &row).await?) })
         });
         set.await?;
-        Ok(Response::new(wire(&row.entitlement, Some(&row))))
+        let warnings = self.base.approver_warnings(tenant, "the list of owners", &row.owners).await;
+        Ok(warning::respond(wire(&row.entitlement, Some(&row)), &warnings))
     }
 
     async fn list_owners(

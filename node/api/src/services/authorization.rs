@@ -289,7 +289,8 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
                 },
             )
             .await?;
-        Ok(Response::new(answer))
+        let warnings = self.base.group_warnings(tenant, &answer.group).await;
+        Ok(warning::respond(answer, &warnings))
     }
 
     async fn revoke_group_role(

@@ -319,7 +319,9 @@ impl EnterpriseCostManagementService for Cost {
             let card = Arc::clone(&card);
             Box::pin(async move { aesp_cost::add_card(tx, tenant, &card, now).await })
         });
-        Ok(Response::new(added.await?))
+        let added = added.await?;
+        let warnings = self.base.card_warnings(tenant, &view, &added).await;
+        Ok(warning::respond(added, &warnings))
     }
 
     async fn delete_rate_card(

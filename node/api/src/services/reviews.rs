@@ -10,6 +10,7 @@ use aesp_proto::{
         GetReviewRequest, GetReviewResponse, ListReviewsRequest, ListReviewsResponse, ReviewReport,
         access_review_service_server,
     },
+    warning,
 };
 use serde_json::{Value, json};
 use tonic::{Request, Response, Status};
@@ -208,6 +209,7 @@ impl access_review_service_server::AccessReviewService for Reviews {
         let plan =
             self.base.checked(&granted, &format!("review of {}:{}", asked.kind, asked.name), plan).await?;
         let id = ReviewId::timed(now, &self.base.entropy);
+        let warnings = self.base.approver_warnings(tenant, "the list of reviewers", &plan.reviewers).await;
         let begun = self.base.commit(&granted, format!("review:{id} of {}", plan.entitlement), move |tx| {
             let (plan, view) = (plan.clone(), view.clone());
             Box::pin(async move {
@@ -215,7 +217,8 @@ impl access_review_service_server::AccessReviewService for Reviews {
                 Ok(aesp_governance::begin_review(tx, tenant, id, &plan, by, (&alive, now)).await?)
             })
         });
-        Ok(Response::new(v1::AccessReview { tenant_id: tenant.to_string(), ..review(&begun.await?) }))
+        let begun = v1::AccessReview { tenant_id: tenant.to_string(), ..review(&begun.await?) };
+        Ok(warning::respond(begun, &warnings))
     }
 
     async fn list_reviews(

@@ -1,23 +1,22 @@
 //! Warns of settings that can have no effect, because what they name doesn't exist. They are stored all the same: it may come later.
 
+mod cost;
+
 use std::collections::BTreeSet;
 
 use aesp_call::View;
 use aesp_catalog::Filter;
 use aesp_governance::{Approver, Sort, Workflow};
 use aesp_policy::{NameKind, Reference, Role};
-use aesp_proto::{
-    Error, TenantId, Timestamp,
-    v1::{BudgetDefinition, BudgetScope, ContractStatus},
-};
+use aesp_proto::{Error, PrincipalId, TenantId, nearest, v1::ContractStatus};
 use tracing::warn;
 
 use super::Base;
 
 /// How many missing names of one setting are looked into: each is compared with every name of its kind.
 const MAX_MISSING: usize = 20;
-/// How many unpriced tools a warning names.
-const NAMED_UNPRICED: usize = 3;
+/// How many drafts of a tool are searched for a version.
+const MAX_DRAFTS: usize = 100;
 
 impl Base {
     /// Returns a warning for each reference of `subject` that names nothing.
@@ -50,7 +49,9 @@ impl Base {
             let missing: Vec<&Reference> =
                 same_kind.iter().copied().filter(|one| is_missing(one, &known)).take(MAX_MISSING).collect();
             for reference in missing {
-                if !self.has_draft(tenant, reference).await? {
+                if reference.kind == NameKind::Principal {
+                    warnings.push(principal_warning(&view, subject, reference));
+                } else if !self.has_draft(tenant, reference).await? {
                     warnings.push(reference.warning(subject, &known));
                 }
             }
@@ -82,18 +83,52 @@ impl Base {
                 });
                 listed.await?.into_iter().map(|rule| rule.form.name).collect()
             }
-            // The node's configuration has them: see `setting_warnings`.
-            NameKind::Receiver => BTreeSet::new(),
+            NameKind::ToolVersion => {
+                let contracts = view.catalog.all().map(|tool| tool.contract());
+                contracts.map(|contract| format!("{}@{}", contract.name(), contract.version())).collect()
+            }
+            NameKind::Provider => self.provider_names(tenant).await?,
+            NameKind::DataType => {
+                let rules = view.tenant.config().privacy().rules()?;
+                rules.detector().types().map(|data| data.name.clone()).collect()
+            }
+            NameKind::Label => {
+                let rules = view.tenant.config().privacy().rules()?;
+                rules.detector().types().flat_map(|data| data.labels.clone()).collect()
+            }
+            // `setting_warnings` and `is_in_view` look these up.
+            NameKind::Receiver | NameKind::Principal => BTreeSet::new(),
         })
     }
 
-    /// Tells whether a draft has the name or tag: controls are often set up before a tool is activated.
+    async fn provider_names(&self, tenant: TenantId) -> Result<BTreeSet<String>, Error> {
+        let listed = self.store.run(move |tx| {
+            Box::pin(async move {
+                let providers = aesp_federation::list_providers(tx, tenant).await?;
+                let directories = aesp_directory::list(tx, tenant).await?;
+                let mut names: BTreeSet<String> = providers.iter().map(|one| one.name.to_string()).collect();
+                names.insert(aesp_directory::scim::SOURCE.to_owned());
+                names.extend(directories.iter().map(|one| one.name.to_string()));
+                Ok::<_, Error>(names)
+            })
+        });
+        listed.await
+    }
+
+    /// Tells whether a draft has the name, version or tag: controls are often set up before a tool is activated.
     async fn has_draft(&self, tenant: TenantId, reference: &Reference) -> Result<bool, Error> {
         let mut filter = Filter { status: ContractStatus::Draft, ..Filter::default() };
         match (reference.kind, reference.name.strip_suffix('*')) {
             (NameKind::Tool, Some(prefix)) => prefix.clone_into(&mut filter.name_prefix),
             (NameKind::Tool, None) => filter.names = Some(BTreeSet::from([reference.name.clone()])),
             (NameKind::Tag, _) => filter.tag.clone_from(&reference.name),
+            (NameKind::ToolVersion, _) => {
+                filter.names = Some(BTreeSet::from([tool_of(reference).to_owned()]));
+                let page = self.listings.page(&self.store, tenant, filter, None, MAX_DRAFTS).await?;
+                let mut drafts =
+                    page.contracts.iter().map(|draft| format!("{}@{}", draft.name, draft.contract_version));
+                return Ok(drafts.any(|draft| reference.matches(&draft)));
+            }
             _ => return Ok(false),
         }
         let page = self.listings.page(&self.store, tenant, filter, None, 1).await?;
@@ -102,6 +137,22 @@ impl Base {
 
     pub(super) async fn role_warnings(&self, tenant: TenantId, role: &Role) -> Vec<String> {
         self.unknown_names(tenant, &format!("the role {:?}", role.name), &role.references()).await
+    }
+
+    /// Returns the warnings about owners or reviewers.
+    pub(super) async fn approver_warnings(
+        &self,
+        tenant: TenantId,
+        subject: &str,
+        approvers: &BTreeSet<Approver>,
+    ) -> Vec<String> {
+        let references: BTreeSet<Reference> = approvers.iter().filter_map(approver_reference).collect();
+        self.unknown_names(tenant, subject, &references).await
+    }
+
+    pub(super) async fn group_warnings(&self, tenant: TenantId, group: &str) -> Vec<String> {
+        let references = BTreeSet::from([Reference::to_provider_of(group)]);
+        self.unknown_names(tenant, &format!("the group {group:?}"), &references).await
     }
 
     pub(super) async fn workflow_warnings(&self, tenant: TenantId, workflow: &Workflow) -> Vec<String> {
@@ -113,41 +164,9 @@ impl Base {
         let mut references = condition_references(&view, workflow);
         for stage in &workflow.stages {
             let escalated = stage.escalation.iter().flat_map(|(_, approvers)| approvers);
-            for approver in stage.approvers.iter().chain(escalated) {
-                if let Approver::Role(role) = approver {
-                    references.insert(Reference::new(NameKind::Role, role));
-                }
-            }
+            references.extend(stage.approvers.iter().chain(escalated).filter_map(approver_reference));
         }
         self.unknown_names(tenant, &format!("the workflow {:?}", workflow.name), &references).await
-    }
-
-    pub(super) async fn budget_warnings(
-        &self,
-        tenant: TenantId,
-        view: &View,
-        budget: &BudgetDefinition,
-    ) -> Vec<String> {
-        let subject = format!("the budget {:?}", budget.name);
-        let mut warnings = Vec::new();
-        if let Some(tool) = sole_tool(budget) {
-            let references = BTreeSet::from([Reference::new(NameKind::Tool, tool)]);
-            warnings = self.unknown_names(tenant, &subject, &references).await;
-        }
-        // A tool that doesn't exist needs no second warning.
-        if warnings.is_empty() {
-            warnings.extend(unpriced(view, budget, self.clock.now()));
-        }
-        if !budget.approval_workflow.is_empty() {
-            let references = BTreeSet::from([Reference::new(NameKind::Workflow, &budget.approval_workflow)]);
-            warnings.extend(self.unknown_names(tenant, &subject, &references).await);
-        }
-        if budget.scope() == BudgetScope::Session {
-            warnings.push(format!(
-                "{subject} counts by session, and a new session starts from nothing; to limit an agent, add a budget for its principal"
-            ));
-        }
-        warnings
     }
 
     /// Returns the warnings for the value that a key has now. `receivers` are those that the tenant may name.
@@ -204,7 +223,39 @@ fn is_in_view(view: &View, reference: &Reference) -> bool {
         _ if reference.name == "*" => true,
         NameKind::Tool => view.catalog.find(&reference.name, None).is_some(),
         NameKind::Role => view.policy.role(&reference.name).is_some(),
+        // A tool that doesn't exist needs no second warning.
+        NameKind::ToolVersion => view.catalog.find(tool_of(reference), None).is_none(),
+        NameKind::Principal => {
+            reference.name.parse::<PrincipalId>().is_ok_and(|id| view.identity.active(id).is_some())
+        }
         _ => false,
+    }
+}
+
+/// Returns the tool of a reference to its versions.
+fn tool_of(reference: &Reference) -> &str {
+    reference.name.split_once('@').map_or(reference.name.as_str(), |(tool, _)| tool)
+}
+
+fn approver_reference(approver: &Approver) -> Option<Reference> {
+    match approver {
+        Approver::Role(role) => Some(Reference::new(NameKind::Role, role)),
+        Approver::Group(group) => Some(Reference::to_provider_of(group)),
+        Approver::Principal(_) | Approver::Platform(_) | Approver::Owners => None,
+    }
+}
+
+/// Suggests the id of the principal whose name is nearest.
+fn principal_warning(view: &View, subject: &str, reference: &Reference) -> String {
+    let active = view.identity.principals().filter(|one| one.is_active());
+    let names: Vec<&str> = active.map(|one| one.name.as_str()).collect();
+    let given = &reference.name;
+    match nearest(given, &names).and_then(|name| view.identity.by_name(name)) {
+        Some(meant) => format!(
+            "{subject} names the principal {given:?}, but policies name principals by id; did you mean \"{}\", the id of {}?",
+            meant.id, meant.name
+        ),
+        None => reference.warning(subject, &[]),
     }
 }
 
@@ -226,29 +277,4 @@ fn condition_references(view: &View, workflow: &Workflow) -> BTreeSet<Reference>
     let conditions = workflow.stages.iter().map(|stage| &stage.when).chain([&workflow.when]);
     let references = conditions.flat_map(|when| &when.names).map(|name| Reference::new(kind, name));
     references.filter(|reference| !roles.iter().any(|role| reference.matches(&role.name))).collect()
-}
-
-fn sole_tool(budget: &BudgetDefinition) -> Option<&str> {
-    (budget.scope() == BudgetScope::Tool && !budget.target.is_empty()).then_some(budget.target.as_str())
-}
-
-/// Warns of the tools under a budget whose calls cost nothing, so that it never limits them.
-fn unpriced(view: &View, budget: &BudgetDefinition, now: Timestamp) -> Option<String> {
-    let mut tools: BTreeSet<&str> = match sole_tool(budget) {
-        Some(tool) => BTreeSet::from([tool]),
-        None => view.catalog.all().map(|tool| tool.contract().name()).collect(),
-    };
-    tools.retain(|tool| !view.costs.is_priced(tool, now));
-    if tools.is_empty() {
-        return None;
-    }
-    let mut named: Vec<String> = tools.iter().take(NAMED_UNPRICED).map(|tool| format!("{tool:?}")).collect();
-    if tools.len() > NAMED_UNPRICED {
-        named.push(format!("and {} more", tools.len() - NAMED_UNPRICED));
-    }
-    Some(format!(
-        "the budget {:?} doesn't limit tools without a price: {}; add rates: aesp cost card add FILE",
-        budget.name,
-        named.join(", ")
-    ))
 }

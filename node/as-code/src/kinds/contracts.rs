@@ -129,7 +129,10 @@ impl Kind for Contracts {
 
     fn defines(&self, one: &Version) -> Vec<Reference> {
         let tags = one.contract.tags().iter().map(|tag| Reference::new(NameKind::Tag, tag));
-        tags.chain([Reference::new(NameKind::Tool, one.contract.name())]).collect()
+        let tool = Reference::new(NameKind::Tool, one.contract.name());
+        let version =
+            Reference::new(NameKind::ToolVersion, &format!("{}@{}", tool.name, one.contract.version()));
+        tags.chain([tool, version]).collect()
     }
 
     fn key(&self, one: &Version) -> String {

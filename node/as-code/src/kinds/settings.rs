@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use aesp_node_command::failure::Failure;
+use aesp_policy::{NameKind, Reference};
 use aesp_proto::{Error, v1};
 use aesp_tenant::Key;
 use serde_json::Value as Json;
@@ -112,6 +113,21 @@ impl Kind for Settings {
 
     fn name(&self) -> &'static str {
         "setting"
+    }
+
+    fn defines(&self, setting: &Setting) -> Vec<Reference> {
+        let mut defined = Vec::new();
+        if setting.key.name != "privacy.rules" {
+            return defined;
+        }
+        let rules = setting.json().unwrap_or_default();
+        let types = rules["types"].as_array().or(rules["type"].as_array());
+        for data in types.into_iter().flatten() {
+            defined.extend(data["name"].as_str().map(|name| Reference::new(NameKind::DataType, name)));
+            let labels = data["labels"].as_array().into_iter().flatten().filter_map(Json::as_str);
+            defined.extend(labels.map(|label| Reference::new(NameKind::Label, label)));
+        }
+        defined
     }
 
     fn entries(&self) -> &'static [&'static str] {

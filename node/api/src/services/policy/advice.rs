@@ -1,6 +1,7 @@
 //! What the author of a valid policy is told about it.
 
 use aesp_analysis::Review;
+use aesp_privacy::Action;
 use aesp_proto::{TenantId, warning};
 use tonic::Response;
 
@@ -26,6 +27,8 @@ impl Policies {
     pub(super) async fn advise(&self, tenant: TenantId, name: &str, review: Review) -> Advice {
         let subject = if name.is_empty() { "the policy".to_owned() } else { format!("the policy {name:?}") };
         let mut warnings = review.warnings;
+        warnings
+            .extend(review.disclosure_obligations.iter().filter_map(|text| Action::obligation_warning(text)));
         warnings.extend(self.base.unknown_names(tenant, &subject, &review.references).await);
         let note = review.looks_back.then(|| {
             format!(
