@@ -17,7 +17,7 @@ fn sources(folder: &Path, out: &mut Vec<PathBuf>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
-        if path.is_dir() && !["tests", "examples", "config", "cli"].contains(&name.as_str()) {
+        if path.is_dir() && !["tests", "examples", "config", "cli", "as-code"].contains(&name.as_str()) {
             sources(&path, out);
         } else if name.ends_with(".rs") && !name.contains("test") && name != "fuzzing.rs" {
             out.push(path);

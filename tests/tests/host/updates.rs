@@ -223,7 +223,7 @@ async fn a_canary_keeps_what_is_omitted_and_no_shadow_ends_it() {
         let refusal = terminal.fails(&format!("policy activate quiet {nobody}")).await;
         assert!(refusal.contains("--for PRINCIPAL"), "{nobody}: {refusal}");
     }
-    call(&session, "echo", json!({})).await.unwrap();
+    call(&session, "echo", json!({ "text": "hello" })).await.unwrap();
     let steps = [
         ("--shadow", json!([100, []])),
         ("--for ann", json!([0, [ann]])),
@@ -238,10 +238,10 @@ async fn a_canary_keeps_what_is_omitted_and_no_shadow_ends_it() {
 
     let refusal = terminal.fails("policy activate quiet --shadow").await;
     assert!(refusal.contains("aesp policy rollback quiet"), "{refusal}");
-    refused(call(&session, "echo", json!({})).await, &[ErrorCode::PolicyViolation]);
+    refused(call(&session, "echo", json!({ "text": "hello" })).await, &[ErrorCode::PolicyViolation]);
     terminal.run("policy rollback quiet").await;
     terminal.run("policy activate quiet --shadow").await;
-    call(&session, "echo", json!({})).await.unwrap();
+    call(&session, "echo", json!({ "text": "hello" })).await.unwrap();
 }
 
 #[tokio::test]

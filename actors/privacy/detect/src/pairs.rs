@@ -22,6 +22,11 @@ fn is_key_byte(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'.' | b' ' | 0x80..)
 }
 
+/// Returns whether a text begins with a backslash that is no JSON escape and continues no line.
+fn is_plain_backslash(text: &[u8]) -> bool {
+    matches!(text, [b'\\', next, ..] if next.is_ascii_graphic() && !br#""\/bfnrtu"#.contains(next))
+}
+
 impl<'d> Scan<'d, '_> {
     /// Returns the key before a `:` or `=`.
     fn key_before(&self, sign: usize) -> Key<'d> {
@@ -104,14 +109,18 @@ impl<'d> Scan<'d, '_> {
         let bytes = self.bytes;
         let is_secret = rule.data_type.is_secret();
         let is_address = rule.row.name == "LOCATION";
-        let end = run_end(bytes, start, |byte| match byte {
+        let is_value_byte = |byte| match byte {
             ..b' ' | b'"' | b'`' | b'\\' => false,
             b' ' => !is_secret && !is_word,
             b'&' | b';' => is_secret && !is_word,
             b',' => is_secret || is_address,
             b':' | b'=' | b'|' | b'{' | b'}' | b'[' | b']' | b'<' | b'>' => is_secret,
             _ => true,
-        });
+        };
+        let mut end = run_end(bytes, start, is_value_byte);
+        while is_secret && is_plain_backslash(&bytes[end..]) {
+            end = run_end(bytes, end + 1, is_value_byte);
+        }
         let mut value = &self.text[start..end];
         if is_secret {
             value = value.trim_end_matches([',', ';', '.', '\'']);

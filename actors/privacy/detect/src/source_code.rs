@@ -49,7 +49,7 @@ pub(crate) fn is_name(text: &str, sign: usize, start: usize) -> bool {
         return true;
     }
     if name == key || is_variable(name) {
-        return is_assignment || is_argument;
+        return is_assignment || is_argument || next == b'}';
     }
     is_argument && name.contains('_') && is_words(name)
 }

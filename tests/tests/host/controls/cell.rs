@@ -102,6 +102,15 @@ impl<'a> Cell<'a> {
         }
     }
 
+    /// As [`Self::is_refused`], where a busy cluster may first ask for a retry. The server gets none of the attempts.
+    pub(super) async fn is_refused_once_decided(&self, text: &str, code: ErrorCode) -> anyhow::Result<()> {
+        let before = self.received()?.len();
+        until("the call is refused", async || self.is_refused(&self.call(text), code).await).await?;
+        let received = self.received()?.split_off(before);
+        ensure!(received.is_empty(), "the server received {received:?}");
+        Ok(())
+    }
+
     /// Waits until the server has received this many calls.
     async fn arrival_of(&self, count: usize) -> anyhow::Result<()> {
         until("the server receives the calls", async || {

@@ -25,7 +25,7 @@ pub(in crate::controls) async fn enable(run: &Run<'_>) -> anyhow::Result<()> {
 pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
     let slow = Vec::from_iter((0..CALLS_IN_FLIGHT).map(|_| cell.call(SLOW)));
     let one_more = async {
-        cell.is_refused(&cell.call(PLAIN), ErrorCode::QuotaExceeded).await?;
+        cell.is_refused_once_decided(PLAIN, ErrorCode::QuotaExceeded).await?;
         cell.run.server.release(&cell.customer)
     };
     for answer in cell.while_running(&slow, one_more).await? {
