@@ -83,7 +83,7 @@ async fn the_api_takes_any_letter_case() {
 /// Returns what the caller gets of a result with a card's number, or nothing if it is refused.
 async fn card_seen(world: &World) -> Option<Value> {
     let session = world.session().await.unwrap();
-    let reply = session.call("echo", json!({})).await.ok()?;
+    let reply = session.call("echo", json!({ "text": "card" })).await.ok()?;
     Some(reply.into_content().ok()?["card"].clone())
 }
 
@@ -113,7 +113,9 @@ async fn no_spelling_of_an_obligation_discloses_in_clear() {
     ] {
         let permit = r#"permit(principal, action == AESP::Action::"data.disclose", resource);"#;
         fs::write(&file, format!("{annotation} {permit}")).unwrap();
-        run(&world, &format!("policy apply --activate {}", file.display())).await;
+        let mut apply = aesp_for(&world, &["policy", "apply", "--activate", file.to_str().unwrap()]);
+        let applied = apply.output().await.unwrap();
+        assert!(applied.status.success(), "{applied:?}");
         assert_eq!(card_seen(&world).await, expected.map(Value::from), "{annotation}");
     }
 }

@@ -104,7 +104,7 @@ async fn owners_and_groups_warn_of_unknown_roles_and_providers() {
 async fn a_policy_warns_of_principals_data_and_annotations_that_do_nothing() {
     let world = World::new().await.unwrap();
     let folder = tempfile::tempdir().unwrap();
-    let id = world.acme.account("assistant", &[]).await.unwrap().principal.principal_id;
+    let id = &world.agent.principal.principal_id;
     let disclose = r#"permit(principal, action == AESP::Action::"data.disclose", resource)"#;
     let invoke = FORBID.replace("forbid", "permit");
     let when = |condition: &str| format!("{FORBID} when {{ {condition} }}");
