@@ -132,20 +132,25 @@ impl Action {
         }
     }
 
-    /// Reads the obligation of a permit for `data.disclose`, in any letter case: `mask:ACTION`, or the action alone. `audit:NOTE` asks for
-    /// no action. Any other text refuses, because the permit holds only if its obligation is met.
+    /// Reads the obligation of a permit for `data.disclose`, in any letter case: `mask:ACTION`, or the action alone. A misspelt one
+    /// refuses, because its permit wasn't meant to disclose the value. Any other text asks for no action.
     #[must_use]
     pub fn of_obligation(text: &str) -> Option<Self> {
-        if after_verb(text, "audit").is_some() {
-            return None;
-        }
-        Some(Self::asked_by(text).unwrap_or(Self::Refuse))
+        Self::asked_by(text).or_else(|| Self::is_about_masking(text).then_some(Self::Refuse))
     }
 
-    /// Returns the warning for an obligation that refuses only because it names no action.
+    fn is_about_masking(obligation: &str) -> bool {
+        let text = obligation.trim().to_lowercase();
+        let ends_in_mask =
+            |(_, name): (&str, &str)| Self::asked_by(name).is_some_and(|action| !action.passes());
+        text.starts_with("mask")
+            || (!text.starts_with("audit:") && text.split_once(':').is_some_and(ends_in_mask))
+    }
+
+    /// Returns the warning for an obligation that names no action. `audit:NOTE` is meant to name none.
     #[must_use]
     pub fn obligation_warning(text: &str) -> Option<String> {
-        if Self::of_obligation(text) == Self::asked_by(text) {
+        if Self::asked_by(text).is_some() || after_verb(text, "audit").is_some() {
             return None;
         }
         let names = Self::ALL.map(Self::as_str);
@@ -156,8 +161,9 @@ impl Action {
             Some(name) => format!("did you mean \"mask:{name}\"?"),
             None => format!("write mask:ACTION with one of {}", names.join(", ")),
         };
+        let effect = if Self::is_about_masking(text) { "are refused" } else { "pass unmasked" };
         Some(format!(
-            "the obligation {text:?} names no action, so the data that it applies to are refused; {remedy}"
+            "the obligation {text:?} names no action, so the data that it applies to {effect}; {remedy}"
         ))
     }
 

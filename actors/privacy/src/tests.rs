@@ -366,7 +366,7 @@ fn the_first_rule_that_matches_comes_before_the_presets() {
     }
     assert_eq!(
         ["MASK:Tokenise", "redact", "mask:hide", "log it", "audit:p"].map(Action::of_obligation),
-        [Some(Action::Tokenize), Some(Action::Redact), Some(Action::Refuse), Some(Action::Refuse), None]
+        [Some(Action::Tokenize), Some(Action::Redact), Some(Action::Refuse), None, None]
     );
 }
 
