@@ -1,6 +1,7 @@
 //! `aesp import`: creates draft contracts from ADM manifests and MCP servers.
 
 mod dropped;
+mod retired;
 
 use std::{collections::HashSet, path::PathBuf};
 
@@ -69,7 +70,7 @@ pub(crate) struct Drafts {
     /// A tenant to offer the contracts to; may be repeated.
     #[arg(long = "offer-to", value_name = "TENANT")]
     offered_to: Vec<String>,
-    /// Activate the drafts without a review. Approval workflows still apply.
+    /// Activate the drafts without a review, except those of retired tools. Approval workflows still apply.
     #[arg(long)]
     activate: bool,
 }
@@ -111,13 +112,19 @@ impl Import {
             }
         };
         Box::pin(dropped::note(ctx, &client, &tenant_id, &answer.drafts)).await?;
+        let mut held = Vec::new();
         if activates {
+            held = Box::pin(retired::set_aside(ctx, &client, &tenant_id, &mut answer.drafts)).await?;
             activate_all(ctx, &client, &tenant_id, &mut answer).await?;
         }
+        // `--all` would activate the drafts of retired tools too.
+        let suggests_all = held.is_empty()
+            && answer.drafts.iter().any(|draft| draft.approval_status() == v1::ContractStatus::Draft);
+        answer.drafts.extend(held);
         if !answer.drafts.is_empty() || ctx.console.format == Format::Json {
             ctx.console.list("ImportResponse", &answer, "drafts", COLUMNS)?;
         }
-        if answer.drafts.iter().any(|draft| draft.approval_status() == v1::ContractStatus::Draft) {
+        if suggests_all {
             ctx.console.note("\nNext:  review with aesp tool show NAME, then aesp tool activate --all")?;
         }
         report(ctx, &answer)

@@ -211,6 +211,10 @@ pub(super) async fn onboard(
              To grant it: aesp tool activate --tag server:{server} -t {tenant}, {grant}"
         ));
     }
+    for server in &names {
+        left.extend(check_prefix(ctx, server, &mut imported, &history, &access)?);
+    }
+    warn_of_shared_credentials(ctx, servers, &history)?;
     left.extend(history.set_aside(&mut imported));
     if imported.drafts.is_empty() && left.is_empty() {
         import::report(ctx, &imported)?;
@@ -220,6 +224,42 @@ pub(super) async fn onboard(
     import::activate_all(ctx, client, tenant, &mut imported).await?;
     let api_key = access.create_account().await?;
     Ok(Onboarded { imported, api_key, left })
+}
+
+/// Treats a changed prefix like a renamed server: takes the new names out of the import and returns why, or only warns.
+fn check_prefix(
+    ctx: &Context,
+    server: &str,
+    imported: &mut v1::ImportResponse,
+    history: &History,
+    access: &Access<'_>,
+) -> Result<Option<String>, Failure> {
+    let Some(former) = renamed::former_tool(server, imported, history) else { return Ok(None) };
+    let found = format!("the server {server} has another prefix than when {former} was imported");
+    if !renamed::is_restricted(server, history, access) {
+        ctx.console.note(&format!(
+            "warning: {found}; policies, budgets and other settings that name its earlier tools don't apply to the new names"
+        ))?;
+        return Ok(None);
+    }
+    imported.drafts.retain(|draft| !tools::is_of_server(draft, server) || history.has_tool(&draft.name));
+    Ok(Some(format!(
+        "{found}, and its role or tools were changed; the new names stay drafts. \
+         Restore the prefix, or adapt the policies that name its tools and run: aesp tool activate NAME..."
+    )))
+}
+
+/// Warns of each imported server that has got `credential_in`, since a bridge reads the file only at its start.
+fn warn_of_shared_credentials(ctx: &Context, servers: &Servers, history: &History) -> Result<(), Failure> {
+    let personal = servers.usable.iter().filter(|server| server.credential.is_some());
+    let names = personal.filter_map(|server| server.name.as_deref());
+    for name in names.filter(|name| history.uses_shared_credential(name)) {
+        ctx.console.note(&format!(
+            "warning: {name} was imported without credential_in; a running bridge uses the shared credential until it is restarted. \
+             Import a new version, then restart the bridge, or the nodes if they run it"
+        ))?;
+    }
+    Ok(())
 }
 
 /// Returns the names of the contracts that are in service.

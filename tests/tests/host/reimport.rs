@@ -132,3 +132,25 @@ async fn a_manifests_version_keeps_the_settings_and_can_be_imported_twice() {
     }
     assert_eq!(shop.run(&import).await, imported);
 }
+
+#[tokio::test]
+async fn a_new_version_of_a_retired_tool_stays_a_draft() {
+    let shop = Shop::reviewed().await;
+    let list = shop.list(&["to", "body"]);
+    let import = |version: &str| format!("import mcp --activate --contract {version} --file {list}");
+    let count_active = async || {
+        let listed = shop.run("tool list --status active").await;
+        listed["contracts"].as_array().map_or(0, Vec::len)
+    };
+    shop.run("--yes tool retire send 1.0.1 --reason unsafe").await;
+    for version in ["1.1.0", "1.1.0", "1.2.0"] {
+        let (code, _, said) = shop.try_run(&format!("--output table {}", import(version))).await;
+        assert_eq!(code, Some(0), "{said}");
+        assert!(said.contains(&format!("aesp tool activate send {version}")), "{said}");
+        assert!(!said.contains("--all"), "{said}");
+        assert_eq!(count_active().await, 0);
+    }
+    shop.run("tool activate send 1.2.0").await;
+    shop.run(&import("1.3.0")).await;
+    assert_eq!(shop.run("tool show send").await["contract_version"], "1.3.0");
+}

@@ -182,3 +182,47 @@ async fn a_refused_tool_is_left_once_it_has_a_new_version() {
     assert_eq!(again["tools"], json!(["docs_run"]));
     assert_eq!(shop.run("tool show docs_run").await["contract_version"], "1.1.0");
 }
+
+#[tokio::test]
+async fn changing_a_prefix_brings_no_retired_tool_back() {
+    let shop = Shop::new().await;
+    shop.set_up(&["docs"], "bridge").await;
+    shop.run("tool retire docs_run 1.0.0 --reason unsafe").await;
+    for prefix in ["d_", "d_", ""] {
+        let file = shop.file_with(&["docs"], "run", json!({ "prefix": prefix }));
+        let again = shop.run(&shop.setup_line(&file, "bridge")).await;
+        assert_left(&again, &["docs has another prefix than when docs_run was imported"]);
+        assert_eq!(again["tools"], json!([]));
+    }
+    // A tool that the server did not have before is no renamed one.
+    let file = shop.file_with(&["docs"], "search", json!({}));
+    assert_eq!(shop.run(&shop.setup_line(&file, "bridge")).await["tools"], json!(["docs_search"]));
+    assert_eq!(shop.run("tool list --status active").await["contracts"].as_array().unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn a_changed_prefix_without_restrictions_is_activated_with_a_warning() {
+    let shop = Shop::new().await;
+    shop.set_up(&["docs"], "bridge").await;
+    let setup = shop.setup_line(&shop.file_with(&["docs"], "run", json!({ "prefix": "d_" })), "bridge");
+    let (code, _, said) = shop.try_run(&format!("--output table {setup}")).await;
+    assert_eq!(code, Some(0), "{said}");
+    assert!(said.contains("warning: the server docs has another prefix"), "{said}");
+    assert_eq!(shop.run("tool list --status active").await["contracts"].as_array().unwrap().len(), 2);
+}
+
+#[tokio::test]
+async fn adding_credential_in_warns_that_the_bridge_must_be_restarted() {
+    let shop = Shop::new().await;
+    shop.set_up(&["docs"], "bridge").await;
+    let file = shop.file_with(&["docs", "new"], "run", json!({ "credential_in": "TOKEN" }));
+    let setup = format!("--output table {}", shop.setup_line(&file, "bridge"));
+    let warning = "without credential_in; a running bridge uses the shared credential until it is restarted";
+    let (_, _, said) = shop.try_run(&setup).await;
+    assert!(said.contains(&format!("docs was imported {warning}")), "{said}");
+    assert_eq!(said.matches(warning).count(), 1, "{said}");
+
+    shop.run(&format!("import mcp --contract 1.1.0 --activate --file {file}")).await;
+    let (_, _, said) = shop.try_run(&setup).await;
+    assert!(!said.contains(warning), "{said}");
+}

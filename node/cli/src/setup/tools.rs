@@ -43,6 +43,19 @@ impl History {
         self.reviewed().any(|contract| is_of_server(contract, name))
     }
 
+    pub(super) fn has_tool(&self, name: &str) -> bool {
+        self.versions_of(name).iter().any(|one| !is_draft(one))
+    }
+
+    /// Returns whether the highest active version of one of a server's tools names no caller's credential.
+    pub(super) fn uses_shared_credential(&self, server: &str) -> bool {
+        let is_active = |one: &&Contract| one.approval_status() == v1::ContractStatus::Active;
+        let mut current = self.versions.values().filter_map(|versions| versions.iter().rfind(is_active));
+        current.any(|one| {
+            is_of_server(one, server) && one.traits.as_ref().is_none_or(|traits| traits.credential.is_empty())
+        })
+    }
+
     fn versions_of(&self, name: &str) -> &[Contract] {
         self.versions.get(name).map(Vec::as_slice).unwrap_or_default()
     }
