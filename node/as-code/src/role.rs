@@ -1,4 +1,4 @@
-//! Fetches roles.
+//! Fetches roles, and reads their grants.
 
 use aesp_node_command::{failure::Failure, page};
 use aesp_proto::v1;
@@ -11,4 +11,15 @@ pub async fn all(client: &aesp_sdk::Client, tenant_id: &str) -> Result<Vec<v1::R
         Ok((listed.roles, listed.next_cursor))
     })
     .await
+}
+
+/// Returns a grant with the kinds of its resources in lower case, as the Host takes them: `TOOL:Search` becomes `tool:Search`.
+#[must_use]
+pub fn grant(actions: Vec<String>, mut resources: Vec<String>) -> v1::Grant {
+    for resource in &mut resources {
+        if let Some(colon) = resource.find(':') {
+            resource[..colon].make_ascii_lowercase();
+        }
+    }
+    v1::Grant { actions, resources }
 }

@@ -132,7 +132,7 @@ fn grant(text: &str) -> Result<v1::Grant, String> {
         |part: &str| part.split(',').map(str::trim).filter(|s| !s.is_empty()).map(str::to_owned).collect();
     let (actions, resources) =
         text.split_once('=').ok_or("write ACTIONS=RESOURCES, for example tool.invoke=tool:git_log")?;
-    let grant = v1::Grant { actions: list(actions), resources: list(resources) };
+    let grant = aesp_node_as_code::role::grant(list(actions), list(resources));
     if grant.actions.is_empty() || grant.resources.is_empty() {
         return Err("a grant needs at least one action and one resource".into());
     }

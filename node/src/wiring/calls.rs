@@ -93,7 +93,14 @@ pub(super) async fn start(node: &Foundation, config: &Config, intel: Intel) -> a
         authenticator,
         access,
         traces,
-        handles: CallHandles { tokens, tenants, sessions, runtimes, calls },
+        handles: CallHandles {
+            tokens,
+            tenants,
+            sessions,
+            runtimes,
+            calls,
+            has_name_model: config.privacy.names_endpoint.is_some(),
+        },
     })
 }
 

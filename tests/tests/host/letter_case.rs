@@ -36,6 +36,21 @@ async fn settings_and_flags_take_any_letter_case() {
 }
 
 #[tokio::test]
+async fn grants_and_budgets_take_their_prefix_in_any_letter_case() {
+    let world = World::new().await.unwrap();
+    let role = run(&world, "role create upper --grant tool.invoke=TOOL:echo,Tag:Money").await;
+    assert_eq!(role["grants"][0]["resources"], json!(["tool:echo", "tag:Money"]));
+    let budget = run(&world, "cost budget set cap --amount 1 --for TOOL:echo").await;
+    assert_eq!(budget, run(&world, "cost budget set cap --amount 1 --for tool:echo").await);
+
+    let folder = tempfile::tempdir().unwrap();
+    let roles = "[[role]]\nname = \"filed\"\ngrants = [{ actions = [\"tool.invoke\"], resources = [\"Tool:ec*\"] }]\n";
+    fs::write(folder.path().join("roles.toml"), roles).unwrap();
+    run(&world, &format!("apply -d {}", folder.path().display())).await;
+    assert!(run(&world, "role list").await.to_string().contains("tool:ec*"));
+}
+
+#[tokio::test]
 async fn documents_take_any_letter_case() {
     let world = World::new().await.unwrap();
     let folder = tempfile::tempdir().unwrap();

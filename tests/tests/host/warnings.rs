@@ -226,6 +226,9 @@ async fn settings_and_workflows_warn_of_unknown_names() {
     ] {
         expect(&world, &format!("tenant config set {key} {value}"), expected).await;
     }
+    let holds = format!(r#"@approval("call-ecko") {FORBID}; @approval("call-echo") {FORBID};"#);
+    warnings(&world, &format!("policy apply --activate {}", write(folder.path(), "holds.cedar", &holds)))
+        .await;
     for (sort, name, approver, expected) in [
         ("call", "ecko", "tenant-admin", r#"did you mean "echo"?"#),
         ("role", "agnet", "tenant-admin", r#"did you mean "agent"?"#),
@@ -264,4 +267,86 @@ async fn apply_warns_only_of_names_that_its_files_do_not_define() {
         r#"the role "payer" names the tool "ecko""#,
     )
     .await;
+}
+
+fn call_workflow(name: &str) -> String {
+    json!({ "name": name, "artifact_types": ["call"], "stages": [{ "approvers": ["role:tenant-admin"] }] })
+        .to_string()
+}
+
+#[tokio::test]
+async fn a_workflow_for_calls_warns_unless_something_names_it() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let policy = write(folder.path(), "held.cedar", &format!(r#"@approval("payments") {FORBID};"#));
+    warnings(&world, &format!("policy apply --activate {policy}")).await;
+    warnings(&world, "cost budget set cap --amount 2 --mode approval --workflow spend").await;
+    for (name, expected) in
+        [("writes", r#"@approval("writes")"#), ("payments", ""), ("spend", ""), ("threat", "")]
+    {
+        let file = write(folder.path(), "workflow.json", &call_workflow(name));
+        expect(&world, &format!("approval workflow apply -f {file}"), expected).await;
+    }
+}
+
+#[tokio::test]
+async fn apply_does_not_warn_of_a_workflow_that_its_policy_names() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    write(folder.path(), "policies/held.cedar", &format!(r#"@approval("payments") {FORBID};"#));
+    write(folder.path(), "workflows/payments.json", &call_workflow("payments"));
+    expect(&world, &format!("apply -d {}", folder.path().display()), "").await;
+}
+
+#[tokio::test]
+async fn a_budget_warns_of_a_cost_center_that_no_account_has() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let card = write(folder.path(), "card.csv", "tool,unit,price\n*,call,1\n");
+    warnings(&world, &format!("cost card add {card}")).await;
+    warnings(&world, &format!("cost assign {} --cost-center support", world.agent.principal.principal_id))
+        .await;
+    for (scope, expected) in [
+        ("cost-center:Support", r#"did you mean "support"?"#),
+        ("cost-center:suport", r#"did you mean "support"?"#),
+        ("cost-center:legal", "aesp cost assign"),
+        ("cost-center:support", ""),
+        ("cost-center", ""),
+    ] {
+        expect(&world, &format!("cost budget set cap --amount 2 --for {scope}"), expected).await;
+    }
+}
+
+#[tokio::test]
+async fn privacy_rules_warn_of_a_missing_model_and_of_masked_writes() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let pay = write(folder.path(), "pay/contracts/pay.json", &contract("pay"));
+    warnings(&world, &format!("apply -d {}", pay.trim_end_matches("/contracts/pay.json"))).await;
+    let remedy = r#"add direction = "results""#;
+    for (rules, expected) in [
+        (json!({ "name_tools": ["ec*"] }), "will be refused: ec*;"),
+        (json!({ "rules": [{ "labels": ["secret"], "action": "redact" }] }), remedy),
+        (json!({ "rule": [{ "action": "record" }, { "action": "HASH" }] }), "privacy rule 2 "),
+        (json!({ "rules": [{ "tools": ["pa*"], "action": "partial" }] }), remedy),
+        (json!({ "rules": [{ "tools": ["echo"], "action": "redact" }] }), ""),
+        (json!({ "rules": [{ "direction": "arguments", "action": "redact" }] }), ""),
+        (json!({ "rules": [{ "direction": "results", "action": "redact" }] }), ""),
+        (json!({ "rules": [{ "action": "tokenize" }, { "action": "refuse" }] }), ""),
+    ] {
+        expect(&world, &format!("tenant config set privacy.rules {rules}"), expected).await;
+    }
+}
+
+#[tokio::test]
+async fn a_preset_in_another_spelling_is_not_dropped() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    warnings(&world, "privacy enable --preset gdpr,pci").await;
+    for (presets, expected) in
+        [(r#"["GDPR", "PCI-DSS"]"#, ""), (r#"["pci"]"#, r#"drops "GDPR" from presets;"#)]
+    {
+        let file = write(folder.path(), "rules.toml", &format!("presets = {presets}"));
+        expect(&world, &format!("privacy enable -f {file}"), expected).await;
+    }
 }

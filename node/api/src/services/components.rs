@@ -24,6 +24,8 @@ pub struct CallHandles {
     pub runtimes: aesp_runtime::Runtimes,
     /// The stages of a call.
     pub calls: aesp_call::Calls,
+    /// Whether `privacy.names_endpoint` is set.
+    pub has_name_model: bool,
 }
 
 /// The consumers of the audit log.
@@ -191,7 +193,11 @@ impl Components {
     }
 
     pub fn configuration_service(&self) -> configuration::Configuration {
-        configuration::Configuration { base: self.base.clone(), alerts: self.audit.alerts.clone() }
+        configuration::Configuration {
+            base: self.base.clone(),
+            alerts: self.audit.alerts.clone(),
+            has_name_model: self.calls.has_name_model,
+        }
     }
 
     pub fn threat_service(&self) -> threat::Threats {

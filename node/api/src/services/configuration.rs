@@ -18,12 +18,14 @@ use tonic::{Request, Response, Status};
 use super::{
     Base, enter,
     governed::{self, Wanted},
+    warnings::privacy,
 };
 
 /// The tenants' typed configuration.
 pub struct Configuration {
     pub(super) base: Base,
     pub(super) alerts: aesp_alerts::Alerts,
+    pub(super) has_name_model: bool,
 }
 
 impl Configuration {
@@ -31,7 +33,12 @@ impl Configuration {
     async fn answer(&self, tenant: TenantId, value: ConfigValue) -> Response<ConfigValue> {
         let receivers = self.alerts.receivers(tenant);
         let receivers: Vec<&str> = receivers.iter().map(|(receiver, _)| receiver.name.as_str()).collect();
-        let warnings = self.base.setting_warnings(tenant, &value.key, &receivers).await;
+        let mut warnings = self.base.setting_warnings(tenant, &value.key, &receivers).await;
+        if value.key == privacy::RULES
+            && let Ok(view) = self.base.views.get(tenant).await
+        {
+            warnings.extend(privacy::warnings(&view, &value.value, self.has_name_model));
+        }
         warning::respond(value, &warnings)
     }
 }

@@ -1,6 +1,8 @@
 //! Warns of settings that can have no effect, because what they name doesn't exist. They are stored all the same: it may come later.
 
 mod cost;
+mod held_calls;
+pub(super) mod privacy;
 
 use std::collections::BTreeSet;
 
@@ -166,7 +168,10 @@ impl Base {
             let escalated = stage.escalation.iter().flat_map(|(_, approvers)| approvers);
             references.extend(stage.approvers.iter().chain(escalated).filter_map(approver_reference));
         }
-        self.unknown_names(tenant, &format!("the workflow {:?}", workflow.name), &references).await
+        let subject = format!("the workflow {:?}", workflow.name);
+        let mut warnings = best_effort(Box::pin(self.unused_for_calls(&view, workflow)).await);
+        warnings.extend(self.unknown_names(tenant, &subject, &references).await);
+        warnings
     }
 
     /// Returns the warnings for the value that a key has now. `receivers` are those that the tenant may name.

@@ -83,7 +83,7 @@ impl Kind for Roles {
         let roles = folder.toml::<RolesFile>(FILE)?.role.into_iter();
         let wire = roles.map(|Role { name, description, inherits, grants }| {
             let grants =
-                grants.into_iter().map(|Grant { actions, resources }| v1::Grant { actions, resources });
+                grants.into_iter().map(|Grant { actions, resources }| crate::role::grant(actions, resources));
             v1::Role { name, description, inherits, grants: grants.collect(), ..Default::default() }
         });
         Ok(parents_first(wire.collect()))

@@ -28,7 +28,7 @@ pub(crate) struct Enable {
     shadow: bool,
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, ValueEnum)]
 enum Preset {
     /// Tokenise personal data in results.
     Gdpr,
@@ -98,11 +98,18 @@ fn entries<'a>(rules: &'a Map<String, Value>, list: &str) -> &'a [Value] {
     found.and_then(Value::as_array).map_or(&[], Vec::as_slice)
 }
 
+/// Tells whether two entries of a list mean the same. A preset has several spellings, and a tool's name has one.
+fn is_same(list: &str, one: &Value, other: &Value) -> bool {
+    let preset = |name: &Value| Preset::from_str(&name.as_str()?.replace('_', "-"), true).ok();
+    one == other || (list == "presets" && preset(one).is_some_and(|found| Some(found) == preset(other)))
+}
+
 /// Describes what the earlier rules had and the new ones lack.
 fn dropped(before: &Map<String, Value>, after: &Map<String, Value>) -> Vec<String> {
     let mut dropped = Vec::new();
     for list in ["presets", "name_tools", "placeholder_tools"] {
-        let gone = entries(before, list).iter().filter(|name| !entries(after, list).contains(name));
+        let is_kept = |name: &Value| entries(after, list).iter().any(|kept| is_same(list, kept, name));
+        let gone = entries(before, list).iter().filter(|name| !is_kept(name));
         dropped.extend(gone.map(|name| format!("{name} from {list}")));
     }
     for list in ["rules", "types"] {
@@ -117,7 +124,7 @@ fn dropped(before: &Map<String, Value>, after: &Map<String, Value>) -> Vec<Strin
 fn add(rules: &mut Map<String, Value>, list: &str, name: &str) {
     let names = rules.entry(list).or_insert_with(|| Value::Array(Vec::new()));
     if let Value::Array(names) = names
-        && names.iter().all(|listed| listed != name)
+        && !names.iter().any(|listed| is_same(list, listed, &name.into()))
     {
         names.push(name.into());
     }

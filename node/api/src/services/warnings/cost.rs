@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use aesp_call::View;
 use aesp_policy::{NameKind, Reference};
 use aesp_proto::{
-    TenantId, Timestamp,
+    TenantId, Timestamp, nearest,
     v1::{BudgetDefinition, BudgetScope, RateCard},
 };
 
@@ -31,6 +31,7 @@ impl Base {
         if warnings.is_empty() {
             warnings.extend(unpriced(view, budget, self.clock.now()));
         }
+        warnings.extend(unknown_cost_center(view, budget));
         if !budget.approval_workflow.is_empty() {
             let references = BTreeSet::from([Reference::new(NameKind::Workflow, &budget.approval_workflow)]);
             warnings.extend(self.unknown_names(tenant, &subject, &references).await);
@@ -60,6 +61,30 @@ impl Base {
 
 fn sole_tool(budget: &BudgetDefinition) -> Option<&str> {
     (budget.scope() == BudgetScope::Tool && !budget.target.is_empty()).then_some(budget.target.as_str())
+}
+
+/// Warns of a budget for a cost centre that no account has.
+fn unknown_cost_center(view: &View, budget: &BudgetDefinition) -> Option<String> {
+    if budget.scope() != BudgetScope::CostCenter || budget.target.is_empty() {
+        return None;
+    }
+    let mut centers = BTreeSet::new();
+    for principal in view.identity.principals() {
+        let [center, _project] = view.cost_labels(principal.id, None);
+        if center == budget.target {
+            return None;
+        }
+        centers.insert(center);
+    }
+    let known: Vec<&str> = centers.iter().map(String::as_str).filter(|name| !name.is_empty()).collect();
+    let remedy = match nearest(&budget.target, &known) {
+        Some(name) => format!("did you mean {name:?}?"),
+        None => "assign it: aesp cost assign ACCOUNT --cost-center NAME".to_owned(),
+    };
+    Some(format!(
+        "the budget {:?} names the cost centre {:?}, but no account has it; {remedy}",
+        budget.name, budget.target
+    ))
 }
 
 /// Warns of the tools under a budget whose calls cost nothing, so that it never limits them.

@@ -1,0 +1,53 @@
+//! Warns of privacy rules that refuse every call of a tool, or that damage what a tool writes.
+
+use aesp_call::View;
+use aesp_catalog::Effects;
+use aesp_policy::{NameKind, Reference};
+use aesp_privacy::Action;
+use serde_json::Value;
+
+use super::MAX_MISSING;
+
+pub(in crate::services) const RULES: &str = "privacy.rules";
+
+/// `text` is the value of `privacy.rules` as it was stored.
+pub(in crate::services) fn warnings(view: &View, text: &str, has_name_model: bool) -> Vec<String> {
+    let Ok(written) = serde_json::from_str::<Value>(text) else { return Vec::new() };
+    let mut warnings = Vec::new();
+    let name_tools = strings(&written["name_tools"]);
+    if !has_name_model && !name_tools.is_empty() {
+        warnings.push(format!(
+            "this node has no model for names, so calls of the tools in name_tools will be refused: {}; \
+             ask the operator to set privacy.names_endpoint, or take them out of name_tools",
+            name_tools.join(", ")
+        ));
+    }
+    let rules = written.get("rules").or_else(|| written.get("rule")).and_then(Value::as_array);
+    let numbered = rules.into_iter().flatten().zip(1_usize..);
+    let damaging = numbered.filter(|(rule, _)| masks_writes(view, rule)).take(MAX_MISSING);
+    warnings.extend(damaging.map(|(_, number)| {
+        format!(
+            "privacy rule {number} has no direction, so tools that write get masked arguments too, and the values are lost; \
+             add direction = \"results\", and a second rule with direction = \"arguments\" if you mean both"
+        )
+    }));
+    warnings
+}
+
+/// Tells whether a rule irreversibly masks the arguments of a tool that writes, without saying so.
+fn masks_writes(view: &View, rule: &Value) -> bool {
+    let action = serde_json::from_value::<Action>(rule["action"].clone());
+    let is_irreversible = matches!(action, Ok(Action::Partial | Action::Hash | Action::Redact));
+    if !is_irreversible || !rule["direction"].is_null() {
+        return false;
+    }
+    let tools: Vec<Reference> =
+        strings(&rule["tools"]).into_iter().map(|name| Reference::new(NameKind::Tool, name)).collect();
+    let contracts = view.catalog.all().map(|tool| tool.contract());
+    let mut writers = contracts.filter(|contract| contract.effects() != Effects::ReadOnly);
+    tools.is_empty() || writers.any(|contract| tools.iter().any(|tool| tool.matches(contract.name())))
+}
+
+fn strings(list: &Value) -> Vec<&str> {
+    list.as_array().into_iter().flatten().filter_map(Value::as_str).collect()
+}
