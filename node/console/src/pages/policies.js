@@ -123,7 +123,9 @@ function history(policy, versions) {
     title: `Roll back ${policy.name}`,
     needs: "policy.activate",
     tone: "danger",
-    about: policy.canary ? "This ends the canary." : "The version that was in force before decides again. If there was none, the policy stops deciding.",
+    about: policy.canary
+      ? "This ends the canary."
+      : "The version that was in force before decides again. If there was none, the policy stops deciding.",
     run: () => api("POST /v1/rpc/EnterprisePolicyService/RollbackPolicy", named),
   });
   const rows = table(
