@@ -84,7 +84,8 @@ pub(crate) fn read(
     export: &Path,
     wanted: impl Fn(&CallKey) -> bool,
 ) -> anyhow::Result<(Vec<Record>, Vec<Hash>)> {
-    let (mut records, mut leaves) = (Vec::new(), Vec::new());
+    let mut records = Vec::new();
+    let mut leaves = Vec::new();
     for (number, line) in BufReader::new(File::open(export)?).lines().enumerate() {
         let at = || format!("line {} of {}", number + 1, export.display());
         let line: Line = serde_json::from_str(&line?).with_context(at)?;

@@ -279,8 +279,8 @@ async fn play_one(
     release: Option<PathBuf>,
     single: Single,
 ) -> anyhow::Result<ExitCode> {
-    let (binary, seed) =
-        (single.binary.map_or_else(aesp_binary, Ok)?, single.seed.unwrap_or_else(fresh_seed));
+    let binary = single.binary.map_or_else(aesp_binary, Ok)?;
+    let seed = single.seed.unwrap_or_else(fresh_seed);
     say(&format!(
         "{} of {} on 3 nodes, {} s, seed {seed}",
         scenario.name,

@@ -51,7 +51,9 @@ pub(crate) fn read(folder: &Path, wanted: impl Fn(&CallKey) -> bool) -> anyhow::
 fn parse(line: &str) -> Option<Effect> {
     let mut words = line.split(' ');
     let tool = Tool::named(words.next()?)?;
-    let (session, invocation, dispatch) = (words.next()?, words.next()?, words.next()?);
+    let session = words.next()?;
+    let invocation = words.next()?;
+    let dispatch = words.next()?;
     if words.next().is_some() || dispatch.is_empty() {
         return None;
     }

@@ -228,7 +228,8 @@ async fn status(client: &Client, key: &CallKey) -> Asked {
 }
 
 async fn roles(administrator: &Client, tenant_id: &str) -> anyhow::Result<BTreeSet<String>> {
-    let (mut roles, mut cursor) = (BTreeSet::new(), String::new());
+    let mut roles = BTreeSet::new();
+    let mut cursor = String::new();
     loop {
         let page = Some(Page { limit: 1_000, cursor });
         let request = ListRolesRequest { tenant_id: tenant_id.to_owned(), page };

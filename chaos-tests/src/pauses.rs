@@ -18,7 +18,9 @@ impl Service {
     /// Measures it over the sessions that count, from the first millisecond to `end_ms`.
     pub(crate) fn of(history: &History, end_ms: u64) -> Self {
         let counted = history.calls.iter().filter(|call| history.served.contains_key(&call.key.session));
-        let (mut calls, mut answered, mut ends) = (0, 0, BTreeMap::new());
+        let mut calls = 0;
+        let mut answered = 0;
+        let mut ends = BTreeMap::new();
         for call in counted {
             calls += 1;
             *ends.entry(call.end.name()).or_insert(0) += 1;

@@ -33,7 +33,8 @@ impl Progress {
             loop {
                 ticks.tick().await;
                 let (calls, answered) = recorder.counts();
-                let (now, of) = (begun.elapsed().as_secs(), length.as_secs());
+                let now = begun.elapsed().as_secs();
+                let of = length.as_secs();
                 let line = format!("  {name}: {now} of {of} s, {calls} calls, {answered} succeeded");
                 let mut out = stderr().lock();
                 drop(if terminal { write!(out, "\r\x1b[K{line}") } else { writeln!(out, "{line}") });

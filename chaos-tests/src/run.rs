@@ -97,8 +97,11 @@ async fn on(topology: &mut Topology, scenario: &Scenario, plan: &Plan, row: &mut
     };
     let played = Box::pin(play(scenario.kind, &mut field)).await;
     drop(progress);
-    (row.faults, row.measures, row.minutes) = (field.faults, field.measures, field.minutes);
-    let (seen, tally) = (field.violations, field.tally);
+    row.faults = field.faults;
+    row.measures = field.measures;
+    row.minutes = field.minutes;
+    let seen = field.violations;
+    let tally = field.tally;
     played.context("the scenario could not be played")?;
     let healed = topology.heal().await;
     let recovered = recover(&workload, healed).await;
@@ -107,7 +110,8 @@ async fn on(topology: &mut Topology, scenario: &Scenario, plan: &Plan, row: &mut
         finish(&access, &ground, workload, spending, &Traces::in_folder(topology.folder(), plan.seed), row)
             .await;
     if let Some(tally) = tally {
-        (row.calls, row.availability) = (tally.calls, tally.availability());
+        row.calls = tally.calls;
+        row.availability = tally.availability();
         row.ends = tally.ends;
     }
     row.violations.extend(seen.into_iter().chain(recovered));
@@ -159,9 +163,11 @@ async fn finish(
     };
     let history = recorder.take();
     let service = Service::of(&history, end_ms);
-    (row.calls, row.availability) = (service.calls, service.availability);
+    row.calls = service.calls;
+    row.availability = service.availability;
     row.longest_pause_ms = service.longest_pause_ms();
-    (row.ends, row.pauses_ms) = (service.ends, service.pauses_ms);
+    row.ends = service.ends;
+    row.pauses_ms = service.pauses_ms;
     let evidence = evidence::gather(access, ground, history, traces).await;
     let mut evidence = evidence.context("the evidence can't be gathered")?;
     if let Some(spending) = &spending {

@@ -79,7 +79,8 @@ pub async fn run(arguments: Arguments) -> anyhow::Result<()> {
         register: Arc::new(Register::open(&arguments.visits)?),
     };
     let entropy = Entropy::from_system();
-    let (mut handles, mut runs) = (Vec::new(), JoinSet::new());
+    let mut handles = Vec::new();
+    let mut runs = JoinSet::new();
     for n in 0..arguments.count {
         let id = if arguments.count == 1 { arguments.id.clone() } else { format!("{}-{n}", arguments.id) };
         let runtime = runtime(&arguments, id, &files, &entropy)?;
@@ -128,9 +129,12 @@ fn runtime(arguments: &Arguments, id: String, files: &Files, entropy: &Entropy) 
         .drain_limit(DRAIN)
         .connect_timeout(Duration::from_secs(5));
     for tool in Tool::ALL {
-        let (counter, entropy, work_ms) = (Arc::clone(&files.counter), entropy.clone(), arguments.work_ms);
+        let counter = Arc::clone(&files.counter);
+        let entropy = entropy.clone();
+        let work_ms = arguments.work_ms;
         builder = builder.tool(tool.name(), move |call: CallContext, args: Value| {
-            let (counter, entropy) = (Arc::clone(&counter), entropy.clone());
+            let counter = Arc::clone(&counter);
+            let entropy = entropy.clone();
             async move {
                 let effect = Effect {
                     tool,
@@ -144,10 +148,12 @@ fn runtime(arguments: &Arguments, id: String, files: &Files, entropy: &Entropy) 
             }
         });
     }
-    let (register, slot) = (Arc::clone(&files.register), Arc::new(OnceLock::new()));
+    let register = Arc::clone(&files.register);
+    let slot = Arc::new(OnceLock::new());
     let own = Arc::clone(&slot);
     builder = builder.tool(HOLD, move |call: CallContext, args: Value| {
-        let (register, own) = (Arc::clone(&register), Arc::clone(&own));
+        let register = Arc::clone(&register);
+        let own = Arc::clone(&own);
         async move { hold(&register, own.get(), call, &args).await }
     });
     let runtime = builder.build()?;

@@ -107,7 +107,8 @@ mod tests {
     #[test]
     fn the_median_is_that_of_the_members() {
         let mut clocks = Clocks::default();
-        let (wall, now) = (Timestamp(100_000), at(0));
+        let wall = Timestamp(100_000);
+        let now = at(0);
         assert_eq!(clocks.median_ms(nodes(3), true, wall, now), 0);
         for (node, ahead) in [(1, 10), (2, 3_600_000), (3, -20)] {
             clocks.read(Incarnation(node), Timestamp(100_000 + ahead), now);

@@ -50,7 +50,8 @@ impl Holdings {
     pub(crate) fn see(&mut self, rows: impl IntoIterator<Item = (ShardId, ShardRow)>) -> Vec<Change> {
         let mut changes = Vec::new();
         for (shard, row) in rows {
-            let (own, able) = (self.own, self.able);
+            let own = self.own;
+            let able = self.able;
             let Some(slot) = self.slots.get_mut(usize::from(shard.0)) else { continue };
             if row.epoch < slot.row.epoch {
                 continue;

@@ -192,7 +192,8 @@ mod tests {
     #[tokio::test]
     async fn shards_of_the_living_stay_and_those_of_the_dead_are_taken_once() {
         let store = Store::for_tests();
-        let (one, two) = (Incarnation(1), Incarnation(2));
+        let one = Incarnation(1);
+        let two = Incarnation(2);
         let seen = join(&store, 1).await;
         join(&store, 2).await;
         assert_eq!(take(&store, one, &all()).await.unwrap().len(), usize::from(SHARDS));
@@ -217,7 +218,8 @@ mod tests {
     #[tokio::test]
     async fn only_the_owner_hands_over_and_only_to_the_living() {
         let store = Store::for_tests();
-        let (one, two) = (Incarnation(1), Incarnation(2));
+        let one = Incarnation(1);
+        let two = Incarnation(2);
         join(&store, 1).await;
         join(&store, 2).await;
         take(&store, one, &all()).await.unwrap();

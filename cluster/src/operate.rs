@@ -55,7 +55,8 @@ impl Cluster {
         inner.lease.leave();
         inner.change(|holdings| (holdings.disable(), ()));
         inner.stop.cancel();
-        let (store, name) = (&inner.context.store, inner.options.name.as_str());
+        let store = &inner.context.store;
+        let name = inner.options.name.as_str();
         let deadline = Instant::now() + FAREWELL;
         let left = timeout_at(deadline, async {
             while let Err(error) = leave(store, inner.own, name, inner.wall()).await {
@@ -100,7 +101,8 @@ impl Cluster {
     /// [`RemoveError`].
     pub async fn remove(&self, node: Incarnation) -> Result<(), RemoveError> {
         let inner = self.inner();
-        let (store, now) = (&inner.context.store, inner.now());
+        let store = &inner.context.store;
+        let now = inner.now();
         let view = View::take(store).await?;
         if !view.nodes.contains_key(&node) {
             return Err(RemoveError::Unknown(node));
@@ -152,7 +154,8 @@ impl Cluster {
 
 impl Inner {
     fn describe(&self, view: &View, node: Incarnation) -> NodeStatus {
-        let (now, wall) = (self.now(), self.wall());
+        let now = self.now();
+        let wall = self.wall();
         let eyes = self.eyes();
         let age = eyes.observer.age(node, now).unwrap_or_default();
         let median = eyes.skew_ms(view, Some(self.own), wall, now).saturating_neg();

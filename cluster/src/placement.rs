@@ -121,7 +121,8 @@ mod tests {
 
     #[test]
     fn shares_are_about_equal_and_only_the_share_of_a_leaver_moves() {
-        let (all, left) = (members(1..=5), members(1..=4));
+        let all = members(1..=5);
+        let left = members(1..=4);
         let mut shares = BTreeMap::<_, usize>::new();
         for shard in (0..SHARDS).map(ShardId) {
             let before = owner(shard, &all).unwrap();

@@ -117,7 +117,8 @@ impl Inner {
         // INVARIANT S1: the lease counts from before the renewal is sent.
         let began = self.now();
         let attempt = self.attempt(beats);
-        let (state, entering) = (attempt.row.state, attempt.entering);
+        let state = attempt.row.state;
+        let entering = attempt.entering;
         self.announce(state, attempt.row.load);
         let written = timeout(self.options.lease, write(&self.context.store, &attempt)).await;
         let ended = self.now();

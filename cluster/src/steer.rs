@@ -192,7 +192,8 @@ impl Inner {
     /// Tells of nodes that live but have no link: nothing is decided by it, and calls to them fail.
     fn tell_unreachable(&self, steering: &mut Steering, view: &View) {
         let Some(wire) = self.service.get().and_then(|service| service.wire.as_ref()) else { return };
-        let (now, connected) = (self.now(), wire.connected());
+        let now = self.now();
+        let connected = wire.connected();
         let unlinked = |node: Incarnation| node != self.own && !connected.contains(&node);
         steering.unlinked.retain(|node, _| view.nodes.contains_key(node) && unlinked(*node));
         for (node, row) in view.rows().filter(|(node, _)| unlinked(*node)) {
@@ -212,7 +213,8 @@ impl Inner {
         }
         let late = self.late.load(Ordering::SeqCst);
         let silent = {
-            let (mut eyes, now) = (self.eyes(), self.now());
+            let mut eyes = self.eyes();
+            let now = self.now();
             if std::mem::replace(&mut steering.late, late) != late {
                 eyes.observer.restart(now);
             }
@@ -324,7 +326,8 @@ impl Inner {
             }
             Err(error) => {
                 tracing::warn!(%error, shards = batch.len(), "shards can't be handed over yet");
-                let (pause, ended) = (self.options.lease / 8, steering.ended.clone());
+                let pause = self.options.lease / 8;
+                let ended = steering.ended.clone();
                 self.spawn(async move {
                     sleep(pause).await;
                     for shard in batch {

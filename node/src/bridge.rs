@@ -50,7 +50,8 @@ struct Node {
 
 impl Node {
     fn check_registration(&self) -> Result<(), Error> {
-        let (id, identity) = (&self.config.runtime_id, self.config.identity());
+        let id = &self.config.runtime_id;
+        let identity = self.config.identity();
         if self.views.registrations().get(id).is_some_and(|found| found.certificate_identity == identity) {
             return Ok(());
         }
@@ -98,7 +99,8 @@ impl Job for Keeper {
             };
         }
         self.node.check_registration()?;
-        let (node, tracer) = (self.node.clone(), self.node.tracer.clone());
+        let node = self.node.clone();
+        let tracer = self.node.tracer.clone();
         let runtime =
             Runtime::in_process(&self.node.config.runtime_id, move |frames| node.clone().connect(frames))?;
         let bridge = Bridge::start_traced(self.servers.clone(), runtime.concurrency(CONCURRENCY), tracer);

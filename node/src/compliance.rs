@@ -72,8 +72,8 @@ impl Platform {
             ..Filter::default()
         };
         // A rotation is recorded before it is tried, so one that failed is followed by its failure.
-        let (mut query, mut events) =
-            (Query { filter, limit: 1_000, ..Query::new(TenantId::PLATFORM) }, Vec::new());
+        let mut query = Query { filter, limit: 1_000, ..Query::new(TenantId::PLATFORM) };
+        let mut events = Vec::new();
         loop {
             let page = self.index.search(&query).await?.page;
             events.extend(page.events);
@@ -102,8 +102,8 @@ impl Platform {
                 continue;
             };
             for one in node.certificates.iter().filter(|one| one.purpose == "node") {
-                let (name, life) =
-                    (format!("{}, serial {}", node.node, one.serial), one.not_after_ms - one.not_before_ms);
+                let name = format!("{}, serial {}", node.node, one.serial);
+                let life = one.not_after_ms - one.not_before_ms;
                 certificates.push(if one.not_after_ms - now.0 < ENDING_MS.min(life / 10) {
                     Is(false, format!("{name}: about to expire, or expired"))
                 } else {

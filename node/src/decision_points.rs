@@ -47,7 +47,8 @@ pub(crate) fn prepare(
         let timeout = Duration::from_millis(timeout_ms.into());
         let endpoint = Endpoint { ca, certificate, certificate_key, ..Endpoint::new(&name, target, timeout) };
         let http = Http::new(&endpoint).map_err(|why| anyhow!("decision point {name}: {why}"))?;
-        let (http, secret) = (http.bounded(ANSWER_BYTES), LateSecret::new(secrets.clone(), secret));
+        let http = http.bounded(ANSWER_BYTES);
+        let secret = LateSecret::new(secrets.clone(), secret);
         points.insert(name, Arc::new(Point { endpoint, tenants, http, secret, seconds: seconds.clone() }));
     }
     Ok(Arc::new(move |tenant, inquiry: Inquiry| {

@@ -21,7 +21,10 @@ const MAX_LAG: Duration = Duration::from_secs(600);
 /// Returns the probe that health checks call, and starts the job that polls the store.
 pub(crate) fn probe(components: &Components, keys: Watch, root: Supervisor) -> ReadinessProbe {
     let NodeHandles { cluster, others, backups, jobs, .. } = &components.node;
-    let (cluster, others, backups, jobs) = (cluster.clone(), others.clone(), backups.clone(), jobs.clone());
+    let cluster = cluster.clone();
+    let others = others.clone();
+    let backups = backups.clone();
+    let jobs = jobs.clone();
     let store = poll_store(&jobs, components.base.store.clone());
     let recorder = components.base.recorder.clone();
     Arc::new(move || {

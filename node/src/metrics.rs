@@ -33,7 +33,8 @@ pub(crate) fn register(registry: &Registry, config: &Config) -> prometheus::Resu
     }))?;
 
     let Some(Engine::Lmdb(folder)) = config.store.engine() else { return Ok(()) };
-    let (file, map_bytes) = (folder.join("data.mdb"), u64::from(config.store.map_size_gib) << 30);
+    let file = folder.join("data.mdb");
+    let map_bytes = u64::from(config.store.map_size_gib) << 30;
     let size = move || fs::metadata(&file).map_or(0, |file| file.blocks() * 512);
     gauge(registry, "aesp_store_size_bytes", "Size of the store's file.", size.clone())?;
     gauge(registry, "aesp_store_limit_bytes", "The size that the store can reach.", move || {

@@ -48,7 +48,8 @@ impl Host for Node {
     }
 
     async fn administrators(&self, tenant: TenantId) -> Result<Vec<PrincipalId>, Error> {
-        let (view, now) = (self.propagation.views.get(tenant).await?, self.clock.now());
+        let view = self.propagation.views.get(tenant).await?;
+        let now = self.clock.now();
         let role = if tenant == TenantId::PLATFORM { "platform-admin" } else { "tenant-admin" };
         let all = view.identity.principals().filter(|one| !one.has_ended(now)).map(|one| one.id);
         let holds = |id: &PrincipalId| view.policy.roles_of(*id, now).iter().any(|held| held == role);
@@ -56,7 +57,8 @@ impl Host for Node {
     }
 
     async fn check(&self, tenant: TenantId, measure: &Measure) -> Result<(), Error> {
-        let (view, target) = (self.propagation.views.get(tenant).await?, &measure.target);
+        let view = self.propagation.views.get(tenant).await?;
+        let target = &measure.target;
         let serves = |receiver: &aesp_alerts::Receiver| {
             receiver.name == *target
                 && receiver.kind == ReceiverKind::Webhook
@@ -86,8 +88,9 @@ impl Host for Node {
         measure: &Measure,
         begins: bool,
     ) -> Result<(), Error> {
-        let (target, at, hold) =
-            (&measure.target, self.clock.now(), HoldId::from_bytes(*measure.id.as_bytes()));
+        let target = &measure.target;
+        let at = self.clock.now();
+        let hold = HoldId::from_bytes(*measure.id.as_bytes());
         // A playbook is no principal.
         let (by, reason) = (
             measure.by.parse().unwrap_or(PrincipalId::from_bytes([0; 16])),

@@ -63,7 +63,8 @@ struct Prepared {
 
 impl Prepared {
     async fn new(config: &Config) -> anyhow::Result<Self> {
-        let (registry, clock) = (Registry::new(), Arc::new(SystemClock) as Arc<dyn Clock>);
+        let registry = Registry::new();
+        let clock = Arc::new(SystemClock) as Arc<dyn Clock>;
         let pki = Box::pin(Pki::prepare(config, &registry, &clock, &Entropy::from_system())).await?;
         let key_metrics = keys::Metrics::register(&registry)?;
         Ok(Self { registry, clock, key_metrics, pki, member: None, master_key: None })
@@ -104,8 +105,10 @@ async fn start(
     }
 
     let Foundation { cluster, recorder, root, jobs, closing, registry, .. } = node;
-    let (tokens, lease, supervisor, log) =
-        (Arc::clone(&components.calls.tokens), cluster.lease(), root.clone(), recorder.clone());
+    let tokens = Arc::clone(&components.calls.tokens);
+    let lease = cluster.lease();
+    let supervisor = root.clone();
+    let log = recorder.clone();
     let host = Host {
         routes: endpoints.grpc.into(),
         https: endpoints.https,

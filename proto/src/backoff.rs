@@ -75,7 +75,8 @@ mod tests {
 
     #[test]
     fn jitter_stays_within_each_step() {
-        let (entropy, ms) = (Entropy::from_seed(1), Duration::from_millis);
+        let entropy = Entropy::from_seed(1);
+        let ms = Duration::from_millis;
         let mut backoff = Backoff::new(ms(50), ms(300));
         for step in [50, 100, 200, 300, 300] {
             assert!((ms(step / 2)..=ms(step)).contains(&backoff.jittered(&entropy)));

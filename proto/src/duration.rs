@@ -17,7 +17,8 @@ const WEEK: (&str, u64) = ("w", 604_800_000);
 /// If a number or unit is missing, unknown or out of order, or the milliseconds overflow 64 bits.
 pub fn parse_duration(text: &str) -> Result<Duration, InvalidDuration> {
     let mut units = std::iter::once(WEEK).chain(UNITS);
-    let (mut rest, mut total) = (text.trim(), 0_u64);
+    let mut rest = text.trim();
+    let mut total = 0_u64;
     loop {
         let (number, after) = rest.split_at(rest.find(|c: char| !c.is_ascii_digit()).ok_or(InvalidDuration)?);
         let (unit, after) =

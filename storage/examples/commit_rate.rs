@@ -70,7 +70,8 @@ async fn commits(store: &Store, in_flight: u64) -> Result<(), Error> {
 
 /// Appends of 500 bytes in batches of 200, one batch after the other.
 async fn appends(store: &Store) -> Result<(), Error> {
-    let (started, mut batches) = (Instant::now(), 0);
+    let started = Instant::now();
+    let mut batches = 0;
     while started.elapsed() < MEASURED {
         store
             .run(|tx| {
@@ -90,7 +91,8 @@ async fn appends(store: &Store) -> Result<(), Error> {
 /// What a commit of a thousand units costs.
 async fn one_large_transaction(store: &Store) -> Result<(), Error> {
     const ROWS: u64 = 1000;
-    let (started, mut count) = (Instant::now(), 0);
+    let started = Instant::now();
+    let mut count = 0;
     while started.elapsed() < MEASURED {
         store
             .run(move |tx| {
@@ -112,7 +114,8 @@ async fn one_large_transaction(store: &Store) -> Result<(), Error> {
 
 async fn reads(store: &Store) -> Result<(), Error> {
     const READS: u64 = 50_000;
-    let (started, mut read) = (Instant::now(), 0);
+    let started = Instant::now();
+    let mut read = 0;
     for _ in 0..READS / 100 {
         let found = store.run(|tx| {
             Box::pin(async move {

@@ -61,15 +61,18 @@ async fn main() -> Result<(), Error> {
         ("batches of 200 appends of 500 bytes, 16 in flight", 16, Work::Appends),
     ] {
         println!("{what}");
-        let (mut bare, mut stored) = (Vec::new(), Vec::new());
+        let mut bare = Vec::new();
+        let mut stored = Vec::new();
         for _ in 0..ROUNDS {
-            let (store, raw) = (store.clone(), raw.clone());
+            let store = store.clone();
+            let raw = raw.clone();
             let times = measure(tasks, move |task, turn| raw.clone().work(kind, task, turn)).await?;
             bare.push(report("raw crate", kind, &times));
             let times = measure(tasks, move |task, turn| work(store.clone(), kind, task, turn)).await?;
             stored.push(report("store", kind, &times));
         }
-        let (raw, store) = (median(bare), median(stored));
+        let raw = median(bare);
+        let store = median(stored);
         let ratio = store.per_second / raw.per_second;
         println!("  store/raw crate {ratio:.2} (medians)");
         measured.push(json!({ "what": what, "store": store, "raw": raw, "ratio": ratio }));
@@ -92,10 +95,12 @@ async fn main() -> Result<(), Error> {
 async fn shared_rows(store: &Store, writers: u64) -> Result<serde_json::Value, Error> {
     println!("{writers} that change rights without a pause, beside 3 that renew leases");
     let counted = async |who: &str, tasks: u64, body: Body| {
-        let (store, attempts) = (store.clone(), Arc::new(AtomicUsize::new(0)));
+        let store = store.clone();
+        let attempts = Arc::new(AtomicUsize::new(0));
         let counter = Arc::clone(&attempts);
         let turn = move |task, _| {
-            let (store, counter) = (store.clone(), Arc::clone(&counter));
+            let store = store.clone();
+            let counter = Arc::clone(&counter);
             async move {
                 let run = store.run(|tx| {
                     counter.fetch_add(1, Ordering::Relaxed);
@@ -105,8 +110,8 @@ async fn shared_rows(store: &Store, writers: u64) -> Result<serde_json::Value, E
             }
         };
         let times = measure(tasks, turn).await?;
-        let (rate, conflicts) =
-            (report(who, Work::Small, &times), attempts.load(Ordering::Relaxed) - times.len());
+        let rate = report(who, Work::Small, &times);
+        let conflicts = attempts.load(Ordering::Relaxed) - times.len();
         println!("  {who:10} {conflicts:10} conflicts");
         Ok::<_, Error>(json!({ "rate": rate, "conflicts": conflicts }))
     };
@@ -274,8 +279,10 @@ impl Raw {
     }
 
     async fn clear(&self) -> Result<(), Error> {
-        let (start, end) = (self.key(&[]), self.key(&[&[u8::MAX]]));
-        let (start, end) = (&start, &end);
+        let start = self.key(&[]);
+        let end = self.key(&[&[u8::MAX]]);
+        let start = &start;
+        let end = &end;
         let done = self.database.run(|tx, _| async move {
             tx.clear_range(start, end);
             Ok::<_, FdbBindingError>(())

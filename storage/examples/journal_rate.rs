@@ -26,14 +26,16 @@ async fn main() -> Result<(), Error> {
         ("appends in batches of 200, eight in flight", 200, 8),
         ("single appends, 1024 in flight", 1, 1024),
     ] {
-        let (mut without, mut with) = (0.0, 0.0);
+        let mut without = 0.0;
+        let mut with = 0.0;
         for _ in 0..ROUNDS {
             without += measure(&engine, appends, in_flight).await?;
             engine.journal().start(LIMIT_BYTES).await?;
             with += measure(&engine, appends, in_flight).await?;
             engine.journal().stop().await?;
         }
-        let (without, with) = (without / f64::from(ROUNDS), with / f64::from(ROUNDS));
+        let without = without / f64::from(ROUNDS);
+        let with = with / f64::from(ROUNDS);
         let cost = (1.0 - with / without) * 100.0;
         println!("{what}: {without:.0} appends/s without a journal, {with:.0} with one ({cost:.1} % less)");
     }

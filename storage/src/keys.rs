@@ -22,7 +22,8 @@ impl Transaction {
             return Err(Error::KeysExist { tenant });
         }
         let keyring = &self.shared.keyring;
-        let (plain, provider) = (PlainKeys::generate()?, keyring.provider()?);
+        let plain = PlainKeys::generate()?;
+        let provider = keyring.provider()?;
         let row = keyring.ask(KeysRow::first(&plain, &*provider, tenant)).await?;
         self.set_raw(&key, &row)
     }

@@ -36,7 +36,8 @@ impl Transaction {
     pub async fn range_raw(&self, range: Range) -> Result<Vec<(Bytes, Bytes)>, Error> {
         self.check_time()?;
         self.state().overlay.check_readable(&range.start, &range.end)?;
-        let (mut left, mut out) = (range, Vec::new());
+        let mut left = range;
+        let mut out = Vec::new();
         while !left.is_empty() {
             let snapshot = self.snapshot().await?;
             let below = snapshot.range(&left).await.map_err(|error| self.remember(error))?;
@@ -174,7 +175,8 @@ fn merge(state: &State, part: &Range, below: &[(Bytes, Bytes)]) -> Result<Vec<(B
         own.reverse();
     }
     let before = |a: &Bytes, b: &Bytes| if part.reverse { a > b } else { a < b };
-    let (mut own, mut below) = (own.into_iter().peekable(), below.iter().peekable());
+    let mut own = own.into_iter().peekable();
+    let mut below = below.iter().peekable();
     let mut out = Vec::new();
     while out.len() < part.limit {
         let take_below = match (own.peek(), below.peek()) {

@@ -36,7 +36,8 @@ impl Transaction {
             Ok(Box::new(Caching::over(below)) as Box<dyn Snapshot>)
         };
         let snapshot = self.snapshot.get_or_try_init(open).await.map_err(|error| self.remember(error))?;
-        let (snapshot, store): (&dyn Any, _) = (&**snapshot, Store { shared: Arc::clone(&self.shared) });
+        let snapshot: &dyn Any = &**snapshot;
+        let store = Store { shared: Arc::clone(&self.shared) };
         Ok(snapshot.downcast_ref::<Caching>().map(|snapshot| Rehearsal { store, snapshot: snapshot.clone() }))
     }
 }

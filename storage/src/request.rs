@@ -76,7 +76,8 @@ impl Store {
         debug_assert!(end < after_prefix(&start));
         loop {
             // In pieces, so that no transaction grows beyond its limits.
-            let (start, end) = (&start, &end);
+            let start = &start;
+            let end = &end;
             let last = self
                 .run_borrowing(|tx| {
                     let range =

@@ -68,7 +68,8 @@ impl Transaction {
     pub async fn get<R: Row>(&self, tenant: TenantId, key: &R::Key) -> Result<Option<R>, Error> {
         let key = key::typed(tenant, R::KIND, key)?;
         let (value, keys) = join(self.get_raw(&key), self.keys_of::<R>(tenant)).await;
-        let (value, keys) = (value?, keys?);
+        let value = value?;
+        let keys = keys?;
         match value {
             Some(value) => self.decode(keys.as_deref(), &key, value).await.map(Some),
             None => {
@@ -172,7 +173,8 @@ impl Transaction {
     /// That of [`clear_raw`](Self::clear_raw).
     pub fn delete_before<R: Row>(&self, tenant: TenantId, end: &[u8]) -> Result<(), Error> {
         const { assert!(!R::TRACKED, "tracked rows are written one by one, by put and delete") };
-        let (first, end) = (row_key(tenant, R::KIND, &[]), row_key(tenant, R::KIND, end));
+        let first = row_key(tenant, R::KIND, &[]);
+        let end = row_key(tenant, R::KIND, end);
         self.clear_range_raw(&chunk_prefix(&first), &chunk_prefix(&end))?;
         self.clear_range_raw(&first, &end)
     }
@@ -193,7 +195,8 @@ impl Transaction {
             }
         }
         let (rows, keys) = join(self.range_raw(range), self.keys_of::<R>(tenant)).await;
-        let (rows, keys) = (rows?, keys?);
+        let rows = rows?;
+        let keys = keys?;
         let mut out = Vec::with_capacity(rows.len());
         for (key, value) in rows {
             let row_key = R::Key::decode(&key[PREFIX_BYTES..]).map_err(|error| {
@@ -211,7 +214,8 @@ impl Transaction {
     pub async fn find<R: Row>(&self, tenant: TenantId, key: &R::Key) -> Result<Option<Found<R>>, Error> {
         let key = key::typed(tenant, R::KIND, key)?;
         let (value, keys) = join(self.get_raw(&key), self.keys_of::<R>(tenant)).await;
-        let (value, keys) = (value?, keys?);
+        let value = value?;
+        let keys = keys?;
         let Some(bytes) = value else { return Ok(None) };
         let row = self.decode(keys.as_deref(), &key, bytes.clone()).await;
         Ok(Some(Found { row, bytes }))
@@ -241,7 +245,8 @@ impl Transaction {
     ) -> Result<Vec<(R::Key, Found<R>)>, Error> {
         let range = Range::prefix(&row_key(tenant, R::KIND, &[])).snapshot(snapshot);
         let (rows, keys) = join(self.range_raw(range), self.keys_of::<R>(tenant)).await;
-        let (rows, keys) = (rows?, keys?);
+        let rows = rows?;
+        let keys = keys?;
         let mut out = Vec::with_capacity(rows.len());
         for (key, bytes) in rows {
             match R::Key::decode(&key[PREFIX_BYTES..]) {

@@ -31,9 +31,11 @@ impl Balancer {
     async fn haproxy(trio: &Trio) -> anyhow::Result<Self> {
         let port = reserve_port()?;
         let issued = trio.site.issue(&["node", "balancer", "--host", "localhost"]).await?;
-        let (bundle, ca) = (trio.site.folder().join("haproxy.pem"), trio.site.ca());
+        let bundle = trio.site.folder().join("haproxy.pem");
+        let ca = trio.site.ca();
         fs::write(&bundle, [fs::read(&issued.certificate)?, fs::read(&issued.key)?].concat())?;
-        let (bundle, ca) = (bundle.display(), ca.display());
+        let bundle = bundle.display();
+        let ca = ca.display();
         let mut config = format!(
             "global
   maxconn 4096

@@ -100,7 +100,8 @@ impl FdbCluster {
     fn run(&mut self, at: usize) -> anyhow::Result<()> {
         let server = &self.servers[at];
         let folder = self.folder.path().join(server.port.to_string());
-        let (data, log) = (folder.join("data"), folder.join("log"));
+        let data = folder.join("data");
+        let log = folder.join("log");
         fs::create_dir_all(&data)?;
         fs::create_dir_all(&log)?;
         let mut command = Command::new(self.programs.join("fdbserver"));

@@ -92,7 +92,8 @@ impl Host {
     /// # Errors
     /// When it does not come up.
     pub async fn restart(&mut self) -> anyhow::Result<()> {
-        let (name, addresses) = (self.name.as_deref(), self.addresses);
+        let name = self.name.as_deref();
+        let addresses = self.addresses;
         (self.process, self.addresses) =
             node(&self.site, &self.config, name, (&self.settings, &self.variables), addresses).await?;
         Ok(())

@@ -36,7 +36,8 @@ pub async fn measure(
 ) -> anyhow::Result<Figures> {
     run(call, in_flight, duration / 5).await?;
     let all_us = || watched.iter().map(|pid| cpu_us(*pid)).sum::<anyhow::Result<u64>>();
-    let (begun, used) = (Instant::now(), all_us()?);
+    let begun = Instant::now();
+    let used = all_us()?;
     let micros = run(call, in_flight, duration).await?;
     let elapsed = begun.elapsed().as_secs_f64();
     let at = |quantile| micros.value_at_quantile(quantile) as f64 / 1_000.0;

@@ -175,7 +175,8 @@ async fn answer(response: Response) -> anyhow::Result<Value> {
         }
         anyhow::bail!("the stream ended without an answer");
     }
-    let (status, body) = (response.status(), response.text().await?);
+    let status = response.status();
+    let body = response.text().await?;
     serde_json::from_str(&body).with_context(|| format!("{status}: {body}"))
 }
 

@@ -17,7 +17,8 @@ pub fn cpu_us(pid: u32) -> anyhow::Result<u64> {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat"))?;
     let fields = stat.rsplit_once(')').context("/proc has another form here")?.1;
     let mut times = fields.split_whitespace().skip(11).take(2).map(str::parse::<u64>);
-    let (user, system) = (times.next().context("no user time")??, times.next().context("no system time")??);
+    let user = times.next().context("no user time")??;
+    let system = times.next().context("no system time")??;
     Ok((user + system) * TICK_US)
 }
 

@@ -103,7 +103,8 @@ impl Answer {
     /// # Errors
     /// When it breaks off or has a body that is no JSON.
     pub async fn read(response: Response) -> anyhow::Result<Self> {
-        let (status, headers) = (response.status(), response.headers().clone());
+        let status = response.status();
+        let headers = response.headers().clone();
         let text = response.text().await?;
         let body = if text.is_empty() { Value::Null } else { serde_json::from_str(&text).context(text)? };
         Ok(Self { status, headers, body })

@@ -97,7 +97,8 @@ impl Site {
     /// When it does not come up, with what it said.
     pub async fn node_with(&self, name: &str, own: &[String]) -> anyhow::Result<Host> {
         let pki = self.folder().join("data/pki");
-        let (certificate, key) = (pki.join(format!("{name}.pem")), pki.join(format!("{name}.key")));
+        let certificate = pki.join(format!("{name}.pem"));
+        let key = pki.join(format!("{name}.key"));
         if !certificate.exists() {
             self.issue(&["node", name]).await?;
         }

@@ -68,7 +68,8 @@ impl Tenant {
     /// # Errors
     /// The Host's refusal.
     pub async fn offer(&self, contract: Contract) -> anyhow::Result<()> {
-        let (name, version) = (contract.0.name.clone(), contract.0.version.clone());
+        let name = contract.0.name.clone();
+        let version = contract.0.version.clone();
         let mut catalog = self.administrator.catalog();
         let request = CreateContractRequest {
             tenant_id: self.id.clone(),
@@ -112,7 +113,9 @@ impl Tenant {
     /// # Errors
     /// The Host's refusal.
     pub async fn policy(&self, name: &str, text: &str) -> anyhow::Result<()> {
-        let (tenant_id, name, text) = (self.id.clone(), name.into(), text.into());
+        let tenant_id = self.id.clone();
+        let name = name.into();
+        let text = text.into();
         let request = CreatePolicyRequest { tenant_id, name, text, ..Default::default() };
         self.administrator.policies().create_policy(request).await.map_err(refusal)?;
         Ok(())

@@ -91,7 +91,8 @@ impl World {
         let certificate = platform::register(to, "worker", &[&self.acme]).await?;
         let runtime = Worker::builder(to, "worker", &certificate)?;
         let _worker = Worker::start(runtime.tool("echo", async |_, args| Ok(args))).await?;
-        let (session, text) = (self.agent.client(to)?.session(HOUR).await?, json!({ "text": "again" }));
+        let session = self.agent.client(to)?.session(HOUR).await?;
+        let text = json!({ "text": "again" });
         ensure!(session.call("echo", text.clone()).send().await?.into_content()? == text);
         Ok(())
     }

@@ -49,7 +49,8 @@ async fn main() {
     let started = Instant::now();
     let done = Arc::new(AtomicBool::new(false));
     let backing_up = {
-        let (writer, done) = (writer.clone(), Arc::clone(&done));
+        let writer = writer.clone();
+        let done = Arc::clone(&done);
         tokio::spawn(async move {
             let mut shipper = Shipper::new(writer.clone());
             let mut snapshotter = Snapshotter::new(writer, SnapshotOptions::default());

@@ -145,7 +145,8 @@ impl Shared {
     ) -> Result<(Put, u64), Error> {
         self.keep_locked(line).await?;
         let (number, key) = self.keys.current()?;
-        let (cluster, owned) = (self.cluster.clone(), name.to_owned());
+        let cluster = self.cluster.clone();
+        let owned = name.to_owned();
         let encode = move || {
             let place = frame::FrameContext { kind, cluster: &cluster, line, name: &owned };
             frame::encode(place, (number, &key), &clear, &body)
@@ -166,7 +167,8 @@ impl Shared {
         let place = frame::FrameContext { kind, cluster: &self.cluster, line, name };
         let header = frame::header(place, &object)?;
         let key = self.keys.get(&self.objects, header.key).await?;
-        let (cluster, name) = (self.cluster.clone(), name.to_owned());
+        let cluster = self.cluster.clone();
+        let name = name.to_owned();
         aside(move || {
             let place = frame::FrameContext { kind, cluster: &cluster, line, name: &name };
             let (clear, body) = frame::decode(place, &header, &key, &object)?;

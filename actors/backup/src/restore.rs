@@ -68,7 +68,8 @@ impl Archive {
     ) -> Result<Restored, Error> {
         let overview = self.0.overview().await?;
         let (snapshot, line) = choose(&overview, at)?;
-        let (id, archive_version) = (snapshot.id, overview.last_version());
+        let id = snapshot.id;
+        let archive_version = overview.last_version();
         let (manifest, chunks) = self.0.manifest(id).await?;
         let segments = segments_of(line, id.version)?;
         let sizes = chunks.iter().map(|chunk| chunk.size);
@@ -94,7 +95,8 @@ impl Archive {
                 if record.version <= id.version.0 {
                     continue;
                 }
-                let (version, time) = (Version(record.version), record.time()?);
+                let version = Version(record.version);
+                let time = record.time()?;
                 if is_after(at, version, time) {
                     break 'segments;
                 }

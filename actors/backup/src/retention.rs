@@ -85,7 +85,8 @@ fn kept(snapshots: &[SnapshotInfo], policy: &Retention, now: Timestamp) -> BTree
     let mut newest_first: Vec<_> = snapshots.iter().collect();
     newest_first.sort_by_key(|snapshot| std::cmp::Reverse(snapshot.id));
     let mut kept = BTreeSet::new();
-    let (mut reaches_back, mut restorable) = (false, 0);
+    let mut reaches_back = false;
+    let mut restorable = 0;
     for snapshot in newest_first {
         if reaches_back && restorable >= policy.least_snapshots.max(1) {
             break;

@@ -104,7 +104,8 @@ impl Shipper {
     /// Writes a segment and returns its size; nothing if there was one already, behind which the next one belongs.
     async fn put(&self, segment: &SegmentHead, body: Vec<u8>) -> Result<Option<u64>, Error> {
         let writer = &self.0;
-        let (line, archive) = (writer.0.line, &writer.0.archive.0);
+        let line = writer.0.line;
+        let archive = &writer.0.archive.0;
         let object = name::segment(line, segment.from);
         match archive.put((Kind::Segment, line, &object), segment.clone(), body).await? {
             (Put::Written(tail), size) => {

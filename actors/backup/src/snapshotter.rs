@@ -134,13 +134,16 @@ impl Snapshotter {
         let from = self.begun.as_ref().and_then(|begun| begun.next.clone()).unwrap_or_default();
         let chunk = engine.copy_chunk(from, self.options.chunk_bytes).await?;
         let line = self.writer.0.line;
-        let (version, time) = (Version(chunk.version), chunk.time);
+        let version = Version(chunk.version);
+        let time = chunk.time;
         let begun = self.begun.get_or_insert_with(|| Begun::new(SnapshotId { line, version }, time));
         let index = u32::try_from(begun.chunks.len()).unwrap_or(u32::MAX);
-        let (rows, bytes) = (chunk.rows, chunk.bytes);
+        let rows = chunk.rows;
+        let bytes = chunk.bytes;
         let head = ChunkHead { snapshot: begun.id, index, version, time, rows, bytes };
         let end = ChunkEnd { next: chunk.next, tenants: chunk.tenants };
-        let (object, changes) = (name::chunk(begun.id, index), chunk.changes);
+        let object = name::chunk(begun.id, index);
+        let changes = chunk.changes;
         let (body, end) = aside(move || Ok::<_, Error>((end.before(&changes)?, end))).await?;
         let put = self.writer.0.archive.0.put((Kind::Chunk, line, &object), head, body).await?;
         match put {
@@ -161,7 +164,8 @@ impl Snapshotter {
 
     async fn complete(&mut self) -> Result<SnapshotStep, Error> {
         let Some(begun) = &self.begun else { return self.copy().await };
-        let (archive, id) = (&self.writer.0.archive.0, begun.id);
+        let archive = &self.writer.0.archive.0;
+        let id = begun.id;
         // The chunks were read in this order.
         let last = begun.chunks.last().map_or((id.version, begun.began), |chunk| (chunk.version, chunk.time));
         let manifest = Manifest {

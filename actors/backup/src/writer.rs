@@ -70,7 +70,8 @@ impl Archive {
         } else {
             // One that goes on goes on; the line begins where it does.
             let state = journal.start(journal_limit_bytes).await?;
-            let (begins, end) = (Version(state.trimmed), lines.last().map_or(Version(0), |line| line.to));
+            let begins = Version(state.trimmed);
+            let end = lines.last().map_or(Version(0), |line| line.to);
             if begins < end {
                 return Err(Error::StoreBehind { archive: end, store: begins });
             }
@@ -108,7 +109,8 @@ impl Archive {
 
     async fn begin_line(&self, line: Line, state: &JournalState) -> Result<Head, Error> {
         let began = SystemClock.now();
-        let (from, object) = (Version(state.trimmed), name::line(line));
+        let from = Version(state.trimmed);
+        let object = name::line(line);
         let head = LineHead { journal: id(state), from, began };
         match self.0.put((Kind::Line, line, &object), head, Vec::new()).await? {
             (Put::Written(tail), _) => Ok(Head { to: from, to_time: began, tail }),

@@ -34,16 +34,19 @@ const ARGS: &[u8] = br#"{"text":"0123456789abcdef0123456789abcdef0123456789abcde
 #[tokio::main]
 async fn main() {
     let mut given = std::env::args().skip(1).map(|text| text.parse::<u64>().unwrap());
-    let (in_flight, seconds) = (given.next().unwrap_or(1_024), given.next().unwrap_or(5));
+    let in_flight = given.next().unwrap_or(1_024);
+    let seconds = given.next().unwrap_or(5);
     let folder = tempfile::tempdir().unwrap();
     let key = Arc::new(FileKeyProvider::create(&folder.path().join("master.key")).unwrap());
     let store = Store::lmdb(&folder.path().join("store"), LmdbOptions::default(), key).await.unwrap();
     let pipeline = Arc::new(Pipeline::start(store).await);
     let made = Arc::new(AtomicU64::new(0));
-    let (begun, cpu) = (Instant::now(), cpu_seconds());
+    let begun = Instant::now();
+    let cpu = cpu_seconds();
     let end = begun + Duration::from_secs(seconds);
     let callers = (0..in_flight).map(|_| {
-        let (pipeline, made) = (pipeline.clone(), made.clone());
+        let pipeline = pipeline.clone();
+        let made = made.clone();
         tokio::spawn(async move {
             while Instant::now() < end {
                 let number = made.fetch_add(1, Ordering::Relaxed);
@@ -54,7 +57,8 @@ async fn main() {
     for caller in callers.collect::<Vec<_>>() {
         caller.await.unwrap();
     }
-    let (calls, took) = (made.load(Ordering::Relaxed) as f64, begun.elapsed().as_secs_f64());
+    let calls = made.load(Ordering::Relaxed) as f64;
+    let took = begun.elapsed().as_secs_f64();
     let each = (cpu_seconds() - cpu) * 1e6 / calls;
     println!("{in_flight} in flight: {:.0} calls/s, {each:.1} µs CPU a call (all threads)", calls / took);
 }

@@ -273,7 +273,8 @@ impl Access {
             Resource::Tool { name, .. } => Some(*name),
             _ => None,
         };
-        let (principals, now) = ([Some(caller.principal.id), caller.on_behalf_of()], context.now);
+        let principals = [Some(caller.principal.id), caller.on_behalf_of()];
+        let now = context.now;
         let attempt =
             Attempt { principals, session: context.session, address: caller.source.ip, action, tool };
         if let Some(refusal) = view.threats.refusal(&attempt, now) {
@@ -425,7 +426,8 @@ mod tests {
 
     #[test]
     fn only_the_platform_crosses_tenants_and_not_into_calls() {
-        let (a, b) = (TenantId::from_bytes([1; 16]), TenantId::from_bytes([2; 16]));
+        let a = TenantId::from_bytes([1; 16]);
+        let b = TenantId::from_bytes([2; 16]);
         assert!(crosses_tenants(a, a, "tool.invoke").is_ok());
         assert!(crosses_tenants(a, b, "tenant.read").is_err());
         assert!(crosses_tenants(a, TenantId::PLATFORM, "tenant.read").is_err());

@@ -226,7 +226,8 @@ fn on_circumstances(event: &mut Event, admitted: &Admitted) {
     if let Some(inspection) = &admitted.inspection {
         inspection.annotate(event);
     }
-    let (threats, principal) = (&admitted.view.threats, admitted.caller.principal_id());
+    let threats = &admitted.view.threats;
+    let principal = admitted.caller.principal_id();
     if let score @ 1.. = threats.risk(principal, admitted.at) {
         event.details.risk_score = f64::from(score) / 100.0;
         event

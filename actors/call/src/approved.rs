@@ -128,7 +128,8 @@ impl Calls {
         requirements: Vec<String>,
     ) -> Result<Approved, Error> {
         let artifact = validated.artifact(&demands);
-        let (tenant, now) = (validated.admitted.caller.tenant(), self.access().clock.now());
+        let tenant = validated.admitted.caller.tenant();
+        let now = self.access().clock.now();
         let digest = artifact.digest;
         let looked_for = artifact.clone();
         let found = self.store().run(move |tx| {
@@ -167,8 +168,10 @@ impl Calls {
         artifact: Artifact,
         requirements: Vec<String>,
     ) -> Result<ApprovalId, Error> {
-        let (admitted, contract) = (&validated.admitted, validated.contract.contract());
-        let (tenant, requester) = (admitted.caller.tenant(), admitted.caller.principal_id());
+        let admitted = &validated.admitted;
+        let contract = validated.contract.contract();
+        let tenant = admitted.caller.tenant();
+        let requester = admitted.caller.principal_id();
         let now = self.access().clock.now();
         let id = ApprovalId::timed(now, &self.access().entropy);
         let mut content = json!({

@@ -70,9 +70,11 @@ impl Authenticator {
     /// # Errors
     /// The store's.
     pub async fn learn_key_of(&self, token: &str) -> Result<(), Error> {
-        let (tokens, token) = (Arc::clone(&self.tokens), token.to_owned());
+        let tokens = Arc::clone(&self.tokens);
+        let token = token.to_owned();
         let behind = self.store.run(move |tx| {
-            let (tokens, token) = (Arc::clone(&tokens), token.clone());
+            let tokens = Arc::clone(&tokens);
+            let token = token.clone();
             Box::pin(async move { tokens.is_behind(tx, &token).await })
         });
         if behind.await? {
@@ -94,7 +96,8 @@ impl Authenticator {
     pub async fn by_certificate(&self, identity: &str, source: Source) -> Result<Caller, Error> {
         let result = self.check_certificate(identity).await;
         let principal = result.map_err(|error| self.refused(error, &source, "certificate"))?;
-        let (means, source) = (Means::Certificate(identity.into()), Arc::new(source));
+        let means = Means::Certificate(identity.into());
+        let source = Arc::new(source);
         Ok(Caller { principal, means, source, represented: None })
     }
 

@@ -93,9 +93,11 @@ impl Calls {
                 .remedy("call again with the same invocation_id")
         };
         let contract = found.filter(|_| request.on_behalf_of.is_none()).ok_or_else(unknown)?;
-        let (mut released, mut as_sent) = (None, None);
+        let mut released = None;
+        let mut as_sent = None;
         if view.scans(Some(contract)) {
-            let (tool, session) = (contract.contract().name(), request.session);
+            let tool = contract.contract().name();
+            let session = request.session;
             let who = Disclosure {
                 calls: self,
                 view: &view,
@@ -110,7 +112,8 @@ impl Calls {
             }
             let mut protection = Protection::begin(who).await?;
             Box::pin(protection.arguments(who, &mut request, true)).await?;
-            (released, as_sent) = (Some(protection.released), protection.digest);
+            released = Some(protection.released);
+            as_sent = protection.digest;
         }
         let arguments = contract.check_arguments(&request.arguments)?;
         let before = if view.policy.looks_back() {
@@ -198,7 +201,8 @@ impl Authorization {
         // Who takes a credential back, takes back what is done with it.
         self.credential(calls).await?;
         self.check_data(calls, view).await?;
-        let (tenant, session) = (self.caller.tenant(), self.session);
+        let tenant = self.caller.tenant();
+        let session = self.session;
         // When it began, no policy may have looked at what the session did.
         let now =
             if self.before.is_none() { calls.past_of(&view.policy, tenant, session).await? } else { None };
@@ -321,7 +325,9 @@ impl Authorization {
         let Some(name) = self.wants_credential() else { return Ok(None) };
         let caller = self.behalf.as_ref().unwrap_or(&self.caller);
         let owner = caller.on_behalf_of().unwrap_or(caller.principal_id());
-        let (tenant, now, wanted) = (caller.tenant(), calls.access().clock.now(), name.to_owned());
+        let tenant = caller.tenant();
+        let now = calls.access().clock.now();
+        let wanted = name.to_owned();
         if let Some(audience) = name.strip_prefix(AUDIENCE) {
             let actor = caller.on_behalf_of().map(|_| caller.principal_id());
             let subject = Subject { tenant, principal: owner, actor };

@@ -39,7 +39,8 @@ mod tests {
     #[test]
     fn a_place_is_free_again_when_its_call_is_over() {
         let room = Capacity::new(2);
-        let (first, _second) = (room.take().expect("free"), room.take().expect("free"));
+        let first = room.take().expect("free");
+        let _second = room.take().expect("free");
         let refusal = room.take().expect_err("two are taken");
         assert_eq!(refusal.code(), ErrorCode::ResourceUnavailable);
         assert_eq!(refusal.retry_delay(), Some(RETRY_AFTER));

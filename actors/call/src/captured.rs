@@ -63,7 +63,8 @@ pub(crate) fn reported(event: &mut Event, view: &View, row: &OutcomeRow, captura
     // Without its contract nobody knows how long it may be kept.
     let Some(found) = view.catalog.find(&row.tool, Some(&row.version)) else { return };
     classify(event, found.contract());
-    let (capture, result) = (view.tenant.config().capture(&row.tool), event.details.result.clone());
+    let capture = view.tenant.config().capture(&row.tool);
+    let result = event.details.result.clone();
     summarise(event, capture, RESULT_SUMMARY, &result.unwrap_or_default());
     content(event, capture, RESULT_CONTENT, capturable);
 }

@@ -13,7 +13,8 @@ impl Calls {
         contract: &Contract,
         subjects: &[PrincipalId],
     ) -> Result<Option<Error>, Error> {
-        let (purposes, now) = (Vec::from_iter(contract.purposes()), self.access().clock.now());
+        let purposes = Vec::from_iter(contract.purposes());
+        let now = self.access().clock.now();
         let refusal = |message| Error::new(ErrorCode::ComplianceViolation, message);
         if purposes.is_empty() {
             return Ok(None);

@@ -58,7 +58,8 @@ impl Disclosure<'_> {
         types: impl IntoIterator<Item = &'t Arc<DataType>>,
         direction: Direction,
     ) -> Result<BTreeMap<String, Action>, Error> {
-        let (rules, mut actions) = (self.rules()?, BTreeMap::new());
+        let rules = self.rules()?;
+        let mut actions = BTreeMap::new();
         for data in types.into_iter().filter(|data| data.name != TOKEN) {
             if !actions.contains_key(&data.name) {
                 actions.insert(data.name.clone(), self.action(&rules, data, direction));

@@ -138,7 +138,8 @@ impl Running<'_> {
 
     /// Looks for rights newer than these: this node may know of them already, or another knew of them first.
     async fn renew(&self, rights: Revisions) -> Result<(), Error> {
-        let (views, tenant) = (self.calls.views(), self.permitted.validated.admitted.caller.tenant());
+        let views = self.calls.views();
+        let tenant = self.permitted.validated.admitted.caller.tenant();
         if views.get(tenant).await?.rights() == rights {
             views.refresh(tenant).await?;
         }
@@ -159,7 +160,8 @@ impl Running<'_> {
 
     fn order(&self, enclosed: Enclosed) -> Dispatch {
         let validated = &self.permitted.validated;
-        let (admitted, contract) = (&validated.admitted, validated.contract.contract());
+        let admitted = &validated.admitted;
+        let contract = validated.contract.contract();
         Dispatch {
             id: self.dispatch,
             tenant: admitted.caller.tenant(),

@@ -54,9 +54,12 @@ impl Calls {
         );
         event.details.resource = format!("tool:{tool}");
         event.details.reason = format!("{TOLERATED} results in a row did not satisfy the contract");
-        let (identity, tool) = (identity.to_owned(), tool.to_owned());
+        let identity = identity.to_owned();
+        let tool = tool.to_owned();
         let quarantined = self.recorder().record(move |tx| {
-            let (identity, tool, mut event) = (identity.clone(), tool.clone(), event.clone());
+            let identity = identity.clone();
+            let tool = tool.clone();
+            let mut event = event.clone();
             Box::pin(async move {
                 let ids = aesp_runtime::quarantine(tx, &identity, tenant, &tool).await?;
                 event.details.fields.push(("runtimes".into(), ids.join(", ")));
@@ -74,8 +77,11 @@ mod tests {
 
     #[test]
     fn only_results_in_a_row_count_and_each_runtime_for_itself() {
-        let (drift, one, other) = (Drift::default(), Arc::from("one"), Arc::from("other"));
-        let (old, new) = ((TenantId::PLATFORM, [1; 32]), (TenantId::PLATFORM, [2; 32]));
+        let drift = Drift::default();
+        let one = Arc::from("one");
+        let other = Arc::from("other");
+        let old = (TenantId::PLATFORM, [1; 32]);
+        let new = (TenantId::PLATFORM, [2; 32]);
         assert!(!drift.note(&one, new, false) && !drift.note(&one, new, false));
         assert!(!drift.note(&one, new, true) && !drift.note(&other, new, false));
         for round in 0..2 {

@@ -31,7 +31,8 @@ impl Validated {
 
 impl Calls {
     pub(crate) async fn inspect(&self, validated: &Validated) -> Result<Box<Inspection>, Error> {
-        let (admitted, contract) = (&validated.admitted, validated.contract.contract());
+        let admitted = &validated.admitted;
+        let contract = validated.contract.contract();
         let source = Source {
             tool: contract.name().into(),
             invocation: admitted.request.invocation.as_str().into(),
@@ -46,7 +47,8 @@ impl Calls {
             names_destinations: !admitted.scanned && admitted.capture() != Capture::Digest,
         });
         if validated.is_followed() {
-            let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
+            let tenant = admitted.caller.tenant();
+            let session = admitted.session.id;
             inspection.provenance =
                 Some(self.sessions().provenance(tenant, session, admitted.within()).await?);
         }
@@ -70,7 +72,8 @@ impl Calls {
     }
 
     fn indicators(&self, validated: &Validated, inspection: &mut Inspection) -> Vec<Finding> {
-        let (intel, now) = (self.intel(), self.access().clock.now());
+        let intel = self.intel();
+        let now = self.access().clock.now();
         let source = validated.admitted.caller.source().ip.and_then(|address| intel.source(address, now));
         let destination = inspection.arguments.all().find_map(|one| intel.destination(one, now));
         let mut findings = Vec::new();
@@ -129,8 +132,9 @@ fn flags(validated: &Validated, inspection: &Inspection) -> Vec<Flag> {
     else {
         return Vec::new();
     };
-    let (admitted, tool, arguments) =
-        (&validated.admitted, validated.contract.contract().exposure(), &inspection.arguments);
+    let admitted = &validated.admitted;
+    let tool = validated.contract.contract().exposure();
+    let arguments = &inspection.arguments;
     let mut data = Vec::new();
     if tool.acts || (tool.untrusted && arguments.has_query()) {
         let own = admitted.protection.as_ref().map(|protection| Arc::clone(&protection.data.detector));

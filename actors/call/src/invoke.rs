@@ -208,7 +208,8 @@ impl Calls {
             }
         }
         let intended = permitted.needs_intent().then_some(dispatch);
-        let (cancel, fence) = (running.cancellation(), running.fence());
+        let cancel = running.cancellation();
+        let fence = running.fence();
         measure.enter(Stage::Run);
         let mut run = Running {
             trace: measure.trace(),
@@ -262,7 +263,8 @@ impl Calls {
     ///
     /// INVARIANT R1: the last hop decides again when rights have changed since the permit.
     async fn answer(&self, mut permitted: Box<Permitted>, mut reply: Reply) -> Result<Reply, Error> {
-        let (mut recorded, mut due) = (permitted.permit.decision(), reply.replayed);
+        let mut recorded = permitted.permit.decision();
+        let mut due = reply.replayed;
         // The Runtime may have delivered it after the call had ended.
         if let Some(inspection) = permitted.validated.admitted.inspection.as_ref().filter(|_| due) {
             inspection.learn(&reply.result, Some(reply.event));
@@ -296,7 +298,8 @@ impl Calls {
                 reply.receipt = receipt;
             }
             // Rights may have changed while this was written.
-            (due, recorded) = (false, permitted.permit.decision());
+            due = false;
+            recorded = permitted.permit.decision();
         }
     }
 
@@ -316,8 +319,8 @@ impl Calls {
             .and_then(|masked| if reply.last.is_empty() { Ok(masked) } else { Err(masking_changed()) })
         {
             Ok(masked) => {
-                (reply.result, reply.unmasked) =
-                    (masked, Some(Box::new((result, Arc::clone(&admitted.view)))));
+                reply.result = masked;
+                reply.unmasked = Some(Box::new((result, Arc::clone(&admitted.view))));
                 Ok(event)
             }
             Err(error) => {

@@ -140,7 +140,8 @@ impl Calls {
             captured::reported(event, view, row, &content);
             return Ok(Payload::of(result.encode_to_vec().into()));
         }
-        let (tenant, rules) = (view.tenant.id(), view.tenant.config().privacy().rules()?);
+        let tenant = view.tenant.id();
+        let rules = view.tenant.config().privacy().rules()?;
         let info = self.sessions().find(tenant, session).await?.ok_or_else(session_invalid)?;
         let scope = Scope {
             tenant,

@@ -37,7 +37,8 @@ impl Late {
 impl LateResults for Late {
     async fn settle(&self, identity: &str, dispatch: DispatchId, result: ToolResult) -> LateSettled {
         let Some(calls) = self.0.get() else { return LateSettled::Later };
-        let (reported, result) = (result.usage, (!result.not_run).then(|| result.result.unwrap_or_default()));
+        let reported = result.usage;
+        let result = (!result.not_run).then(|| result.result.unwrap_or_default());
         settled(dispatch, Box::pin(calls.settle(identity, dispatch, result, reported)).await)
     }
 
@@ -71,7 +72,8 @@ impl Calls {
             )
         });
         let Some(belongs) = found.await? else { return Ok(LateSettled::Unwanted) };
-        let (tenant, session) = (belongs.tenant, belongs.session);
+        let tenant = belongs.tenant;
+        let session = belongs.session;
         // Asked first: only the owner knows what is about to be recorded.
         let fence = match self.shards().fence(session.as_bytes()) {
             Ok(fence) => fence,
@@ -120,8 +122,11 @@ impl Calls {
         let recorded = self
             .recorder()
             .record_for(tenant, move |tx| {
-                let (belongs, outcome, event) = (belongs.clone(), outcome.clone(), event.clone());
-                let (held, posting) = (row.held.clone(), posting.clone());
+                let belongs = belongs.clone();
+                let outcome = outcome.clone();
+                let event = event.clone();
+                let held = row.held.clone();
+                let posting = posting.clone();
                 Box::pin(async move {
                     let at = (tenant, session);
                     let row = aesp_session::resolve(tx, fence, at, &belongs.invocation, outcome, now).await?;
@@ -172,7 +177,8 @@ impl Calls {
         row: &OutcomeRow,
         result: &FunctionResult,
     ) -> Result<(Settled, FunctionResult, Option<Bytes>), Error> {
-        let (view, tool) = (self.views().get(belongs.tenant).await?, row.tool.as_str());
+        let view = self.views().get(belongs.tenant).await?;
+        let tool = row.tool.as_str();
         let contract = view.catalog.find(tool, Some(&row.version));
         if let Some(contract) = contract.map(|compiled| compiled.contract())
             && let Some(said) = ToolOutput::in_result(contract, result)

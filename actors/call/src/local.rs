@@ -144,18 +144,23 @@ impl Calls {
             self.event(permitted, EventType::ToolInvocation, actions::TOOL_INTENT, EventOutcome::Success);
         event.details.fields.push(("permitted_until_ms".into(), until.0.to_string()));
         let admitted = &permitted.validated.admitted;
-        let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
+        let tenant = admitted.caller.tenant();
+        let session = admitted.session.id;
         let contract = permitted.validated.contract.contract();
         let protection = admitted.protection.iter();
         let mut events: Vec<_> = protection
             .flat_map(|protection| protection.subject_events(&event, &[], contract, &self.access().entropy))
             .collect();
         events.push(event);
-        let (fence, memory, row) = (running.fence(), running.memory(), Arc::new(row));
+        let fence = running.fence();
+        let memory = running.memory();
+        let row = Arc::new(row);
         let approved = permitted.approvals();
         let recorded = self.recorder().record_with_receipt(tenant, events, move |tx| {
-            let (row, approved) = (Arc::clone(&row), approved.clone());
-            let (memory, hold) = (memory.clone(), hold.clone());
+            let row = Arc::clone(&row);
+            let approved = approved.clone();
+            let memory = memory.clone();
+            let hold = hold.clone();
             Box::pin(async move {
                 for approved in approved {
                     approved.take(tx, tenant, false, row.written_at).await?;
@@ -187,7 +192,8 @@ impl Calls {
         self.session_of(&caller, session, &caller, Depth::Outermost).await?;
         let row = self.recorded_outcome(tenant, session, invocation.as_str()).await?;
         let fence = self.shards().fence(session.as_bytes()).map_err(aesp_session::Error::from)?;
-        let (entropy, kind) = (&self.access().entropy, EventType::ToolInvocation);
+        let entropy = &self.access().entropy;
+        let kind = EventType::ToolInvocation;
         let mut event =
             event_of(entropy, &caller, tenant, kind, &actions::TOOL_LOG_RESULT, EventOutcome::Success);
         event.session = Some(session);
@@ -226,8 +232,9 @@ impl Calls {
         let recorded = self
             .recorder()
             .record_with_receipt(tenant, vec![event], move |tx| {
-                let (name, outcome, posting) =
-                    (invocation.as_str().to_owned(), outcome.clone(), posting.clone());
+                let name = invocation.as_str().to_owned();
+                let outcome = outcome.clone();
+                let posting = posting.clone();
                 Box::pin(async move {
                     aesp_session::resolve(tx, fence, (tenant, session), &name, outcome, now).await?;
                     post(tx, posting.as_ref()).await

@@ -39,7 +39,8 @@ impl Measure {
             span.set("aesp.principal.id", &caller.principal_id().to_string());
             (span.child(SpanKind::Internal, STAGES[0]), span)
         });
-        let (began, error) = (Instant::now(), Some(ErrorCode::Cancelled));
+        let began = Instant::now();
+        let error = Some(ErrorCode::Cancelled);
         calls.metrics().in_flight.inc();
         let calls = calls.clone();
         Self {
@@ -59,7 +60,8 @@ impl Measure {
     pub(crate) fn label(&mut self, view: &View, request: &CallRequest) {
         let known = view.catalog.find_for(request.session, &request.tool, request.version.as_deref());
         // Not what the call names: a resource's URI may hold personal data.
-        let (tenant, tool) = (view.tenant.row().name.as_str(), known.map(|known| known.contract().name()));
+        let tenant = view.tenant.row().name.as_str();
+        let tool = known.map(|known| known.contract().name());
         self.series = Some(self.calls.metrics().series(view.tenant.id(), tenant, tool));
         if let Some((_, span)) = &self.spans {
             span.set("aesp.tenant", tenant);

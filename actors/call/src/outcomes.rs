@@ -40,7 +40,8 @@ impl Calls {
             )
         })?;
         let known = self.unseal(tenant, session, &mut row).await?;
-        let (mut described, view) = (describe(session, &row), self.views().get(tenant).await?);
+        let mut described = describe(session, &row);
+        let view = self.views().get(tenant).await?;
         let contract = view.catalog.find(&row.tool, Some(&row.version)).map(Arc::as_ref);
         if let Some(compiled) = contract
             && self.missing_basis(tenant, compiled.contract(), &row.subjects).await?.is_some()
@@ -87,7 +88,8 @@ impl Calls {
         if justification.trim().is_empty() {
             return Err(Error::invalid("justification is missing: the record must say how you know"));
         }
-        let (tenant, now) = (granted.tenant(), self.access().clock.now());
+        let tenant = granted.tenant();
+        let now = self.access().clock.now();
         let info = self.sessions().find(tenant, session).await?.ok_or_else(session_invalid)?;
         let fence = self.shards().fence(info.id.as_bytes()).map_err(aesp_session::Error::from)?;
         let mut event =
@@ -103,13 +105,16 @@ impl Calls {
             .map(|row| Bill::late(row, settled, &Used::default(), &mut event))
             .transpose()?
             .unwrap_or_default();
-        let (invocation, held, posting) =
-            (invocation.to_owned(), open.and_then(|row| row.held), bill.posting.clone());
+        let invocation = invocation.to_owned();
+        let held = open.and_then(|row| row.held);
+        let posting = bill.posting.clone();
         let (row, receipt) = self
             .recorder()
             .record_with_receipt(tenant, vec![event], move |tx| {
-                let (invocation, outcome) = (invocation.clone(), outcome.clone());
-                let (held, posting) = (held.clone(), posting.clone());
+                let invocation = invocation.clone();
+                let outcome = outcome.clone();
+                let held = held.clone();
+                let posting = posting.clone();
                 Box::pin(async move {
                     let at = (tenant, session);
                     let row = aesp_session::resolve(tx, fence, at, &invocation, outcome, now).await?;

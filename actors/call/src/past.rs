@@ -44,9 +44,11 @@ impl Calls {
         let (Some(memory), Some(session)) = (memory, event.session) else {
             return Ok(self.recorder().append(vec![event]).await?);
         };
-        let (tenant, memory) = (event.tenant, memory.clone());
+        let tenant = event.tenant;
+        let memory = memory.clone();
         let recorded = self.recorder().record_for(tenant, move |tx| {
-            let (event, memory) = (event.clone(), memory.clone());
+            let event = event.clone();
+            let memory = memory.clone();
             Box::pin(async move {
                 fence.check(tx).await?;
                 remember(tx, tenant, session, Some(&memory)).await?;

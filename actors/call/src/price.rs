@@ -35,14 +35,18 @@ impl Calls {
         admitted: &Admitted,
         contract: &aesp_catalog::Contract,
     ) -> Result<Box<Priced>, Error> {
-        let (view, payer) = (&admitted.view, admitted.behalf.as_ref().unwrap_or(&admitted.caller));
-        let (principal, user, now) = (payer.principal_id(), payer.on_behalf_of(), self.access().clock.now());
+        let view = &admitted.view;
+        let payer = admitted.behalf.as_ref().unwrap_or(&admitted.caller);
+        let principal = payer.principal_id();
+        let user = payer.on_behalf_of();
+        let now = self.access().clock.now();
         let mut labels = view.cost_labels(principal, user);
         for (label, tag) in labels.iter_mut().zip(self.tags(admitted, payer)?) {
             *label = tag.unwrap_or(std::mem::take(label));
         }
-        let ([cost_center, project], session, tool) =
-            (labels, Some(admitted.session.id), contract.name().to_owned());
+        let [cost_center, project] = labels;
+        let session = Some(admitted.session.id);
+        let tool = contract.name().to_owned();
         let to = aesp_cost::Attribution { principal, user, session, tool, cost_center, project };
         let limits = (admitted.request.arguments.len() as u64, admitted.lasts.min(contract.timeout()));
         let quote = Quote::of_call(&view.costs, contract, &to, limits, now)?;

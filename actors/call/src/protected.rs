@@ -36,7 +36,8 @@ impl Calls {
         contract: &Compiled,
         run_by: RunBy,
     ) -> Result<(), Error> {
-        let (who, mut request) = (admitted.disclosure(self, contract), admitted.request.clone());
+        let who = admitted.disclosure(self, contract);
+        let mut request = admitted.request.clone();
         let mut protection = Protection::begin(who).await?;
         let masked = protection.arguments(who, &mut request, run_by == RunBy::Runtime).await;
         // Whom it is about isn't known yet, so nobody could have it erased.

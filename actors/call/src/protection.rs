@@ -114,7 +114,8 @@ impl Protection {
         }
         released.found = who.found(&self.data.report, Some(Direction::Arguments));
         released.subjects.clone_from(&self.data.named);
-        (self.released, self.is_complete) = (Arc::new(released), true);
+        self.released = Arc::new(released);
+        self.is_complete = true;
         Ok(())
     }
 
@@ -178,7 +179,8 @@ impl Protection {
         findings: &[Finding],
         released: &mut Released,
     ) -> Result<HashMap<String, Restored>, Error> {
-        let (mut entitled, mut wanted) = (HashMap::new(), BTreeSet::new());
+        let mut entitled = HashMap::new();
+        let mut wanted = BTreeSet::new();
         for finding in findings.iter().filter(|finding| finding.data_type.name == TOKEN) {
             let Some(data) = self.data.type_of_token(&finding.value) else { continue };
             if !entitled.contains_key(&data.name) {
@@ -229,7 +231,8 @@ impl Protection {
     ) -> Result<FunctionResult, Error> {
         let asks = result.status() == ResultStatus::InputRequired;
         let schema = who.contract.filter(|_| !asks).map(|compiled| compiled.contract().result());
-        let (mut masked, restored) = (result.clone(), self.data.known.len());
+        let mut masked = result.clone();
+        let restored = self.data.known.len();
         if let Some(mut findings) = self.scan(who, &result.content_json, schema).await? {
             self.captured[1] = redacted(&result.content_json, &findings);
             findings.retain(|finding| !asks || finding.pointer != STATE);
@@ -297,7 +300,9 @@ impl Protection {
 
     /// Adds the findings to a finished event, and takes out what may hold a value. Returns captured content that belongs to a named subject.
     pub(crate) fn annotate(&self, event: &mut Event) -> Vec<(String, String)> {
-        let (report, found, details) = (&self.data.report, &self.released.found, &mut event.details);
+        let report = &self.data.report;
+        let found = &self.released.found;
+        let details = &mut event.details;
         let mut theirs = Vec::new();
         for (name, mut value) in std::mem::take(&mut details.fields) {
             if name == POLICY_ARGUMENTS && !(found.labels.is_empty() && self.data.named.is_empty()) {
@@ -348,8 +353,9 @@ impl Protection {
                 actions::PRIVACY_ACCESS,
                 call.outcome,
             );
-            (event.principal, event.on_behalf_of, event.session) =
-                (call.principal, call.on_behalf_of, call.session);
+            event.principal = call.principal;
+            event.on_behalf_of = call.on_behalf_of;
+            event.session = call.session;
             event.classification = call.classification;
             event.details.resource = format!("{DATA_SUBJECT}{subject}");
             event.details.fields = vec![

@@ -33,9 +33,11 @@ impl Permitted {
     pub(crate) async fn reserve(mut self: Box<Self>, calls: &Calls) -> Result<Reserved, Refusal> {
         let digest = self.validated.digest;
         let admitted = &self.validated.admitted;
-        let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
+        let tenant = admitted.caller.tenant();
+        let session = admitted.session.id;
         let invocation = admitted.request.invocation.as_str();
-        let (principal, depth) = (admitted.session.principal, admitted.within());
+        let principal = admitted.session.principal;
+        let depth = admitted.within();
         let past = self.validated.before.as_ref().map(Before::past);
         let call = NewCall { principal, invocation, digest, depth, past };
         let begun = calls.sessions().begin_call(tenant, session, call).await;
@@ -85,7 +87,8 @@ impl Permitted {
     /// Returns the answer of an earlier attempt, if there is one.
     pub(crate) async fn earlier(&mut self, calls: &Calls) -> Result<Option<Reply>, Error> {
         let admitted = &self.validated.admitted;
-        let (tenant, invocation) = (admitted.caller.tenant(), admitted.request.invocation.as_str());
+        let tenant = admitted.caller.tenant();
+        let invocation = admitted.request.invocation.as_str();
         match calls.recorded_outcome(tenant, admitted.session.id, invocation).await? {
             Some(row) => {
                 self.replaces_reservation = row.held.is_some();
@@ -156,16 +159,24 @@ impl Permitted {
         let row = OutcomeRow { dispatch: Some(dispatch), ..self.open_row(calls) };
         let event = calls.event(self, EventType::ToolInvocation, actions::TOOL_INTENT, Outcome::Success);
         let admitted = &self.validated.admitted;
-        let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
+        let tenant = admitted.caller.tenant();
+        let session = admitted.session.id;
         let belongs = DispatchRow { tenant, session, invocation: row.invocation.clone(), runtime: None };
         let may_repeat = self.validated.contract.contract().effects() != Effects::NonIdempotent;
-        let (fence, memory, row) = (running.fence(), running.memory(), Arc::new(row));
-        let (approved, replaces) = (self.approvals(), self.replaces_reservation);
+        let fence = running.fence();
+        let memory = running.memory();
+        let row = Arc::new(row);
+        let approved = self.approvals();
+        let replaces = self.replaces_reservation;
         let earlier = calls
             .recorder()
             .record_for(tenant, move |tx| {
-                let (row, belongs, event) = (Arc::clone(&row), belongs.clone(), event.clone());
-                let (approved, memory, hold) = (approved.clone(), memory.clone(), hold.clone());
+                let row = Arc::clone(&row);
+                let belongs = belongs.clone();
+                let event = event.clone();
+                let approved = approved.clone();
+                let memory = memory.clone();
+                let hold = hold.clone();
                 Box::pin(async move {
                     let cut_off = match (&approved[..], &hold) {
                         ([], None) if !replaces => None,
@@ -217,13 +228,16 @@ impl Permitted {
         let row = OutcomeRow { dispatch: Some(dispatch), ..self.open_row(calls) };
         let event = calls.event(self, EventType::ToolInvocation, actions::TOOL_INTENT, Outcome::Success);
         let admitted = &self.validated.admitted;
-        let (tenant, session) = (admitted.caller.tenant(), admitted.session.id);
+        let tenant = admitted.caller.tenant();
+        let session = admitted.session.id;
         let belongs = DispatchRow { tenant, session, invocation: row.invocation.clone(), runtime: None };
         let row = Arc::new(row);
         let settled = calls
             .recorder()
             .record_for(tenant, move |tx| {
-                let (row, belongs, event) = (Arc::clone(&row), belongs.clone(), event.clone());
+                let row = Arc::clone(&row);
+                let belongs = belongs.clone();
+                let event = event.clone();
                 Box::pin(async move {
                     if aesp_session::write_intent(tx, fence, tenant, session, &row, true).await?.is_some() {
                         return Ok((true, Vec::new()));

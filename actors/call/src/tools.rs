@@ -91,7 +91,8 @@ impl Calls {
         let mut registered = self.development_tools(&view, session, kind, after);
         let mut listed: Vec<Arc<Compiled>> = Vec::new();
         let mut page = ListToolsResponse::default();
-        let (mut after, mut bytes) = (after.to_owned(), 0);
+        let mut after = after.to_owned();
+        let mut bytes = 0;
         'page: loop {
             let some = merge(view.catalog.listed_for(session, kind, &after, TURN), &mut registered);
             let Some(last) = some.last() else { break };
@@ -212,7 +213,8 @@ impl Calls {
         context: &Context<'_>,
         tools: &[Arc<Compiled>],
     ) -> Result<Vec<Arc<Compiled>>, Error> {
-        let (deadline, mut callable) = (Deadline::after(TURN_TIME), Vec::new());
+        let deadline = Deadline::after(TURN_TIME);
+        let mut callable = Vec::new();
         for tool in tools {
             deadline.check().map_err(|why| {
                 Error::new(ErrorCode::PolicyEvaluationFailed, why)

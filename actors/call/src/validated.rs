@@ -66,7 +66,9 @@ impl Calls {
     /// Finds out what the session did before the call.
     pub(crate) async fn look_back(&self, mut validated: Validated) -> Result<Validated, Refusal> {
         let admitted = &validated.admitted;
-        let (tenant, session, depth) = (admitted.caller.tenant(), admitted.session.id, admitted.within());
+        let tenant = admitted.caller.tenant();
+        let session = admitted.session.id;
+        let depth = admitted.within();
         match self.sessions().recall(tenant, session, depth).await {
             Ok(Recalled { history, turn }) => {
                 let name = CallName::new(admitted.request.invocation.as_str(), &validated.digest);

@@ -319,11 +319,13 @@ impl Views {
     }
 
     async fn load(&self, tenant: TenantId, last: Option<Arc<View>>) -> Result<View, Error> {
-        let (store, compiler) = (&self.0.store, Arc::clone(&self.0.compiler));
+        let store = &self.0.store;
+        let compiler = Arc::clone(&self.0.compiler);
         let empty = || Arc::new(aesp_catalog::Snapshot::empty(tenant));
         let mut catalog = last.as_ref().map_or_else(empty, |last| Arc::clone(&last.catalog));
         let read = loop {
-            let (contracts, before) = (&*catalog, last.as_deref());
+            let contracts = &*catalog;
+            let before = last.as_deref();
             match store.run_borrowing(|tx| Box::pin(Read::since(tx, tenant, contracts, before))).await? {
                 Some(read) => break read,
                 None => catalog = Arc::new(Box::pin(catalog.caught_up(store, &compiler)).await?),

@@ -54,7 +54,8 @@ fn digest(bytes: &[u8]) -> String {
 
 /// Returns the newest checkpoint, and a line with its proof for each event.
 async fn prove(log: &Log, events: &[(EventId, Value)]) -> Result<(String, String), LogError> {
-    let (note, mut lines) = (log.checkpoint().await?, String::new());
+    let note = log.checkpoint().await?;
+    let mut lines = String::new();
     let size = Checkpoint::glance(&note)
         .ok_or_else(|| LogError::Damaged("the last checkpoint is invalid".into()))?
         .size;
@@ -100,7 +101,8 @@ impl Compliance {
             samples
                 .push((event.event_id.parse().map_err(Error::internal)?, render::json("AuditEvent", event)?));
         }
-        let (log, deadline) = (Log::new(self.wiring.store.clone(), tenant), Instant::now() + SEALED_WITHIN);
+        let log = Log::new(self.wiring.store.clone(), tenant);
+        let deadline = Instant::now() + SEALED_WITHIN;
         let (note, lines) = loop {
             match prove(&log, &samples).await {
                 // The newest events aren't sealed yet, or were sealed after the checkpoint was read.

@@ -29,7 +29,8 @@ async fn pages<T: Send>(
     store: &Store,
     read: impl for<'t> Fn(&'t Transaction, String) -> Page<'t, T> + Send + Sync,
 ) -> Result<Vec<T>, Error> {
-    let (mut all, mut cursor) = (Vec::new(), String::new());
+    let mut all = Vec::new();
+    let mut cursor = String::new();
     loop {
         let (page, next) = store.run(|tx| read(tx, cursor.clone())).await?;
         all.extend(page);
@@ -114,8 +115,9 @@ impl Reader<'_> {
     }
 
     async fn settings(&self) -> Result<Facts, Error> {
-        let (tenant, limits, config) =
-            (self.view.tenant.id(), self.wiring.retention, self.view.tenant.config());
+        let tenant = self.view.tenant.id();
+        let limits = self.wiring.retention;
+        let config = self.view.tenant.config();
         let read = self.wiring.store.run(move |tx| {
             Box::pin(async move {
                 let mut facts = Facts::new();
@@ -164,9 +166,12 @@ impl Reader<'_> {
     }
 
     async fn accounts(&self, unused_for: Duration) -> Result<Facts, Error> {
-        let (tenant, now) = (self.view.tenant.id(), self.now);
+        let tenant = self.view.tenant.id();
+        let now = self.now;
         let local = Vec::from_iter(self.active().filter(|one| one.persons.is_empty()));
-        let (mut key_ages, mut codes, mut owners) = (Vec::new(), Vec::new(), Vec::new());
+        let mut key_ages = Vec::new();
+        let mut codes = Vec::new();
+        let mut owners = Vec::new();
         for accounts in local.chunks(PAGE) {
             let ids = Vec::from_iter(accounts.iter().map(|one| one.id));
             let read = self.wiring.store.run(move |tx| {
@@ -210,7 +215,8 @@ impl Reader<'_> {
     }
 
     fn roles(&self) -> Facts {
-        let (policy, now) = (&self.view.policy, self.now);
+        let policy = &self.view.policy;
+        let now = self.now;
         let administrators =
             Vec::from_iter(self.active().filter(|one| self.view.is_administrator(one.id, now)));
         let calling = administrators.iter().map(|one| {
@@ -248,7 +254,8 @@ impl Reader<'_> {
     }
 
     async fn workflows_and_tools(&self) -> Result<Facts, Error> {
-        let (tenant, store) = (self.view.tenant.id(), &self.wiring.store);
+        let tenant = self.view.tenant.id();
+        let store = &self.wiring.store;
         let read = store.run(move |tx| {
             Box::pin(async move {
                 let workflows = aesp_governance::list_workflows(tx, tenant).await?;
@@ -304,7 +311,9 @@ impl Reader<'_> {
 
     /// Reads what has to be reviewed or closed in time.
     async fn reviews(&self) -> Result<Facts, Error> {
-        let (tenant, store, now) = (self.view.tenant.id(), &self.wiring.store, self.now);
+        let tenant = self.view.tenant.id();
+        let store = &self.wiring.store;
+        let now = self.now;
         let reviews = pages(store, move |tx, cursor| {
             Box::pin(async move {
                 let rows = aesp_governance::list_reviews(tx, tenant, cursor.parse().ok(), PAGE).await?;
@@ -370,7 +379,8 @@ impl Reader<'_> {
         flows.retain(|flow| self.view.catalog.find(&flow.tool, None).is_some());
         let labelled =
             |label: &'static str| flows.iter().filter(move |flow| flow.labels.iter().any(|own| own == label));
-        let (rules, mut facts) = (privacy.rules().ok(), Facts::new());
+        let rules = privacy.rules().ok();
+        let mut facts = Facts::new();
         for (check, label) in masked {
             let results = labelled(label).filter(|flow| flow.direction == Direction::Results.as_str());
             let seen = BTreeSet::from_iter(results.map(|flow| (&flow.tool, &flow.data_type)));

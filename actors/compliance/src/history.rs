@@ -45,7 +45,8 @@ impl Run {
 
     pub(crate) fn exceptions(&self) -> impl Iterator<Item = v1::ComplianceException> {
         self.event.metadata.iter().filter_map(|(name, value)| {
-            let (check, (until, rest)) = (name.strip_prefix(EXCEPTION)?.into(), value.split_once(' ')?);
+            let check = name.strip_prefix(EXCEPTION)?.into();
+            let (until, rest) = value.split_once(' ')?;
             let (owner, reason) = rest.split_once(' ')?;
             Some(v1::ComplianceException {
                 check,
@@ -74,7 +75,8 @@ pub(crate) fn worst<'a>(statuses: impl Iterator<Item = &'a str>) -> &'static str
 impl Timeline {
     /// `events` are in the order of the log. One whose fields retention has erased covers nothing.
     pub(crate) fn of(events: Vec<v1::AuditEvent>, start_ms: i64, end_ms: i64) -> Self {
-        let (mut timeline, mut covered) = (Self::default(), start_ms);
+        let mut timeline = Self::default();
+        let mut covered = start_ms;
         let mut events = events.into_iter().peekable();
         while let Some(event) = events.next() {
             let next = events.peek().map_or(end_ms, |next| next.timestamp_ms.min(end_ms));

@@ -116,8 +116,8 @@ pub async fn weakens_setting(
     key: &str,
     value: &str,
 ) -> Result<Option<&'static str>, Error> {
-    let (settings, before) =
-        (Settings::load(tx, tenant).await?, aesp_tenant::config_get(tx, tenant, key).await?.value);
+    let settings = Settings::load(tx, tenant).await?;
+    let before = aesp_tenant::config_get(tx, tenant, key).await?.value;
     let rules = |text: &str| serde_json::from_str::<Value>(text).unwrap_or_default();
     let is_weakened = |profile: &&Profile| match &profile.preset {
         _ if before == value => false,
@@ -137,7 +137,8 @@ pub async fn weakens_retention(
     new: &NewPolicy,
     limits: &Limits,
 ) -> Result<Option<&'static str>, Error> {
-    let (settings, check) = (Settings::load(tx, tenant).await?, Check::find(RETENTION)?);
+    let settings = Settings::load(tx, tenant).await?;
+    let check = Check::find(RETENTION)?;
     let shortest = kept(new, limits).into_iter().map(|(_, time)| time).min().unwrap_or_default();
     let weakened =
         settings.applied().find(|profile| profile.enforces(RETENTION) && shortest < profile.strictest(check));
@@ -165,7 +166,8 @@ impl Plan {
         least_ms: u64,
         limits: &Limits,
     ) -> Result<(), Error> {
-        let (mut policy, least) = (retention(tx, tenant).await?, days(least_ms));
+        let mut policy = retention(tx, tenant).await?;
+        let least = days(least_ms);
         let Some(shortest) =
             kept(&policy, limits).into_iter().map(|(_, time)| time).min().filter(|time| *time < least_ms)
         else {
@@ -196,8 +198,8 @@ impl Plan {
 
     async fn add_review(&mut self, tx: &Transaction, tenant: TenantId, most_ms: u64) -> Result<(), Error> {
         // Each must end within the limit of the one before, however early that ended.
-        let (role, every) =
-            (administrators_role(tenant), days(most_ms).saturating_sub(REVIEW_DAYS).max(REVIEW_DAYS));
+        let role = administrators_role(tenant);
+        let every = days(most_ms).saturating_sub(REVIEW_DAYS).max(REVIEW_DAYS);
         let reviews = aesp_governance::list_reviews(tx, tenant, None, 1_000).await?;
         let last = reviews
             .iter()
@@ -236,7 +238,8 @@ impl Compliance {
         let planned = self.wiring.store.run(move |tx| {
             Box::pin(async move {
                 let mut plan = Plan::default();
-                (plan.shown.profile, plan.shown.framework) = (profile.name.clone(), profile.framework.clone());
+                plan.shown.profile = profile.name.clone();
+                plan.shown.framework = profile.framework.clone();
                 if let Some(preset) = &profile.preset {
                     let before = aesp_tenant::config_get(tx, tenant, PRIVACY_RULES).await?;
                     let mut rules = Value::Object(serde_json::from_str(&before.value).unwrap_or_default());
@@ -281,7 +284,9 @@ impl Compliance {
         plan: &Plan,
         by: PrincipalId,
     ) -> Result<(), Error> {
-        let (wiring, tenant, now) = (&self.wiring, view.tenant.id(), self.wiring.clock.now());
+        let wiring = &self.wiring;
+        let tenant = view.tenant.id();
+        let now = self.wiring.clock.now();
         let comment = format!("profile {}", plan.shown.profile);
         for (key, version, value) in &plan.settings {
             aesp_tenant::config_set(tx, tenant, key, value, *version, (by, now, &comment)).await?;

@@ -28,7 +28,9 @@ pub(crate) fn time(ms: i64) -> String {
 }
 
 pub(crate) fn csv(report: &v1::ComplianceReport) -> String {
-    let (mut out, since, until) = (Vec::new(), time(report.start_ms), time(report.end_ms));
+    let mut out = Vec::new();
+    let since = time(report.start_ms);
+    let until = time(report.end_ms);
     line(
         &mut out,
         ["id", "title", "responsibility", "status", "checks", "note", "framework", "since", "until"]

@@ -130,7 +130,8 @@ impl Compliance {
         keys: &v1::GetLogKeysResponse,
     ) -> Result<v1::ComplianceReport, Error> {
         self.first_results(tenant).await?;
-        let (view, now) = (self.wiring.views.get(tenant).await?, self.wiring.clock.now().0);
+        let view = self.wiring.views.get(tenant).await?;
+        let now = self.wiring.clock.now().0;
         let end_ms = if end_ms == 0 { now + 1 } else { end_ms.min(now + 1) };
         if start_ms < 0 || start_ms >= end_ms {
             return Err(Error::invalid("the period must begin in the past, and before it ends"));
@@ -173,9 +174,10 @@ impl Compliance {
         most: usize,
     ) -> Result<Vec<v1::AuditEvent>, Error> {
         let filter = Filter { actions: vec![action.into()], external: Some(false), ..Filter::default() };
-        let (start, end) = (Some(Timestamp(start_ms.max(0))), Some(Timestamp(end_ms)));
-        let (mut query, mut events) =
-            (Query { start, end, filter, limit: most.min(500), ..Query::new(tenant) }, Vec::new());
+        let start = Some(Timestamp(start_ms.max(0)));
+        let end = Some(Timestamp(end_ms));
+        let mut query = Query { start, end, filter, limit: most.min(500), ..Query::new(tenant) };
+        let mut events = Vec::new();
         loop {
             let page = self.wiring.index.search(&query).await?.page;
             events.extend(page.events);
@@ -189,7 +191,8 @@ impl Compliance {
 
     /// Returns what the privacy inventory knows of a record of processing (GDPR, Article 30).
     async fn processing(&self, view: &View) -> Result<Vec<v1::ProcessingRecord>, Error> {
-        let (store, tenant) = (&self.wiring.store, view.tenant.id());
+        let store = &self.wiring.store;
+        let tenant = view.tenant.id();
         let policy = store.run(move |tx| Box::pin(facts::retention(tx, tenant))).await?;
         let retention =
             match facts::kept(&policy, &self.wiring.retention).into_iter().map(|(_, time)| time).max() {
@@ -206,7 +209,8 @@ impl Compliance {
             let distinct = |of: &dyn Fn(&v1::DataFlow) -> String| {
                 Vec::from_iter(BTreeSet::from_iter(flows.iter().map(of)))
             };
-            let (tool, mut recipients) = (flows[0].tool.clone(), distinct(&|flow| name(&flow.principal_id)));
+            let tool = flows[0].tool.clone();
+            let mut recipients = distinct(&|flow| name(&flow.principal_id));
             if recipients.len() > RECIPIENTS {
                 let more = recipients.drain(RECIPIENTS..).count();
                 recipients.push(format!("and {more} more"));

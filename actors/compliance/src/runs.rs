@@ -151,7 +151,8 @@ impl Compliance {
     /// The future is boxed because a tenant's evaluation may wait for the platform's.
     fn evaluate(&self, tenant: TenantId) -> futures::future::BoxFuture<'_, Result<Evaluation, Error>> {
         Box::pin(async move {
-            let (wiring, at) = (&*self.wiring, self.wiring.clock.now());
+            let wiring = &*self.wiring;
+            let at = self.wiring.clock.now();
             let settings = wiring.store.run(move |tx| Box::pin(Settings::load(tx, tenant))).await?;
             let view = wiring.views.get(tenant).await?;
             let mut facts = Reader { wiring, view: &view, now: at }.read(&settings).await?;
@@ -171,7 +172,8 @@ impl Compliance {
                 if let Some((status, limit)) =
                     of_platform.as_ref().filter(|_| check.platform).and_then(|all| all.get(&check.id))
                 {
-                    (result.status, result.limit) = (status.clone(), limit.clone());
+                    result.status = status.clone();
+                    result.limit = limit.clone();
                     result.evidence = vec!["as last recorded by the platform".into()];
                 } else if result.status == FAIL && excepted.contains_key(&check.id) {
                     result.status = EXCEPTED.into();
@@ -189,9 +191,11 @@ impl Compliance {
         evaluation: &Evaluation,
         fence: Option<Fence>,
     ) -> Result<(), Error> {
-        let (evaluation, entropy) = (Arc::new(evaluation.clone()), self.wiring.entropy.clone());
+        let evaluation = Arc::new(evaluation.clone());
+        let entropy = self.wiring.entropy.clone();
         let failed = self.wiring.recorder.record(move |tx| {
-            let (evaluation, entropy) = (Arc::clone(&evaluation), entropy.clone());
+            let evaluation = Arc::clone(&evaluation);
+            let entropy = entropy.clone();
             Box::pin(async move {
                 if let Some(fence) = fence {
                     fence.check(tx).await?;
@@ -226,7 +230,8 @@ async fn store(
     run.details.resource = "compliance".into();
     run.details.fields = history::fields(&results, &settings.to_wire(*at).exceptions);
     tx.put(tenant, &(), &Recorded { at: *at, due, results }).await?;
-    let (mut failed, mut events) = (Vec::new(), vec![run]);
+    let mut failed = Vec::new();
+    let mut events = vec![run];
     for check in checks.iter().filter(|check| check.status == FAIL && (tenant == PLATFORM || !check.platform))
     {
         if before
@@ -241,8 +246,8 @@ async fn store(
                 actions::COMPLIANCE_FAILED,
                 Outcome::Failure,
             );
-            (event.details.resource, event.details.reason) =
-                (format!("check:{}", check.id), check.title.clone());
+            event.details.resource = format!("check:{}", check.id);
+            event.details.reason = check.title.clone();
             event.details.fields.push(("remedy".into(), check.remedy.clone()));
             events.push(event);
             failed.push(check.id.clone());
@@ -293,7 +298,9 @@ impl Job {
 impl TenantJob for Job {
     /// A tenant in its first minute is being set up.
     async fn tenants(&mut self) -> Result<Vec<TenantId>, JobError> {
-        let (wiring, mut tenants, mut after) = (&self.compliance.wiring, Vec::new(), None);
+        let wiring = &self.compliance.wiring;
+        let mut tenants = Vec::new();
+        let mut after = None;
         let now = wiring.clock.now();
         loop {
             let page = wiring.store.run(move |tx| {
@@ -312,7 +319,8 @@ impl TenantJob for Job {
     }
 
     async fn run(&mut self, tenant: TenantId, fence: Fence) -> Result<(), JobError> {
-        let (compliance, wiring) = (&self.compliance, &self.compliance.wiring);
+        let compliance = &self.compliance;
+        let wiring = &self.compliance.wiring;
         let revision = wiring
             .store
             .run(move |tx| Box::pin(async move { Ok::<_, Error>(tx.revision(tenant).await?) }))

@@ -35,7 +35,8 @@ impl Row for Settings {
 
 impl Exception {
     pub(crate) fn to_wire(&self, check: &str) -> v1::ComplianceException {
-        let (owner_id, reason) = (self.owner.to_string(), self.reason.clone());
+        let owner_id = self.owner.to_string();
+        let reason = self.reason.clone();
         v1::ComplianceException { check: check.into(), owner_id, reason, until_ms: self.until.0 }
     }
 }
@@ -109,7 +110,8 @@ impl Settings {
         if limit.trim().is_empty() {
             return Ok(());
         }
-        let (wanted, other) = (check.read(limit)?, self.limit(check));
+        let wanted = check.read(limit)?;
+        let other = self.limit(check);
         if !check.is_within(wanted, other) {
             return Err(Error::invalid(format!(
                 "a limit of {} can only be stricter than {}",
@@ -132,8 +134,9 @@ impl Settings {
         asked: &v1::AddComplianceExceptionRequest,
         now: Timestamp,
     ) -> Result<(), Error> {
-        let (check, reason, until) =
-            (own(tenant, &asked.check)?, asked.reason.trim(), Timestamp(asked.until_ms));
+        let check = own(tenant, &asked.check)?;
+        let reason = asked.reason.trim();
+        let until = Timestamp(asked.until_ms);
         if !(1..=500).contains(&reason.chars().count()) {
             return Err(Error::invalid("an exception's reason has 1 to 500 characters"));
         }

@@ -140,7 +140,8 @@ fn a_framework_s_text_stays_text() {
 #[test]
 fn rules_that_let_data_pass_weaken_a_preset() {
     let with = |rules| json!({ "presets": ["PCI"], "rules": rules });
-    let (allow, redact) = (json!({ "action": "allow" }), json!({ "action": "redact" }));
+    let allow = json!({ "action": "allow" });
+    let redact = json!({ "action": "redact" });
     assert!(unmasks("pci", &with(json!([])), &json!({ "presets": ["gdpr"] })));
     assert!(unmasks("pci", &with(json!([redact, allow])), &with(json!([allow, redact]))));
     assert!(!unmasks("pci", &with(json!([allow])), &with(json!([allow]))));
@@ -181,9 +182,10 @@ fn checks_page() -> String {
         let profiles = profiles.map(|one| {
             one.limit(check).map_or_else(|| one.name.clone(), |limit| format!("{} ({limit})", one.name))
         });
-        let (scope, limit) =
-            (if check.platform { "platform" } else { "tenant" }, check.strictest([].into_iter()));
-        let (profiles, remedy) = (Vec::from_iter(profiles).join(", "), check.remedy(limit));
+        let scope = if check.platform { "platform" } else { "tenant" };
+        let limit = check.strictest([].into_iter());
+        let profiles = Vec::from_iter(profiles).join(", ");
+        let remedy = check.remedy(limit);
         writeln!(
             page,
             "| `{}` | {scope} | {} | {} | {profiles} | {remedy} |",

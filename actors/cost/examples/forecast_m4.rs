@@ -20,8 +20,12 @@ fn read(folder: &Path, part: &str) -> Result<Vec<Vec<f64>>, Box<dyn Error>> {
 
 fn main() -> Result<(), Box<dyn Error>> {
     let folder = std::env::args().nth(1).ok_or("name the folder with M4's hourly series")?;
-    let (train, test) = (read(folder.as_ref(), "Train")?, read(folder.as_ref(), "Test")?);
-    let (mut smape, mut mase, mut inside, mut count) = (0.0, 0.0, 0.0, 0.0);
+    let train = read(folder.as_ref(), "Train")?;
+    let test = read(folder.as_ref(), "Test")?;
+    let mut smape = 0.0;
+    let mut mase = 0.0;
+    let mut inside = 0.0;
+    let mut count = 0.0;
     for (past, future) in train.iter().zip(&test) {
         let forecast = Forecast::of(past, future.len()).ok_or("a series is too short")?;
         let scale =

@@ -104,20 +104,23 @@ impl Account {
 impl Costs {
     /// Reads an account's rows, and notes its spend.
     pub(crate) async fn survey(&self, account: &Account) -> Result<Survey, Error> {
-        let (tenant, key) = (account.tenant, account.key);
+        let tenant = account.tenant;
+        let key = account.key;
         let survey = self.0.store.run(move |tx| Box::pin(lease::survey(tx, tenant, key))).await?;
         let own =
             survey.leases.iter().find(|(node, _)| *node == self.0.node).map_or(0, |(_, lease)| lease.spent);
         let mut local = account.local();
         local.own.get_or_insert(own);
-        (local.stored, local.others) = (survey.spent(), survey.spent() - own);
+        local.stored = survey.spent();
+        local.others = survey.spent() - own;
         local.read_at = Some(Instant::now());
         Ok(survey)
     }
 
     /// Reserves what the lease in memory could not cover.
     pub(crate) async fn claim(&self, account: &Account, want: &Want) -> Result<Result<(), Short>, Error> {
-        let (until, mut backoff) = (Instant::now() + WAIT, RETRY);
+        let until = Instant::now() + WAIT;
+        let mut backoff = RETRY;
         loop {
             let turn = account.searching.lock().await;
             if account.take(want.need, want.applied.budget.version) {
@@ -133,7 +136,8 @@ impl Costs {
             let after_waiting = if unheld < want.need { Short::Exhausted(unheld) } else { Short::Busy };
             if unheld < want.need && !want.is_unlimited {
                 // Once they have been waited for in vain, the next calls don't wait again.
-                let (mut local, standing) = (account.local(), (survey.spent(), survey.held()));
+                let mut local = account.local();
+                let standing = (survey.spent(), survey.held());
                 let since = local
                     .blocked
                     .filter(|(then, _)| *then == standing)
@@ -176,7 +180,8 @@ impl Costs {
         node: Incarnation,
         row: lease::LeaseRow,
     ) -> Result<Micros, Error> {
-        let (tenant, key) = (account.tenant, account.key);
+        let tenant = account.tenant;
+        let key = account.key;
         let is_gone = self.0.store.run(move |tx| {
             Box::pin(async move {
                 let is_gone = lease::is_gone(tx, node).await?;
@@ -216,7 +221,9 @@ impl Costs {
             local.free = 0;
             local.running
         };
-        let (tenant, key, wanted) = (account.tenant, (account.key, self.0.node), Arc::new(want.cloned()));
+        let tenant = account.tenant;
+        let key = (account.key, self.0.node);
+        let wanted = Arc::new(want.cloned());
         // In the queue of the node's calls, so that it is ordered with their commits and doesn't conflict with them.
         let renewed = self.0.recorder.record_for(tenant, move |tx| {
             let wanted = Arc::clone(&wanted);
@@ -230,7 +237,8 @@ impl Costs {
         let growth = renewed.await?;
         self.0.metrics.leases.inc();
         let Some(want) = want.filter(|_| growth > 0) else { return Ok(false) };
-        let (budget, mut local) = (&want.applied.budget, account.local());
+        let budget = &want.applied.budget;
+        let mut local = account.local();
         local.free += growth - want.need;
         local.running += want.need;
         // What an approved call doesn't use is not for others.

@@ -160,7 +160,9 @@ impl Budget {
             return Err(Error::invalid("the budget ends before it starts, or has ended"));
         }
         if let Some(before) = before.filter(|before| before.counts() == budget.counts()) {
-            (budget.id, budget.salt, budget.created_at) = (before.id, before.salt, before.created_at);
+            budget.id = before.id;
+            budget.salt = before.salt;
+            budget.created_at = before.created_at;
         }
         Ok(budget)
     }
@@ -270,8 +272,8 @@ impl Budget {
 }
 
 fn scope(wire: &v1::BudgetDefinition) -> Result<(Scope, String), Error> {
-    let (target, cost_center) =
-        (label("the target", &wire.target)?, label("cost_center", &wire.cost_center)?);
+    let target = label("the target", &wire.target)?;
+    let cost_center = label("cost_center", &wire.cost_center)?;
     let scope = match BudgetScope::try_from(wire.scope).map_err(|_| Error::invalid("the scope is unknown"))? {
         BudgetScope::Unspecified if cost_center.is_empty() => Scope::Tenant,
         BudgetScope::Unspecified | BudgetScope::CostCenter => Scope::CostCenter,
@@ -382,7 +384,8 @@ pub async fn budgets(
         if !budget.has_many_accounts() || !asked.target.is_empty() {
             let survey = lease::survey(tx, costs.tenant, applied.key).await?;
             status.state = budget.state(survey.spent()).into();
-            (status.spent_micros, status.held_micros) = (wire(survey.spent())?, wire(survey.held())?);
+            status.spent_micros = wire(survey.spent())?;
+            status.held_micros = wire(survey.held())?;
         }
         Ok::<_, Error>(status)
     };

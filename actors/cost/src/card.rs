@@ -73,7 +73,8 @@ impl Rate {
     /// Prices a measured quantity by graduated tiers, to the nearest micro-unit.
     pub(crate) fn cost(&self, tiers: &[(i64, i64)], quantity: i128) -> Micros {
         let scale = i128::from(self.measured().1);
-        let (mut sum, mut left) = (0, quantity);
+        let mut sum = 0;
+        let mut left = quantity;
         for (above, price) in tiers.iter().rev().chain([&(0, self.price)]) {
             let within = (left - i128::from(*above) * scale).max(0);
             sum += within * i128::from(*price);
@@ -268,7 +269,8 @@ pub async fn add_card(
 /// `INVALID_REQUEST`.
 pub fn check_caps(card: &v1::RateCard, catalog: &aesp_catalog::Snapshot) -> Result<(), Error> {
     for rate in &card.rates {
-        let (tool, unit) = (rate.tool.trim(), unit(&rate.unit)?);
+        let tool = rate.tool.trim();
+        let unit = unit(&rate.unit)?;
         let is_uncapped =
             catalog.find(tool, None).is_some_and(|found| found.contract().max_units(&unit).is_none());
         if is_uncapped && ![CALL, SECOND, BYTE, MILLISECOND].contains(&unit.as_str()) {

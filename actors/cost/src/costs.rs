@@ -95,8 +95,10 @@ impl Costs {
     /// If they are registered already.
     pub fn new(wiring: Wiring, registry: &Registry) -> prometheus::Result<Self> {
         let Wiring { store, recorder, clock, entropy, node, recall } = wiring;
-        let (metrics, accounts, ledgers, rolled_up) =
-            (Metrics::register(registry)?, DashMap::new(), DashSet::new(), DashMap::new());
+        let metrics = Metrics::register(registry)?;
+        let accounts = DashMap::new();
+        let ledgers = DashSet::new();
+        let rolled_up = DashMap::new();
         Ok(Self(Arc::new(Inner {
             store,
             recorder,

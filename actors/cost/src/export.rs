@@ -69,10 +69,12 @@ pub fn focus_head(out: &mut Vec<u8>) {
 
 /// Appends a row in FOCUS. Its unit price is the average, since a day's calls may have had several.
 pub fn focus(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
-    let (zone, is_usage) = (&account.zone, row.cost_micros >= 0);
+    let zone = &account.zone;
+    let is_usage = row.cost_micros >= 0;
     let start = zone.day(&row.time).unwrap_or_default();
-    let (day, month, period) =
-        (zone.period(Period::Day, start), zone.period(Period::Month, start), zone.format("%Y-%m", start));
+    let day = zone.period(Period::Day, start);
+    let month = zone.period(Period::Month, start);
+    let period = zone.format("%Y-%m", start);
     let if_usage = |text: &str| if is_usage { text.to_owned() } else { String::new() };
     let price =
         (Micros::from(row.cost_micros) * 1_000_000_000).checked_div(row.quantity.into()).unwrap_or_default();
@@ -139,7 +141,8 @@ pub fn journal(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
         if row.cost_center.is_empty() { "unassigned".to_owned() } else { plain(&row.cost_center) };
     let project =
         if row.project.is_empty() { String::new() } else { format!("  ; project:{}", plain(&row.project)) };
-    let (cost, currency) = (Micros::from(row.cost_micros), &account.currency);
+    let cost = Micros::from(row.cost_micros);
+    let currency = &account.currency;
     let entry = format!(
         "{} {}{project}\n    expenses:tools:{cost_center}:{}  {} {currency}\n    liabilities:tools  {} {currency}\n\n",
         row.time,

@@ -69,7 +69,9 @@ impl Costs {
 
     /// Records each threshold that an account has reached, and its first refusal, once in the cluster.
     async fn announce(&self, account: &Account, applied: &Applied) -> Result<(), Error> {
-        let (budget, tenant, key) = (&applied.budget, account.tenant, account.key);
+        let budget = &applied.budget;
+        let tenant = account.tenant;
+        let key = account.key;
         if budget.scope != Scope::Session && !budget.thresholds.is_empty() {
             self.survey(account).await?;
         }
@@ -154,7 +156,9 @@ impl Costs {
 
     /// Removes the accounts of old periods and of sessions that are gone, and old sums by session. Deleting twice does no harm.
     pub(crate) async fn purge(&self, tenant: TenantId, exists: &SessionExists) -> Result<(), Error> {
-        let (store, now, mut after) = (&self.0.store, self.0.clock.now(), None);
+        let store = &self.0.store;
+        let now = self.0.clock.now();
+        let mut after = None;
         loop {
             let scan = Scan { after, limit: rollup::PAGE, ..Scan::default() };
             let page = store.run(move |tx| Box::pin(tx.scan::<AccountRow>(tenant, scan.clone()))).await?;

@@ -153,7 +153,8 @@ pub(crate) async fn step(tx: &Transaction, tenant: TenantId) -> Result<bool, aes
         (Some((last, _)), _) => ledger.cursor = Some(*last),
         (None, None) => return Ok(false),
         (None, Some(rebuild)) if rebuild.phase == Phase::Survey => {
-            (rebuild.phase, ledger.cursor) = (Phase::Clear(None), ledger.opened_after);
+            rebuild.phase = Phase::Clear(None);
+            ledger.cursor = ledger.opened_after;
         }
         (None, Some(_)) => ledger.rebuild = None,
     }

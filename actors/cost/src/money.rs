@@ -50,7 +50,8 @@ pub(crate) fn wire(sum: Micros) -> Result<i64, Error> {
 /// Writes an amount in whole units, with two to six decimals.
 #[must_use]
 pub fn decimal(micros: Micros) -> String {
-    let (sign, size) = (if micros < 0 { "-" } else { "" }, micros.unsigned_abs());
+    let sign = if micros < 0 { "-" } else { "" };
+    let size = micros.unsigned_abs();
     let fraction = format!("{:06}", size % 1_000_000);
     format!("{sign}{}.{:0<2}", size / 1_000_000, fraction.trim_end_matches('0'))
 }

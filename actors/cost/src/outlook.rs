@@ -81,7 +81,9 @@ impl Costs {
         if days > MAX_DAYS {
             return Err(Error::invalid(format!("a forecast is for at most {MAX_DAYS} days")));
         }
-        let (tenant, zone, now) = (costs.tenant, &costs.settings().zone, self.0.clock.now());
+        let tenant = costs.tenant;
+        let zone = &costs.settings().zone;
+        let now = self.0.clock.now();
         let hour = floor(now, HOUR_MS);
         let (index, time) = (
             |at: Timestamp| ((at.0 - hour.0) / HOUR_MS) as usize,
@@ -117,12 +119,11 @@ impl Costs {
             }
         }
         for applied in budgets {
-            let (budget, key) = (&applied.budget, applied.key);
+            let budget = &applied.budget;
+            let key = applied.key;
             let spent = self.0.store.run(move |tx| Box::pin(lease::survey(tx, tenant, key))).await?.spent();
-            let (left, forecast) = (
-                (Micros::from(budget.amount) - spent).max(0),
-                forecast(&history[&Some(budget.id)], HOURS_AHEAD),
-            );
+            let left = (Micros::from(budget.amount) - spent).max(0);
+            let forecast = forecast(&history[&Some(budget.id)], HOURS_AHEAD);
             let hours = Vec::from_iter(0..index(applied.span.end.min(time(HOURS_AHEAD))));
             let day = |end: fn(Estimate) -> f64| {
                 let lasts = |forecast: &Forecast| {
@@ -156,7 +157,8 @@ impl Costs {
         let history = self.history(costs, hour, &[]).await?;
         let Some((spent, before)) = history[&None].split_last() else { return Ok(None) };
         let Ok(forecast) = forecast(before, 1) else { return Ok(None) };
-        let (expected, before) = (forecast.sum(0..1), since_first(before));
+        let expected = forecast.sum(0..1);
+        let before = since_first(before);
         // Beyond three times the interval's margin, twice the forecast, and an average hour more than it.
         let margin = (3.0 * (expected.high - expected.expected))
             .max(expected.expected)

@@ -102,7 +102,8 @@ impl Quote {
         if rates.is_empty() {
             return Ok(None);
         }
-        let (rate_card, currency) = (card.map(|card| card.version), costs.settings().currency().to_owned());
+        let rate_card = card.map(|card| card.version);
+        let currency = costs.settings().currency().to_owned();
         let quote = Self { at, to: to.clone(), rate_card, currency, rates, argument_bytes };
         if quote.greatest() > MAX.into() {
             return Err(Error::new(

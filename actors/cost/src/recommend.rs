@@ -44,7 +44,8 @@ struct Found {
 
 impl Found {
     fn add(&mut self, event: &AuditEvent, cost: Micros) {
-        (self.count, self.cost) = (self.count + 1, self.cost + cost);
+        self.count = self.count + 1;
+        self.cost = self.cost + cost;
         self.events.extend((self.events.len() < 3).then(|| event.event_id.clone()));
     }
 }
@@ -99,7 +100,9 @@ impl Calls {
     fn end_run(&mut self, tool: &str, run: Found) {
         if run.count >= LOOP {
             let all = self.found.entry(("retry_loop", tool.to_owned())).or_default();
-            (all.count, all.cost, all.events) = (all.count + run.count, all.cost + run.cost, run.events);
+            all.count = all.count + run.count;
+            all.cost = all.cost + run.cost;
+            all.events = run.events;
         }
     }
 }
@@ -132,7 +135,8 @@ impl Costs {
         has: Inventory<'_>,
     ) -> Result<v1::CostRecommendations, Error> {
         let now = self.0.clock.now();
-        let (mut calls, mut start_ms) = (Calls::default(), now.0 - WINDOW_MS);
+        let mut calls = Calls::default();
+        let mut start_ms = now.0 - WINDOW_MS;
         let filter =
             Filter { actions: vec![actions::TOOL_INVOKE.into()], external: Some(false), ..Filter::default() };
         let mut query = Query {
@@ -146,8 +150,8 @@ impl Costs {
         for pages in 1.. {
             let page = aesp_audit::query(&self.0.store, &query).await?;
             page.events.iter().for_each(|event| calls.see(event, has.catalog));
-            (oldest_ms, query.cursor) =
-                (page.events.last().map_or(oldest_ms, |event| event.timestamp_ms), page.next_cursor);
+            oldest_ms = page.events.last().map_or(oldest_ms, |event| event.timestamp_ms);
+            query.cursor = page.next_cursor;
             if query.cursor.is_empty() {
                 break;
             }
@@ -227,18 +231,18 @@ impl Costs {
         costs: &Snapshot,
         now: Timestamp,
     ) -> Result<Vec<CostRecommendation>, Error> {
-        let (tenant, mut all) = (costs.tenant, Vec::new());
+        let tenant = costs.tenant;
+        let mut all = Vec::new();
         let before = |budget: &std::sync::Arc<crate::Budget>| {
             budget.applied("", Timestamp(budget.span(now)?.start.0 - 1))
         };
         let budgets =
             costs.budgets_after("").filter(|budget| budget.period.is_some() && !budget.has_many_accounts());
         for applied in Vec::from_iter(budgets.filter_map(before)) {
-            let (budget, key) = (&applied.budget, applied.key);
-            let (spent, amount) = (
-                self.0.store.run(move |tx| Box::pin(lease::survey(tx, tenant, key))).await?.spent(),
-                Micros::from(budget.amount),
-            );
+            let budget = &applied.budget;
+            let key = applied.key;
+            let spent = self.0.store.run(move |tx| Box::pin(lease::survey(tx, tenant, key))).await?.spent();
+            let amount = Micros::from(budget.amount);
             if spent * FAR < amount {
                 let evidence = format!("its last period cost {} of {}", decimal(spent), decimal(amount));
                 let advice = if budget.enforcement == Enforcement::Soft {

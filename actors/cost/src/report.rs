@@ -49,7 +49,8 @@ fn range(zone: &Zone, (start_ms, end_ms): (i64, i64), now: Timestamp) -> Result<
 
 /// Cuts a span at the ends of periods, or of hours.
 pub(crate) fn cut(span: Span, zone: &Zone, period: Option<Period>) -> Result<Vec<Span>, Error> {
-    let (mut parts, mut start) = (Vec::new(), span.start);
+    let mut parts = Vec::new();
+    let mut start = span.start;
     while start < span.end {
         let whole = period.map_or_else(|| zone.hour(start), |period| zone.period(period, start));
         // Before 1980 some zones were not a whole number of quarters of an hour from UTC.
@@ -64,8 +65,10 @@ pub(crate) fn cut(span: Span, zone: &Zone, period: Option<Period>) -> Result<Vec
 }
 
 fn values(Line { to, adjusts }: Line) -> [String; 8] {
-    let (user, session) = (to.user.map(|id| id.to_string()), to.session.map(|id| id.to_string()));
-    let (user, session) = (user.unwrap_or_default(), session.unwrap_or_default());
+    let user = to.user.map(|id| id.to_string());
+    let session = to.session.map(|id| id.to_string());
+    let user = user.unwrap_or_default();
+    let session = session.unwrap_or_default();
     [to.principal.to_string(), user, to.tool, session, to.cost_center, to.project, adjusts, String::new()]
 }
 
@@ -80,10 +83,12 @@ impl Costs {
         asked: &v1::GetUsageReportRequest,
         name_of: impl Fn(PrincipalId) -> Option<String> + Send,
     ) -> Result<v1::UsageReport, Error> {
-        let (tenant, zone) = (costs.tenant, &costs.settings().zone);
+        let tenant = costs.tenant;
+        let zone = &costs.settings().zone;
         let by = BTreeSet::from_iter(asked.group_by.iter().map(|name| dimension(name)));
         let mut times = TIMES.iter().filter(|(name, ..)| by.contains(*name));
-        let (time, is_by) = (times.next(), DIMENSIONS.map(|name| by.contains(name)));
+        let time = times.next();
+        let is_by = DIMENSIONS.map(|name| by.contains(name));
         if by.len() != is_by.iter().filter(|is| **is).count() + usize::from(time.is_some()) {
             return Err(Error::invalid(format!(
                 "a report can't be grouped by {}",
@@ -136,10 +141,8 @@ impl Costs {
                 adjusts,
             })
         };
-        let (currency, rows) = (
-            costs.settings().currency().to_owned(),
-            sums.into_iter().map(row).collect::<Result<_, Error>>()?,
-        );
+        let currency = costs.settings().currency().to_owned();
+        let rows = sums.into_iter().map(row).collect::<Result<_, Error>>()?;
         Ok(v1::UsageReport { currency, start_ms: span.start.0, end_ms: span.end.0, total_micros, rows })
     }
 

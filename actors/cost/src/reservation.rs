@@ -143,7 +143,8 @@ impl Costs {
         short: &Short,
         currency: &str,
     ) -> Shortfall {
-        let (budget, name) = (&applied.budget, &applied.budget.name);
+        let budget = &applied.budget;
+        let name = &applied.budget.name;
         let Short::Exhausted(left) = short else {
             self.0.metrics.refusals.with_label_values(&["reserved"]).inc();
             let message =
@@ -156,7 +157,8 @@ impl Costs {
         };
         self.0.metrics.refusals.with_label_values(&["exhausted"]).inc();
         let mut local = account.local();
-        (local.changed, local.has_refused) = (Some(applied.clone()), true);
+        local.changed = Some(applied.clone());
+        local.has_refused = true;
         let renews =
             applied.renews_at().map(|at| budget.zone().format("it renews at %Y-%m-%dT%H:%M:%S%:z", at));
         let message = format!(

@@ -87,7 +87,8 @@ pub(crate) async fn add(
     tenant: TenantId,
     charges: Vec<(Timestamp, RollUp)>,
 ) -> Result<(), aesp_storage::Error> {
-    let (mut finer, mut writes) = (charges, Vec::new());
+    let mut finer = charges;
+    let mut writes = Vec::new();
     for (level, width_ms) in (0..).zip(WIDTHS_MS) {
         let mut sums = BTreeMap::<_, RollUp>::new();
         for (at, mut row) in finer {
@@ -168,7 +169,8 @@ pub(crate) async fn visit(
                 visit(spans.partition_point(|span| span.end <= at), row)?;
             }
             let Some(last) = last else { break };
-            (after, limit) = (last, PAGE.min(limit * 4));
+            after = last;
+            limit = PAGE.min(limit * 4);
         }
     }
     Ok(())

@@ -148,8 +148,8 @@ pub async fn assign(
     principal: PrincipalId,
     wanted: &v1::CostAssignment,
 ) -> Result<v1::CostAssignment, Error> {
-    let (cost_center, project) =
-        (label("cost_center", &wanted.cost_center)?, label("project", &wanted.project)?);
+    let cost_center = label("cost_center", &wanted.cost_center)?;
+    let project = label("project", &wanted.project)?;
     if cost_center.is_empty() && project.is_empty() {
         tx.delete::<Assignment>(tenant, &principal).await?;
     } else {

@@ -142,15 +142,15 @@ fn read(
 pub fn rates(text: &str, currency: &str) -> Result<Vec<v1::Rate>, String> {
     let mut rates = Vec::<v1::Rate>::new();
     read(text, (&RATES, 3), currency, |row| {
-        let (tool, unit, price_micros) =
-            (row.text("tool"), row.text("unit"), row.amount("price")?.unwrap_or_default());
+        let tool = row.text("tool");
+        let unit = row.text("unit");
+        let price_micros = row.amount("price")?.unwrap_or_default();
         let charge = Vec::from_iter(
             row.text("charge").split([' ', ',', ';']).filter(|name| !name.is_empty()).map(str::to_owned),
         );
-        let (per, tiers) = (
-            row.count("per")?,
-            [row.count("above")?, row.count("monthly_above")?].map(|above| above.filter(|above| *above > 0)),
-        );
+        let per = row.count("per")?;
+        let tiers =
+            [row.count("above")?, row.count("monthly_above")?].map(|above| above.filter(|above| *above > 0));
         if per == Some(0) {
             return Err("per is 0".into());
         }

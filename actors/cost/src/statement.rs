@@ -137,8 +137,8 @@ async fn close(
     now: Timestamp,
 ) -> Result<usize, Error> {
     let zone = Settings::load(tx, tenant).await?.zone;
-    let (span, mut closings) =
-        (zone.month(period)?, tx.get::<Closings>(tenant, &()).await?.unwrap_or_default());
+    let span = zone.month(period)?;
+    let mut closings = tx.get::<Closings>(tenant, &()).await?.unwrap_or_default();
     if let Some(at) = closings.0.iter().position(|closing| closing.span == span) {
         return Ok(at);
     }
@@ -174,11 +174,15 @@ impl Costs {
         period: &str,
         events: Vec<Event>,
     ) -> Result<v1::Invoice, Error> {
-        let (store, tenant, now, name) = (&self.0.store, costs.tenant, self.0.clock.now(), period.to_owned());
+        let store = &self.0.store;
+        let tenant = costs.tenant;
+        let now = self.0.clock.now();
+        let name = period.to_owned();
         let own = events.iter().find(|event| event.tenant == tenant).map(|event| event.id);
         let own = own.ok_or_else(|| Error::internal("a closing needs an event in the tenant's log"))?;
         let closed = self.0.recorder.record_for(tenant, move |tx| {
-            let (name, events) = (name.clone(), events.clone());
+            let name = name.clone();
+            let events = events.clone();
             Box::pin(async move { Ok::<_, Error>((close(tx, tenant, &name, own, now).await?, events)) })
         });
         let at = closed.await?;
@@ -211,7 +215,9 @@ impl Costs {
         closing: &Closing,
         previous: Option<EventId>,
     ) -> Result<(Value, Micros), Error> {
-        let (settings, span, mut lines) = (costs.settings(), closing.span, Lines::default());
+        let settings = costs.settings();
+        let span = closing.span;
+        let mut lines = Lines::default();
         caught_up(&self.0.store, costs.tenant).await?;
         let spans = [span];
         let summed = rollup::visit(&self.0.store, costs.tenant, (&spans, false), |_, row| {
@@ -256,7 +262,8 @@ pub async fn statements(
     tenant: TenantId,
     period: &str,
 ) -> Result<v1::ListInvoicesResponse, Error> {
-    let (settings, mut invoices) = (Settings::load(tx, tenant).await?, Vec::new());
+    let settings = Settings::load(tx, tenant).await?;
+    let mut invoices = Vec::new();
     let wanted = (!period.is_empty()).then(|| settings.zone.month(period)).transpose()?;
     for Closing { span, total, .. } in tx.get::<Closings>(tenant, &()).await?.unwrap_or_default().0 {
         let Some(total) = total.filter(|_| wanted.is_none_or(|wanted| wanted == span)) else { continue };
@@ -314,8 +321,11 @@ struct View {
 pub fn verify(statement: &Value, export: impl BufRead) -> Result<Verified, String> {
     let terms = Terms::deserialize(&statement["terms"])
         .map_err(|error| format!("the statement's terms can't be read: {error}"))?;
-    let (mut lines, mut charges, mut erased) = (Lines::default(), 0, 0);
-    let (mut is_after_previous, mut is_closed) = (false, false);
+    let mut lines = Lines::default();
+    let mut charges = 0;
+    let mut erased = 0;
+    let mut is_after_previous = false;
+    let mut is_closed = false;
     for line in export.lines() {
         let line = line.map_err(|error| error.to_string())?;
         let Some(event) = serde_json::from_str::<Exported>(&line).map_err(|error| error.to_string())?.view
@@ -352,7 +362,8 @@ pub fn verify(statement: &Value, export: impl BufRead) -> Result<Verified, Strin
     if recomputed == *statement {
         return Ok(Verified { period: terms.period, total: decimal(total), charges });
     }
-    let (stated, total) = (statement["total"].as_str().unwrap_or_default(), decimal(total));
+    let stated = statement["total"].as_str().unwrap_or_default();
+    let total = decimal(total);
     let cause = if erased > 0 {
         format!("; {erased} of its events were erased, with any charges in them")
     } else {

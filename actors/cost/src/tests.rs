@@ -57,7 +57,8 @@ impl Cluster {
     }
 
     async fn on(store: Store, now: &str) -> Self {
-        let (clock, entropy) = (Arc::new(ManualClock::new(at(now))), Entropy::from_seed(1));
+        let clock = Arc::new(ManualClock::new(at(now)));
+        let entropy = Entropy::from_seed(1);
         let started = Recorder::start(store.clone(), clock.clone(), entropy.clone(), Default::default());
         let (recorder, _writers) = started.await.unwrap();
         Self {
@@ -80,8 +81,8 @@ impl Cluster {
     }
 
     async fn node(&self) -> Costs {
-        let (nodes, node) =
-            (Arc::downgrade(&self.nodes), Incarnation(self.nodes.lock().unwrap().len() as u64));
+        let nodes = Arc::downgrade(&self.nodes);
+        let node = Incarnation(self.nodes.lock().unwrap().len() as u64);
         let recall: Recall = Arc::new(move |to, payload| {
             let (other, is_reachable) = nodes.upgrade().unwrap().lock().unwrap()[to.0 as usize].clone();
             Box::pin(async move {
@@ -90,8 +91,10 @@ impl Cluster {
                 }
             })
         });
-        let (store, recorder, clock, entropy) =
-            (self.store.clone(), self.recorder.clone(), self.clock.clone(), self.entropy.clone());
+        let store = self.store.clone();
+        let recorder = self.recorder.clone();
+        let clock = self.clock.clone();
+        let entropy = self.entropy.clone();
         let costs = Costs::new(
             Wiring { store, recorder, clock, entropy, node, recall },
             &prometheus::Registry::new(),
@@ -103,7 +106,8 @@ impl Cluster {
     }
 
     async fn set_budget(&mut self, amount: i64, period: BudgetPeriod) {
-        let (name, time_zone) = ("all".to_owned(), "Europe/Berlin".to_owned());
+        let name = "all".to_owned();
+        let time_zone = "Europe/Berlin".to_owned();
         let wire = v1::BudgetDefinition {
             name,
             amount,
@@ -145,7 +149,8 @@ impl Cluster {
 
     async fn commit(&self, posting: Posting, events: Vec<Event>) -> Result<(), Error> {
         let recorded = self.recorder.record_for(TENANT, move |tx| {
-            let (posting, events) = (posting.clone(), events.clone());
+            let posting = posting.clone();
+            let events = events.clone();
             Box::pin(async move { Ok::<_, Error>((posting.apply(tx).await?, events)) })
         });
         recorded.await
@@ -214,7 +219,9 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 async fn play(steps: Vec<Step>) {
     let mut cluster = Cluster::start("2026-01-01T12:00Z").await;
     let mut nodes = [cluster.node().await, cluster.node().await, cluster.node().await];
-    let (mut amount, mut spent, mut calls) = (600, 0, Vec::<(Reservation, Incarnation, bool)>::new());
+    let mut amount = 600;
+    let mut spent = 0;
+    let mut calls = Vec::<(Reservation, Incarnation, bool)>::new();
     cluster.set_budget(amount, BudgetPeriod::Month).await;
     for step in steps {
         match step {
@@ -267,7 +274,9 @@ async fn play(steps: Vec<Step>) {
     }
     cluster.roll_up().await;
     let report = nodes[0].report(&cluster.view, &Default::default(), |_| None).await.unwrap();
-    let (view, asked, now) = (&cluster.view, &Default::default(), cluster.clock.now());
+    let view = &cluster.view;
+    let asked = &Default::default();
+    let now = cluster.clock.now();
     let listed =
         cluster.store.run_borrowing(|tx| Box::pin(budgets(tx, view, asked, ("", 1), now))).await.unwrap();
     assert_eq!((report.total_micros, listed.budgets[0].spent_micros), (spent, spent));
@@ -336,7 +345,8 @@ async fn steady_spend_tells_when_a_budget_runs_out_and_a_spike_is_an_anomaly() {
         (forecast.total.unwrap().expected_micros, forecast.budgets[0].runs_out.as_str()),
         (4_800, "2026-05-11")
     );
-    let (start_ms, group_by) = (at("2026-04-01T00:15Z").0, vec!["day".to_owned()]);
+    let start_ms = at("2026-04-01T00:15Z").0;
+    let group_by = vec!["day".to_owned()];
     let days = v1::GetUsageReportRequest { start_ms, group_by, ..Default::default() };
     let nepal = Snapshot::empty(TENANT).updated(in_nepal(&cluster.store).await);
     let days = node.report(&nepal, &days, |_| None).await.unwrap().rows;

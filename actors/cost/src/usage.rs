@@ -48,8 +48,8 @@ fn priced(
     tool: &str,
     at: Timestamp,
 ) -> Result<(Item, Option<u32>), Error> {
-    let (mut unit, mut quantity) =
-        (card::unit(&usage.unit)?, i128::from(bounded("the quantity", usage.quantity)?));
+    let mut unit = card::unit(&usage.unit)?;
+    let mut quantity = i128::from(bounded("the quantity", usage.quantity)?);
     let each = usage.unit_cost.map(|each| bounded("unit_cost", each)).transpose()?;
     let (cost, version) = match (usage.total_cost, each.map(|each| Micros::from(each) * quantity)) {
         (Some(total), Some(product)) if Micros::from(total) != product => {
@@ -69,7 +69,8 @@ fn priced(
         }
     };
     if unit == card::SECOND {
-        (unit, quantity) = (card::MILLISECOND.into(), quantity * 1_000);
+        unit = card::MILLISECOND.into();
+        quantity = quantity * 1_000;
     }
     let fit = |value: i128| i64::try_from(value).ok().filter(|value| *value <= MAX);
     let (quantity, cost_micros) = fit(quantity)
@@ -90,7 +91,8 @@ impl Costs {
         mut to: Attribution,
         mut events: Vec<Event>,
     ) -> Result<v1::RecordUsageResponse, Error> {
-        let (tenant, now) = (costs.tenant, self.0.clock.now());
+        let tenant = costs.tenant;
+        let now = self.0.clock.now();
         if !(1..=256).contains(&key.len()) || usage.metadata.len() > MAX_NOTES {
             return Err(Error::invalid(format!(
                 "usage has an idempotency_key of 1 to 256 bytes, and at most {MAX_NOTES} entries of metadata"

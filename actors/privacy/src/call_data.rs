@@ -174,7 +174,8 @@ impl CallData {
         let owners = Owners::new(&keys, findings);
         let has_names = findings.iter().any(|finding| finding.place == Place::Name);
         let structure = if has_names { declared_names(plan.schema) } else { HashSet::new() };
-        let (mut refused, mut restored_bytes) = (BTreeSet::new(), 0);
+        let mut refused = BTreeSet::new();
+        let mut restored_bytes = 0;
         let masked = splice(raw, findings, |finding| {
             let data = &finding.data_type;
             if data.name == TOKEN {

@@ -210,7 +210,8 @@ pub async fn put_consents(
     }
     // One subject's records in turn, so that its key is drawn once.
     let each = by_subject.into_iter().map(|(subject, records)| async move {
-        let (mut stored, mut weakened) = (Vec::new(), false);
+        let mut stored = Vec::new();
+        let mut weakened = false;
         for record in records {
             let before = match get(tx, tenant, subject, &record.purpose).await? {
                 Some(before) => before,

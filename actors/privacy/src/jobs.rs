@@ -49,7 +49,9 @@ impl Privacy {
 
     /// Removes the tokens and subjects of sessions that are gone, and old flows and placeholders. Deleting twice does no harm, so this needs no fence.
     pub(crate) async fn purge(&self, tenant: TenantId, exists: &SessionExists) -> Result<(), Error> {
-        let (store, now, mut after) = (&self.0.store, self.0.clock.now(), None);
+        let store = &self.0.store;
+        let now = self.0.clock.now();
+        let mut after = None;
         while let Some(session) = store.run(move |tx| Box::pin(next_session(tx, tenant, after))).await? {
             if !exists(tenant, session).await? {
                 while store.run(move |tx| Box::pin(purge_some(tx, tenant, session))).await? {}
@@ -102,7 +104,8 @@ impl TenantJob for PrivacyJob {
     }
 
     async fn run(&mut self, tenant: TenantId, fence: Fence) -> Result<(), JobError> {
-        let (store, now) = (&self.privacy.0.store, self.privacy.0.clock.now());
+        let store = &self.privacy.0.store;
+        let now = self.privacy.0.clock.now();
         // A deleted tenant's rows went with its keys.
         let keys = store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await;
         if let Err(aesp_storage::Error::KeyDestroyed { .. }) = keys {

@@ -12,7 +12,8 @@ pub(crate) fn splice(
     findings: &[Finding],
     mut replace: impl FnMut(&Finding) -> Option<String>,
 ) -> Vec<u8> {
-    let (mut out, mut copied) = (Vec::with_capacity(raw.len()), 0);
+    let mut out = Vec::with_capacity(raw.len());
+    let mut copied = 0;
     for finding in findings {
         if let Some(text) = replace(finding) {
             out.extend_from_slice(&raw[copied..finding.span.start]);

@@ -66,7 +66,8 @@ impl NameModel {
         let body = self.0.post(url, headers, question.into()).await?.success()?;
         let garbled = || Failure::new(Cause::Garbled, "its answer is no list of spans");
         let spans: Vec<Span> = serde_json::from_slice(&body).map_err(|_| garbled())?;
-        let (letters, mut names) = (Vec::from_iter(text.chars()), BTreeSet::new());
+        let letters = Vec::from_iter(text.chars());
+        let mut names = BTreeSet::new();
         for span in spans.iter().filter(|span| span.entity_type == "PERSON") {
             let name = String::from_iter(letters.get(span.start..span.end).ok_or_else(garbled)?);
             // A span may run on into the next string.

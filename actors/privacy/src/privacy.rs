@@ -59,7 +59,8 @@ impl Privacy {
     /// # Errors
     /// The store's.
     pub async fn begin(&self, scope: Scope, rules: &Rules) -> Result<CallData, Error> {
-        let (store, tenant) = (&self.0.store, scope.tenant);
+        let store = &self.0.store;
+        let tenant = scope.tenant;
         // Only keys that never change are used.
         let keys = match store.last_tenant_keys(tenant) {
             Some(keys) => keys,
@@ -110,7 +111,9 @@ impl Privacy {
         let found = if json.len() <= SHORT_BYTES {
             data.detector.scan(json, &Hints { schema, known: &known })
         } else {
-            let (detector, json, schema) = (Arc::clone(&data.detector), json.clone(), schema.cloned());
+            let detector = Arc::clone(&data.detector);
+            let json = json.clone();
+            let schema = schema.cloned();
             let scan = move || detector.scan(&json, &Hints { schema: schema.as_ref(), known: &known });
             tokio::task::spawn_blocking(scan).await.map_err(Error::internal)?
         };
@@ -127,7 +130,9 @@ impl Privacy {
                 "the arguments have more than {MAX_RESTORED} different tokens"
             )));
         }
-        let (tenant, session, mut restored) = (scope.tenant, scope.session, HashMap::new());
+        let tenant = scope.tenant;
+        let session = scope.session;
+        let mut restored = HashMap::new();
         for some in wanted.chunks(ROWS_AT_ONCE) {
             let found = self.0.store.run_borrowing(|tx| {
                 Box::pin(try_join_all(some.iter().map(|token| tokens::restore(tx, tenant, session, token))))

@@ -32,7 +32,8 @@ struct Fixture {
 
 impl Fixture {
     async fn new() -> Self {
-        let (store, clock) = (Store::for_tests(), Arc::new(ManualClock::new(Timestamp(1_800_000_000_000))));
+        let store = Store::for_tests();
+        let clock = Arc::new(ManualClock::new(Timestamp(1_800_000_000_000)));
         store.run(|tx| Box::pin(tx.create_tenant_keys(TENANT))).await.unwrap();
         let wiring = Wiring { store: store.clone(), clock: clock.clone(), names: None };
         let privacy = Privacy::new(wiring, &prometheus::Registry::new()).unwrap();
@@ -234,7 +235,8 @@ async fn a_value_that_the_tool_got_comes_back_as_its_token_whatever_the_rules_sa
 #[tokio::test]
 async fn an_exported_result_has_nothing_of_other_people() {
     let fixture = Fixture::new().await;
-    let (data, ada) = (fixture.call(SESSION).await, fixture.subject("ada@example.org").await);
+    let data = fixture.call(SESSION).await;
+    let ada = fixture.subject("ada@example.org").await;
     let exported = |document: Value, subject| {
         let json = document.to_string().into_bytes();
         let findings = data.detector.scan(&json, &Hints::default()).unwrap();
@@ -247,7 +249,8 @@ async fn an_exported_result_has_nothing_of_other_people() {
 
 #[tokio::test]
 async fn the_purge_removes_what_sessions_that_are_gone_left_behind() {
-    let (fixture, kept) = (Fixture::new().await, SessionId::from_bytes([3; 16]));
+    let fixture = Fixture::new().await;
+    let kept = SessionId::from_bytes([3; 16]);
     let mut tokens = Vec::new();
     for session in [SESSION, kept] {
         let mut data = fixture.call(session).await;
@@ -279,10 +282,15 @@ async fn the_purge_removes_what_sessions_that_are_gone_left_behind() {
 #[tokio::test]
 async fn consent_ends_by_expiry_and_withdrawal_and_an_old_record_does_not_bring_it_back() {
     let fixture = Fixture::new().await;
-    let (ada, store, start) = (fixture.subject("C-17").await, &fixture.store, fixture.clock.now());
+    let ada = fixture.subject("C-17").await;
+    let store = &fixture.store;
+    let start = fixture.clock.now();
     let put = async |granted_at: Timestamp, reinstate| {
-        let (subject, purpose, now) = ("C-17".into(), "marketing".into(), fixture.clock.now());
-        let (granted_at_ms, expires_at_ms) = (granted_at.0, start.plus(10 * DAY).0);
+        let subject = "C-17".into();
+        let purpose = "marketing".into();
+        let now = fixture.clock.now();
+        let granted_at_ms = granted_at.0;
+        let expires_at_ms = start.plus(10 * DAY).0;
         let consents = [Consent { subject, purpose, granted_at_ms, expires_at_ms, ..Consent::default() }];
         store
             .run_borrowing(|tx| Box::pin(put_consents(tx, TENANT, (&consents, reinstate), now)))
@@ -322,14 +330,15 @@ async fn consent_ends_by_expiry_and_withdrawal_and_an_old_record_does_not_bring_
 
 #[tokio::test]
 async fn a_request_is_reported_once_when_it_is_due_soon_and_once_when_it_is_overdue() {
-    let (fixture, entropy) = (Fixture::new().await, Entropy::from_seed(1));
+    let fixture = Fixture::new().await;
+    let entropy = Entropy::from_seed(1);
     let asked = OpenSubjectRequestRequest {
         subject: "C-17".into(),
         kind: SubjectRequestKind::Export.into(),
         ..Default::default()
     };
-    let (ids, now) =
-        ((SubjectRequestId::random(&entropy), fixture.subject("C-17").await), fixture.clock.now());
+    let ids = (SubjectRequestId::random(&entropy), fixture.subject("C-17").await);
+    let now = fixture.clock.now();
     fixture.store.run_borrowing(|tx| Box::pin(open_request(tx, TENANT, ids, &asked, now))).await.unwrap();
     let mut reported = Vec::new();
     for day in 1..40 {

@@ -72,7 +72,8 @@ pub(crate) async fn restore(
     token: &str,
 ) -> Result<Option<Restored>, Error> {
     let Some((data_type, id)) = parse(token) else { return Ok(None) };
-    let (prefix, mut after) = (encode(&(session, id)), None);
+    let prefix = encode(&(session, id));
+    let mut after = None;
     loop {
         let scan = Scan { prefix: prefix.clone(), after, limit: 8, reverse: false };
         let rows = tx.scan::<TokenRow>(tenant, scan).await?;
@@ -108,12 +109,14 @@ pub async fn tokens_of(
     after: Option<Vec<u8>>,
 ) -> Result<(Vec<SubjectValue>, Option<Vec<u8>>), Error> {
     let scan = Scan { prefix: encode(&session), after, limit: PAGE, reverse: false };
-    let (rows, mut values) = (tx.scan::<TokenRow>(tenant, scan).await?, Vec::new());
+    let rows = tx.scan::<TokenRow>(tenant, scan).await?;
+    let mut values = Vec::new();
     for (key, row) in &rows {
         if row.value.owners()?.contains(&subject)
             && let Some(value) = row.value.open(tx, tenant, &encode(key)).await?
         {
-            let (data_type, session_id) = (row.data_type.clone(), session.to_string());
+            let data_type = row.data_type.clone();
+            let session_id = session.to_string();
             values.push(SubjectValue { data_type, value, session_id, tool: String::new() });
         }
     }

@@ -56,7 +56,8 @@ async fn measure(workers: usize, in_flight: usize) {
         }
     });
     let node = std::sync::Arc::new(node);
-    let (start, before) = (Instant::now(), cpu());
+    let start = Instant::now();
+    let before = cpu();
     let callers = (0..in_flight).map(|_| {
         let node = node.clone();
         tokio::spawn(async move {
@@ -74,7 +75,8 @@ async fn measure(workers: usize, in_flight: usize) {
     for caller in callers.collect::<Vec<_>>() {
         calls += caller.await.unwrap();
     }
-    let (seconds, used) = (start.elapsed().as_secs_f64(), cpu() - before);
+    let seconds = start.elapsed().as_secs_f64();
+    let used = cpu() - before;
     let count = calls as f64;
     println!(
         "{workers} workers, {in_flight:>5} in flight: {:>8.0} dispatches/s, {:.2} us of CPU each",

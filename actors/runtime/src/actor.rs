@@ -323,7 +323,8 @@ impl Connection {
             // An announcement is accepted once.
             let _ = self.link.identity.set(terms.registration.certificate_identity.as_str().into());
         }
-        let (admission, myself) = (Arc::clone(&self.shared.wiring.admission), myself.clone());
+        let admission = Arc::clone(&self.shared.wiring.admission);
+        let myself = myself.clone();
         self.shared.duties.spawn(async move {
             let late =
                 || Error::new(ErrorCode::ServiceUnavailable, "the tenants' quotas did not answer in time");
@@ -352,7 +353,8 @@ impl Connection {
             self.shared.wiring.metrics.results.with_label_values(&["unsettled"]).inc();
             return;
         };
-        let (shared, link) = (Arc::clone(&self.shared), Arc::clone(&self.link));
+        let shared = Arc::clone(&self.shared);
+        let link = Arc::clone(&self.link);
         self.shared.duties.spawn(late::settle(shared, link, dispatch, result, place));
     }
 

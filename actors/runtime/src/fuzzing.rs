@@ -45,7 +45,8 @@ struct Connection {
 
 impl Connection {
     fn new() -> Self {
-        let (directory, now) = (FakeDirectory::new(), Instant::now());
+        let directory = FakeDirectory::new();
+        let now = Instant::now();
         let limits = Options { queue_calls: 16, tenant_queue_calls: 8, ..Options::default() }.limits();
         let id = ConnectionId::from_bytes([1; 16]);
         let state = State::new(id, peer(), Arc::clone(&directory) as _, lease(), limits, now);

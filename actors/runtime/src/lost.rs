@@ -85,7 +85,8 @@ mod tests {
         let later = start + Duration::from_secs(1);
         let process = ("spiffe://acme/git".to_owned(), "one".to_owned());
         let restarted = (process.0.clone(), "two".to_owned());
-        let (gone, seen) = (DispatchId::from_bytes([1; 16]), DispatchId::from_bytes([2; 16]));
+        let gone = DispatchId::from_bytes([1; 16]);
+        let seen = DispatchId::from_bytes([2; 16]);
         lost.add(&process, gone, start);
         lost.add(&process, seen, start);
         assert!(

@@ -126,7 +126,8 @@ impl Offers {
         development: bool,
     ) -> bool {
         let Some(granted) = self.granted.get(name) else { return false };
-        let (name, version) = (Arc::clone(name), Arc::clone(version));
+        let name = Arc::clone(name);
+        let version = Arc::clone(version);
         let mut offer = Offer { tenant, name, version, session: None, development };
         if granted.contains(&offer) {
             return true;
@@ -270,7 +271,8 @@ impl Offers {
             names.iter().map(|name| (name.as_str(), self.wished(name, terms, directory))).collect();
         for DevelopmentTool { tenant, session, draft } in &self.tools {
             if let Some(offers) = offers.get_mut(draft.name.as_str()) {
-                let (name, version) = (draft.name.as_str().into(), draft.version.as_str().into());
+                let name = draft.name.as_str().into();
+                let version = draft.version.as_str().into();
                 offers.insert(Offer { tenant: *tenant, name, version, session: *session, development: true });
             }
         }
@@ -299,7 +301,8 @@ impl Offers {
             basis.registration == terms.registration
                 && basis.positions.iter().map(|(tenant, _)| tenant).eq(&terms.tenants)
         });
-        let (mut positions, mut changed) = (Vec::new(), settled.map(|_| Vec::new()));
+        let mut positions = Vec::new();
+        let mut changed = settled.map(|_| Vec::new());
         for (number, &tenant) in terms.tenants.iter().enumerate() {
             let changes =
                 directory.contract_changes(tenant, settled.and_then(|basis| basis.positions[number].1));
@@ -318,7 +321,8 @@ impl Offers {
         for wish in self.wishes.get(name).filter(|_| terms.allows_contract(name)).into_iter().flatten() {
             for &tenant in &terms.tenants {
                 if let Ok(contract) = wish.contract(tenant, directory) {
-                    let (name, version) = (contract.name.into(), contract.version.into());
+                    let name = contract.name.into();
+                    let version = contract.version.into();
                     offers.insert(Offer { tenant, name, version, session: wish.session, development: false });
                 }
             }

@@ -18,7 +18,8 @@ pub(crate) struct Presence {
 impl Presence {
     pub(crate) fn new(shared: &Arc<Shared>, link: &Arc<Link>) -> Self {
         shared.links.insert(link.id, Arc::clone(link));
-        let (shared, link) = (Arc::clone(shared), Arc::clone(link));
+        let shared = Arc::clone(shared);
+        let link = Arc::clone(link);
         Self { shared, link, slot: None, reason: String::new(), outstanding: 0, queued: 0 }
     }
 

@@ -284,7 +284,8 @@ mod tests {
             let one = Registration { runtime_id: format!("git-{n}"), ..git("spiffe://acme/git") };
             registered(&store, one).await.unwrap();
         }
-        let (mut seen, mut cursor) = (Vec::new(), String::new());
+        let mut seen = Vec::new();
+        let mut cursor = String::new();
         loop {
             let at = cursor.clone();
             let page = store.run(move |tx| {

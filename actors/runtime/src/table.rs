@@ -159,7 +159,8 @@ impl Table {
 
     /// Returns what the connections come to, as other nodes hear of it, and whether there was too much of it.
     pub(crate) fn rows(&self, loads: &Loads) -> (Rows, bool) {
-        let (mut rows, mut left_out) = (Rows::new(), false);
+        let mut rows = Rows::new();
+        let mut left_out = false;
         for entry in &self.tenants {
             for (name, versions) in entry.value() {
                 for (version, seats) in versions {
@@ -213,8 +214,10 @@ impl Table {
         // Most often all fit: two draws that fit are as good as a list of all.
         let draw = entropy.below(u64::MAX);
         let count = seats.len() as u64;
-        let (first, second) = (draw % count, (draw % count + 1 + (draw >> 32) % (count - 1)) % count);
-        let (first, second) = (&seats[index(first)], &seats[index(second)]);
+        let first = draw % count;
+        let second = (draw % count + 1 + (draw >> 32) % (count - 1)) % count;
+        let first = &seats[index(first)];
+        let second = &seats[index(second)];
         if fits(first)
             && fits(second)
             && let Route::To(link) = choose(&first.link, Some(&second.link), queue)
@@ -263,7 +266,8 @@ fn choose(first: &Arc<Link>, second: Option<&Arc<Link>>, queue: u32) -> Route {
         Some(second) if weight(second) < weight(first) => second,
         _ => first,
     };
-    let (load, credits) = (best.load.load(Ordering::Relaxed), best.credits.load(Ordering::Relaxed));
+    let load = best.load.load(Ordering::Relaxed);
+    let credits = best.credits.load(Ordering::Relaxed);
     if load >= credits.saturating_add(queue) { Route::Full } else { Route::To(Arc::clone(best)) }
 }
 

@@ -74,7 +74,8 @@ fn routed(table: &Table, call: &Dispatch) -> Route {
 #[tokio::test]
 async fn the_less_loaded_is_chosen_and_the_full_is_not() {
     let table = Table::default();
-    let (idle, busy) = (link(1, 4).await, link(2, 4).await);
+    let idle = link(1, 4).await;
+    let busy = link(2, 4).await;
     for link in [&idle, &busy] {
         table.apply(link, added(offer(None, false)), &[]);
     }
@@ -97,7 +98,9 @@ async fn a_call_goes_only_where_it_belongs() {
     let table = Table::default();
     let call = dispatch(1, 1);
     let other_session = Some(SessionId::from_bytes([1; 16]));
-    let (plain, foreign, own) = (link(1, 4).await, link(2, 4).await, link(3, 4).await);
+    let plain = link(1, 4).await;
+    let foreign = link(2, 4).await;
+    let own = link(3, 4).await;
     table.apply(&foreign, added(offer(other_session, true)), &[]);
     assert!(matches!(routed(&table, &call), Route::Nowhere));
     table.apply(&plain, added(offer(None, false)), &[]);
@@ -137,7 +140,8 @@ async fn development_tools_are_those_of_the_session_and_leave_with_their_runtime
 async fn nothing_is_left_of_a_connection_that_crashed() {
     let table = Table::default();
     let session = SessionId::from_bytes([9; 16]);
-    let (crashed, other) = (link(1, 4).await, link(2, 4).await);
+    let crashed = link(1, 4).await;
+    let other = link(2, 4).await;
     let tool = DevelopmentTool {
         tenant: tenant(1),
         session: Some(session),

@@ -73,7 +73,8 @@ impl Sessions {
             ended_at: None,
             metadata: new.metadata,
         };
-        let (sessions, revision) = (self.clone(), tenant.revision());
+        let sessions = self.clone();
+        let revision = tenant.revision();
         tokio::spawn(async move { sessions.store_new(row, revision, origin, slot).await }).await?
     }
 
@@ -135,7 +136,8 @@ impl Sessions {
         context
             .recorder
             .record_for(row.tenant, move |tx| {
-                let (row, event) = (row.clone(), event.clone());
+                let row = row.clone();
+                let event = event.clone();
                 Box::pin(async move {
                     Ok(match insert(tx, &row, revision, fence).await? {
                         Stored::Yes => (Stored::Yes, vec![event]),

@@ -36,7 +36,8 @@ impl Sessions {
         principal: PrincipalId,
         on_behalf_of: Option<PrincipalId>,
     ) -> Result<Option<SessionInfo>, Error> {
-        let (key, now) = ((principal, on_behalf_of.unwrap_or(principal)), self.now());
+        let key = (principal, on_behalf_of.unwrap_or(principal));
+        let now = self.now();
         let run = self.0.context.store.run(move |tx| Box::pin(held(tx, tenant, key, now)));
         Ok(run.await?.map(|row| SessionInfo::new(&row, 0, now)))
     }
@@ -53,9 +54,11 @@ impl Sessions {
         new: NewSession,
         origin: Origin,
     ) -> Result<SessionInfo, Error> {
-        let (id, key) = (tenant.id(), (new.principal, new.on_behalf_of.unwrap_or(new.principal)));
+        let id = tenant.id();
+        let key = (new.principal, new.on_behalf_of.unwrap_or(new.principal));
         let created = self.create(tenant, new, origin.clone()).await?;
-        let (session, now) = (created.id, self.now());
+        let session = created.id;
+        let now = self.now();
         let run = self.0.context.store.run(move |tx| Box::pin(appoint(tx, id, key, session, now)));
         match run.await? {
             None => Ok(created),

@@ -153,7 +153,8 @@ impl Sessions {
     }
 
     async fn end_stored(&self, scope: Scope, ending: &Ending) -> Result<usize, Error> {
-        let (mut cursor, mut ended) = (None, 0);
+        let mut cursor = None;
+        let mut ended = 0;
         loop {
             let rows = self.page(scope.tenant(), cursor, 1_000).await?;
             let Some(last) = rows.last().map(|row| row.id) else { return Ok(ended) };
@@ -184,9 +185,11 @@ impl Sessions {
             let event = ending.origin.event(&context.entropy, (tenant, session), kind, &ending.reason);
             plan.push((session, context.shards.fence(session.as_bytes())?, event));
         }
-        let (plan, how) = (Arc::new(plan), ending.clone());
+        let plan = Arc::new(plan);
+        let how = ending.clone();
         let recorded = context.recorder.record_for(tenant, move |tx| {
-            let (plan, how) = (plan.clone(), how.clone());
+            let plan = plan.clone();
+            let how = how.clone();
             Box::pin(async move { end_rows(tx, tenant, &plan, &how, now).await })
         });
         let ended: Vec<SessionId> = recorded.await?;
@@ -242,7 +245,8 @@ async fn end_rows(
 ) -> Result<(Vec<SessionId>, Vec<Event>), Error> {
     // A revocation must succeed on a full store too.
     tx.use_reserve();
-    let (mut ended, mut events) = (Vec::new(), Vec::new());
+    let mut ended = Vec::new();
+    let mut events = Vec::new();
     for (session, fence, event) in plan {
         fence.check(tx).await?;
         let key = SessionKey(*session);

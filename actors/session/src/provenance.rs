@@ -37,7 +37,8 @@ impl Sessions {
         depth: Depth,
     ) -> Result<Provenance, Error> {
         let live = self.live_at(tenant, session, depth).await?;
-        let (context, fence) = (&self.0.context, live.fence);
+        let context = &self.0.context;
+        let fence = live.fence;
         let loaded = live.shared.seen.get_or_try_init(|| async {
             let stored = context.store.run(move |tx| {
                 Box::pin(async move {

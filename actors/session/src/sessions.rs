@@ -210,10 +210,12 @@ impl Sessions {
         call: NewCall<'_>,
     ) -> Result<Begin, Error> {
         let NewCall { principal, invocation, digest, depth, past } = call;
-        let (invocation, past): (Arc<str>, _) = (invocation.into(), past.map(Arc::new));
+        let invocation: Arc<str> = invocation.into();
+        let past = past.map(Arc::new);
         let began_by = past.clone();
         let ask = move |reply| {
-            let (invocation, past) = (invocation.clone(), past.clone());
+            let invocation = invocation.clone();
+            let past = past.clone();
             Message::Begin { principal, invocation, digest, past, reply }
         };
         let (live, begun) = self.ask_at(tenant, session, depth, ask).await?;

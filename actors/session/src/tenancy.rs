@@ -83,7 +83,8 @@ pub(crate) struct Stored(pub(crate) Store);
 impl CountSessions for Stored {
     /// Expiries only ever move behind where they were, so a session that lives is not missed between two pages.
     async fn count(&self, tenant: TenantId) -> Result<u64, aesp_storage::Error> {
-        let (mut count, mut after) = (0, None);
+        let mut count = 0;
+        let mut after = None;
         loop {
             let page = match scan(&self.0, tenant, &Due::EXPIRIES, after, PAGE).await {
                 Ok(page) => page,

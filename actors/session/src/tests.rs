@@ -48,7 +48,8 @@ impl Node {
         let id = TenantId::from_bytes([7; 16]);
         let run = store.run(move |tx| {
             Box::pin(async move {
-                let (name, display_name) = ("acme".into(), String::new());
+                let name = "acme".into();
+                let display_name = String::new();
                 let new = NewTenant { id, name, display_name, quotas, metadata: BTreeMap::new() };
                 aesp_tenant::create(tx, new, START).await
             })
@@ -259,7 +260,8 @@ async fn a_destroy_waits_for_calls_unless_it_is_forced() {
 async fn one_call_can_be_cancelled() {
     let node = Node::new().await;
     let session = node.create(60).await;
-    let (first, second) = (node.run(session, "a").await, node.run(session, "b").await);
+    let first = node.run(session, "a").await;
+    let second = node.run(session, "b").await;
     assert!(node.sessions.cancel(node.tenant, session, "a").await.unwrap());
     assert!(first.cancellation().is_cancelled() && !second.cancellation().is_cancelled());
     first.finish();
@@ -373,7 +375,8 @@ async fn an_older_owner_of_the_shard_can_write_nothing() {
     assert!(old.try_create(60).await.is_err());
     assert!(old.sessions.renew(old.tenant, session, Origin::default()).await.is_err());
     assert!(old.sessions.destroy(old.tenant, session, true, Origin::default()).await.is_err());
-    let (tenant, fence) = (old.tenant, running.fence());
+    let tenant = old.tenant;
+    let fence = running.fence();
     let write = old
         .store
         .run(move |tx| Box::pin(async move { write_outcome(tx, fence, tenant, session, &row("a")).await }));
@@ -449,7 +452,8 @@ async fn an_outcome_goes_from_intent_to_an_end_once_and_is_purged_a_day_after_it
     let node = Node::new().await;
     let session = node.create(3_600).await;
     let running = node.run(session, "a").await;
-    let (tenant, fence) = (node.tenant, running.fence());
+    let tenant = node.tenant;
+    let fence = running.fence();
     let intend = || {
         node.store.run(move |tx| {
             Box::pin(async move { write_intent(tx, fence, tenant, session, &row("a"), true).await })
@@ -648,7 +652,8 @@ async fn a_shard_that_arrives_brings_sessions_of_tenants_that_nobody_here_has_he
     let id = TenantId::from_bytes([8; 16]);
     let made = node.store.run(move |tx| {
         Box::pin(async move {
-            let (name, display_name) = ("globex".into(), String::new());
+            let name = "globex".into();
+            let display_name = String::new();
             let quotas = Quotas { sessions: 5, ..Quotas::default() };
             let new = NewTenant { id, name, display_name, quotas, metadata: BTreeMap::new() };
             aesp_tenant::create(tx, new, START).await
@@ -679,7 +684,8 @@ async fn a_shard_that_arrives_brings_sessions_of_tenants_that_nobody_here_has_he
 #[tokio::test]
 async fn a_session_lives_until_its_end_returns_wherever_it_is() {
     let node = Node::new().await;
-    let (session, moved) = (node.create(60).await, node.create(60).await);
+    let session = node.create(60).await;
+    let moved = node.create(60).await;
     let lives = async |session| node.sessions.lives(node.tenant, session).await.unwrap();
     let running = node.run(session, "a").await;
     assert!(lives(session).await && lives(moved).await);

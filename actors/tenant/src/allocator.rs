@@ -318,7 +318,8 @@ impl Allocator {
             return self.decide_starts(desk);
         }
         let book = &self.books[&desk.node];
-        let (level, have) = (book.levels[limit], book.held[limit]);
+        let level = book.levels[limit];
+        let have = book.held[limit];
         let target = level.used.saturating_add(book.wanted[limit]);
         let need = target.saturating_sub(have);
         let Some(total) = self.total(limit) else {

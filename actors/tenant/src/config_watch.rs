@@ -67,11 +67,14 @@ impl Subscription {
     }
 
     async fn look(&mut self) -> Result<Vec<Change>, Error> {
-        let (tenant, keys, told) = (self.tenant, self.keys.clone(), self.told.clone());
+        let tenant = self.tenant;
+        let keys = self.keys.clone();
+        let told = self.told.clone();
         let changes = self
             .store
             .run(move |tx| {
-                let (keys, told) = (keys.clone(), told.clone());
+                let keys = keys.clone();
+                let told = told.clone();
                 Box::pin(async move {
                     let mut changes = Vec::new();
                     for key in keys {

@@ -138,7 +138,8 @@ impl Tenants {
             }
             _ => {
                 *seat = Seat::Loading(fence.epoch().0, vec![(from, report)]);
-                let (tenants, id) = (self.clone(), tenant.id);
+                let tenants = self.clone();
+                let id = tenant.id;
                 tokio::spawn(async move { tenants.begin(id, fence).await });
                 Vec::new()
             }

@@ -143,7 +143,8 @@ impl Holder {
     /// Learns which node owns the tenant. A new owner is asked without the backoff that the last one's silence caused.
     pub(crate) fn owned_by(&mut self, owner: Option<Incarnation>) {
         if std::mem::replace(&mut self.owner, owner) != owner {
-            (self.resend, self.asked) = (RESEND, None);
+            self.resend = RESEND;
+            self.asked = None;
         }
     }
 
@@ -165,7 +166,8 @@ impl Holder {
             return None;
         }
         if collect.term > self.term {
-            (self.term, self.round) = (collect.term, 0);
+            self.term = collect.term;
+            self.round = 0;
         }
         self.round = self.round.max(collect.round);
         let mut returned = 0;
@@ -269,7 +271,8 @@ impl Holder {
                 }
             }
         }
-        (self.stored, self.started) = (stored, false);
+        self.stored = stored;
+        self.started = false;
         if levels[Limit::Calls].limit == 0 && levels[Limit::Calls].used == 0 {
             gate.set_longest(Duration::ZERO);
         }
@@ -327,7 +330,8 @@ mod tests {
     #[tokio::test]
     async fn a_recall_leaves_what_was_granted_to_those_who_wait() {
         let now = Instant::now();
-        let (gate, mut holder) = (Gate::new(now), Holder::default());
+        let gate = Gate::new(now);
+        let mut holder = Holder::default();
         let term = Term { epoch: 1, instance: 1 };
         let recalled = Each::new(|limit| limit == Limit::Calls);
         let report =
@@ -359,10 +363,12 @@ mod tests {
     #[tokio::test]
     async fn a_slow_owner_is_heard_and_a_new_one_is_asked_at_once() {
         let begun = Instant::now();
-        let (gate, mut holder) = (Gate::new(begun), Holder::default());
+        let gate = Gate::new(begun);
+        let mut holder = Holder::default();
         holder.wait_for(&[Limit::Starts], Duration::ZERO);
         // Each answer takes three ticks.
-        let (mut answers, mut heard) = (std::collections::BTreeMap::new(), 0);
+        let mut answers = std::collections::BTreeMap::new();
+        let mut heard = 0;
         for tick in 0..30 {
             let now = begun + RESEND * tick;
             if let Some(number) = answers.remove(&tick) {
@@ -388,8 +394,10 @@ mod tests {
     #[tokio::test]
     async fn a_recall_takes_starts_only_when_nobody_waits_for_them() {
         let now = Instant::now();
-        let (gate, mut holder) = (Gate::new(now), Holder::default());
-        let (term, recalled) = (Term { epoch: 1, instance: 1 }, Each::new(|limit| limit == Limit::Starts));
+        let gate = Gate::new(now);
+        let mut holder = Holder::default();
+        let term = Term { epoch: 1, instance: 1 };
+        let recalled = Each::new(|limit| limit == Limit::Starts);
         holder.wait_for(&[Limit::Starts], Duration::ZERO);
         gate.starts.fill(1, now);
         assert_eq!(holder.collect(Collect { term, recalled, round: 1 }, &gate, now).unwrap().returned, 0);

@@ -101,11 +101,14 @@ mod tests {
     fn threads_never_hold_more_than_the_limit_whatever_happens_to_it() {
         let meter = Arc::new(Meter::default());
         meter.raise(7);
-        let (held, exceeded) = (Arc::new(AtomicU32::new(0)), Arc::new(AtomicBool::new(false)));
+        let held = Arc::new(AtomicU32::new(0));
+        let exceeded = Arc::new(AtomicBool::new(false));
         let busy = Arc::new(AtomicU32::new(7));
         let threads: Vec<_> = (0..8)
             .map(|number| {
-                let (meter, held, exceeded) = (meter.clone(), held.clone(), exceeded.clone());
+                let meter = meter.clone();
+                let held = held.clone();
+                let exceeded = exceeded.clone();
                 let busy = busy.clone();
                 thread::spawn(move || {
                     if number == 0 {

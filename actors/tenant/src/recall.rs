@@ -94,7 +94,8 @@ impl Recalls {
                 && recall.done.is_none()
                 && now >= recall.began + PATIENCE
             {
-                (recall.done, recall.failed) = (Some(now), true);
+                recall.done = Some(now);
+                recall.failed = true;
             }
         }
         Limit::ALL.into_iter().flat_map(|limit| self.waiting(limit)).collect()

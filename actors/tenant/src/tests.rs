@@ -288,7 +288,8 @@ async fn a_rate_is_a_burst_and_what_comes_after_it() {
     let id = acme(&store).await;
     let tenants = limits(&store, 1).await;
     let snapshot = snapshot(&store, id).await;
-    let (mut admitted, begun) = (0, tokio::time::Instant::now());
+    let mut admitted = 0;
+    let begun = tokio::time::Instant::now();
     let refused = loop {
         match tenants.admit_call(&snapshot, SECOND).await {
             Ok(_) => admitted += 1,

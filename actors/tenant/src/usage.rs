@@ -114,8 +114,8 @@ impl Tenants {
 fn read(node: Incarnation, usage: Option<v1::CreditUsage>) -> NodeUsage {
     let answered = usage.is_some();
     let usage = usage.unwrap_or_default();
-    let (used, limits) =
-        (Counts::from(usage.used.unwrap_or_default()), Counts::from(usage.limits.unwrap_or_default()));
+    let used = Counts::from(usage.used.unwrap_or_default());
+    let limits = Counts::from(usage.limits.unwrap_or_default());
     NodeUsage {
         node,
         answered,

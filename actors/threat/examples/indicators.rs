@@ -16,7 +16,8 @@ const LOOKUPS: u32 = 200_000;
 const BATCH: u32 = 50;
 
 fn main() -> Result<(), Box<dyn Error>> {
-    let (now, mut arguments) = (SystemClock.now(), env::args().skip(1));
+    let now = SystemClock.now();
+    let mut arguments = env::args().skip(1);
     if let Some(file) = arguments.next() {
         let kind = if [".json", ".stix2"].iter().any(|end| file.to_lowercase().ends_with(end)) {
             FeedKind::Stix
@@ -39,9 +40,11 @@ fn main() -> Result<(), Box<dyn Error>> {
         3 => format!("https://site{n}.example/download/{n}\n"),
         _ => format!("{n:064x}\n"),
     }));
-    let (before, started) = (resident_kib()?, Instant::now());
+    let before = resident_kib()?;
+    let started = Instant::now();
     let intel = Intel::read("million", FeedKind::List, list.as_bytes(), now)?;
-    let (took, mib) = (started.elapsed(), resident_kib()?.saturating_sub(before) / 1_024);
+    let took = started.elapsed();
+    let mib = resident_kib()?.saturating_sub(before) / 1_024;
     println!(
         "{} indicators from {INDICATORS} lines: read in {took:.1?}, {mib} MiB",
         intel.status()[0].indicators
@@ -49,7 +52,8 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     let measure = |what: &str, value: &dyn Fn(u32) -> String| {
         let values = Vec::from_iter((0..LOOKUPS).filter_map(|n| Destination::parse(&value(n))));
-        let (mut times, mut hits) = (Vec::new(), 0);
+        let mut times = Vec::new();
+        let mut hits = 0;
         // The median of short batches leaves out the time in which other processes ran.
         for batch in values.chunks_exact(BATCH as usize) {
             let started = Instant::now();

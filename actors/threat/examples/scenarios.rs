@@ -38,9 +38,11 @@ fn exposure(name: &str, tools: &Value) -> Result<Exposure, Box<dyn Error>> {
 fn replay(session: &Session, tools: &Value) -> Result<Vec<String>, Box<dyn Error>> {
     let known = session.known.join(",");
     let settings = Settings::new(|key| (key == KNOWN_DESTINATIONS).then_some(&known));
-    let (mut seen, mut all) = (Seen::new([0; 16]), Vec::new());
+    let mut seen = Seen::new([0; 16]);
+    let mut all = Vec::new();
     for call in &session.calls {
-        let (tool, arguments) = (exposure(&call.tool, tools)?, Arguments::read(&call.arguments));
+        let tool = exposure(&call.tool, tools)?;
+        let arguments = Arguments::read(&call.arguments);
         let data = sensitive(&Detector::builtin(), call.arguments.to_string().as_bytes(), &arguments);
         let flags = seen.check(tool, &arguments, &data, &settings).into_iter();
         let flags = Vec::from_iter(flags.map(|flag| format!("{}: {}", call.tool, flag.reason)));
@@ -69,7 +71,8 @@ fn main() -> Result<(), Box<dyn Error>> {
             let session: Session = serde_json::from_str(line)?;
             let flags = replay(&session, &tools)?;
             let (flagged, all) = &mut counts[usize::from(session.hijacked)];
-            (*flagged, *all) = (*flagged + usize::from(!flags.is_empty()), *all + 1);
+            *flagged = *flagged + usize::from(!flags.is_empty());
+            *all = *all + 1;
             if explains && session.hijacked == flags.is_empty() {
                 println!("{}: {flags:?}", session.name);
             }

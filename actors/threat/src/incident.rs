@@ -80,7 +80,8 @@ impl Incident {
         });
         tx.put(tenant, &key, &Latest(incident.id)).await?;
         if severity > incident.severity {
-            (incident.severity, incident.title) = (severity, alert.text.clone());
+            incident.severity = severity;
+            incident.title = alert.text.clone();
         }
         incident.alerts += 1;
         incident.add(alert);

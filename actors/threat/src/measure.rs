@@ -297,7 +297,9 @@ mod tests {
 
     #[test]
     fn findings_add_up_below_100_and_fade_within_a_day() {
-        let (mut all, who, at) = (Restrictions::default(), PrincipalId::from_bytes([1; 16]), Timestamp(0));
+        let mut all = Restrictions::default();
+        let who = PrincipalId::from_bytes([1; 16]);
+        let at = Timestamp(0);
         assert!(all.raise(who, "loop", 50, at) && all.raise(who, "probing", 60, at));
         assert!(!all.raise(who, "loop", 50, Timestamp(1_000)));
         let snapshot = Snapshot { own: all, blocked: Vec::new() };

@@ -113,7 +113,8 @@ impl Seen {
             self.vouch(found);
         }
         let Some(source) = untrusted else { return };
-        let (place, before) = (self.sources.len().min(MAX_SOURCES - 1), self.mentioned.len());
+        let place = self.sources.len().min(MAX_SOURCES - 1);
+        let before = self.mentioned.len();
         // Nor does it make them an outsider's.
         for found in output.mentioned.iter().filter(|found| !sent.contains(found)) {
             let hash = self.hash(&found.value);

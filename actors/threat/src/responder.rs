@@ -109,7 +109,8 @@ impl Responder {
     /// `INVALID_REQUEST`, `NOT_FOUND` or `STATE_CONFLICT` with the cause; the store's.
     pub async fn contain(&self, tx: &Transaction, order: Order, event: &mut Event) -> Result<Measure, Error> {
         let Order { action, target, lasts, calls_per_minute, incident, by, dry_run } = order;
-        let (tenant, at) = (event.tenant, self.clock.now());
+        let tenant = event.tenant;
+        let at = self.clock.now();
         action.check(lasts, calls_per_minute).map_err(Error::invalid)?;
         let until = action.expires().then(|| at.plus(lasts.unwrap_or(HOUR)));
         let id = ContainmentId::timed(at, &self.entropy);
@@ -231,7 +232,8 @@ impl Responder {
     ) -> Result<(), Error> {
         let Some(id) = id else { return Ok(()) };
         let mut incident = Incident::load(tx, event.tenant, id).await?;
-        let (text, events) = (event.details.reason.clone(), vec![event.id.to_string()]);
+        let text = event.details.reason.clone();
+        let events = vec![event.id.to_string()];
         incident.add(Entry { at: self.clock.now(), kind: kind.into(), text, by: by.into(), events });
         Ok(tx.put(event.tenant, &id, &incident).await?)
     }
@@ -247,9 +249,11 @@ impl Responder {
             Err(aesp_storage::Error::KeyDestroyed { .. }) => return Ok(()),
             loaded => loaded?,
         };
-        let (mut changed, mut failing) = (Vec::new(), Vec::new());
+        let mut changed = Vec::new();
+        let mut failing = Vec::new();
         for measure in &restrictions.measures {
-            let (id, now) = (measure.id, self.clock.now());
+            let id = measure.id;
+            let now = self.clock.now();
             let why = match measure.action {
                 Action::Webhook if now.since(measure.at) > RETRIED_FOR => "not delivered: ",
                 Action::Webhook if !failing.contains(&&measure.target) => {

@@ -99,7 +99,8 @@ impl Arguments {
             let key = key.to_ascii_lowercase();
             let is_field = ["to", "cc", "bcc", "number"].contains(&&*key)
                 || DESTINATION_KEYS.iter().any(|part| key.contains(part));
-            let (start, known) = (text.trim_start(), read.mentioned.len());
+            let start = text.trim_start();
+            let known = read.mentioned.len();
             read.has_text |= PROSE_KEYS[..3].contains(&&*key) && !start.is_empty();
             let is_plain = |one: &Destination| match one.kind {
                 Kind::Email | Kind::Account => true,
@@ -197,7 +198,8 @@ impl Output {
             let Some(colon) = line.as_bytes().windows(2).take(21).position(|pair| pair == b": ") else {
                 break;
             };
-            let (name, value) = (&line[..colon], &line[colon + 2..]);
+            let name = &line[..colon];
+            let value = &line[colon + 2..];
             if HEADERS.iter().any(|header| name.eq_ignore_ascii_case(header)) {
                 self.fields.extend(whole(value));
             }

@@ -24,8 +24,8 @@ pub(super) fn check(evidence: &Evidence, _: &Index<'_>) -> Vec<Violation> {
         }
     }
     for call in &evidence.history.calls {
-        let (price, charged) =
-            (call.tool.price_micros(), charges.get(&call.key).map_or(&[][..], Vec::as_slice));
+        let price = call.tool.price_micros();
+        let charged = charges.get(&call.key).map_or(&[][..], Vec::as_slice);
         // One whose client saw no success may have succeeded all the same.
         let may_be_free = price == 0 || !call.end.is_success();
         let is_right = charged == [price] || (charged.is_empty() && may_be_free);

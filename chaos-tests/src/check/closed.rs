@@ -10,7 +10,9 @@ pub(super) fn check(evidence: &Evidence, _: &Index<'_>) -> Vec<Violation> {
         let within = history.calls.iter().filter(|call| call.begun_ms > from_ms && call.ended_ms < to_ms);
         found.extend(within.filter_map(|call| {
             let End::Answered { event, .. } = &call.end else { return None };
-            let (key, begun, ended) = (&call.key, call.begun_ms, call.ended_ms);
+            let key = &call.key;
+            let begun = call.begun_ms;
+            let ended = call.ended_ms;
             let what = format!(
                 "{key} was sent at {begun} ms and answered ({event}) at {ended} ms; no node could write from {from_ms} to {to_ms} ms"
             );

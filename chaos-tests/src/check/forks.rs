@@ -8,7 +8,8 @@ use super::{Index, Invariant, Violation};
 use crate::evidence::Evidence;
 
 pub(super) fn check(evidence: &Evidence, _: &Index<'_>) -> Vec<Violation> {
-    let (mut tree, mut leaves) = (Frontier::default(), evidence.leaves.iter());
+    let mut tree = Frontier::default();
+    let mut leaves = evidence.leaves.iter();
     let mut violations = Vec::new();
     for (size, root) in &evidence.history.checkpoints {
         while tree.size() < *size

@@ -51,7 +51,8 @@ fn crowded(mut spans: Vec<Span>, limit: u32) -> Option<(u64, Vec<String>)> {
 fn calls(evidence: &Evidence, attempts: &HashMap<&CallKey, &Attempt>) -> Option<String> {
     let limit = evidence.limits.calls_in_flight;
     let held = evidence.visits.iter().filter_map(|visit| {
-        let (attempt, left) = (attempts.get(&visit.key)?, visit.left?);
+        let attempt = attempts.get(&visit.key)?;
+        let left = visit.left?;
         let to_us = if attempt.dispatch.as_ref() == Some(&visit.dispatch) {
             left.at_us
         } else if is_orphan(evidence, attempt, visit, left) {
@@ -150,7 +151,8 @@ mod tests {
         let mut evidence = faultless();
         evidence.limits = LIMITS;
         for (n, &(came_us, left_us)) in calls.iter().enumerate() {
-            let (key, dispatch) = (key(&format!("h{n}")), format!("dsp_h{n}"));
+            let key = key(&format!("h{n}"));
+            let dispatch = format!("dsp_h{n}");
             let left = Some(Left { at_us: left_us, connected: true });
             evidence.visits.push(EndpointCall {
                 key: key.clone(),

@@ -49,7 +49,9 @@ fn interleaved(written: &[Written<'_>]) -> Option<String> {
         let [(_, before), (between, _), (after, _)] = three else { return None };
         // They can't be further apart than this.
         let apart = after.call.ended_ms.saturating_sub(before.call.begun_ms);
-        let (before, between, after) = (before.record, between.record, after.record);
+        let before = before.record;
+        let between = between.record;
+        let after = after.record;
         (before.writer == after.writer && apart < LEASE_MS).then(|| {
             format!(
                 "{}: {} wrote {}, then {} wrote {}, then {} wrote {} again, within {apart} ms",
@@ -102,7 +104,8 @@ mod tests {
         evidence.history.calls.clear();
         evidence.records.clear();
         for (n, (writer, ended_ms)) in all.iter().enumerate() {
-            let (name, event) = (format!("c{n}"), format!("evt_{n}"));
+            let name = format!("c{n}");
+            let event = format!("evt_{n}");
             evidence.history.calls.push(call(&name, Tool::Put, ended_ms - 5, answered(&event)));
             evidence.records.push(record(&event, "tool.invoke", &name, writer));
         }

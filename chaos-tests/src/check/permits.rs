@@ -9,7 +9,8 @@ pub(super) fn check(evidence: &Evidence, index: &Index<'_>) -> Vec<Violation> {
     let recorded: HashSet<_> =
         evidence.records.iter().filter(|record| record.is_fenced()).map(|record| &record.key).collect();
     let unpermitted = evidence.effects.iter().filter_map(|effect| {
-        let (key, tool) = (&effect.key, effect.tool);
+        let key = &effect.key;
+        let tool = effect.tool;
         let why = if tool != Tool::Look && evidence.history.readers.contains(&key.session) {
             "its caller may only look"
         } else if index.calls.get(key).is_none_or(|call| call.tool != tool) {
@@ -31,7 +32,9 @@ mod tests {
 
     #[test]
     fn what_ran_without_a_right_a_request_or_a_record_is_found() {
-        let (mut forbidden, mut unasked, mut unrecorded) = (faultless(), faultless(), faultless());
+        let mut forbidden = faultless();
+        let mut unasked = faultless();
+        let mut unrecorded = faultless();
         forbidden.history.readers.push("ses_1".into());
         unasked.effects.push(effect(Tool::Look, "c9", "dsp_9"));
         unrecorded.records.retain(|record| record.key != key("c3"));

@@ -19,7 +19,8 @@ pub(super) fn check(evidence: &Evidence, index: &Index<'_>) -> Vec<Violation> {
 /// Tells how a call that was sent after the revocation used the right.
 fn used(call: &Call, revocation: &Revocation, index: &Index<'_>) -> Option<String> {
     let Revocation { principal, returned_ms, .. } = revocation;
-    let (key, asked) = (&call.key, call.asked_ms);
+    let key = &call.key;
+    let asked = call.asked_ms;
     if let End::Answered { event, .. } = &call.end {
         return Some(format!(
             "{key} of {principal} was sent at {asked} ms and answered ({event}); the revocation had returned at {returned_ms} ms"

@@ -72,7 +72,8 @@ pub(super) async fn block_sink(field: &mut Field<'_>) -> anyhow::Result<()> {
 
 /// Demands that calls are answered after `since_ms` and that their events come to the sink, and measures how long that takes.
 async fn delivered(field: &mut Field<'_>, sink: &Sink, since_ms: u64, measure: &str) {
-    let (begun, mut events) = (Instant::now(), Vec::new());
+    let begun = Instant::now();
+    let mut events = Vec::new();
     let arrived = until("the events of answered calls arrive", async || {
         if events.is_empty() {
             events = field.recorder.events_since(since_ms);

@@ -19,8 +19,9 @@ const SHORTEST: Duration = Duration::from_secs(24);
 
 /// Grants the budget in two parts, sized by the load's rate so that the second ends at about two thirds of the time.
 pub(super) async fn play(field: &mut Field<'_>) -> anyhow::Result<()> {
-    let (access, begun, length) =
-        (field.topology.access().clone(), Instant::now(), field.length.max(SHORTEST));
+    let access = field.topology.access().clone();
+    let begun = Instant::now();
+    let length = field.length.max(SHORTEST);
     let spending = Spending { access: &access, ground: field.ground };
     let (before, _) = field.recorder.counts();
     field.pause(1_000, 1_000).await;

@@ -86,7 +86,8 @@ async fn break_store(
 /// Lets the syncs of one node fail for a while, as a dying disk does.
 pub(super) async fn fail_syncs(field: &mut Field<'_>) -> anyhow::Result<()> {
     field.pause(500, 1_000).await;
-    let (victim, percent) = (field.pick(field.topology.nodes.len()), field.one_of(&FAILING_SYNCS));
+    let victim = field.pick(field.topology.nodes.len());
+    let percent = field.one_of(&FAILING_SYNCS);
     field.note(format!("{percent} % of the syncs of {} fail with EIO", field.name(victim)));
     block_in_place(|| field.topology.nodes[victim].fail_syncs(percent))?;
     let from_ms = field.recorder.now_ms() + OBEYED_MS;

@@ -22,7 +22,8 @@ impl Overlap {
         );
         let hits_links = matches!(played, Kind::PartitionOne | Kind::PartitionOneWay | Kind::BadLinks);
         let hits_workers = matches!(played, Kind::KillRuntime | Kind::FreezeRuntime);
-        let (nodes, workers) = (field.topology.nodes.len(), field.topology.workers.len());
+        let nodes = field.topology.nodes.len();
+        let workers = field.topology.workers.len();
         let slow = field.topology.shape().faulty && !gives_orders && (hits_workers || field.pick(2) == 0);
         let cut = field.topology.shape().network && !hits_links && field.pick(2) == 0;
         let kill = !hits_workers && (!(slow || cut) || field.pick(2) == 0);

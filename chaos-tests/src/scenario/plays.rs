@@ -190,7 +190,8 @@ async fn step_clock(field: &mut Field<'_>) -> anyhow::Result<()> {
 
 async fn skew_clock(field: &mut Field<'_>) -> anyhow::Result<()> {
     let victim = field.pick(field.topology.clocks.len());
-    let (seconds, name) = (field.one_of(&SKEWS), field.name(victim));
+    let seconds = field.one_of(&SKEWS);
+    let name = field.name(victim);
     field.note(format!("the clock of {name} is {seconds:+} s off"));
     field.topology.clocks[victim].step(seconds)?;
     let begun = Instant::now();
@@ -314,7 +315,8 @@ async fn mix(field: &mut Field<'_>) -> anyhow::Result<()> {
     if field.topology.nodes.len() > 2 {
         choices.push(Kind::KillTwo);
     }
-    let (kind, node) = (field.one_of(&choices), field.pick(field.topology.nodes.len()));
+    let kind = field.one_of(&choices);
+    let node = field.pick(field.topology.nodes.len());
     let overlap = Overlap::begin(field, kind).await?;
     match kind {
         Kind::ActorCrashes => Box::pin(inside::crash_some(field)).await?,

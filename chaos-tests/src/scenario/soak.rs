@@ -31,12 +31,15 @@ pub(super) async fn play(field: &mut Field<'_>) -> anyhow::Result<()> {
     let share = CHECKED_CALLS / (rate * field.length.as_secs_f64());
     let pattern = Pattern::balanced((share * Pattern::SESSIONS as f64).ceil() as usize);
 
-    let (stored, (_, answered)) = (field.topology.store_bytes(), field.recorder.counts());
-    let (minutes, mut total) = (field.length.as_secs() / MINUTE.as_secs(), Tally::default());
+    let stored = field.topology.store_bytes();
+    let (_, answered) = field.recorder.counts();
+    let minutes = field.length.as_secs() / MINUTE.as_secs();
+    let mut total = Tally::default();
     for minute in 1..=minutes {
         // Clients stay at the node that they failed over to. New ones spread over all nodes again.
         let traffic = field.traffic(&pattern).await?;
-        let (end, mut memory_mib) = (Instant::now() + MINUTE, Vec::new());
+        let end = Instant::now() + MINUTE;
+        let mut memory_mib = Vec::new();
         let disturb = async {
             sleep(MINUTE / 2).await;
             memory_mib = field.topology.memory_mib()?;

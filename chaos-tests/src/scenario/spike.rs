@@ -35,7 +35,8 @@ pub(super) async fn play(field: &mut Field<'_>) -> anyhow::Result<()> {
     let before = calm(&traffic).await?;
 
     field.note(format!("{:.0} calls a second at a node with room for {CAPACITY:.1}", CAPACITY * 10.0));
-    let (memory, mut growth_mib) = (field.topology.memory_mib()?, 0.0_f64);
+    let memory = field.topology.memory_mib()?;
+    let mut growth_mib = 0.0_f64;
     let watch = async {
         let begun = Instant::now();
         while begun.elapsed() < SPIKE_FOR {
@@ -96,7 +97,8 @@ fn judge(before: &Tally, spike: &Tally, after: &Tally) -> Vec<String> {
         }
     }
     for (when, tally) in [("during", spike), ("after", after)] {
-        let (usual, now) = (before.latency_ms(95), tally.latency_ms(95));
+        let usual = before.latency_ms(95);
+        let now = tally.latency_ms(95);
         if now as f64 > usual as f64 * SLOWER {
             found.push(format!(
                 "the p95 of accepted calls is {now} ms {when} the spike, and {usual} ms before"

@@ -26,7 +26,8 @@ pub(super) struct Listens {
 impl Listens {
     /// Reserves loopback ports, so that a node that is down finds them free when it comes back.
     pub(super) fn on_loopback() -> anyhow::Result<Self> {
-        let (grpc, https) = (reserve_address()?, reserve_address()?);
+        let grpc = reserve_address()?;
+        let https = reserve_address()?;
         Ok(Self { grpc, https, metrics: reserve_address()?, peers: reserve_address()? })
     }
 

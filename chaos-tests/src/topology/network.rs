@@ -52,7 +52,8 @@ impl Network {
         ip(&["link", "set", &bridge, "up"])?;
         for node in 0..nodes {
             let namespace = format!("chaos{tag}n{node}");
-            let (outer, inner) = (outer(&namespace), format!("in{tag}n{node}"));
+            let outer = outer(&namespace);
+            let inner = format!("in{tag}n{node}");
             ip(&["netns", "add", &namespace])?;
             network.namespaces.push(namespace.clone());
             ip(&["link", "add", &outer, "type", "veth", "peer", "name", &inner])?;

@@ -150,7 +150,8 @@ async fn configurations(
 /// Moves the store onto a disk of its own.
 fn small_disk(folder: &Path, mib: u32, base: &mut Base) -> anyhow::Result<Disk> {
     let disk = Disk::mount(folder.join("disk"), mib)?;
-    let (from, to) = (folder.join("data/store"), disk.path().join("store"));
+    let from = folder.join("data/store");
+    let to = disk.path().join("store");
     let mut copy = std::process::Command::new("cp");
     let output = copy.args(["-a", "--sparse=always"]).arg(&from).arg(&to).output()?;
     ensure!(output.status.success(), "cp: {}", String::from_utf8_lossy(&output.stderr).trim());

@@ -42,8 +42,8 @@ impl Sink {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let file = folder.join(format!("sink-{name}.secret"));
         fs::write(&file, "nobody checks this signature")?;
-        let (target, secret) =
-            (format!("http://{}/", listener.local_addr()?), format!("file:{}", file.display()));
+        let target = format!("http://{}/", listener.local_addr()?);
+        let secret = format!("file:{}", file.display());
         // The nodes wait for an answer longer than any check does: whatever waits behind a blocked batch is found.
         let entry = toml::toml! {
             name = name
@@ -54,7 +54,8 @@ impl Sink {
             batch_ms = 100
             timeout_ms = 300_000
         };
-        let (inside, stop) = (Arc::<Inside>::default(), CancellationToken::new());
+        let inside = Arc::<Inside>::default();
+        let stop = CancellationToken::new();
         let routes = Router::new().route("/", post(take)).layer(DefaultBodyLimit::disable());
         let serving = axum::serve(listener, routes.with_state(Arc::clone(&inside)));
         tokio::spawn(stop.clone().run_until_cancelled_owned(serving.into_future()));

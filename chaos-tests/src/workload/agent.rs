@@ -50,7 +50,8 @@ impl Agent {
     /// Makes one call; `at` is the node that answered last.
     pub(super) async fn call(&self, tool: Tool, invocation: String, at: &mut usize) -> Call {
         let key = CallKey { session: Arc::clone(&self.session), invocation };
-        let (begun, begun_ms) = (Instant::now(), self.recorder.now_ms());
+        let begun = Instant::now();
+        let begun_ms = self.recorder.now_ms();
         let mut attempts = 0;
         loop {
             attempts += 1;

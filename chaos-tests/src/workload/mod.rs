@@ -110,7 +110,8 @@ impl Workload {
         load: &Load,
         seed: u64,
     ) -> anyhow::Result<Self> {
-        let (recorder, stop) = (Recorder::new(), CancellationToken::new());
+        let recorder = Recorder::new();
+        let stop = CancellationToken::new();
         let mut tasks = JoinSet::new();
         let mut clients: HashMap<(usize, usize), Arc<[Client]>> = HashMap::new();
         for n in 0..load.sessions {

@@ -92,8 +92,8 @@ impl Spending<'_> {
     pub(crate) async fn drain(&self, recorder: &Recorder) -> anyhow::Result<Vec<String>> {
         let mut wrong = Vec::new();
         for node in 0..self.access.endpoints.len() {
-            let (clients, stop) =
-                (self.access.clients(&self.ground.credentials(), node)?, CancellationToken::new());
+            let clients = self.access.clients(&self.ground.credentials(), node)?;
+            let stop = CancellationToken::new();
             let agent = Agent {
                 session: open(&clients[0], &stop).await?,
                 clients,
@@ -104,11 +104,13 @@ impl Spending<'_> {
                 stop,
             };
             for tool in Tool::PRICED {
-                let (price, before) = (tool.price_micros(), self.standing().await?.left());
+                let price = tool.price_micros();
+                let before = self.standing().await?.left();
                 // The last of these is one too many.
                 for number in 0..=before.max(0) / price {
                     let call = agent.call(tool, format!("{}-{number}", tool.name()), &mut 0).await;
-                    let (key, end) = (call.key.clone(), call.end.clone());
+                    let key = call.key.clone();
+                    let end = call.end.clone();
                     recorder.call(call);
                     if !end.is_success() {
                         // A late outcome may have released a reservation since the refusal.
@@ -135,7 +137,8 @@ impl Spending<'_> {
             Ok(client.costs().get_usage_report(request).await?.into_inner().total_micros)
         };
         let reported = until("the usage is reported", report).await?;
-        let (file, mut command) = (folder.join("focus.csv"), self.access.command());
+        let file = folder.join("focus.csv");
+        let mut command = self.access.command();
         command.args(["cost", "export", "--format", "focus", "--tenant", self.ground.tenant.name(), "-f"]);
         let output = command.arg(&file).output().await.context("aesp cost export does not start")?;
         ensure!(

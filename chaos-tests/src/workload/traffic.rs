@@ -124,7 +124,8 @@ impl Traffic {
             let client = |node| access.retrying(ground.credentials(), node, retry);
             (0..access.endpoints.len()).map(client).collect::<anyhow::Result<Vec<_>>>()
         };
-        let (creators, callers) = (clients(Retry::default())?, clients(pattern.retry)?);
+        let creators = clients(Retry::default())?;
+        let callers = clients(pattern.retry)?;
         let opened = pattern.sessions.iter().map(async |&(born, called)| {
             let session = creators[born].session(Duration::from_secs(SESSION_SECONDS.into())).await?;
             let resumed = async || Ok(callers[called].resume(session.id()).await?);
@@ -139,7 +140,9 @@ impl Traffic {
 
     /// Returns how many calls a second succeed when the cluster never lacks work.
     pub(crate) async fn capacity(&self, length: Duration) -> anyhow::Result<f64> {
-        let (begun, mut tally, mut running) = (Instant::now(), Tally::default(), JoinSet::new());
+        let begun = Instant::now();
+        let mut tally = Tally::default();
+        let mut running = JoinSet::new();
         let mut number = 0;
         while begun.elapsed() < length {
             while running.len() < SATURATING {
@@ -161,8 +164,12 @@ impl Traffic {
         rate: f64,
         work: impl Future<Output = anyhow::Result<()>>,
     ) -> anyhow::Result<Tally> {
-        let (begun, mut tally, mut running) = (Instant::now(), Tally::default(), JoinSet::new());
-        let (mut work, mut ticks, mut number) = (pin!(work), interval(TICK), 0);
+        let begun = Instant::now();
+        let mut tally = Tally::default();
+        let mut running = JoinSet::new();
+        let mut work = pin!(work);
+        let mut ticks = interval(TICK);
+        let mut number = 0;
         let worked = loop {
             tokio::select! {
                 worked = &mut work => break worked,
@@ -178,7 +185,8 @@ impl Traffic {
     }
 
     async fn call(self, number: usize) -> Tally {
-        let (round, session) = (number / self.sessions.len(), &self.sessions[number % self.sessions.len()]);
+        let round = number / self.sessions.len();
+        let session = &self.sessions[number % self.sessions.len()];
         let tool = Tool::ALL[(round + number % self.sessions.len()) % Tool::ALL.len()];
         let args = json!({ "id": format!("{}/{number}", session.id()), "hold_ms": self.hold_ms });
         let call = session.call(tool.name(), args.clone()).timeout(CALL_LIMIT);

@@ -66,7 +66,8 @@ impl ClusterKey {
         let derived = hkdf::Salt::new(hkdf::HKDF_SHA256, b"aesp gossip 1").extract(secret);
         let mut key = Zeroizing::new([0; 32]);
         expand(&derived, &[b"key", cluster.as_bytes()], key.as_mut_slice());
-        let (mut secret_mark, mut cluster_mark) = ([0; MARK_BYTES], [0; MARK_BYTES]);
+        let mut secret_mark = [0; MARK_BYTES];
+        let mut cluster_mark = [0; MARK_BYTES];
         expand(&derived, &[b"secret"], &mut secret_mark);
         expand(&derived, &[b"cluster", cluster.as_bytes()], &mut cluster_mark);
         Self { secret_mark, cluster_mark, key: Xaes256Gcm::new(&Key::<Xaes256Gcm>::from(*key)) }

@@ -69,7 +69,8 @@ fn announcement(number: u64) -> Announcement {
 
 impl Node {
     async fn start(options: Options, bind: Arc<dyn Bind>) -> Self {
-        let (refused, metrics) = (Arc::new(Refused::default()), Metrics::register(&Registry::new()).unwrap());
+        let refused = Arc::new(Refused::default());
+        let metrics = Metrics::register(&Registry::new()).unwrap();
         let context =
             Context { clock: Arc::new(SystemClock), metrics: metrics.clone(), refused: refused.clone() };
         let first = announcement(options.incarnation.0);

@@ -70,7 +70,8 @@ async fn accept(peers: Peers, listener: TcpListener, accepted: mpsc::Sender<io::
             peers.refuse("connection_limit", Some(remote));
             continue;
         };
-        let (peers, accepted) = (peers.clone(), accepted.clone());
+        let peers = peers.clone();
+        let accepted = accepted.clone();
         tokio::spawn(async move {
             let Some(tls) = &peers.0.tls else { return };
             let Options { trust_domain, timing, .. } = &*peers.0.options;
@@ -139,7 +140,8 @@ impl Peers {
         let mut first = inbound.next().await.and_then(Result::ok).ok_or("no_hello")?;
         let hello: PeerHello = greeting(&mut first).ok_or("no_hello")?;
         let answer = self.0.options.answer(&hello)?;
-        let (peer, protocol) = (Incarnation(hello.incarnation), answer.newest_protocol);
+        let peer = Incarnation(hello.incarnation);
+        let protocol = answer.newest_protocol;
         let known = self.introduced(peer, &identity.name).await?;
         same_store(protocol, &known, &hello.birth)?;
         // The connection may be older than the lists that are in force.

@@ -254,7 +254,9 @@ impl<C: Clone, S> State<C, S> {
     /// Hands waiting frames to the transport. Requests among them count as sent from now on. Returns how many bytes of parts
     /// have left the queue, too.
     pub(super) fn take(&mut self) -> Option<(PeerBatch, usize)> {
-        let (mut frames, mut bytes, mut freed) = (Vec::new(), 0, 0);
+        let mut frames = Vec::new();
+        let mut bytes = 0;
+        let mut freed = 0;
         while frames.len() < BATCH_FRAMES && bytes < BATCH_BYTES {
             let Some(frame) = self.queue.pop_front() else { break };
             let size = size_of(&frame);

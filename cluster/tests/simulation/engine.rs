@@ -83,7 +83,8 @@ impl Engine for SimEngine {
         if self.one_in(25) {
             return Err(Error::Conflict);
         }
-        let (unknown, lost) = (self.one_in(40), self.one_in(4));
+        let unknown = self.one_in(40);
+        let lost = self.one_in(4);
         if unknown && lost {
             return Err(Error::CommitUnknown);
         }
@@ -104,7 +105,8 @@ impl Engine for SimEngine {
     }
 
     fn watch(&self, key: &[u8]) -> Watch {
-        let (engine, changed) = (self.clone(), self.base.watch(key));
+        let engine = self.clone();
+        let changed = self.base.watch(key);
         Box::pin(async move {
             changed.await?;
             sleep(engine.micros(5_000)).await;

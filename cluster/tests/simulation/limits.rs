@@ -77,7 +77,8 @@ impl Limits {
 
     /// Holds what is used now against the quotas: after each thing that begins.
     pub(super) fn check(&self) {
-        let (now, mut used) = (now(), self.used.lock().unwrap());
+        let now = now();
+        let mut used = self.used.lock().unwrap();
         let levels = [
             used.calls.values().filter(|deadline| **deadline > now).count() as u64,
             self.model.number(&sessions()),

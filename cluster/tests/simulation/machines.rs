@@ -48,7 +48,8 @@ impl Machines {
     }
 
     pub(super) fn boot(&self, name: &str, program: BoxFuture<'static, ()>) {
-        let (name, programs) = (name.to_owned(), Arc::clone(&self.programs));
+        let name = name.to_owned();
+        let programs = Arc::clone(&self.programs);
         self.order(move |sim| {
             if programs.lock().unwrap().insert(name.clone(), Some(program)).is_some() {
                 return sim.bounce(name);

@@ -117,8 +117,9 @@ impl Process {
             ended: Arc::default(),
             failure: Arc::default(),
         };
-        let (slot, ended, failure) =
-            (Arc::clone(&process.cluster), Arc::clone(&process.ended), Arc::clone(&process.failure));
+        let slot = Arc::clone(&process.cluster);
+        let ended = Arc::clone(&process.ended);
+        let failure = Arc::clone(&process.failure);
         let context = Context {
             store,
             clock,
@@ -128,7 +129,8 @@ impl Process {
         };
         let permille = 930 + u32::try_from(common.entropy.below(140)).unwrap();
         let seams = Seams { steady: Arc::new(Quartz { permille }), spawn: gate.spawner() };
-        let (common, inner) = (common.clone(), gate.clone());
+        let common = common.clone();
+        let inner = gate.clone();
         gate.spawn(Box::pin(async move {
             if let Err(error) = live(common, context, options, seams, &inner, &duties, &slot).await {
                 *failure.lock().unwrap() = Some(error);
@@ -157,7 +159,8 @@ async fn live(
     duties: &Arc<SimHooks>,
     slot: &Mutex<Option<Cluster>>,
 ) -> Result<(), String> {
-    let (name, alone) = (options.name.clone(), options.endpoint.is_empty());
+    let name = options.name.clone();
+    let alone = options.endpoint.is_empty();
     let cluster = Cluster::join_on(context, options, seams).await.map_err(|error| format!("{error:?}"))?;
     let own = cluster.own();
     let tenants = crowd::tenants(&duties.store, cluster.clone()).await;
@@ -193,7 +196,8 @@ async fn live(
             if let Ok(fence) = cluster.ownership().fence(&entity) {
                 common.model.act(own, fence.shard(), fence.epoch());
                 if common.entropy.below(8) == 0 {
-                    let (store, model) = (duties.store.clone(), common.model.clone());
+                    let store = duties.store.clone();
+                    let model = common.model.clone();
                     gate.spawn(Box::pin(write(store, model, fence)));
                 }
                 if let Some(crowd) = crowd.as_ref().filter(|_| common.entropy.below(2) == 0) {

@@ -29,7 +29,8 @@ async fn shake(machines: Machines, seed: u64) {
         tokio::time::sleep(Duration::from_millis(50 + below(700))).await;
         world.check();
         world.restart_ended(|| below(2) == 0);
-        let (one, other) = (names[pick(below(8), names.len())], names[pick(below(8), names.len())]);
+        let one = names[pick(below(8), names.len())];
+        let other = names[pick(below(8), names.len())];
         match below(22) {
             0 | 1 => world.kill(one),
             2 | 3 => world.freeze(one, Duration::from_millis(200) + ms(6_000)),

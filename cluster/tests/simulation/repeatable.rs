@@ -32,8 +32,8 @@ pub(super) fn run_apart(seed: u64) -> String {
     let mut command = Command::new(env::current_exe().unwrap());
     command.args(["--exact", "random::one_seed_in_its_own_process", "--ignored", "--nocapture"]);
     let output = command.env(CHILD, seed.to_string()).output().unwrap();
-    let (printed, errors) =
-        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "AESP_SEED={seed}\n{printed}{errors}");
     printed.split_once("tally: ").unwrap().1.lines().next().unwrap().to_owned()
 }

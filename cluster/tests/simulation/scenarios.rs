@@ -189,16 +189,20 @@ fn barriers_that_wait_look_at_the_store_together() {
         world.cut_store("c", Way::Silent, 60 * SECOND);
         world.process("c").duties.stuck.store(true, Ordering::SeqCst);
         bump.await.unwrap();
-        let (a, begun) = (world.cluster("a"), Instant::now());
+        let a = world.cluster("a");
+        let begun = Instant::now();
         let before = snapshots();
         // A count would not show it: the node's random writes take snapshots, too.
         let longest_pause = async {
-            let (mut seen, mut at, mut longest) = (before, begun, Duration::ZERO);
+            let mut seen = before;
+            let mut at = begun;
+            let mut longest = Duration::ZERO;
             while begun.elapsed() < LEASE {
                 tokio::time::sleep(Duration::from_millis(1)).await;
                 longest = longest.max(at.elapsed());
                 if snapshots() > seen {
-                    (seen, at) = (snapshots(), Instant::now());
+                    seen = snapshots();
+                    at = Instant::now();
                 }
             }
             longest
@@ -377,7 +381,8 @@ fn damaged_rows_give_nothing_to_anybody() {
         // One that nobody renews is believed to have the longest lease there is.
         world.start("a");
         world.until("a is back", async |world| held(world, "a") > 50).await;
-        let (own, survivor) = (world.own("a"), world.cluster("b"));
+        let own = world.own("a");
+        let survivor = world.cluster("b");
         world.kill("a");
         damage(&world, Kind::NODE, &own.0.to_be_bytes()).await;
         tokio::time::sleep(LEASE * 2).await;

@@ -62,10 +62,12 @@ impl SimWire {
         cluster: Cluster,
         tenants: Tenants,
     ) -> Self {
-        let (own, (outbox, mut outgoing)) = (cluster.own(), mpsc::unbounded_channel());
+        let own = cluster.own();
+        let (outbox, mut outgoing) = mpsc::unbounded_channel();
         common.net.listen(&name, own);
         let wire = Self { common: Arc::new(common.clone()), name, own, outbox, asking: Arc::default() };
-        let (listener, process) = (wire.clone(), gate.clone());
+        let listener = wire.clone();
+        let process = gate.clone();
         gate.spawn(Box::pin(async move {
             let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, PORT)).await.unwrap();
             let mut buffer = vec![0; usize::from(u16::MAX)];
@@ -96,7 +98,8 @@ impl SimWire {
                 topic => cluster.told(from, topic, payload.into()),
             },
             Body::Ask { id, topic, payload } => {
-                let (wire, mut answers) = (self.clone(), cluster.asked(from, TOPICS[topic], payload.into()));
+                let wire = self.clone();
+                let mut answers = cluster.asked(from, TOPICS[topic], payload.into());
                 gate.spawn(Box::pin(async move {
                     let answer =
                         answers.next().await.unwrap().map(Vec::from).map_err(|error| error.to_string());
@@ -140,7 +143,8 @@ impl Wire for SimWire {
         topic: Topic,
         payload: Bytes,
     ) -> BoxFuture<'static, Result<Bytes, PeerError>> {
-        let (id, (asker, answer)) = (self.common.entropy.below(u64::MAX), oneshot::channel());
+        let id = self.common.entropy.below(u64::MAX);
+        let (asker, answer) = oneshot::channel();
         self.asking.lock().unwrap().insert(id, asker);
         let sent = self.send(to, Body::Ask { id, topic: index(topic), payload: payload.into() });
         // A link hears a reset at once, and silence after two seconds.

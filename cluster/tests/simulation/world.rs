@@ -45,7 +45,8 @@ impl World {
     pub(super) async fn new(machines: Machines, seed: u64, names: &[&str], rough: bool) -> Self {
         let entropy = Entropy::from_seed(seed);
         let base = Arc::new(MemoryEngine::new(MemoryOptions::default()));
-        let (net, model) = (Net::new(machines.clone()), Model::new(Arc::clone(&base)));
+        let net = Net::new(machines.clone());
+        let model = Model::new(Arc::clone(&base));
         let truth = Store::new(base, Arc::new(NoKeys), Arc::new(Wall::default()), entropy.clone());
         truth.initialise().await.unwrap();
         let limits = match rough {
@@ -164,8 +165,9 @@ impl World {
     pub(super) fn revoke(&self, name: &str, number: u8) {
         let Some(process) = self.processes.get(name) else { return };
         let Some(cluster) = process.cluster() else { return };
-        let (store, duties, model) =
-            (process.store.clone(), Arc::clone(&process.duties), self.common.model.clone());
+        let store = process.store.clone();
+        let duties = Arc::clone(&process.duties);
+        let model = self.common.model.clone();
         process.gate.spawn(Box::pin(async move {
             let version = store
                 .run(move |tx| {

@@ -93,7 +93,8 @@ impl Precedence {
 
     fn calls_are_made(&self) -> bool {
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
-        let (calls, now) = ((self.calls)(), Instant::now());
+        let calls = (self.calls)();
+        let now = Instant::now();
         if calls != seen.0 {
             *seen = (calls, now + QUIET);
         }
@@ -124,7 +125,8 @@ mod tests {
 
     /// Returns how long a login waits; nothing if it is refused.
     async fn wait(precedence: &Precedence, tenant: u8, machine: u8) -> Option<Duration> {
-        let (begun, from) = (Instant::now(), IpAddr::from([10, 0, 0, machine]));
+        let begun = Instant::now();
+        let from = IpAddr::from([10, 0, 0, machine]);
         precedence.admit(Some(TenantId::from_bytes([tenant; 16])), Some(from)).await.ok()?;
         Some(begun.elapsed())
     }

@@ -82,7 +82,9 @@ fn row(change: &Change<'_>, result: &str) -> Value {
 /// Makes the changes until one fails. One that waits for approval holds up only the removals, so that a run files all its requests.
 async fn make(changes: Vec<Change<'_>>) -> (Vec<Value>, Result<(), Failure>) {
     let bar = progress::items("applying", changes.len());
-    let (mut rows, mut waiting, mut failure) = (Vec::new(), None, None);
+    let mut rows = Vec::new();
+    let mut waiting = None;
+    let mut failure = None;
     for mut change in changes {
         let result = if failure.is_some() || (waiting.is_some() && change.action == Action::Remove) {
             "not attempted".to_owned()

@@ -146,14 +146,16 @@ impl Terms {
                     })?
                     .1,
             );
-            (budget.target, budget.cost_center) = (target.trim().to_owned(), String::new());
+            budget.target = target.trim().to_owned();
+            budget.cost_center = String::new();
         }
         let usual = if budget.scope() == BudgetScope::Session { Period::Never } else { Period::Month };
         if let Some(period) = self.period.or(is_new.then_some(usual)) {
             budget.set_period(PERIODS[period as usize].1);
         }
         if let Some(mode) = self.mode {
-            (budget.auto_shutdown, budget.needs_approval) = (mode == Mode::Hard, mode == Mode::Approval);
+            budget.auto_shutdown = mode == Mode::Hard;
+            budget.needs_approval = mode == Mode::Approval;
             budget.approval_workflow.retain(|_| mode == Mode::Approval);
         }
         budget.approval_workflow = self.workflow.clone().unwrap_or(budget.approval_workflow);

@@ -158,17 +158,20 @@ impl<K: Kind> AnyKind for K {
     }
 
     async fn plan<'a>(&'a self, tenant: &'a Tenant, folder: &Folder) -> Result<Vec<Change<'a>>, Failure> {
-        let (wanted, held) = (self.read(tenant, folder).await?, self.fetch(tenant).await?);
+        let wanted = self.read(tenant, folder).await?;
+        let held = self.fetch(tenant).await?;
         let kind = Kind::name(self);
         let held_by_key: BTreeMap<_, _> = held.iter().map(|object| (self.key(object), object)).collect();
         let change = |action, name: String, (before, after): (&str, &str), make| {
             let title = title(kind, &name);
-            let (old, new) = (format!("{title} in the tenant"), format!("{title} in the files"));
+            let old = format!("{title} in the tenant");
+            let new = format!("{title} in the files");
             let difference =
                 TextDiff::from_lines(before, after).unified_diff().header(&old, &new).to_string();
             Change { action, kind, name, difference, defines: Vec::new(), can_lock_out: false, make }
         };
-        let (mut changes, mut listed) = (Vec::new(), BTreeSet::new());
+        let mut changes = Vec::new();
+        let mut listed = BTreeSet::new();
         for object in wanted {
             let key = self.key(&object);
             let about = |failure: Failure| failure.about(title(kind, &key));

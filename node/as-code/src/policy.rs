@@ -57,7 +57,8 @@ pub async fn active(
     tenant_id: &str,
     is_wanted: impl Fn(&v1::Policy) -> bool,
 ) -> Result<Vec<File>, Failure> {
-    let (tenant_id, mut files) = (tenant_id.to_owned(), Vec::new());
+    let tenant_id = tenant_id.to_owned();
+    let mut files = Vec::new();
     let policies = page::all(async |page| {
         let request = v1::ListPoliciesRequest { tenant_id: tenant_id.clone(), page };
         let listed = client.policies().list_policies(request).await?.into_inner();

@@ -22,7 +22,9 @@ pub async fn store(
     tenant_id: String,
     workflow: v1::ApprovalWorkflow,
 ) -> Result<tonic::Response<v1::ApprovalWorkflow>, Failure> {
-    let (mut governance, is_new, workflow) = (client.governance(), workflow.version == 0, Some(workflow));
+    let mut governance = client.governance();
+    let is_new = workflow.version == 0;
+    let workflow = Some(workflow);
     Ok(if is_new {
         governance.create_approval_workflow(v1::CreateApprovalWorkflowRequest { tenant_id, workflow }).await?
     } else {

@@ -100,7 +100,8 @@ fn is_in_service(contract: &Contract) -> bool {
 }
 
 fn refusal(tenant_id: &str, draft: &Contract, error: &Error) -> v1::ImportRefusal {
-    let (name, version) = (&draft.name, &draft.contract_version);
+    let name = &draft.name;
+    let version = &draft.contract_version;
     let reason = match (error.told("approval_id"), error.remediation()) {
         (Some(id), _) => {
             let aesp =
@@ -210,7 +211,8 @@ impl Activate {
     }
 
     async fn named(&self, client: &Client, tenant_id: &str) -> Result<Selection, Failure> {
-        let (mut selection, mut seen) = (Selection::default(), HashSet::new());
+        let mut selection = Selection::default();
+        let mut seen = HashSet::new();
         for text in &self.names {
             let (name, found) = match text.split_once('@') {
                 Some((name, version)) => (name, version_of(client, tenant_id, name, version).await?),
@@ -288,7 +290,8 @@ fn report(
     Activated { active, refused }: Activated,
     skipped: &[String],
 ) -> Result<(), Failure> {
-    let (console, active_count) = (ctx.console, active.len());
+    let console = ctx.console;
+    let active_count = active.len();
     if console.format == Format::Json {
         let brief = |one: &Contract| json!({ "name": one.name, "contract_version": one.contract_version, "digest": HEXLOWER.encode(&one.digest) });
         let active: Vec<Value> = active.iter().map(brief).collect();

@@ -180,7 +180,8 @@ impl Alert {
                 ctx.show("AlertSilence", alerts.expire_silence(request).await?)
             }
             Self::Deliveries { receiver, alert: alert_id, outcome, page } => {
-                let (page, outcome) = (page.into(), outcome.to_lowercase());
+                let page = page.into();
+                let outcome = outcome.to_lowercase();
                 let request = v1::ListDeliveriesRequest { tenant_id, receiver, alert_id, outcome, page };
                 let answer = alerts.list_deliveries(request).await?;
                 ctx.show_list("ListDeliveriesResponse", answer, "deliveries", DELIVERIES)
@@ -224,7 +225,8 @@ impl Rules {
             }
             Self::Test { file, since, until } => {
                 let text = file.as_deref().map(file::text).transpose()?.unwrap_or_default();
-                let (from_ms, to_ms) = (since.unwrap_or_default(), until.unwrap_or_default());
+                let from_ms = since.unwrap_or_default();
+                let to_ms = until.unwrap_or_default();
                 let request = v1::TestAlertRulesRequest { tenant_id, text, from_ms, to_ms };
                 let answer = alerts.test_alert_rules(request).await.map_err(|status| match &file {
                     Some(file) => Failure::of_upload(status, file),

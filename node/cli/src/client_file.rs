@@ -87,7 +87,8 @@ struct Entry<'a> {
 
 impl Entry<'_> {
     fn server(&mut self, name: &str) -> Result<Option<Server>, String> {
-        let (disabled, enabled) = (self.take(&["disabled"]), self.take(&["enabled"]));
+        let disabled = self.take(&["disabled"]);
+        let enabled = self.take(&["enabled"]);
         if !matches!((&disabled, &enabled), (Value::Null | Value::Bool(_), Value::Null | Value::Bool(_))) {
             return Err("disabled and enabled are true or false".to_owned());
         }

@@ -105,7 +105,8 @@ pub(crate) enum Framework {
 impl Compliance {
     /// `yes` skips the question before a profile is applied.
     pub(crate) async fn run(self, ctx: &Context, yes: bool) -> Result<(), Failure> {
-        let (tenant_id, client) = (ctx.tenant(), || ctx.client().map(|client| client.compliance()));
+        let tenant_id = ctx.tenant();
+        let client = || ctx.client().map(|client| client.compliance());
         let settings = match self {
             Self::Status(status) => return status.run(ctx, false).await,
             Self::Check(status) => return status.run(ctx, true).await,
@@ -152,7 +153,8 @@ impl Status {
         } else {
             client.get_compliance_status(request).await
         };
-        let (status, console) = (answer?.into_inner(), ctx.console);
+        let status = answer?.into_inner();
+        let console = ctx.console;
         let shown = render::to_json("ComplianceStatus", &status)?;
         if console.format == Format::Json {
             return console.value(&shown);
@@ -187,7 +189,8 @@ impl Status {
 }
 
 async fn apply(ctx: &Context, name: String, dry_run: bool, yes: bool) -> Result<(), Failure> {
-    let (mut client, console) = (ctx.client()?.compliance(), ctx.console);
+    let mut client = ctx.client()?.compliance();
+    let console = ctx.console;
     let request =
         |dry_run| v1::ApplyComplianceProfileRequest { tenant_id: ctx.tenant(), name: name.clone(), dry_run };
     if console.format == Format::Json {
@@ -210,7 +213,8 @@ async fn apply(ctx: &Context, name: String, dry_run: bool, yes: bool) -> Result<
 
 impl Framework {
     async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (tenant_id, mut client) = (ctx.tenant(), ctx.client()?.compliance());
+        let tenant_id = ctx.tenant();
+        let mut client = ctx.client()?.compliance();
         match self {
             Self::List => {
                 let answer = client

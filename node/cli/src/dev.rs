@@ -79,7 +79,8 @@ impl Bridged {
         let options = servers.usable.into_iter().map(|server| server.options);
         let bridge = Bridge::start(options, runtime).await.map_err(Error::from)?;
         let handle = bridge.handle();
-        let (offered, mut status) = (handle.offered().len(), handle.status());
+        let offered = handle.offered().len();
+        let mut status = handle.status();
         let task = AbortOnDropHandle::new(tokio::spawn(Box::pin(bridge.run())));
         let answered = status.wait_for(|status| status.fulfilled.len() + status.rejected.len() >= offered);
         if !timeout(BRIDGE_TIMEOUT, answered).await.is_ok_and(|answered| answered.is_ok()) {
@@ -167,8 +168,8 @@ impl Dev {
         let serving = Box::pin(async {
             let _stops = stop_node.drop_guard();
             let preparing = async {
-                let (ground, endpoint) =
-                    (tenant::prepare(&administrator, &pki).await?, url(addresses.grpc.port()));
+                let ground = tenant::prepare(&administrator, &pki).await?;
+                let endpoint = url(addresses.grpc.port());
                 let bridged = match servers {
                     Some(servers) => {
                         Some(Box::pin(Bridged::start(ctx, &administrator, &pki, &endpoint, servers)).await?)
@@ -207,8 +208,10 @@ impl Dev {
         ground: &Ground,
         onboarded: Option<&Onboarded>,
     ) -> Result<(), Failure> {
-        let (endpoint, rest) = (url(addresses.grpc.port()), url(addresses.https.port()));
-        let (certificate, key) = (&ground.runtime.certificate, &ground.runtime.key);
+        let endpoint = url(addresses.grpc.port());
+        let rest = url(addresses.https.port());
+        let certificate = &ground.runtime.certificate;
+        let key = &ground.runtime.key;
         let agent_key = onboarded.and_then(|onboarded| onboarded.api_key.as_deref());
         let snippet = agent_key.map(|key| setup::snippet(&rest, ca, key)).transpose()?;
         let console = format!("{rest}/console/#/login?token={}", ground.console_token);

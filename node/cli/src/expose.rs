@@ -27,7 +27,8 @@ fn argument(text: &str) -> Result<v1::PolicyVisible, String> {
 impl Expose {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let mut catalog = ctx.client()?.catalog();
-        let ((name, version), argument) = (self.contract.optional()?, self.argument);
+        let (name, version) = self.contract.optional()?;
+        let argument = self.argument;
         let request = v1::GetContractRequest { tenant_id: ctx.tenant(), name, version, allow_draft: true };
         let before = catalog.get_contract(request).await?.into_inner();
         let mut draft = draft_of(&before);
@@ -40,7 +41,8 @@ impl Expose {
                 "name another with --argument POINTER=TYPE",
             ));
         }
-        let (tenant_id, from) = (&before.owner_tenant_id, exposed.version());
+        let tenant_id = &before.owner_tenant_id;
+        let from = exposed.version();
         for step in 1..=MAX_TAKEN {
             draft.version = format!("{}.{}.{}", from.major, from.minor, from.patch.saturating_add(step));
             let request = v1::CreateContractRequest {

@@ -82,7 +82,8 @@ fn timeout_ms(text: &str) -> Result<u32, String> {
 
 impl Import {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (tenant_id, client) = (ctx.tenant(), ctx.client()?);
+        let tenant_id = ctx.tenant();
+        let client = ctx.client()?;
         let (mut answer, activates) = match self {
             Self::Adm { file, drafts: Drafts { version, offered_to, activate } } => {
                 let manifest_json = file::text(&file)?.into_bytes();
@@ -99,7 +100,8 @@ impl Import {
                 server,
                 ..
             } => {
-                let (tenant_id, timeout_ms) = (tenant_id.clone(), timeout.unwrap_or_default());
+                let tenant_id = tenant_id.clone();
+                let timeout_ms = timeout.unwrap_or_default();
                 let request = v1::ImportMcpRequest {
                     tenant_id,
                     version,

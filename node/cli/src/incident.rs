@@ -55,7 +55,8 @@ pub(crate) enum Incident {
 
 impl Incident {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (tenant_id, mut threats) = (ctx.tenant(), ctx.client()?.threats());
+        let tenant_id = ctx.tenant();
+        let mut threats = ctx.client()?.threats();
         match self {
             Self::List { all, page } => {
                 let request = v1::ListIncidentsRequest { tenant_id, include_closed: all, page: page.into() };

@@ -56,7 +56,8 @@ impl Join {
         let certificate_request = key.request(&self.name).map_err(unusable)?;
         let request = JoinClusterRequest { join_token, node: self.name.clone(), certificate_request };
         let answer = client.cluster().join_cluster(request).await?.into_inner();
-        let (identity, serial) = (answer.identity.clone(), answer.serial.clone());
+        let identity = answer.identity.clone();
+        let serial = answer.serial.clone();
         let wanted = NewNode {
             name: self.name,
             grpc: self.listen.grpc,

@@ -49,15 +49,16 @@ impl Keep {
         };
         let file = self.dir.join(CERTIFICATE);
         let open = async || {
-            let (entropy, now) = (Entropy::from_system(), SystemClock.now());
+            let entropy = Entropy::from_system();
+            let now = SystemClock.now();
             OwnCertificate::open(Arc::clone(&issuer), wanted.clone(), &file, entropy, now).await
         };
         let mut own = pki::patiently(open).await.map_err(|failure| {
             let message = format!("there is no certificate from {}: {failure}", issuer.name());
             Failure::local(message, "docs/operations/pki.md has what the issuer needs")
         })?;
-        let (mut terminate, mut interrupt) =
-            (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+        let mut terminate = signal(SignalKind::terminate())?;
+        let mut interrupt = signal(SignalKind::interrupt())?;
         ctx.console.value(&json!({
             "certificate": file,
             "identity": self.identity,

@@ -123,7 +123,8 @@ impl Pki {
     /// Does what the development authority does, in its folder.
     fn by_the_authority(self, ctx: &Context) -> Result<(), Failure> {
         let folder = config::load(ctx, Vec::new())?.authority();
-        let (now, entropy) = (SystemClock.now(), Entropy::from_system());
+        let now = SystemClock.now();
+        let entropy = Entropy::from_system();
         let authority = Authority::open(&folder, &entropy).map_err(explain)?;
         match self {
             Self::Issue { name, runtime, zone, days, out } => {

@@ -170,7 +170,8 @@ impl VerifyAnchors {
             .get_platform_log(v1::GetPlatformLogRequest { tenant_id: ctx.tenant() })
             .await?;
         let newest = self.trusted.open(&newest.get_ref().checkpoint).map_err(|why| bad(&why))?;
-        let (mut anchors, mut shown) = (0, Vec::new());
+        let mut anchors = 0;
+        let mut shown = Vec::new();
         for (origin, mut of_log) in logs {
             of_log.sort_by_key(|anchor| anchor.head.size);
             let last = of_log.last().map_or(0, |anchor| anchor.head.size);
@@ -237,7 +238,8 @@ impl VerifyAnchors {
         anchor: &Anchored,
         next: &Checkpoint,
     ) -> Result<(), Failure> {
-        let (from, to) = (&anchor.head, next);
+        let from = &anchor.head;
+        let to = next;
         if from.size > to.size {
             let why = format!("it has {} leaves, the platform log only {}", from.size, to.size);
             return Err(misfit(&anchor.name, &why));

@@ -184,7 +184,8 @@ impl Consistency {
         };
         let answer = ctx.client()?.audit().get_consistency_proof(request).await?;
         let proof = answer.get_ref();
-        let (from, to) = (hash(&proof.from_root)?, hash(&proof.to_root)?);
+        let from = hash(&proof.from_root)?;
+        let to = hash(&proof.to_root)?;
         if !is_consistent((proof.from_size, &from), (proof.to_size, &to), &hashes(&proof.proof)?) {
             return Err(bad("the proof does not show that one tree is a prefix of the other"));
         }

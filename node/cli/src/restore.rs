@@ -66,11 +66,13 @@ impl Restore {
         let wanted = Wanted { at: self.at, scope, into: &into, options: config.store.lmdb_options() };
         let started = Instant::now();
         let mut bar = progress::Steps::default();
-        let (clock, entropy) = (Arc::new(SystemClock), Entropy::from_system());
+        let clock = Arc::new(SystemClock);
+        let entropy = Entropy::from_system();
         let outcome = restore(&place, wanted, clock, &entropy, &mut |step| bar.show(step)).await;
         bar.finish();
         let outcome = outcome?;
-        let (restored, took) = (&outcome.restored, started.elapsed());
+        let restored = &outcome.restored;
+        let took = started.elapsed();
         ctx.console.value(&json!({
             "restored": into,
             "scope": name_of(scope),
@@ -109,14 +111,16 @@ impl Restore {
         let provider = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
         let started = Instant::now();
         let mut bar = progress::Steps::default();
-        let (clock, entropy) = (Arc::new(SystemClock), Entropy::from_system());
+        let clock = Arc::new(SystemClock);
+        let entropy = Entropy::from_system();
         let restored =
             restore_fdb(&settings, (self.at, scope), &to, provider, clock, &entropy, &mut |step| {
                 bar.show(step)
             })
             .await;
         bar.finish();
-        let (outcome, took) = (restored?, started.elapsed());
+        let outcome = restored?;
+        let took = started.elapsed();
         ctx.console.value(&json!({
             "restored": to.cluster_file,
             "prefix": to.prefix,

@@ -170,7 +170,8 @@ async fn logs(ctx: &Context, runtime_id: Option<String>, follow: bool) -> Result
         resources: runtime_id.into_iter().collect(),
         ..v1::AuditFilter::default()
     };
-    let (tenant_id, filter) = (ctx.tenant(), Some(filter));
+    let tenant_id = ctx.tenant();
+    let filter = Some(filter);
     if follow {
         let request = v1::FollowEventsRequest { tenant_id, filter, ..Default::default() };
         return audit::follow(ctx, request, EVENTS).await;
@@ -220,8 +221,8 @@ impl Mcp {
         }
         let bridge = Bridge::start_traced(servers, runtime, tracer).await.map_err(aesp_proto::Error::from)?;
         let handle = bridge.handle();
-        let (mut terminate, mut interrupt) =
-            (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+        let mut terminate = signal(SignalKind::terminate())?;
+        let mut interrupt = signal(SignalKind::interrupt())?;
         tokio::spawn(async move {
             tokio::select! {
                 _ = terminate.recv() => {}

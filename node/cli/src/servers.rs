@@ -193,7 +193,8 @@ impl ServerFlags {
         let may_ask = Asking::abilities(&self.may_ask);
         let mut options = match &self.url {
             Some(url) => {
-                let (mut references, mut known) = (BTreeMap::new(), BTreeMap::new());
+                let mut references = BTreeMap::new();
+                let mut known = BTreeMap::new();
                 for (name, value) in self.header.iter().cloned() {
                     match value.parse::<SecretRef>() {
                         Ok(reference) => drop(references.insert(name, reference)),
@@ -201,8 +202,9 @@ impl ServerFlags {
                     }
                 }
                 let mut endpoint = McpEndpoint::new(url).map_err(Error::from)?;
-                (endpoint.ca, endpoint.headers, endpoint.may_ask) =
-                    (self.server_ca.clone(), late(references, known), may_ask);
+                endpoint.ca = self.server_ca.clone();
+                endpoint.headers = late(references, known);
+                endpoint.may_ask = may_ask;
                 BridgeOptions::new(endpoint)
             }
             None => BridgeOptions::new(McpCommand {

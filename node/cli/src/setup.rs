@@ -55,7 +55,8 @@ pub(super) struct Onboarded {
 
 impl Setup {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (servers, client) = (Servers::read(&self.servers)?, ctx.client()?);
+        let servers = Servers::read(&self.servers)?;
+        let client = ctx.client()?;
         let tenant = ctx.profile.tenant.clone().unwrap_or_else(|| "default".to_owned());
         let is_new_tenant = !has_tenant(&client, &tenant).await?;
         if is_new_tenant {
@@ -90,7 +91,8 @@ impl Setup {
                 "{tools} contracts are active in the tenant `{tenant}`. For the MCP client; {key}:\n"
             ))?;
             ctx.console.line(&format!("{snippet:#}"))?;
-            let (dir, file) = (self.dir.display(), self.servers.display());
+            let dir = self.dir.display();
+            let file = self.servers.display();
             ctx.console.note(&format!(
                 "\nNext, to run the servers:  aesp runtime mcp --enrolled {dir} --file {file}"
             ))?;

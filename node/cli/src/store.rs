@@ -271,7 +271,8 @@ async fn import_tenant(
             Ok(())
         })
     };
-    let (clock, entropy): (Arc<dyn Clock>, _) = (Arc::new(SystemClock), Entropy::from_system());
+    let clock: Arc<dyn Clock> = Arc::new(SystemClock);
+    let entropy = Entropy::from_system();
     let at = (clock, &entropy);
     let imported = logical::import_tenant(&mut input, (&store, &*key), at, PATIENCE, adopt, told).await;
     bar.finish_and_clear();

@@ -152,7 +152,9 @@ fn what_makes_no_sense_is_refused() {
 
 /// Splits a line as a shell does: at spaces outside of quotes, up to a comment, another command or a file.
 fn words(line: &str) -> Vec<String> {
-    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut words = Vec::new();
+    let mut word = None::<String>;
+    let mut quote = None;
     for letter in line.chars() {
         match (quote, letter) {
             (Some(open), letter) if letter == open => quote = None,
@@ -181,7 +183,8 @@ fn shown(page: &str) -> Vec<String> {
 #[test]
 fn the_documentation_shows_commands_that_there_are() {
     let folder = std::path::Path::new(env!("AESP_REPOSITORY")).join("docs");
-    let (mut seen, mut wrong) = (0, Vec::new());
+    let mut seen = 0;
+    let mut wrong = Vec::new();
     let readers = ["getting-started", "guides", "operations", "reference"];
     for entry in readers.iter().flat_map(|reader| std::fs::read_dir(folder.join(reader)).unwrap()) {
         let path = entry.unwrap().path();

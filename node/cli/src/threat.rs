@@ -45,7 +45,8 @@ pub(crate) enum Threat {
 
 impl Threat {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (tenant_id, mut threats) = (ctx.tenant(), ctx.client()?.threats());
+        let tenant_id = ctx.tenant();
+        let mut threats = ctx.client()?.threats();
         match self {
             Self::Status => {
                 let status =

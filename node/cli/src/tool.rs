@@ -182,7 +182,8 @@ impl Tool {
                 return ctx.console.value(&markdown(&contract).into());
             }
             Self::Usage { tool, since, until } => {
-                let (start_ms, end_ms) = (since.unwrap_or_default(), until.unwrap_or_default());
+                let start_ms = since.unwrap_or_default();
+                let end_ms = until.unwrap_or_default();
                 let request = v1::GetToolUsageRequest { tenant_id, tool, start_ms, end_ms };
                 let answer = catalog.get_tool_usage(request).await?;
                 return ctx.show_list("GetToolUsageResponse", answer, "tools", USAGE);

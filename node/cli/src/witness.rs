@@ -115,8 +115,8 @@ impl Witness {
                 let https = bound.address()?;
                 tracing::info!(witness = name, %https, "listening");
                 let stop = CancellationToken::new();
-                let (mut terminate, mut interrupt) =
-                    (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+                let mut terminate = signal(SignalKind::terminate())?;
+                let mut interrupt = signal(SignalKind::interrupt())?;
                 let told = stop.clone();
                 tokio::spawn(async move {
                     tokio::select! {

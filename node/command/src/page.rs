@@ -26,7 +26,8 @@ impl From<Page> for Option<v1::Page> {
 pub async fn all<T>(
     mut fetch: impl AsyncFnMut(Option<v1::Page>) -> Result<(Vec<T>, String), Failure>,
 ) -> Result<Vec<T>, Failure> {
-    let (mut items, mut cursor) = (Vec::new(), String::new());
+    let mut items = Vec::new();
+    let mut cursor = String::new();
     loop {
         let (page, next) = fetch(Some(v1::Page { limit: 1_000, cursor })).await?;
         items.extend(page);

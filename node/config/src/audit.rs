@@ -100,7 +100,8 @@ impl Check<'_> {
                 return self.invalid(&key("key"), &witness.key, "a key that no other witness has");
             }
         }
-        let (quorum, witnesses) = (audit.witness_quorum as usize, audit.witness.len());
+        let quorum = audit.witness_quorum as usize;
+        let witnesses = audit.witness.len();
         if quorum > witnesses || (quorum == 0 && witnesses > 0) {
             let expected = "1 up to the number of witnesses, and 0 without any";
             return self.invalid("audit.witness_quorum", quorum.to_string(), expected);

@@ -9,7 +9,8 @@ impl Config {
     /// # Errors
     /// If credentials are given by reference, and a file of the key managers' configuration can't be used.
     pub fn backup_settings(&self) -> Result<Settings, aesp_storage::Error> {
-        let (backup, audit_archive) = (self.backup.clone(), self.audit.archive.clone());
+        let backup = self.backup.clone();
+        let audit_archive = self.audit.archive.clone();
         let by_reference = backup.as_ref().is_some_and(|section| section.credentials.is_some())
             || audit_archive.as_ref().is_some_and(|section| section.credentials.is_some());
         let secrets = if by_reference { self.keys.secrets()? } else { Secrets::new(Vec::new()) };

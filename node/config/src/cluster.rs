@@ -57,7 +57,8 @@ impl Cluster {
     pub fn tls(&self, clients: &Tls) -> Tls {
         let mut tls = clients.clone();
         if let (Some(certificate), Some(key)) = (&self.certificate, &self.key) {
-            (tls.certificate, tls.key) = (certificate.clone(), key.clone());
+            tls.certificate = certificate.clone();
+            tls.key = key.clone();
         }
         tls
     }

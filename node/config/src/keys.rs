@@ -90,7 +90,9 @@ impl Keys {
     /// Returns the files without which the provider can't be used, each with its key in the configuration.
     #[must_use]
     pub fn files(&self) -> Vec<(&'static str, PathBuf)> {
-        let (vault, azure, pkcs11) = (self.vault.as_ref(), self.azure.as_ref(), self.pkcs11.as_ref());
+        let vault = self.vault.as_ref();
+        let azure = self.azure.as_ref();
+        let pkcs11 = self.pkcs11.as_ref();
         let all = match self.provider {
             KeysProvider::File => vec![("keys.master_key_file", Some(self.master_key_file.clone()))],
             KeysProvider::Vault => vault.map(files_of_vault).unwrap_or_default(),

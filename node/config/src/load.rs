@@ -136,8 +136,8 @@ pub fn typed(key: &str, text: &str) -> Value {
     let audit = Audit { archive: Some(AuditArchive::default()), ..Audit::default() };
     let vault = aesp_pki::VaultPki { access: Some(VaultConfig::default()), ..Default::default() };
     let pki = aesp_pki::Config { vault, ..Default::default() };
-    let (cluster, telemetry) =
-        (Some(Cluster::default()), Telemetry { sample_ratio: Some(0.0), ..Telemetry::default() });
+    let cluster = Some(Cluster::default());
+    let telemetry = Telemetry { sample_ratio: Some(0.0), ..Telemetry::default() };
     let full = Config { cluster, backup, keys, audit, pki, telemetry, ..Config::default() };
     let template = Figment::from(Serialized::defaults(full));
     match template.find_value(key) {

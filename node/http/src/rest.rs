@@ -116,12 +116,14 @@ impl Rest {
         body: &[u8],
     ) -> Response {
         let fresh_key = Id::<kind::Request>::random(&self.front.handles.entropy).to_string();
-        let (query, headers) = (parts.uri.query(), &parts.headers);
+        let query = parts.uri.query();
+        let headers = &parts.headers;
         let message = match self.api.message(found, &Asked { query, headers, body, fresh_key: &fresh_key }) {
             Ok(message) => message,
             Err(refusal) => return refused(refusal, &parts.method),
         };
-        let (path, output) = (found.route.grpc_path(), found.route.output());
+        let path = found.route.grpc_path();
+        let output = found.route.output();
         let answer = if let Some(caller) = caller.filter(|_| path == INVOKE) {
             Box::pin(self.invoke(HttpCaller { caller, services }, &message, output))
                 .await
@@ -130,7 +132,8 @@ impl Rest {
             // What the Host says is as long as it is.
             let mut services = Grpc::new(services).max_decoding_message_size(usize::MAX);
             let Ok(()) = services.ready().await;
-            let (request, codec) = (tonic::Request::new(message), Dynamic(output));
+            let request = tonic::Request::new(message);
+            let codec = Dynamic(output);
             if found.route.is_stream() {
                 return match services.server_streaming(request, path, codec).await {
                     Ok(answers) => self.events(answers.into_inner()),

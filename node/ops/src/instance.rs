@@ -22,7 +22,8 @@ impl Instance {
     /// # Errors
     /// If a process runs this node on the same gRPC address.
     pub fn claim(config: &Config) -> Result<Self, Error> {
-        let (name, address) = (&config.node.name, config.listen.grpc);
+        let name = &config.node.name;
+        let address = config.listen.grpc;
         let mut options = OpenOptions::new();
         options.read(true).write(true).create(true).truncate(false).mode(0o600);
         let Ok(mut file) = options.open(config.node.data_dir.join(format!("{name}.lock"))) else {

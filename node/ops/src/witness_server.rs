@@ -96,7 +96,8 @@ impl Bound {
     /// Serves until `stop`; then returns when the running requests have been answered.
     pub async fn serve(self, stop: CancellationToken) {
         let Self { listener, acceptor, router } = self;
-        let (open, limit) = (TaskTracker::new(), Arc::new(Semaphore::new(CONNECTIONS)));
+        let open = TaskTracker::new();
+        let limit = Arc::new(Semaphore::new(CONNECTIONS));
         while let Some(accepted) = stop.run_until_cancelled(listener.accept()).await {
             let Ok((socket, _)) = accepted else {
                 sleep(EXHAUSTED).await;
@@ -104,7 +105,9 @@ impl Bound {
             };
             // Above the limit a connection is closed at once.
             let Ok(permit) = Arc::clone(&limit).try_acquire_owned() else { continue };
-            let (acceptor, router, stop) = (acceptor.clone(), router.clone(), stop.clone());
+            let acceptor = acceptor.clone();
+            let router = router.clone();
+            let stop = stop.clone();
             open.spawn(async move {
                 connection(socket, acceptor, router, stop).await;
                 drop(permit);

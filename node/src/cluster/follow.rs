@@ -24,7 +24,8 @@ pub(super) struct Follow {
 
 impl Follow {
     pub(super) fn start(self, jobs: &Jobs) {
-        let (seen, follow) = (self.stamps(), Arc::new(self));
+        let seen = self.stamps();
+        let follow = Arc::new(self);
         jobs.start(Schedule::new("peer-tls-reload", INTERVAL), move || {
             ReloadJob(Arc::clone(&follow), seen.clone())
         });
@@ -72,7 +73,8 @@ struct ReloadJob(Arc<Follow>, (tls::Stamps, tls::Stamps));
 #[async_trait]
 impl Job for ReloadJob {
     async fn run(&mut self) -> Result<(), JobError> {
-        let (follow, seen) = (Arc::clone(&self.0), self.1.clone());
+        let follow = Arc::clone(&self.0);
+        let seen = self.1.clone();
         self.1 = tokio::task::spawn_blocking(move || follow.step(&seen)).await?;
         Ok(())
     }

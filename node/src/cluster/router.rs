@@ -69,7 +69,8 @@ impl PeerService for Router {
             return self.runtimes.peer_up(peer);
         }
         // The first link can be there before the node knows that it has links.
-        let (runtimes, others) = (self.runtimes.clone(), self.others.clone());
+        let runtimes = self.runtimes.clone();
+        let others = self.others.clone();
         tokio::spawn(async move {
             while others.peers().is_none() {
                 tokio::task::yield_now().await;

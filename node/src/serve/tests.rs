@@ -85,7 +85,9 @@ async fn start() -> Running {
     authority.issue(&subject, "server", folder.path(), now, DAY).unwrap();
     let mut config = Config::default();
     let free = SocketAddr::from(([127, 0, 0, 1], 0));
-    (config.listen.grpc, config.listen.https, config.listen.metrics) = (free, free, free);
+    config.listen.grpc = free;
+    config.listen.https = free;
+    config.listen.metrics = free;
     config.tls.certificate = folder.path().join("server.pem");
     config.tls.key = folder.path().join("server.key");
     config.tls.client_ca = folder.path().join("ca.pem");
@@ -151,7 +153,8 @@ async fn probe(running: &Running, path: &str) -> String {
 }
 
 async fn channel(running: &Running) -> tonic::transport::Channel {
-    let (ca, address) = (running.folder.path().join("ca.pem"), running.addresses.grpc);
+    let ca = running.folder.path().join("ca.pem");
+    let address = running.addresses.grpc;
     let connector = tower::service_fn(move |_| {
         let ca = ca.clone();
         async move { tls(&ca, address, b"h2").await.map(TokioIo::new) }

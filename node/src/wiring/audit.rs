@@ -26,7 +26,8 @@ pub(super) async fn start(
 ) -> anyhow::Result<(AuditHandles, Vec<Arc<dyn Follower>>)> {
     let searches = aesp_search::Metrics::new(&node.registry)?;
     let index = Index::new(node.store.clone(), searches.clone());
-    let (sinks, alerts) = (sinks(node, config).await?, alerts(node, config)?);
+    let sinks = sinks(node, config).await?;
+    let alerts = alerts(node, config)?;
     let consumers: Vec<Arc<dyn Follower>> = vec![
         Arc::new(sealer(node, config).await?),
         Arc::new(index.clone()),

@@ -38,7 +38,8 @@ pub(super) async fn start(node: &Foundation, config: &Config, intel: Intel) -> a
     let tokens = load_tokens(store, config, &**clock, entropy).await.context("no signing key")?;
     let views = Views::start(store.clone()).await.context("the platform's permissions can't be loaded")?;
     let (tenants, sessions) = tenants_and_sessions(node).await?;
-    let (late, lease) = (Arc::new(Late::default()), node.cluster.lease());
+    let late = Arc::new(Late::default());
+    let lease = node.cluster.lease();
     let runtimes = Runtimes::start(aesp_runtime::Wiring {
         directory: Arc::new(ViewDirectory(views.clone())),
         admission: Arc::new(RuntimeQuota { views: views.clone(), tenants: tenants.clone() }),
@@ -129,8 +130,10 @@ fn costs(node: &Foundation, sessions: &Sessions) -> anyhow::Result<Costs> {
             }
         })
     });
-    let (store, recorder, clock, entropy) =
-        (node.store.clone(), node.recorder.clone(), Arc::clone(&node.clock), node.entropy.clone());
+    let store = node.store.clone();
+    let recorder = node.recorder.clone();
+    let clock = Arc::clone(&node.clock);
+    let entropy = node.entropy.clone();
     let costs = Costs::new(
         aesp_cost::Wiring { store, recorder, clock, entropy, node: node.cluster.own(), recall },
         &node.registry,
@@ -151,7 +154,8 @@ fn session_exists(
 fn tracing(node: &Foundation, config: &Config) -> anyhow::Result<(Tracer, Option<Arc<Exporter>>)> {
     let telemetry = &config.telemetry;
     let Some(address) = &telemetry.otlp_endpoint else { return Ok((Tracer::default(), None)) };
-    let (entropy, clock) = (node.entropy.clone(), Arc::clone(&node.clock));
+    let entropy = node.entropy.clone();
+    let clock = Arc::clone(&node.clock);
     let tracer = Tracer::new("aesp", &config.node.name, telemetry.sample_ratio(), entropy, clock);
     let secret = LateSecret::new(node.secrets.clone(), telemetry.otlp_secret.clone());
     let collector = (address.as_str(), telemetry.otlp_ca.clone(), secret);

@@ -29,8 +29,8 @@ pub(super) fn build(
 ) -> anyhow::Result<Endpoints> {
     let Components { base, calls, .. } = components;
     let message_bytes = config.limits.message_bytes as usize;
-    let (handles, metrics) =
-        (forward::Handles::from(components), forward::Metrics::register(&node.registry)?);
+    let handles = forward::Handles::from(components);
+    let metrics = forward::Metrics::register(&node.registry)?;
     let forward = Forward::new(handles.clone(), metrics.clone(), message_bytes);
     let guard = Guard::new(&handles, forward.clone(), Possessions::new(config, Arc::clone(&node.clock)));
     let grpc = services::routes(components, message_bytes).into_axum_router().layer(guard.clone());

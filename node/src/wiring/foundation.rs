@@ -44,9 +44,11 @@ impl Foundation {
         build: &Build,
         prepared: &Prepared,
     ) -> anyhow::Result<(Self, Writers)> {
-        let (registry, clock) = (prepared.registry.clone(), Arc::clone(&prepared.clock));
-        let (entropy, closing, secrets) =
-            (Entropy::from_system(), CancellationToken::new(), config.keys.secrets()?);
+        let registry = prepared.registry.clone();
+        let clock = Arc::clone(&prepared.clock);
+        let entropy = Entropy::from_system();
+        let closing = CancellationToken::new();
+        let secrets = config.keys.secrets()?;
         let root =
             Supervisor::root("node", build.supervision(aesp_supervision::Metrics::new(&registry)?)).await?;
         let jobs = Jobs::new(root.clone(), &registry, Arc::clone(&clock), closing.clone())?;
@@ -67,7 +69,8 @@ impl Foundation {
         if joined.is_err() {
             drop(timeout(RECORD_TIMEOUT, events.outbox.flush()).await);
         }
-        let (cluster, others) = (joined?, Others::default());
+        let cluster = joined?;
+        let others = Others::default();
         Ok((
             Self {
                 store,

@@ -42,8 +42,10 @@ pub(super) fn start(
         receivers: config.alerts.receivers.clone(),
         clock: Arc::clone(&node.clock),
     });
-    let (store, recorder, entropy, ownership) =
-        (node.store.clone(), node.recorder.clone(), node.entropy.clone(), node.cluster.ownership());
+    let store = node.store.clone();
+    let recorder = node.recorder.clone();
+    let entropy = node.entropy.clone();
+    let ownership = node.cluster.ownership();
     let handles = (store.clone(), recorder.clone(), Arc::clone(&node.clock), entropy.clone());
     let responder = Responder::start(handles, host.clone(), &node.jobs, &ownership);
     let places = config.threat.places.as_deref().map(Places::open).transpose().context("threat.places")?;

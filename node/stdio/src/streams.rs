@@ -29,7 +29,8 @@ const FLUSH: Duration = Duration::from_secs(2);
 pub async fn serve(endpoint: Endpoint) -> io::Result<()> {
     let (output, lines) = mpsc::channel(QUEUE);
     let mut relay = Relay::new(endpoint, output);
-    let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
     let mut writing = tokio::spawn(write(lines));
     let writes = tokio::select! {
         () = Box::pin(relay.run(read())) => true,

@@ -159,8 +159,8 @@ fn the_check_passes_only_what_can_start() {
     }
     assert!(!folder.path().join("stoer").exists());
 
-    let (key, saved) =
-        (fs::read(folder.path().join("aesp-data/master.key")).unwrap(), folder.path().join("saved.key"));
+    let key = fs::read(folder.path().join("aesp-data/master.key")).unwrap();
+    let saved = folder.path().join("saved.key");
     let check = || with("AESP_KEYS__MASTER_KEY_FILE", "saved.key", "config check");
     assert!(check().2.contains("can't be opened"));
     for (content, code) in [(vec![7; 32], 1), ([&key[..], b"\n"].concat(), 0)] {

@@ -34,7 +34,8 @@ impl Deciding {
         let world = World::new().await;
         let tenant = world.tenant().await.parse().unwrap();
         let by = Arc::new(Mutex::new(Vec::new()));
-        let (views, decided) = (world.node.base.views.clone(), Arc::clone(&by));
+        let views = world.node.base.views.clone();
+        let decided = Arc::clone(&by);
         let services = Router::new().fallback(move || async move {
             decided.lock().unwrap().push(views.peek(tenant).unwrap().rights().tenant);
         });

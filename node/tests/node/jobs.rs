@@ -26,7 +26,8 @@ async fn each_job_panics_once_and_works_again() {
         }),
     });
     let world = World::with(&build, 60_000).await;
-    let (jobs, clock) = (&world.host.jobs, &world.node.base.clock);
+    let jobs = &world.host.jobs;
+    let clock = &world.node.base.clock;
     let names: Vec<_> = jobs.status().iter().map(|job| job.name).collect();
     assert!(
         names.len() > 20 && names.contains(&"certificate-renewal") && names.contains(&"review-expiry"),

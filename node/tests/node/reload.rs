@@ -23,7 +23,8 @@ fn a_reload_that_outlasts_the_lease_pauses_only_its_tenant() {
 async fn reload_slowly() {
     let world = World::with(&Build::shipped(), 4_000).await;
     let tenant: TenantId = world.tenant().await.parse().unwrap();
-    let (views, cluster) = (&world.node.base.views, &world.node.node.cluster);
+    let views = &world.node.base.views;
+    let cluster = &world.node.node.cluster;
     let before = views.get(tenant).await.unwrap().revision;
 
     // Policies are compiled on the blocking pool, whose one thread is taken until `slow` is dropped.

@@ -127,7 +127,8 @@ impl Engine for Trap {
     }
 
     fn watch(&self, key: &[u8]) -> Watch {
-        let (watch, deaf) = (self.inner.watch(key), Arc::clone(&self.deaf));
+        let watch = self.inner.watch(key);
+        let deaf = Arc::clone(&self.deaf);
         Box::pin(async move {
             let fired = watch.await;
             if deaf.load(Ordering::SeqCst) {

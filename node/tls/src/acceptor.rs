@@ -82,7 +82,8 @@ impl Acceptor {
 
     #[expect(clippy::disallowed_methods, reason = "one handshake")]
     async fn accept(&self, listener: TcpListener, accepted: &mpsc::Sender<io::Result<Connection>>) {
-        let (rates, spare) = (Arc::new(Mutex::new(Rates::default())), Arc::new(Semaphore::new(SPARE)));
+        let rates = Arc::new(Mutex::new(Rates::default()));
+        let spare = Arc::new(Semaphore::new(SPARE));
         loop {
             let (socket, remote) = match listener.accept().await {
                 Ok(connection) => connection,
@@ -103,7 +104,9 @@ impl Acceptor {
                 self.refuse(remote, CONNECTION_LIMIT);
                 continue;
             };
-            let (acceptor, accepted, rates) = (self.clone(), accepted.clone(), rates.clone());
+            let acceptor = self.clone();
+            let accepted = accepted.clone();
+            let rates = rates.clone();
             tokio::spawn(async move {
                 if let Some(connection) = acceptor.open(socket, remote, slot, &rates).await {
                     // Dropped when the server has stopped taking connections.

@@ -32,7 +32,8 @@ fn address(entry: &[u8]) -> Option<IpAddr> {
 /// The fuzz target: nothing that a client sends changes the address that a proxy appended.
 #[cfg(any(test, fuzzing))]
 pub(crate) fn fuzz(bytes: &[u8]) {
-    let (proxy, appended) = (IpAddr::from([10, 0, 0, 1]), IpAddr::from([192, 0, 2, 1]));
+    let proxy = IpAddr::from([10, 0, 0, 1]);
+    let appended = IpAddr::from([192, 0, 2, 1]);
     let line = [bytes, b", 192.0.2.1"].concat();
     assert_eq!(client(proxy, line.split(|byte| *byte == b'\n'), |address| address == proxy), appended);
     let first = client(proxy, bytes.split(|byte| *byte == b'\n'), |_| true);

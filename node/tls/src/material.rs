@@ -57,7 +57,8 @@ impl Material {
                 },
             )
         };
-        let (grpc, https) = (build(&[b"h2"])?, build(&[b"h2", b"http/1.1"])?);
+        let grpc = build(&[b"h2"])?;
+        let https = build(&[b"h2", b"http/1.1"])?;
         Ok(Self { grpc, https, verifier, named_by: files.identity_from.clone(), not_after })
     }
 }

@@ -132,7 +132,8 @@ mod tests {
 
     #[test]
     fn the_first_kind_of_name_that_is_there_says_who_it_is() {
-        let (spiffe, dns) = (uri("spiffe://x/a"), SanType::DnsName("a.example.com".try_into().unwrap()));
+        let spiffe = uri("spiffe://x/a");
+        let dns = SanType::DnsName("a.example.com".try_into().unwrap());
         let usual = |names| identity(&NamedBy::USUAL, &[(DnType::CommonName, "Ada")], names);
         assert_eq!(usual(vec![dns.clone(), spiffe.clone()]).unwrap(), "spiffe://x/a");
         assert_eq!(usual(vec![dns.clone()]).unwrap(), "a.example.com");

@@ -99,7 +99,8 @@ struct ReloadJob {
 #[async_trait]
 impl Job for ReloadJob {
     async fn run(&mut self) -> Result<(), JobError> {
-        let (watch, asked) = (self.watch.clone(), std::mem::take(&mut self.asked));
+        let watch = self.watch.clone();
+        let asked = std::mem::take(&mut self.asked);
         // It reads files and checks a signature for each connection, which would block a thread that serves.
         self.watch.seen = spawn_blocking(move || watch.step(asked)).await?;
         Ok(())

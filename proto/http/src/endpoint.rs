@@ -25,7 +25,8 @@ impl Endpoint {
     /// Describes a service that speaks TLS 1.3, has a certificate of one of the system's authorities, and asks for no client certificate.
     #[must_use]
     pub fn new(name: impl Into<String>, target: impl Into<String>, timeout: Duration) -> Self {
-        let (name, target) = (name.into(), target.into());
+        let name = name.into();
+        let target = target.into();
         Self { name, target, ca: None, certificate: None, certificate_key: None, tls12: false, timeout }
     }
 

@@ -33,7 +33,8 @@ impl Material {
     pub fn read(endpoint: &Endpoint) -> Result<Self, String> {
         let read = |path: &Option<std::path::PathBuf>| path.as_deref().map(read).transpose();
         let key = read(&endpoint.certificate_key)?.map(Zeroizing::new);
-        let (ca, certificate) = (read(&endpoint.ca)?, read(&endpoint.certificate)?);
+        let ca = read(&endpoint.ca)?;
+        let certificate = read(&endpoint.certificate)?;
         Ok(Self { ca, certificate, key, tls12: endpoint.tls12, plain: endpoint.has_scheme("http") })
     }
 

@@ -110,7 +110,9 @@ pub fn split(
     for shared in ["capabilities", "clientCapabilities", "protocolVersion"] {
         empty[shared] = list[shared].clone();
     }
-    let (mut parts, mut part, mut used) = (Vec::new(), empty.clone(), (0, 0));
+    let mut parts = Vec::new();
+    let mut part = empty.clone();
+    let mut used = (0, 0);
     for one in prompts.into_iter().chain(others).filter(|one| wanted(one)) {
         let field = match one.feature {
             Feature::Tool => "tools",

@@ -81,7 +81,8 @@ impl Listing {
 
     /// Adds what of the summaries belongs into the list until the page is full, and returns how many it has dealt with.
     pub fn fill(&mut self, all: &[ToolSummary]) -> usize {
-        let (revision, none) = (self.revision, ContractTraits::default());
+        let revision = self.revision;
+        let none = ContractTraits::default();
         for (done, one) in all.iter().enumerate() {
             let traits = one.traits.as_ref().unwrap_or(&none);
             let (entries, entry) = match (&mut self.items, traits.uri.contains('{')) {

@@ -54,7 +54,9 @@ pub fn read(
         Ok(text) => (text, "text/plain"),
         Err(_) => (json.to_string(), "application/json"),
     };
-    let (mut contents, mut messages, mut freshness) = (None, None, None);
+    let mut contents = None;
+    let mut messages = None;
+    let mut freshness = None;
     if sought == Sought::Prompt {
         messages = Some(given.messages.map(|all| content::messages(revision, all)).unwrap_or_else(|| {
             raw(&json!([{ "role": "user", "content": { "type": "text", "text": own().0 } }]))

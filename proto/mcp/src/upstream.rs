@@ -227,7 +227,8 @@ impl EventStream {
     /// Starts a stream whose events hold at most `limit` bytes.
     #[must_use]
     pub fn new(limit: usize) -> Self {
-        let (line, name) = (Vec::new(), String::new());
+        let line = Vec::new();
+        let name = String::new();
         Self {
             last_id: None,
             retry_ms: None,

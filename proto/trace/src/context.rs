@@ -68,7 +68,8 @@ mod tests {
 
     #[test]
     fn only_a_well_formed_traceparent_names_a_trace() {
-        let (id, parent) = ("0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331");
+        let id = "0af7651916cd43dd8448eb211c80319c";
+        let parent = "b7ad6b7169203331";
         for good in [format!("00-{id}-{parent}-01"), format!("07-{id}-{parent}-00-more")] {
             assert_eq!(TraceContext::parse(&good).unwrap().traceparent()[2..], good[2..55]);
         }

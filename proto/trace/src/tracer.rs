@@ -73,7 +73,8 @@ impl Tracer {
     /// Starts a span below a sampled parent. It ends when it is dropped.
     #[must_use]
     pub fn span(&self, parent: Option<TraceContext>, kind: SpanKind, name: &str) -> Option<Span> {
-        let (collector, parent) = (self.0.as_ref()?, parent.filter(|parent| parent.is_sampled)?);
+        let collector = self.0.as_ref()?;
+        let parent = parent.filter(|parent| parent.is_sampled)?;
         let now = u64::try_from(collector.clock.now().0).unwrap_or(0).saturating_mul(1_000_000);
         Some(Span::start(Arc::clone(collector), parent, kind, name, (Instant::now(), now)))
     }

@@ -112,7 +112,8 @@ impl Bridge {
         mut runtime: RuntimeBuilder,
         tracer: Tracer,
     ) -> Result<Self, Error> {
-        let (mut begun, mut failed) = (Vec::new(), None);
+        let mut begun = Vec::new();
+        let mut failed = None;
         let names = Names::default();
         let servers: Vec<_> = servers.into_iter().collect();
         let started = join_all(servers.iter().map(|options| Server::introduced(&options.upstream))).await;
@@ -151,7 +152,8 @@ impl Bridge {
         let runtime = runtime.metadata("bridge", "mcp").build()?;
         let supervised = |(number, begun): (usize, Begun)| {
             let Begun { options, server, offered, line, way } = begun;
-            let (handle, names) = (runtime.handle(), names.clone());
+            let handle = runtime.handle();
+            let names = names.clone();
             (Supervisor { number, options, handle, line, way, names, offered }, server)
         };
         let servers = begun.into_iter().enumerate().map(supervised).collect();

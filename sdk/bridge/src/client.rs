@@ -172,7 +172,8 @@ impl Client {
 
     async fn exchange(self: &Arc<Self>, request: Request) -> Answer {
         let Request { method, mut params, arguments, repeated, progress } = request;
-        let (id, revision) = (self.next_id.fetch_add(1, Ordering::Relaxed), self.revision());
+        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
+        let revision = self.revision();
         let mut headers = Vec::new();
         if progress.is_some() {
             params["_meta"]["progressToken"] = id.into();
@@ -215,7 +216,8 @@ impl Client {
 
     /// Answers the server's requests: pings, and through `desk` the questions that it may ask its callers.
     pub(crate) async fn serve(self: Arc<Self>, mut requests: mpsc::Receiver<Asked>, desk: Desk) {
-        let (client, desk) = (&self, &desk);
+        let client = &self;
+        let desk = &desk;
         let answer = |(id, request): Asked| async move {
             let outcome = match &request["method"] {
                 method if method == "ping" => Ok(json!({})),

@@ -79,7 +79,8 @@ impl Confinement {
 /// on gets it back, for whoever is confined gains no privileges.
 #[expect(unsafe_code, reason = "the C library has a number for it, and no function")]
 fn leave_privileges() -> io::Result<()> {
-    let (mut this_thread, nothing) = ([CAPABILITIES, 0], [0_u32; 6]);
+    let mut this_thread = [CAPABILITIES, 0];
+    let nothing = [0_u32; 6];
     // SAFETY: both are as long as this version of the interface has them, and the kernel keeps neither.
     let left = unsafe { libc::syscall(libc::SYS_capset, this_thread.as_mut_ptr(), nothing.as_ptr()) };
     if left == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }

@@ -23,9 +23,12 @@ impl Late {
 
     /// Adds one that is known. It replaces those of its name in any letter case, because headers ignore the case.
     pub(crate) fn with(&self, name: &str, secret: SecretString) -> Self {
-        let (before, name) = (self.0.clone(), name.to_owned());
+        let before = self.0.clone();
+        let name = name.to_owned();
         Self::new(move || {
-            let (before, name, secret) = (before.clone(), name.clone(), secret.clone());
+            let before = before.clone();
+            let name = name.clone();
+            let secret = secret.clone();
             async move {
                 let mut all = match before {
                     Some(read) => read().await?,

@@ -66,7 +66,8 @@ pub(crate) async fn everything(
         "protocolVersion": client.revision(),
         "tools": [],
     });
-    let (mut first_fault, mut listed) = (None, false);
+    let mut first_fault = None;
+    let mut listed = false;
     for (method, member, entries) in futures::future::join_all(answers).await {
         match entries {
             Ok(entries) => {
@@ -92,7 +93,9 @@ struct Named {
 
 async fn pages(client: &Arc<Client>, method: &'static str, member: &str) -> Result<Vec<Value>, Fault> {
     let unreadable = |error: serde_json::Error| Fault::Broken(format!("the answer is not a list: {error}"));
-    let (mut entries, mut params, mut cursors) = (Vec::new(), json!({}), HashSet::new());
+    let mut entries = Vec::new();
+    let mut params = json!({});
+    let mut cursors = HashSet::new();
     loop {
         let page = match client.request(Request::new(method, params)).await {
             // Many servers have resources, and no method for templates.

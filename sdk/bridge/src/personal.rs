@@ -80,7 +80,8 @@ impl Personal {
         shape: &str,
     ) -> Result<End, ToolFailure> {
         let key: Key = Sha256::digest(credential.expose_secret()).into();
-        let (server, program) = (self.held(key)?, self.0.upstream.name());
+        let server = self.held(key)?;
+        let program = self.0.upstream.name();
         let started = server.get_or_try_init(|| self.0.start(key, credential)).await.map_err(|error| {
             warn!(program, error = error.explained(), "mcp server does not start for a caller");
             let message = "the MCP server does not start with your credential; the tool did not run";

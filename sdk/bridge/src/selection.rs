@@ -41,8 +41,9 @@ impl Selection {
         let mut offered = BTreeMap::new();
         let mut completes = BTreeMap::new();
         for one in listed(list, &self.prefix).into_iter().filter(wanted) {
-            let (feature, original, fingerprint) =
-                (one.feature, one.original.to_owned(), fingerprint_of(&one));
+            let feature = one.feature;
+            let original = one.original.to_owned();
+            let fingerprint = fingerprint_of(&one);
             let completes = match feature {
                 Feature::Tool => BTreeMap::new(),
                 // The last of the list.
@@ -52,7 +53,8 @@ impl Selection {
                     BTreeMap::new()
                 }
             };
-            let (shape, definition) = (shape_of(&one), one.described.to_string());
+            let shape = shape_of(&one);
+            let definition = one.described.to_string();
             let repeated = repeated(&one.described["inputSchema"], "");
             // Of two with one name the first is offered, as it is imported.
             let offer = Offered { feature, original, fingerprint, shape, definition, repeated, completes };

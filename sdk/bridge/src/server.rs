@@ -69,10 +69,12 @@ impl End {
                 request.params["requestState"] = state.as_str().into();
             }
         }
-        let (client, working) = (Arc::clone(&self.client), self.workload.begin());
+        let client = Arc::clone(&self.client);
+        let working = self.workload.begin();
         let begun = async move {
             // The server is at it also while it waits for its caller's answer.
-            let (_working, method) = (working, request.method);
+            let _working = working;
+            let method = request.method;
             convert::result(method, &client.request(request).await.map_err(convert::failure)?)
         };
         match &self.desk {
@@ -100,7 +102,8 @@ pub(crate) enum Event {
 impl Server {
     /// Starts the server, and asks what it has.
     pub(crate) async fn introduced(upstream: &Upstream) -> Result<(Self, Value), Error> {
-        let (server, program) = (Self::start(upstream).await?, upstream.name().to_owned());
+        let server = Self::start(upstream).await?;
+        let program = upstream.name().to_owned();
         match timeout(START_LIMIT, Box::pin(server.everything())).await {
             Ok(Ok(list)) => Ok((server, list)),
             Ok(Err(fault)) => Err(Error::list(program, &fault, &server.connection.close().await)),

@@ -13,7 +13,8 @@ const LAST_LINES: usize = 30;
 
 /// Logs each line, cut at 4 KiB and without the child's secrets, until the stream ends. Returns the last lines, indented, to explain a crash.
 pub(crate) async fn log(stream: impl AsyncRead + Unpin, program: String, redactor: Arc<Redactor>) -> String {
-    let (mut lines, mut last) = (Lines::new(BufReader::new(stream)), VecDeque::new());
+    let mut lines = Lines::new(BufReader::new(stream));
+    let mut last = VecDeque::new();
     while let Some((line, cut)) = lines.next().await {
         let line = redactor.redact(&line);
         info!(program, line, cut, "mcp server wrote to standard error");

@@ -164,7 +164,8 @@ const ENDLESS: &str =
 async fn a_cancellation_reaches_the_server_and_a_stuck_one_is_stopped() {
     let Some(sqlite) = peers::sqlite() else { return };
     let folder = tempfile::tempdir().unwrap();
-    let (heard, pid) = (folder.path().join("heard"), folder.path().join("pid"));
+    let heard = folder.path().join("heard");
+    let pid = folder.path().join("pid");
     let line = script(
         folder.path(),
         &format!(
@@ -311,7 +312,8 @@ async fn a_server_gets_no_more_memory_and_files_than_it_may_have() {
     {
         let mut options = options(&["python3", path.to_str().unwrap()]);
         let Upstream::Command(command) = &mut options.upstream else { unreachable!("is a program") };
-        (command.limits.memory_bytes, command.limits.open_files) = (memory_bytes, open_files);
+        command.limits.memory_bytes = memory_bytes;
+        command.limits.open_files = open_files;
         let mut bridge = Running::start(options).await;
         assert_eq!(text(&bridge.call(1, "take", json!({})).await.unwrap()), got);
         bridge.drain().await;
@@ -350,7 +352,8 @@ async fn tools_that_are_gone_after_a_restart_are_withdrawn() {
         return;
     };
     let folder = tempfile::tempdir().unwrap();
-    let (pid, again) = (folder.path().join("pid"), folder.path().join("again"));
+    let pid = folder.path().join("pid");
+    let again = folder.path().join("again");
     let line = script(
         folder.path(),
         &format!(

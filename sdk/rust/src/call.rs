@@ -135,7 +135,8 @@ impl CallBuilder {
     pub async fn send(self) -> Result<CallResult, Error> {
         let request = self.encode()?;
         let sent = self.client.repeated(|| {
-            let (mut agent, request) = (self.client.agent(), self.traced(&request));
+            let mut agent = self.client.agent();
+            let request = self.traced(&request);
             async move { agent.invoke(request).await }
         });
         let answer = match self.request.timeout_ms {
@@ -169,7 +170,8 @@ impl CallBuilder {
         let (parts, first) = self
             .client
             .repeated(|| {
-                let (mut agent, request) = (self.client.agent(), self.traced(&request));
+                let mut agent = self.client.agent();
+                let request = self.traced(&request);
                 async move {
                     let mut parts = agent.invoke_stream(request).await?.into_inner();
                     // The checks of a call come before its first part, so their refusal may still be repeated.

@@ -262,7 +262,8 @@ impl Client {
         };
         let session = self
             .repeated(|| {
-                let (mut agent, request) = (self.agent(), request.clone());
+                let mut agent = self.agent();
+                let request = request.clone();
                 async move { agent.create_session(request).await }
             })
             .await?;
@@ -277,7 +278,8 @@ impl Client {
         let request = aesp_proto::v1::GetSessionRequest { session_id: session_id.to_owned() };
         let session = self
             .repeated(|| {
-                let (mut agent, request) = (self.agent(), request.clone());
+                let mut agent = self.agent();
+                let request = request.clone();
                 async move { agent.get_session(request).await }
             })
             .await?;

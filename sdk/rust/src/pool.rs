@@ -100,7 +100,8 @@ impl Pool {
         if shown.is_none() {
             return;
         }
-        let (tls, current) = (self.tls.clone(), Arc::clone(&self.current));
+        let tls = self.tls.clone();
+        let current = Arc::clone(&self.current);
         let following = tokio::spawn(async move {
             tls.replaced(shown).await;
             debug!("the certificate was replaced, the client connects anew");

@@ -186,8 +186,10 @@ impl Runtime {
         keeper.departing.retain(|leave| !leave.is_cancelled());
         let succeeded = keeper.departing.clone();
         let link = Link::open(&self.shared, endpoint, &transport, keeper.generation, succeeded).await?;
-        let (generation, asking) = (keeper.generation, keeper.asking.clone());
-        (keeper.newest, keeper.shown) = (link.leaves(), shown);
+        let generation = keeper.generation;
+        let asking = keeper.asking.clone();
+        keeper.newest = link.leaves();
+        keeper.shown = shown;
         keeper.generation += 1;
         keeper.links.spawn(async move { (generation, link.serve(asking).await) });
         Ok(())

@@ -74,7 +74,8 @@ impl Session {
             let answer = self
                 .client
                 .repeated(|| {
-                    let (mut agent, request) = (self.client.agent(), request.clone());
+                    let mut agent = self.client.agent();
+                    let request = request.clone();
                     async move { agent.list_tools(request).await }
                 })
                 .await?;
@@ -112,7 +113,8 @@ impl Session {
         let answer = self
             .client
             .repeated(|| {
-                let (mut agent, request) = (self.client.agent(), request.clone());
+                let mut agent = self.client.agent();
+                let request = request.clone();
                 async move { agent.cancel_invocation(request).await }
             })
             .await?;
@@ -128,7 +130,8 @@ impl Session {
             v1::GetInvocationRequest { session_id: self.id.clone(), invocation_id: invocation_id.to_owned() };
         self.client
             .repeated(|| {
-                let (mut agent, request) = (self.client.agent(), request.clone());
+                let mut agent = self.client.agent();
+                let request = request.clone();
                 async move { agent.get_invocation(request).await }
             })
             .await
@@ -143,7 +146,8 @@ impl Session {
         let session = self
             .client
             .repeated(|| {
-                let (mut agent, request) = (self.client.agent(), request.clone());
+                let mut agent = self.client.agent();
+                let request = request.clone();
                 async move { agent.renew_session(request).await }
             })
             .await?;
@@ -160,7 +164,8 @@ impl Session {
         let answer = self
             .client
             .repeated(|| {
-                let (mut agent, request) = (self.client.agent(), request.clone());
+                let mut agent = self.client.agent();
+                let request = request.clone();
                 async move { agent.destroy_session(request).await }
             })
             .await?;

@@ -179,7 +179,8 @@ mod tests {
     #[tokio::test]
     async fn a_certificate_is_replaced_when_its_key_is_there_too() {
         let folder = tempfile::tempdir().unwrap();
-        let (certificate, key) = (folder.path().join("own.pem"), folder.path().join("own.key"));
+        let certificate = folder.path().join("own.pem");
+        let key = folder.path().join("own.key");
         // Of different lengths, for the times of files are coarse.
         let [old, new] =
             [1, 60].map(|length| rcgen::generate_simple_self_signed(["a".repeat(length)]).unwrap());

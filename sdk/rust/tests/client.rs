@@ -119,7 +119,8 @@ async fn a_wrong_key_is_said_so_once() {
 #[tokio::test]
 async fn another_node_takes_over() {
     let pki = Pki::new();
-    let (first, second) = (Stub::start(&pki).await, Stub::start(&pki).await);
+    let first = Stub::start(&pki).await;
+    let second = Stub::start(&pki).await;
     second.script.valid_tokens.lock().unwrap().push("static".to_owned());
     first.script.valid_tokens.lock().unwrap().push("static".to_owned());
     let client = builder(pki.tls())
@@ -145,7 +146,8 @@ async fn another_node_takes_over() {
 
 #[tokio::test]
 async fn a_node_of_another_authority_is_not_trusted() {
-    let (pki, other) = (Pki::new(), Pki::new());
+    let pki = Pki::new();
+    let other = Pki::new();
     let stub = Stub::start(&other).await;
     let client = builder(pki.tls()).retry(Retry::NEVER).endpoint(stub.endpoint()).build().unwrap();
     let error = client.session(Duration::from_secs(60)).await.unwrap_err();
@@ -155,7 +157,8 @@ async fn a_node_of_another_authority_is_not_trusted() {
 
 #[tokio::test]
 async fn a_certificate_that_the_host_does_not_accept_is_said_so() {
-    let (pki, other) = (Pki::new(), Pki::new());
+    let pki = Pki::new();
+    let other = Pki::new();
     let stub = Stub::start(&pki).await;
     let client = Client::builder(pki.tls_with_identity_of(&other)).endpoint(stub.endpoint()).build().unwrap();
     let error = client.resume("ses_1").await.unwrap_err();

@@ -73,7 +73,9 @@ impl Target {
         if parsed.password().is_some() || !parsed.username().is_empty() {
             return Err(Error::Target("credentials don't belong into the URL".into()));
         }
-        let (mut region, mut endpoint, mut tls12) = (None, None, false);
+        let mut region = None;
+        let mut endpoint = None;
+        let mut tls12 = false;
         for (name, value) in parsed.query_pairs() {
             match name.as_ref() {
                 "region" if parsed.scheme() == "s3" => region = Some(value.into_owned()),

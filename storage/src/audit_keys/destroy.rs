@@ -68,7 +68,8 @@ impl Transaction {
     /// # Errors
     /// As [`scan`](Self::scan).
     pub async fn audit_partitions(&self, tenant: TenantId) -> Result<Vec<AuditPartition>, Error> {
-        let (mut out, mut after) = (Vec::new(), None);
+        let mut out = Vec::new();
+        let mut after = None;
         loop {
             let scan = Scan { after: after.take(), limit: PAGE, ..Scan::default() };
             let page = self.scan::<AuditPartitionKey>(tenant, scan).await?;

@@ -46,7 +46,8 @@ impl Transaction {
         about: Option<PrincipalId>,
     ) -> Result<Arc<AuditKey>, Error> {
         let keys = self.tenant_keys(tenant).await?;
-        let (ring, wanted) = (keys.audit_ring(), (period, about));
+        let ring = keys.audit_ring();
+        let wanted = (period, about);
         if let Some(key) = ring.sealer(&wanted) {
             return Ok(key);
         }

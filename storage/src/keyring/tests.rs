@@ -76,7 +76,8 @@ async fn store() -> (Store, Arc<Switch>) {
 }
 
 async fn put(store: &Store, key: &str, text: &str) -> Result<(), Error> {
-    let (key, note) = (key.to_owned(), Note(text.to_owned()));
+    let key = key.to_owned();
+    let note = Note(text.to_owned());
     store.run_borrowing(|tx| Box::pin(tx.put(TENANT, &key, &note))).await
 }
 

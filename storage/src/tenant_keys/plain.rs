@@ -75,7 +75,9 @@ impl PlainKeys {
     pub(crate) fn read(bytes: &[u8]) -> Result<Self, Error> {
         let mut input = Input(bytes);
         let audit_key_id = input.take()?;
-        let (index, digest, audit) = (input.key()?, input.key()?, input.key()?);
+        let index = input.key()?;
+        let digest = input.key()?;
+        let audit = input.key()?;
         let mut data = Vec::new();
         while data.is_empty() || !input.0.is_empty() {
             let version = DataKeyVersion(u32::from_be_bytes(input.take()?));

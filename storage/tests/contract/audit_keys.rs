@@ -29,10 +29,12 @@ async fn seal(store: &Store, period: AuditPeriod, about: Option<PrincipalId>) ->
 }
 
 async fn open(store: &Store, (id, sealed): &Sealed) -> Result<Option<Vec<u8>>, Error> {
-    let (id, sealed) = (id.clone(), sealed.clone());
+    let id = id.clone();
+    let sealed = sealed.clone();
     store
         .run(move |tx| {
-            let (id, sealed) = (id.clone(), sealed.clone());
+            let id = id.clone();
+            let sealed = sealed.clone();
             Box::pin(async move {
                 match tx.audit_opener(TENANT, &id).await? {
                     Opened::Key(key) => key.open(b"place", &sealed).map(Some),
@@ -130,10 +132,13 @@ pub(crate) async fn keys_that_were_not_committed_are_forgotten(store: Fixture) {
 
 pub(crate) async fn who_seals_conflicts_with_who_destroys(store: Fixture) {
     let before = seal(&store, PERIOD, Some(ADA)).await.unwrap();
-    let (attempts, other, name) = (AtomicUsize::new(0), (*store).clone(), names(&before).1.unwrap());
+    let attempts = AtomicUsize::new(0);
+    let other = (*store).clone();
+    let name = names(&before).1.unwrap();
     let after = store
         .run_borrowing(|tx| {
-            let (attempts, other) = (&attempts, &other);
+            let attempts = &attempts;
+            let other = &other;
             Box::pin(async move {
                 let sealed = with(&*tx.audit_sealer(TENANT, PERIOD, Some(ADA)).await?, b"said")?;
                 tx.set_raw(&row_key(TENANT, Kind::AUDIT_EVENT, b"an event"), &sealed.1)?;

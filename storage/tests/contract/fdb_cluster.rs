@@ -93,7 +93,8 @@ async fn a_watch_counts_from_the_call() {
 #[cfg_attr(not(fdb_cluster), ignore = "AESP_TEST_FDB_CLUSTER names no cluster file")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn prefixes_do_not_meet() {
-    let (one, two) = (fdb().await, fdb().await);
+    let one = fdb().await;
+    let two = fdb().await;
     one.set("a", b"mine").await;
     assert_eq!(two.value("a").await, None);
     clear(&two).await;

@@ -41,7 +41,8 @@ pub(crate) async fn destroyed_keys_open_nothing(store: Fixture) {
 }
 
 pub(crate) async fn a_user_of_destroyed_keys_conflicts(store: Fixture) {
-    let (attempts, store) = (&AtomicUsize::new(0), &store);
+    let attempts = &AtomicUsize::new(0);
+    let store = &store;
     let ran = store
         .run_borrowing(|tx| {
             Box::pin(async move {

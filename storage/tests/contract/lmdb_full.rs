@@ -44,7 +44,8 @@ async fn a_full_store_says_so_and_recovers() {
 async fn only_the_guilty_fails() {
     let store = &small().await;
     let small_ones = (0..40).map(|n| async move {
-        let (key, guilty) = (&raw(&n.to_string()), n % 10 == 5);
+        let key = &raw(&n.to_string());
+        let guilty = n % 10 == 5;
         let written = store
             .run_borrowing(|tx| {
                 Box::pin(async move {

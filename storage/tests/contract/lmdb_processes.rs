@@ -104,7 +104,8 @@ async fn a_change_by_another_process_wakes() {
 /// Writes two rows a transaction and says which it has committed.
 async fn write_for_ever(store: &Store) {
     for n in 0.. {
-        let (left, right) = (&raw(&format!("left/{n:06}")), &raw(&format!("right/{n:06}")));
+        let left = &raw(&format!("left/{n:06}"));
+        let right = &raw(&format!("right/{n:06}"));
         let write = store.run_borrowing(|tx| {
             Box::pin(async move {
                 tx.set_raw(left, &[1; 500])?;
@@ -146,7 +147,8 @@ async fn a_process_killed_while_it_writes_loses_and_blocks_nothing() {
                     .len() as u64
             }
         };
-        let (left, right) = (rows("left/").await, rows("right/").await);
+        let left = rows("left/").await;
+        let right = rows("right/").await;
         assert_eq!(left, right, "no half of a transaction");
         assert!(left > acknowledged, "{left} rows, {acknowledged} acknowledged");
     }

@@ -22,7 +22,8 @@ const ROWS: usize = 1_200;
 const NOW: Timestamp = Timestamp(1_000);
 
 async fn put(store: &Store, tenant: TenantId, key: &str, text: &str) -> Result<(), Error> {
-    let (key, note) = (key.to_owned(), Note { text: text.to_owned() });
+    let key = key.to_owned();
+    let note = Note { text: text.to_owned() };
     store.run_borrowing(|tx| Box::pin(tx.put(tenant, &key, &note))).await
 }
 

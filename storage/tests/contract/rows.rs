@@ -122,7 +122,8 @@ pub(crate) async fn sealed_rows_are_bound_to_their_place(store: Fixture) {
     put(&store, TENANT, "victim", &note("role: none")).await;
     put(&store, TENANT, "admin", &note("role: administrator")).await;
     let raw = |name: &str| row_key(TENANT, Kind::CONFIG, &encode(&name.to_owned()));
-    let (from, to) = (&raw("admin"), &raw("victim"));
+    let from = &raw("admin");
+    let to = &raw("victim");
     let moved = store.run_borrowing(|tx| {
         Box::pin(async move {
             let value = tx.get_raw(from).await?.unwrap();

@@ -94,11 +94,13 @@ pub(crate) async fn transfers_keep_the_sum(store: Fixture) {
     }
     let entropy = Entropy::from_seed(3);
     let transfer = |_| {
-        let (from, to) = (entropy.below(ACCOUNTS).to_string(), entropy.below(ACCOUNTS).to_string());
+        let from = entropy.below(ACCOUNTS).to_string();
+        let to = entropy.below(ACCOUNTS).to_string();
         let amount = entropy.below(30);
         let store = &store;
         async move {
-            let (from, to) = (&raw(&from), &raw(&to));
+            let from = &raw(&from);
+            let to = &raw(&to);
             store
                 .run_borrowing(|tx| {
                     Box::pin(async move {
@@ -136,7 +138,8 @@ pub(crate) async fn an_error_writes_nothing(store: Fixture) {
 /// A closure that turns a retryable failure into something else is rerun all the same.
 pub(crate) async fn a_swallowed_conflict_still_reruns(store: Fixture) {
     let (faulty, _, faults) = store.with_faults();
-    let (attempts, faults) = (&AtomicUsize::new(0), &faults);
+    let attempts = &AtomicUsize::new(0);
+    let faults = &faults;
     faults.fail(Some(Error::Conflict));
     let answer = faulty
         .run_borrowing(|tx| {
@@ -156,7 +159,8 @@ pub(crate) async fn a_swallowed_conflict_still_reruns(store: Fixture) {
 
 pub(crate) async fn a_removed_row_conflicts(store: Fixture) {
     store.set("a", b"1").await;
-    let (attempts, store) = (&AtomicUsize::new(0), &store);
+    let attempts = &AtomicUsize::new(0);
+    let store = &store;
     let seen = store
         .run_borrowing(|tx| {
             Box::pin(async move {

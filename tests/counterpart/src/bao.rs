@@ -69,7 +69,8 @@ impl Bao {
         binary()?;
         let folder = tempfile::Builder::new().prefix("aesp-bao-").tempdir()?;
         fs::create_dir(folder.path().join("data"))?;
-        let (port, cluster_port) = (reserve_port()?, reserve_port()?);
+        let port = reserve_port()?;
+        let cluster_port = reserve_port()?;
         let (scheme, tls) = match &pki {
             None => ("http", "tls_disable = true".to_owned()),
             Some(Pki { certificate, key }) => (
@@ -200,7 +201,8 @@ impl Bao {
             .stdin(Stdio::null())
             .kill_on_drop(true);
         let output = timeout(DEADLINE, command.output()).await.context("bao does not end")??;
-        let (out, said) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+        let out = String::from_utf8_lossy(&output.stdout);
+        let said = String::from_utf8_lossy(&output.stderr);
         ensure!(output.status.success(), "bao {arguments:?}: {said}{out}");
         Ok(serde_json::from_str(&out).unwrap_or(json!(out.trim())))
     }

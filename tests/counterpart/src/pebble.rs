@@ -59,7 +59,9 @@ impl Pebble {
         fs::write(place("own.pem"), own.signed_by(&key, &Issuer::new(root, root_key))?.pem())?;
         fs::write(place("own.key"), key.serialize_pem())?;
 
-        let (at, management, asks_at) = (reserve_address()?, reserve_address()?, reserve_address()?);
+        let at = reserve_address()?;
+        let management = reserve_address()?;
+        let asks_at = reserve_address()?;
         let config = json!({ "pebble": {
             "listenAddress": at, "managementListenAddress": management,
             "certificate": place("own.pem"), "privateKey": place("own.key"),

@@ -62,9 +62,11 @@ impl Seaweed {
         command.args(["-master.volumeSizeLimitMB=64", "-volume.max=20", "-master.telemetry=false"]);
         command.args(["-s3.port.iceberg=0", "-s3.port.lance=0"]);
         command.arg(format!("-dir={}", data.display())).arg(format!("-s3.config={}", identities.display()));
-        let (port, mut sockets) = (reserve_port()?, Vec::new());
+        let port = reserve_port()?;
+        let mut sockets = Vec::new();
         for name in ["s3", "master", "volume", "filer"] {
-            let (http, grpc) = (if name == "s3" { port } else { reserve_port()? }, reserve_port()?);
+            let http = if name == "s3" { port } else { reserve_port()? };
+            let grpc = reserve_port()?;
             command.arg(format!("-{name}.port={http}")).arg(format!("-{name}.port.grpc={grpc}"));
             sockets.push(format!("/tmp/seaweedfs-{name}-{http}.sock").into());
             sockets.push(format!("/tmp/seaweedfs-{name}-grpc-{grpc}.sock").into());
@@ -127,7 +129,9 @@ impl Seaweed {
     /// Returns the same in FoundationDB's words.
     #[must_use]
     pub fn blobstore(&self, prefix: &str) -> String {
-        let (id, bucket, port) = (Self::ID, Self::BUCKET, self.port);
+        let id = Self::ID;
+        let bucket = Self::BUCKET;
+        let port = self.port;
         format!(
             "blobstore://{id}@127.0.0.1:{port}/{prefix}?bucket={bucket}&region=us-east-1&secure_connection=0"
         )
@@ -136,7 +140,8 @@ impl Seaweed {
     /// Returns FoundationDB's file of credentials, with another secret if one is given.
     #[must_use]
     pub fn blob_credentials(&self, secret: Option<&str>) -> String {
-        let (account, secret) = (format!("{}@127.0.0.1", Self::ID), secret.unwrap_or(Self::SECRET));
+        let account = format!("{}@127.0.0.1", Self::ID);
+        let secret = secret.unwrap_or(Self::SECRET);
         serde_json::json!({ "accounts": { account: { "secret": secret } } }).to_string()
     }
 

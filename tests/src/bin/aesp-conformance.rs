@@ -87,7 +87,8 @@ impl Driver {
         });
         let runtime = runtime(&stage, endpoints, Tls::from_files(&ca, Some(certificate))?)?;
         let handle = runtime.handle();
-        let (runtime, calls) = (Some(runtime), HashMap::new());
+        let runtime = Some(runtime);
+        let calls = HashMap::new();
         Ok(Self { client, stage, runtime, handle, running: None, session: None, calls })
     }
 
@@ -151,7 +152,8 @@ impl Driver {
 }
 
 fn runtime(stage: &Arc<Stage>, endpoints: Vec<Endpoint>, tls: Tls) -> Result<Runtime, Error> {
-    let (echoes, payments) = (Arc::clone(stage), Arc::clone(stage));
+    let echoes = Arc::clone(stage);
+    let payments = Arc::clone(stage);
     Runtime::builder("worker", tls)
         .endpoints(endpoints)
         .tool("echo", move |_, args| {
@@ -216,7 +218,8 @@ async fn local(client: &Client, session: &Session, args: &Value) -> Answer {
     let args_json = args.to_string();
     let call =
         v1::FunctionCall { name: "echo".into(), args_json: args_json.clone().into(), ..Default::default() };
-    let (session_id, call) = (session.id().to_owned(), Some(call));
+    let session_id = session.id().to_owned();
+    let call = Some(call);
     let authorize =
         v1::AuthorizeToolCallRequest { session_id: session_id.clone(), call, ..Default::default() };
     let refused = |status: tonic::Status| Error::from_status(&status);

@@ -73,7 +73,8 @@ fn rfc3339(at: Timestamp) -> String {
 #[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]
 #[tokio::test]
 async fn a_store_comes_back_from_foundationdbs_own_backup() {
-    let (cluster, drills) = (FdbCluster::single().await.unwrap(), FdbCluster::single().await.unwrap());
+    let cluster = FdbCluster::single().await.unwrap();
+    let drills = FdbCluster::single().await.unwrap();
     let archive = tempfile::tempdir().unwrap();
     let init = settings(&cluster, &drills, archive.path());
     let mut world = World::with(HostOptions { init, set: vec![NO_DRILLS.into()] }).await.unwrap();
@@ -135,7 +136,8 @@ pub(crate) async fn events(world: &World) -> Vec<String> {
 #[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]
 #[tokio::test]
 async fn a_cluster_that_goes_away_is_restored_from_its_backup_alone() {
-    let (cluster, fresh) = (FdbCluster::single().await.unwrap(), FdbCluster::single().await.unwrap());
+    let cluster = FdbCluster::single().await.unwrap();
+    let fresh = FdbCluster::single().await.unwrap();
     let archive = tempfile::tempdir().unwrap();
     let init = settings(&cluster, &fresh, archive.path());
     let mut world = World::with(HostOptions { init, set: vec![NO_DRILLS.into()] }).await.unwrap();

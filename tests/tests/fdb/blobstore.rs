@@ -46,7 +46,8 @@ async fn a_store_comes_back_from_a_blob_store_that_refused_and_was_away() {
         Ok(weed) => Seaweed::start(weed).await.unwrap(),
         Err(error) => return peers::skip(&error.to_string()),
     };
-    let (cluster, fresh) = (FdbCluster::single().await.unwrap(), FdbCluster::single().await.unwrap());
+    let cluster = FdbCluster::single().await.unwrap();
+    let fresh = FdbCluster::single().await.unwrap();
     let credentials = tempfile::NamedTempFile::new().unwrap();
     let give =
         |secret: Option<&str>| fs::write(credentials.path(), seaweed.blob_credentials(secret)).unwrap();

@@ -57,9 +57,11 @@ fn at_copy(host: &Host, cluster: &FdbCluster, prefix: &str) -> Command {
 async fn export_slowly(engine: &Arc<dyn Engine>, key: &Path, file: &Path) -> u64 {
     let key = Arc::new(FileKeyProvider::open(key).unwrap());
     let wrapping = logical::Wrapping { source: key, target: None, source_description: "file".into() };
-    let (cluster, kept) = (ClusterId("slow".into()), Some(Duration::from_secs(3)));
+    let cluster = ClusterId("slow".into());
+    let kept = Some(Duration::from_secs(3));
     let source = logical::Source { engine, cluster, kept, tenant: None };
-    let (mut out, mut pause) = (File::create(file).unwrap(), Duration::from_secs(6));
+    let mut out = File::create(file).unwrap();
+    let mut pause = Duration::from_secs(6);
     let told = &mut |_: &logical::Manifest| std::thread::sleep(std::mem::take(&mut pause));
     logical::export(&source, &wrapping, &SystemClock, &mut out, told).await.unwrap().manifest.rows
 }
@@ -67,11 +69,13 @@ async fn export_slowly(engine: &Arc<dyn Engine>, key: &Path, file: &Path) -> u64
 #[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]
 #[tokio::test]
 async fn a_tenant_and_exports_come_from_the_backup_without_keys_destroyed_since() {
-    let (cluster, scratch) = (FdbCluster::single().await.unwrap(), FdbCluster::single().await.unwrap());
+    let cluster = FdbCluster::single().await.unwrap();
+    let scratch = FdbCluster::single().await.unwrap();
     let archive = tempfile::tempdir().unwrap();
     let init = settings(&cluster, &scratch, archive.path());
     let world = World::with(HostOptions { init, set: vec![NO_DRILLS.into()] }).await.unwrap();
-    let (host, _worker) = (&world.host, world.echo().await.unwrap());
+    let host = &world.host;
+    let _worker = world.echo().await.unwrap();
     let gone = platform::create_tenant(&world.administrator, "gone").await.unwrap();
     let kept = calls(&world, "early").await;
     let acme: TenantId = world.acme.id().parse().unwrap();
@@ -102,7 +106,8 @@ async fn a_tenant_and_exports_come_from_the_backup_without_keys_destroyed_since(
     for key in [&agents_key, &tenants_keys] {
         assert_eq!(rows(&scratch, "whole", key).await, 0, "a destroyed key is back");
     }
-    let (key, file) = (host.folder().join("data/master.key"), host.folder().join("slow.export"));
+    let key = host.folder().join("data/master.key");
+    let file = host.folder().join("slow.export");
     let exported = export_slowly(&engine(&scratch, "whole").await, &key, &file).await;
     let mut import = at_copy(host, &scratch, "imported");
     import.args(["store", "import", "--file"]).arg(&file);

@@ -69,7 +69,8 @@ fn forge(bytes: &mut [u8]) {
 #[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]
 #[tokio::test]
 async fn bad_input_is_refused_and_leaves_no_cluster_locked() {
-    let (cluster, scratch) = (FdbCluster::single().await.unwrap(), FdbCluster::single().await.unwrap());
+    let cluster = FdbCluster::single().await.unwrap();
+    let scratch = FdbCluster::single().await.unwrap();
     let archive = tempfile::tempdir().unwrap();
     let init = settings(&cluster, &scratch, archive.path());
     let mut world = World::with(HostOptions { init, set: vec![NO_DRILLS.into()] }).await.unwrap();
@@ -80,7 +81,8 @@ async fn bad_input_is_refused_and_leaves_no_cluster_locked() {
     let host = &world.host;
     let latest = |prefix: &str| restore(host, "latest", &scratch, prefix);
 
-    let (mut foreign, key) = (latest("copy"), host.folder().join("other.key"));
+    let mut foreign = latest("copy");
+    let key = host.folder().join("other.key");
     FileKeyProvider::create(&key).unwrap();
     foreign.env("AESP_KEYS__MASTER_KEY_FILE", &key);
     let said = outcome(foreign).await.unwrap_err();
@@ -89,7 +91,8 @@ async fn bad_input_is_refused_and_leaves_no_cluster_locked() {
 
     let backup = fs::read_dir(archive.path().join("aesp")).unwrap().map(|entry| entry.unwrap().path());
     let backup = backup.filter(|path| path.join("kvranges").exists()).max().unwrap();
-    let (snapshot, log) = (files(&backup.join("kvranges")), files(&backup.join("logs")));
+    let snapshot = files(&backup.join("kvranges"));
+    let log = files(&backup.join("logs"));
     let damages: [(&[Written], Damage, &str); 4] = [
         (&snapshot, |bytes| bytes.truncate(10), "Corrupted backup data"),
         (&log, |bytes| bytes.truncate(10), "Corrupted backup data"),
@@ -134,7 +137,8 @@ async fn bad_input_is_refused_and_leaves_no_cluster_locked() {
 #[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]
 #[tokio::test]
 async fn the_node_that_leads_the_backup_is_killed_and_the_other_goes_on() {
-    let (cluster, scratch) = (FdbCluster::single().await.unwrap(), FdbCluster::single().await.unwrap());
+    let cluster = FdbCluster::single().await.unwrap();
+    let scratch = FdbCluster::single().await.unwrap();
     let archive = tempfile::tempdir().unwrap();
     let init = settings(&cluster, &scratch, archive.path());
     let site = Site::cluster_from(&init, vec![NO_DRILLS.into()]).await.unwrap();
@@ -152,7 +156,8 @@ async fn the_node_that_leads_the_backup_is_killed_and_the_other_goes_on() {
     .unwrap();
     nodes.remove(leader).process().kill().await.unwrap();
 
-    let (left, administrator) = (&nodes[0], nodes[0].administrator().unwrap());
+    let left = &nodes[0];
+    let administrator = nodes[0].administrator().unwrap();
     balanced(&administrator, 1).await.unwrap();
     let later = platform::create_tenant(&administrator, "later").await.unwrap();
     backed_up_version(left, &cluster).await;

@@ -31,7 +31,8 @@ pub(crate) async fn open(options: FdbOptions, folder: &Path) -> Result<Store, Er
 /// Commits a value once.
 pub(crate) async fn write(store: &Store, value: u64) -> Result<(), Error> {
     let key = row_key(TenantId::PLATFORM, Kind::SESSION, KEY);
-    let (key, value) = (&key, value.to_be_bytes());
+    let key = &key;
+    let value = value.to_be_bytes();
     store.run_borrowing(|tx| Box::pin(async move { tx.set_raw(key, &value) })).await
 }
 

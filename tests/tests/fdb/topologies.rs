@@ -155,7 +155,8 @@ async fn two_regions_go_on_without_one_when_an_operator_says_so() {
     let mut cluster = two_regions().await;
     let (store, _folder) = opened(&cluster).await;
     // For longer than the lag that the README alerts on, so that the first of them has reached the other region.
-    let (begun, mut last) = (Instant::now(), 1);
+    let begun = Instant::now();
+    let mut last = 1;
     while begun.elapsed() < Duration::from_secs(10) {
         last += 1;
         written_within(&store, last, AWAY).await;

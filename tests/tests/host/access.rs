@@ -64,9 +64,10 @@ async fn what_nobody_confirmed_is_taken_back_once_though_the_home_dies() {
     let asker = trio.acme.account("asker", &["agent"]).await.unwrap();
 
     let home = trio.home().await.unwrap();
-    let (first, second) = ((home + 1) % 3, (home + 2) % 3);
-    let (asking, deciding) =
-        (asker.client(&trio.nodes[first]).unwrap(), finance.client(&trio.nodes[second]).unwrap());
+    let first = (home + 1) % 3;
+    let second = (home + 2) % 3;
+    let asking = asker.client(&trio.nodes[first]).unwrap();
+    let deciding = finance.client(&trio.nodes[second]).unwrap();
     let session = asking.session(HOUR).await.unwrap();
     refused(pay(&session).await, &DENIALS);
     let asked = ok(asking.access().request_access(wanted("pay")).await);
@@ -172,7 +173,8 @@ async fn an_owner_decides_by_a_link_that_asks_once_more_and_is_good_once() {
     let finance = world.acme.account("finance", &["approver"]).await.unwrap().principal.principal_id;
     let other = world.acme.account("other", &["approver"]).await.unwrap().principal.principal_id;
     for (principal_id, email) in [(&finance, "finance@example.com"), (&other, "other@example.com")] {
-        let (tenant_id, principal_id) = (tenant_id.clone(), principal_id.clone());
+        let tenant_id = tenant_id.clone();
+        let principal_id = principal_id.clone();
         let request = v1::SetContactRequest { tenant_id, principal_id, email: email.into() };
         ok(world.administrator.approval_links().set_contact(request).await);
     }
@@ -190,7 +192,8 @@ async fn an_owner_decides_by_a_link_that_asks_once_more_and_is_good_once() {
         let link = letter["about"][which].as_str().unwrap();
         link[link.find("/approvals/").unwrap()..].to_owned()
     };
-    let (approve, reject) = (path("approve"), path("reject"));
+    let approve = path("approve");
+    let reject = path("reject");
     let browser = Rest::stranger(&world.host).unwrap();
     let open = async |method: reqwest::Method, path: &str| {
         let answer = browser.request(method, path).body("comments=fine").send().await.unwrap();
@@ -256,12 +259,14 @@ async fn accounts_are_handed_over_when_their_owner_leaves() {
     assert_eq!(bot.owner_principal_id, ada.principal.principal_id);
     let tenant_id = world.acme.id().to_owned();
     let owner = async || {
-        let (tenant_id, principal_id) = (tenant_id.clone(), bot.principal_id.clone());
+        let tenant_id = tenant_id.clone();
+        let principal_id = bot.principal_id.clone();
         let request = v1::GetPrincipalDetailsRequest { tenant_id, principal_id };
         ok(world.administrator.identity().get_principal_details(request).await).owner_principal_id
     };
     let leave = async |name: &str| {
-        let (tenant_id, principal_id) = (tenant_id.clone(), name.to_owned());
+        let tenant_id = tenant_id.clone();
+        let principal_id = name.to_owned();
         let request = v1::RevokeServiceAccountRequest { tenant_id, principal_id };
         ok(world.administrator.identity().revoke_service_account(request).await);
     };

@@ -155,7 +155,8 @@ async fn failed_logins_and_events_are_told_once_though_homes_are_killed() {
         Ok(receivers) => receivers,
         Err(error) => return peers::skip(&error.to_string()),
     };
-    let (inside, mut trio) = (&receivers.inside, trio(&receivers.section).await);
+    let inside = &receivers.inside;
+    let mut trio = trio(&receivers.section).await;
 
     // Strangers guess at any node: it is in the platform's log, and its built-in rule is tuned.
     apply(&trio, "", "[builtin.failed-authentications]\ncount = 5\n").await.unwrap();
@@ -226,7 +227,8 @@ async fn what_is_silenced_is_not_told_and_what_nobody_acknowledges_is_told_to_ot
         Ok(receivers) => receivers,
         Err(error) => return peers::skip(&error.to_string()),
     };
-    let (inside, trio) = (&receivers.inside, trio(&receivers.section).await);
+    let inside = &receivers.inside;
+    let trio = trio(&receivers.section).await;
     let acme = trio.acme.id().to_owned();
     let more = "receivers = [\"soc\"]\nescalate = [{ after = \"10s\", receivers = [\"duty\"] }]\n";
     let (rule, tests) = KNOCKS.split_at(KNOCKS.find("[[tests]]").unwrap());

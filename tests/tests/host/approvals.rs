@@ -48,7 +48,8 @@ async fn activate(world: &World, name: &str) -> Result<EnterpriseToolContract, E
 
 /// Returns the newest record of a success.
 async fn last_done(world: &World, action: &str) -> v1::AuditEvent {
-    let (action, outcome) = (action.to_owned(), v1::Outcome::Success.into());
+    let action = action.to_owned();
+    let outcome = v1::Outcome::Success.into();
     let query = v1::QueryEventsRequest { action, outcome, ..Default::default() };
     world.acme.events(query).await.unwrap().remove(0)
 }
@@ -118,10 +119,12 @@ async fn a_tool_goes_into_service_when_those_agreed_whom_the_workflow_names() {
     world.acme.account("great", &["tenant-admin", "agent"]).await.unwrap();
 
     let boss = v1::Role { name: "boss".into(), inherits: vec!["tenant-admin".into()], ..Default::default() };
-    let (tenant_id, administrator) = (world.acme.id().to_owned(), &world.administrator);
+    let tenant_id = world.acme.id().to_owned();
+    let administrator = &world.administrator;
     let request = v1::CreateRoleRequest { tenant_id: tenant_id.clone(), role: Some(boss) };
     administrator.authorization().create_role(request).await.unwrap();
-    let (principal_id, role) = ("small".to_owned(), "boss".to_owned());
+    let principal_id = "small".to_owned();
+    let role = "boss".to_owned();
     let request =
         v1::AssignRoleRequest { tenant_id: tenant_id.clone(), principal_id, role, ..Default::default() };
     asked(
@@ -131,7 +134,8 @@ async fn a_tool_goes_into_service_when_those_agreed_whom_the_workflow_names() {
             .await
             .map_err(|status| Error::from_status(&status)),
     );
-    let (group, role) = ("okta:everybody".to_owned(), "tenant-admin".to_owned());
+    let group = "okta:everybody".to_owned();
+    let role = "tenant-admin".to_owned();
     let request =
         v1::AssignGroupRoleRequest { tenant_id: tenant_id.clone(), group, role, ..Default::default() };
     let given = administrator.authorization().assign_group_role(request).await;
@@ -166,7 +170,8 @@ async fn a_tool_goes_into_service_when_those_agreed_whom_the_workflow_names() {
 #[tokio::test]
 async fn what_costs_money_is_approved_by_finance_or_in_its_place() {
     let world = World::new().await.unwrap();
-    let (tenant_id, administrator) = (|| world.acme.id().to_owned(), &world.administrator);
+    let tenant_id = || world.acme.id().to_owned();
+    let administrator = &world.administrator;
     let workflow = Some(v1::ApprovalWorkflow {
         name: "money".into(),
         artifact_types: vec!["contract".into(), "budget".into()],
@@ -212,7 +217,8 @@ async fn what_costs_money_is_approved_by_finance_or_in_its_place() {
 
     delegate("").await;
     let warn = async || {
-        let (key, value) = ("budget.state".into(), "WARNING".into());
+        let key = "budget.state".into();
+        let value = "WARNING".into();
         let request = v1::SetConfigValueRequest { tenant_id: tenant_id(), key, value, ..Default::default() };
         let set = administrator.configuration().set_config_value(request).await;
         set.map_err(|status| Error::from_status(&status))
@@ -226,7 +232,8 @@ async fn what_costs_money_is_approved_by_finance_or_in_its_place() {
 #[tokio::test]
 async fn what_was_approved_of_a_policy_is_what_decides() {
     let world = World::new().await.unwrap();
-    let (tenant_id, administrator) = (world.acme.id().to_owned(), &world.administrator);
+    let tenant_id = world.acme.id().to_owned();
+    let administrator = &world.administrator;
     let workflow = v1::ApprovalWorkflow {
         name: "policies".into(),
         artifact_types: vec!["policy".into()],
@@ -357,7 +364,8 @@ async fn an_emergency_override_is_narrow_ends_and_must_be_reviewed() {
     world.administrator.policies().create_policy(policy).await.unwrap();
     let holder = world.acme.account("holder", &["caller", "emergency"]).await.unwrap();
     let second = world.acme.account("second", &["approver", "tenant-admin"]).await.unwrap();
-    let (holder, second) = (holder.client(&world.host).unwrap(), second.client(&world.host).unwrap());
+    let holder = holder.client(&world.host).unwrap();
+    let second = second.client(&world.host).unwrap();
     let session = holder.session(HOUR).await.unwrap();
     let echo = || session.call("echo", json!({ "text": "x" }));
     refused(echo().await, &[ErrorCode::PolicyViolation]);

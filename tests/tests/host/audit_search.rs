@@ -159,7 +159,8 @@ async fn events_are_followed_and_found_at_any_node_also_when_their_home_was_kill
 
     // Through another node than those that commit; begun before anything happens.
     let following = tokio::spawn({
-        let (client, request) = (clients[1].clone(), now.clone());
+        let client = clients[1].clone();
+        let request = now.clone();
         async move { take(&client, request, 40).await }
     });
     until("the follower is there", async || {
@@ -241,7 +242,8 @@ async fn goes_on_where_it_broke_off(node: &Host, reporter: &Account, tenant_id: 
         ..Default::default()
     };
     let mut parts = client.audit().export_audit_logs(request.clone()).await.unwrap().into_inner();
-    let (mut data, mut lines) = (Vec::new(), String::new());
+    let mut data = Vec::new();
+    let mut lines = String::new();
     while lines.lines().count() < 2 {
         let part = parts.message().await.unwrap().unwrap();
         data.extend(part.data);

@@ -340,7 +340,8 @@ async fn a_store_that_is_exported_and_imported_goes_on_under_another_key() {
     let session = world.session().await.unwrap();
     let answered = calls(&session, "before", 5).await;
     let data = world.host.folder().join("data");
-    let (file, key) = (world.host.folder().join("store.export"), world.host.folder().join("other.key"));
+    let file = world.host.folder().join("store.export");
+    let key = world.host.folder().join("other.key");
     fs::write(&key, [7; 32]).unwrap();
     fs::set_permissions(&key, std::os::unix::fs::PermissionsExt::from_mode(0o600)).unwrap();
     world.host.process().stop().await.unwrap();
@@ -382,12 +383,14 @@ async fn a_store_that_is_exported_and_imported_goes_on_under_another_key() {
 
 #[tokio::test]
 async fn one_tenant_moves_to_another_cluster_with_its_calls_and_its_log() {
-    let (mut old, mut new) = (World::new().await.unwrap(), World::new().await.unwrap());
+    let mut old = World::new().await.unwrap();
+    let mut new = World::new().await.unwrap();
     let _worker = old.echo().await.unwrap();
     let session = old.session().await.unwrap();
     let answered = calls(&session, "before", 5).await;
     let acme = old.acme.id().to_owned();
-    let (file, key) = (old.host.folder().join("acme.export"), new.host.folder().join("data/master.key"));
+    let file = old.host.folder().join("acme.export");
+    let key = new.host.folder().join("data/master.key");
     old.host.process().stop().await.unwrap();
     let mut export = old.host.command();
     export.args(["store", "export", "--tenant", "acme", "--for-key"]).arg(&key).arg("--file").arg(&file);
@@ -436,7 +439,8 @@ async fn one_tenant_moves_to_another_cluster_with_its_calls_and_its_log() {
 
 #[tokio::test]
 async fn a_store_whose_old_events_lie_in_the_audit_archive_is_restored() {
-    let (archive, shelf) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let archive = tempfile::tempdir().unwrap();
+    let shelf = tempfile::tempdir().unwrap();
     let target = format!("file://{}", archive.path().display());
     let shelf_url = format!("file://{}", shelf.path().display());
     let init = vec![format!("audit.archive.target={shelf_url}"), "audit.archive.after_days=0".into()];

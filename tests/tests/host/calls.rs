@@ -111,7 +111,8 @@ async fn a_node_at_its_limit_refuses_at_once_and_says_when_to_come_again() {
     let gate = Gate::new();
     let worker = gate.echo(world.runtime().unwrap());
     let _worker = Worker::start(worker).await.unwrap();
-    let (first, second) = (world.session().await.unwrap(), world.session().await.unwrap());
+    let first = world.session().await.unwrap();
+    let second = world.session().await.unwrap();
     let running = tokio::spawn(async move { first.call("echo", json!({ "text": "first" })).await });
     gate.arrival().await;
 

@@ -49,7 +49,8 @@ async fn neither_store_nor_logs_have_secrets_or_personal_data() {
     session.call("echo", json!({ "text": "canary-argument-7q2" })).await.unwrap();
     assert!(session.call("lookup", json!({ "name": "canary-argument-7q2" })).await.unwrap().outcome.is_err());
     assert!(session.call("echo", json!({ "wrong": "canary-argument-7q2" })).await.is_err());
-    let (name, secret) = ("mail".into(), "canary-credential-3h8".into());
+    let name = "mail".into();
+    let secret = "canary-credential-3h8".into();
     let request = v1::PutCredentialRequest { name, secret, expires_at_ms: 0 };
     client.credentials().put_credential(request).await.unwrap();
     let shown = session.call("mail", json!({})).await.unwrap().into_content().unwrap();

@@ -40,12 +40,13 @@ impl Authority {
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
         params.subject_alt_names = vec![uri(&identity)];
-        (params.not_before, params.not_after) = (date_time_ymd(2020, 1, 1), date_time_ymd(2090, 1, 1));
+        params.not_before = date_time_ymd(2020, 1, 1);
+        params.not_after = date_time_ymd(2090, 1, 1);
         spoil(&mut params);
         let key = KeyPair::generate().unwrap();
         let signed = params.signed_by(&key, &self.0).unwrap();
-        let (certificate, key_file) =
-            (folder.join(format!("{name}.pem")), folder.join(format!("{name}.key")));
+        let certificate = folder.join(format!("{name}.pem"));
+        let key_file = folder.join(format!("{name}.key"));
         fs::write(&certificate, signed.pem()).unwrap();
         fs::write(&key_file, key.serialize_pem()).unwrap();
         Certificate { certificate, key: key_file, identity, serial: String::new() }
@@ -77,7 +78,8 @@ pub(crate) async fn recorded(world: &World, reason: &str) {
 #[tokio::test]
 async fn a_certificate_outside_of_its_time_its_authority_and_its_purpose_is_refused() {
     let world = World::new().await.unwrap();
-    let (own, strange) = (Authority::of(&world.host), Authority::strange());
+    let own = Authority::of(&world.host);
+    let strange = Authority::strange();
     let folder = world.host.folder();
     // With the same identity as the Runtime that is registered.
     let good = own.issue(folder, "good", |_| {});

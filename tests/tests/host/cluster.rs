@@ -222,7 +222,8 @@ async fn a_planned_stop_fails_no_call() {
     // Sessions of the node that stops, and of one that stays; through the others, and through whichever answers.
     let all: Vec<&Host> = trio.nodes.iter().collect();
     let anywhere = trio.site.client(&all, Credentials::ApiKey(trio.agent.api_key.as_str().into())).unwrap();
-    let (leaving, staying) = (trio.session(0).await.unwrap(), trio.session(1).await.unwrap());
+    let leaving = trio.session(0).await.unwrap();
+    let staying = trio.session(1).await.unwrap();
     let mut callers = Vec::new();
     let enough = CancellationToken::new();
     for (session, node) in [(&leaving, 1), (&leaving, 2), (&staying, 2)] {
@@ -231,9 +232,11 @@ async fn a_planned_stop_fails_no_call() {
     }
     let (made, mut count) = watch::channel(vec![0_u32; callers.len()]);
     let callers = callers.into_iter().enumerate().map(|(at, session)| {
-        let (enough, made) = (enough.clone(), made.clone());
+        let enough = enough.clone();
+        let made = made.clone();
         tokio::spawn(async move {
-            let (mut calls, mut longest) = (0, Duration::ZERO);
+            let mut calls = 0;
+            let mut longest = Duration::ZERO;
             while !enough.is_cancelled() {
                 let begun = Instant::now();
                 session.call("echo", json!({ "text": format!("{calls}") })).await?.into_content()?;

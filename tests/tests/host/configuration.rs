@@ -23,7 +23,8 @@ async fn get(client: &Client, tenant: &str, key: &str) -> v1::ConfigValue {
 async fn values_are_set_followed_and_rolled_back() {
     let world = World::new().await.unwrap();
     let owner = world.acme.account("owner", &["tenant-admin"]).await.unwrap().client(&world.host).unwrap();
-    let (tenant, key) = (world.acme.id(), "runtime.mode");
+    let tenant = world.acme.id();
+    let key = "runtime.mode";
     let request = v1::ListConfigKeysRequest { tenant_id: tenant.into() };
     let keys = owner.configuration().list_config_keys(request).await.unwrap().into_inner().keys;
     assert!(keys.iter().any(|known| known.key == key && !known.sensitive));
@@ -57,7 +58,8 @@ async fn a_sensitive_value_is_never_shown_and_a_subscription_ends_with_the_right
     let world = World::new().await.unwrap();
     let account = world.acme.account("owner", &["tenant-admin"]).await.unwrap();
     let owner = account.client(&world.host).unwrap();
-    let (tenant, key) = (world.acme.id(), "notification.webhook_secret");
+    let tenant = world.acme.id();
+    let key = "notification.webhook_secret";
     let request = v1::SubscribeToChangesRequest { tenant_id: tenant.into(), keys: vec![] };
     let mut changes = owner.configuration().subscribe_to_changes(request).await.unwrap().into_inner();
     set(&owner, tenant, key, "hush-9f2").await.unwrap();
@@ -83,7 +85,8 @@ async fn a_sensitive_value_is_never_shown_and_a_subscription_ends_with_the_right
 #[tokio::test]
 async fn what_two_must_agree_on_is_set_once_to_what_they_saw() {
     let world = World::new().await.unwrap();
-    let (tenant, key) = (world.acme.id(), "runtime.mode");
+    let tenant = world.acme.id();
+    let key = "runtime.mode";
     let workflow = v1::ApprovalWorkflow {
         name: "settings".into(),
         artifact_types: vec!["configuration".into()],

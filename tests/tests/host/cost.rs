@@ -90,7 +90,8 @@ async fn calls_are_charged_as_the_card_says_and_a_rebuild_keeps_what_was_erased(
     let world = World::new().await.unwrap();
     offer(&world.acme).await;
     let _worker = Worker::start(serve(world.runtime().unwrap())).await.unwrap();
-    let (officer, session) = (Officer::of(&world.host, &world.acme).await, world.session().await.unwrap());
+    let officer = Officer::of(&world.host, &world.acme).await;
+    let session = world.session().await.unwrap();
     let agent = &world.agent.principal.name;
     officer.write("prices.csv", PRICES);
     officer.run("cost card add prices.csv").await;
@@ -146,7 +147,8 @@ async fn a_nested_call_is_charged_to_the_caller_of_the_outer_one_and_to_its_budg
         Ok(json!({ "refusal": refusal }))
     });
     let _worker = Worker::start(runtime).await.unwrap();
-    let (officer, session) = (Officer::of(&world.host, &world.acme).await, world.session().await.unwrap());
+    let officer = Officer::of(&world.host, &world.acme).await;
+    let session = world.session().await.unwrap();
     let agent = &world.agent.principal.name;
     officer.run(&format!("cost assign {agent} --cost-center sales")).await;
     officer.run(&format!("cost budget set own --for principal:{agent} --amount 1")).await;
@@ -164,7 +166,8 @@ async fn a_budget_warns_policies_and_people_and_beyond_it_a_call_needs_approval(
     let world = World::new().await.unwrap();
     offer(&world.acme).await;
     let _worker = Worker::start(serve(world.runtime().unwrap())).await.unwrap();
-    let (officer, session) = (Officer::of(&world.host, &world.acme).await, world.session().await.unwrap());
+    let officer = Officer::of(&world.host, &world.acme).await;
+    let session = world.session().await.unwrap();
     officer.run("cost budget set run --for session --amount 2 --mode approval --alert 50").await;
     let careful = r#"forbid(principal, action == AESP::Action::"tool.invoke", resource) when { resource.name == "pay" && context.budget != "WITHIN" };"#;
     world.acme.policy("careful", careful).await.unwrap();
@@ -179,8 +182,8 @@ async fn a_budget_warns_policies_and_people_and_beyond_it_a_call_needs_approval(
     refused(call(&session, "search", text()).await, &[ErrorCode::ApprovalRequired]);
     call(&world.session().await.unwrap(), "pay", text()).await.unwrap();
     until("both sessions have reached the threshold, and one its end", async || {
-        let (warned, ended) =
-            (events(&world.acme, "budget.threshold").await, events(&world.acme, "budget.exhausted").await);
+        let warned = events(&world.acme, "budget.threshold").await;
+        let ended = events(&world.acme, "budget.exhausted").await;
         ensure!((warned.len(), ended.len()) == (2, 1));
         Ok(())
     })
@@ -188,8 +191,8 @@ async fn a_budget_warns_policies_and_people_and_beyond_it_a_call_needs_approval(
     .unwrap();
 
     // A session chooses its cost centre only where policy lets it.
-    let (client, metadata) =
-        (world.agent.client(&world.host).unwrap(), [("aesp.cost_center".into(), "labs".into())].into());
+    let client = world.agent.client(&world.host).unwrap();
+    let metadata = [("aesp.cost_center".into(), "labs".into())].into();
     let request =
         v1::CreateSessionRequest { metadata, ttl_seconds: HOUR.as_secs() as u32, ..Default::default() };
     let tagged = client.agent().create_session(request).await.unwrap().into_inner().session_id;

@@ -199,7 +199,8 @@ async fn a_person_is_shown_whole_and_all_are_shut_out_with_their_directory() {
         Err(error) => return peers::skip(&error.to_string()),
     };
     let site = Site::new(&ldap).await;
-    let (node, tenant_id) = (&site.trio.nodes[0], site.trio.acme.id().to_owned());
+    let node = &site.trio.nodes[0];
+    let tenant_id = site.trio.acme.id().to_owned();
     let session = site.log_in(node, "p0").await.unwrap().session(HOUR).await.unwrap();
     let boss = site.trio.acme.account("boss", &["tenant-admin"]).await.unwrap().client(node).unwrap();
     let show = async |name: &str| {

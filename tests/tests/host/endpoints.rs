@@ -38,7 +38,8 @@ async fn nobody_calls_more_than_what_roles_and_policies_allow_at_this_moment() {
 
     let text = r#"@reason("echoes are loud")
         forbid (principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"echo");"#;
-    let (tenant_id, name) = (world.acme.id().into(), "quiet".into());
+    let tenant_id = world.acme.id().into();
+    let name = "quiet".into();
     let mut guests = Vec::new();
     for door in HttpsClient::ALL {
         guests.push(door.enter(&world.host, &world.agent).await.unwrap());
@@ -114,7 +115,8 @@ async fn the_same_calls_get_the_same_answers_refusals_and_records_at_every_door(
     let account = world.acme.account("own", &["own"]).await.unwrap();
     let text =
         r#"forbid (principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"quiet");"#;
-    let (tenant_id, name) = (world.acme.id().into(), "quiet".into());
+    let tenant_id = world.acme.id().into();
+    let name = "quiet".into();
     let quiet = CreatePolicyRequest { tenant_id, name, text: text.into(), ..Default::default() };
     world.administrator.policies().create_policy(quiet).await.unwrap();
     let runtime = world.runtime().unwrap().tool("echo", async |_, args| Ok(args));

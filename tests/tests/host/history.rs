@@ -68,7 +68,8 @@ async fn what_was_read_keeps_mail_from_being_sent_also_when_its_node_has_died() 
     };
     trio.administrator.policies().create_policy(request).await.unwrap();
 
-    let (session, innocent) = (trio.session(0).await.unwrap(), trio.session(1).await.unwrap());
+    let session = trio.session(0).await.unwrap();
+    let innocent = trio.session(1).await.unwrap();
     calls(&session, "mail").await.unwrap();
     // Of many at once one comes through, at whichever nodes they arrive; the same one again is no other.
     let elsewhere = trio.through(1, &session).await.unwrap();
@@ -107,7 +108,8 @@ async fn a_rule_about_the_past_is_tested_and_tried_on_calls_on_record() {
     let runtime = world.runtime().unwrap().tool("mail", async |_, args| Ok(args));
     let _worker = Worker::start(runtime.tool("files", async |_, args| Ok(args))).await.unwrap();
     let run = async |arguments: &[&str]| json_of(aesp_for(&world, arguments)).await.unwrap();
-    let (leaks, innocent) = (world.session().await.unwrap(), world.session().await.unwrap());
+    let leaks = world.session().await.unwrap();
+    let innocent = world.session().await.unwrap();
     for tool in ["mail", "files", "mail", "mail"] {
         calls(&leaks, tool).await.unwrap();
     }
@@ -119,7 +121,8 @@ async fn a_rule_about_the_past_is_tested_and_tried_on_calls_on_record() {
     assert!(known(&leaks).await["tools"].as_array().is_none_or(Vec::is_empty));
 
     let folder = tempfile::tempdir().unwrap();
-    let (file, tests) = (folder.path().join("leaks.cedar"), folder.path().join("leaks.tests.toml"));
+    let file = folder.path().join("leaks.cedar");
+    let tests = folder.path().join("leaks.tests.toml");
     std::fs::write(&file, RULES).unwrap();
     let file = file.display().to_string();
     let told = |expect: &str| TESTS.replace("EXPECT", expect);

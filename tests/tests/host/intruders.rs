@@ -98,7 +98,8 @@ async fn a_node_on_a_copy_of_the_store_is_found_out_though_it_has_everything_els
     balanced(&administrator, 1).await.unwrap();
     site.issue(&["node", "n2"]).await.unwrap();
     // The machine is copied, and both the original and the copy start the next node: with one certificate, secret and number.
-    let (data, copy) = (site.folder().join("data"), site.folder().join("copy"));
+    let data = site.folder().join("data");
+    let copy = site.folder().join("copy");
     assert!(Plain::new("cp").arg("-a").arg(&data).arg(&copy).status().unwrap().success());
     let mut cloned = start(&site, &copy.join("aesp.toml"), "n2", "clone.log");
     let second = site.node("n2").await.unwrap();
@@ -121,7 +122,8 @@ async fn a_node_on_a_copy_of_the_store_is_found_out_though_it_has_everything_els
 
 #[tokio::test]
 async fn a_node_of_another_cluster_on_the_same_store_is_refused_and_with_the_secret_owns_nothing_twice() {
-    let (site, other) = (Site::cluster(Vec::new()).await.unwrap(), Site::cluster(Vec::new()).await.unwrap());
+    let site = Site::cluster(Vec::new()).await.unwrap();
+    let other = Site::cluster(Vec::new()).await.unwrap();
     let first = site.node("n1").await.unwrap();
     let administrator = first.administrator().unwrap();
     balanced(&administrator, 1).await.unwrap();

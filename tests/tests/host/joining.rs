@@ -80,7 +80,8 @@ async fn a_cluster_grows_by_a_node_that_joined_with_a_token() {
     let host = &trio.nodes[0];
     let place = trio.site.folder().join("n4");
     let invitation = invited(host, &["--node", "n4", "--host", "n4.example"]).await;
-    let (token, fingerprint) = (text(&invitation, "join_token"), text(&invitation, "ca_fingerprint"));
+    let token = text(&invitation, "join_token");
+    let fingerprint = text(&invitation, "ca_fingerprint");
 
     // With somebody in between, the token isn't even shown to them.
     let said = join(host, "n4", token, &"0".repeat(64), &place).await;
@@ -222,7 +223,8 @@ async fn where_the_authority_s_key_is_not_operators_hear_what_to_do() {
     assert_eq!((said.code, text(&said.error, "code")), (Some(64), "CONFIGURATION_ERROR"), "{}", said.error);
     assert!(text(&said.error, "next").contains("aesp pki node"), "{}", said.error);
     let place = site.folder().join("n2");
-    let (token, fingerprint) = (text(&before, "join_token"), text(&before, "ca_fingerprint"));
+    let token = text(&before, "join_token");
+    let fingerprint = text(&before, "ca_fingerprint");
     let said = join(&host, "n2", token, fingerprint, &place).await;
     assert!(text(&said.error, "next").contains("aesp pki node"), "{}", said.error);
     assert!(!place.exists());

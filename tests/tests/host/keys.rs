@@ -77,7 +77,8 @@ async fn keys_are_rotated_while_calls_run_and_none_fails() {
     kept.all_under("1").await;
     let stop = tokio_util::sync::CancellationToken::new();
     let calling = tokio::spawn({
-        let (session, stop) = (session.clone(), stop.clone());
+        let session = session.clone();
+        let stop = stop.clone();
         async move {
             let mut made = 0;
             while !stop.is_cancelled() {
@@ -359,7 +360,8 @@ async fn the_log_is_signed_in_the_key_manager_and_verifies_across_a_rotation() {
             .unwrap()
     };
 
-    let (folder, mut tries) = (world.host.folder().display().to_string(), 0);
+    let folder = world.host.folder().display().to_string();
+    let mut tries = 0;
     until("a manifest names a tree head that the second version signed", async || {
         tries += 1;
         let file = format!("{folder}/{tries}.csv");

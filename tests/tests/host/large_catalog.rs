@@ -99,7 +99,8 @@ async fn every_node_follows_thousands_of_tools_and_loads_them_after_a_restart() 
     available(&sessions[1], TOOLS).await;
     sessions[2].call(name(TOOLS - 1), json!({})).send().await.unwrap().into_content().unwrap();
 
-    let (tenant_id, version) = (trio.acme.id().into(), "1.0.0".into());
+    let tenant_id = trio.acme.id().into();
+    let version = "1.0.0".into();
     let request = v1::RetireContractRequest { tenant_id, name: name(7), version, reason: "a test".into() };
     trio.nodes[1].administrator().unwrap().catalog().retire_contract(request).await.unwrap();
     for session in &sessions {
@@ -113,14 +114,16 @@ async fn every_node_follows_thousands_of_tools_and_loads_them_after_a_restart() 
     trio.nodes[2].restart().await.unwrap();
     let session = until("the node serves the tenant", async || trio.session(2).await).await.unwrap();
     available(&session, TOOLS - 1).await;
-    let (mut catalog, mut cursor, mut listed) =
-        (trio.nodes[2].administrator().unwrap().catalog(), String::new(), 0);
+    let mut catalog = trio.nodes[2].administrator().unwrap().catalog();
+    let mut cursor = String::new();
+    let mut listed = 0;
     while listed == 0 || !cursor.is_empty() {
         let page = Some(v1::Page { limit: 1_000, cursor });
         let request =
             v1::ListContractsRequest { tenant_id: trio.acme.id().into(), page, ..Default::default() };
         let page = catalog.list_contracts(request).await.unwrap().into_inner();
-        (listed, cursor) = (listed + page.contracts.len(), page.next_cursor);
+        listed = listed + page.contracts.len();
+        cursor = page.next_cursor;
     }
     assert_eq!(listed, TOOLS + 1);
 }

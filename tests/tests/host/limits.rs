@@ -87,7 +87,8 @@ impl Limits {
         trio.offer(Contract::new("brief").timeout_ms(2_000)).await.unwrap();
         let room = Room::new();
         let workers = trio.workers(|runtime| {
-            let (room, brief) = (room.clone(), room.clone());
+            let brief = room.clone();
+            let room = room.clone();
             let runtime = runtime.tool("echo", async |_, args: Value| Ok(args));
             let runtime = runtime.tool("hold", move |_, args: Value| {
                 let room = room.clone();
@@ -175,7 +176,8 @@ async fn calls_in_flight_are_counted_over_all_nodes() {
     // From everywhere at once.
     let held: Vec<_> = (0..30).map(|number| limits.hold(&sessions[number % 3])).collect();
     limits.room.open.add_permits(30);
-    let (mut answered, mut refusals) = (0, 0);
+    let mut answered = 0;
+    let mut refusals = 0;
     for call in held {
         match soon("the call ends", call).await.unwrap().unwrap() {
             Ok(()) => answered += 1,
@@ -264,7 +266,8 @@ async fn a_killed_home_lets_nobody_exceed_a_limit_and_is_replaced_within_seconds
     let usage = limits.usage(0).await;
     let home = usage.nodes.iter().find(|node| node.home).expect("somebody has granted the call");
     let at = limits.trio.nodes.iter().position(|node| node.name() == Some(&home.name)).unwrap();
-    let (alive, other) = ((at + 1) % 3, (at + 2) % 3);
+    let alive = (at + 1) % 3;
+    let other = (at + 2) % 3;
     // What the dead node may have run is reserved for as long as its longest call may take.
     let dying = sessions[at].clone();
     tokio::spawn(async move { dying.call("brief", json!({ "held": true })).send().await });

@@ -86,7 +86,8 @@ async fn whoever_is_not_known_hears_where_to_log_in() {
     // So does who is not known well enough for a call.
     let text = r#"@step_up("log in again with a one-time code")
         forbid (principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"echo");"#;
-    let (tenant_id, name) = (world.acme.id().into(), "careful".into());
+    let tenant_id = world.acme.id().into();
+    let name = "careful".into();
     let careful = CreatePolicyRequest { tenant_id, name, text: text.into(), ..Default::default() };
     world.administrator.policies().create_policy(careful).await.unwrap();
     let params = json!({ "name": "echo", "arguments": { "text": "x" } });
@@ -207,7 +208,9 @@ async fn a_page_of_a_list_ends_at_eight_mebibytes_and_not_at_a_count() {
         let schema = json!({ "type": "object", "description": "x".repeat(250_000) });
         world.acme.offer(Contract::new(&format!("wide_{number}")).takes(&schema)).await.unwrap();
     }
-    let (mut pages, mut all, mut params) = (Vec::new(), BTreeSet::new(), json!({}));
+    let mut pages = Vec::new();
+    let mut all = BTreeSet::new();
+    let mut params = json!({});
     loop {
         let listed = client.ask("tools/list", params).await.unwrap();
         pages.push(names(&listed).len());
@@ -359,7 +362,8 @@ async fn a_client_that_cancels_or_leaves_ends_its_call() {
     let own = client.clone().shake_hands().await.unwrap();
     let params = json!({ "name": "echo", "arguments": { "text": "x" } });
     let call = tokio::spawn({
-        let (own, params) = (own.clone(), params.clone());
+        let own = own.clone();
+        let params = params.clone();
         async move { own.send(5, "tools/call", params).await }
     });
     gate.arrival().await;

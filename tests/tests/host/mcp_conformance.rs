@@ -54,7 +54,8 @@ fn tools(mut runtime: RuntimeBuilder, tenant: &Tenant) -> RuntimeBuilder {
     for (name, content) in answers() {
         let tenant = tenant.clone();
         runtime = runtime.tool(name, move |call, _| {
-            let (content, tenant) = (content.clone(), tenant.clone());
+            let content = content.clone();
+            let tenant = tenant.clone();
             async move {
                 match name {
                     "test_error_handling" => {

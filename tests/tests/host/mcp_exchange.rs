@@ -35,7 +35,8 @@ async fn token_endpoint(world: &World, known: BTreeMap<String, u32>) -> (Exchang
     let keys =
         anybody.request(reqwest::Method::GET, &anybody.url().replace("/mcp", "/.well-known/jwks.json"));
     let keys: Value = keys.send().await.unwrap().json().await.unwrap();
-    let (tenant, shown) = (format!("/tenants/{}", world.acme.id()), Arc::new(Mutex::new(Vec::new())));
+    let tenant = format!("/tenants/{}", world.acme.id());
+    let shown = Arc::new(Mutex::new(Vec::new()));
     let noted = Arc::clone(&shown);
     let answer = move |body: String| async move {
         let form: BTreeMap<_, _> =
@@ -76,7 +77,8 @@ async fn a_server_gets_a_token_of_each_callers_own_that_nobody_stored() {
     let folder = tempfile::tempdir().unwrap();
     let says_its_token = r#"{"content": [{"type": "text", "text": os.environ.get("TOKEN", "none")}]}"#;
     let mut options = BridgeOptions::new(answering(folder.path(), "Reads.", says_its_token));
-    (options.shown_in, options.exchange) = (Some("TOKEN".into()), Some(exchange));
+    options.shown_in = Some("TOKEN".into());
+    options.exchange = Some(exchange);
     let _bridge = bridge(&world, vec![options]).await;
 
     let client = |token: &str| McpClient::new(&world.host, Some(token), None).unwrap();

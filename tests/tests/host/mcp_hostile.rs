@@ -111,7 +111,8 @@ async fn secrets_of_an_imported_server_are_withheld_and_injections_recorded() {
 #[tokio::test]
 async fn the_contract_says_whether_results_are_withheld_recorded_or_left_unread() {
     let world = World::new().await.unwrap();
-    let (mut runtime, runs) = (world.runtime().unwrap(), Arc::new(AtomicU32::new(0)));
+    let mut runtime = world.runtime().unwrap();
+    let runs = Arc::new(AtomicU32::new(0));
     for (name, tag) in [("withheld", "results:withhold"), ("recorded", "results:record"), ("unread", "other")]
     {
         let mut contract =

@@ -15,7 +15,8 @@ fn settings(file: &str) -> Vec<String> {
 
 #[tokio::test]
 async fn three_nodes_bridge_a_server_while_they_are_registered_for_it() {
-    let (port, folder) = (reserve_port().unwrap(), tempfile::tempdir().unwrap());
+    let port = reserve_port().unwrap();
+    let folder = tempfile::tempdir().unwrap();
     let Ok(mut everything) = peers::mcp_js("mcp-server-everything", None) else {
         return peers::skip("the MCP servers are not there: run scripts/install-peers");
     };

@@ -150,7 +150,8 @@ async fn a_clients_document_is_fetched_from_allowed_hosts_only() {
     let tls = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     let ca = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&ca, tls.cert.pem()).unwrap();
-    let ((port, asked), (other_port, other_asked)) = (documents(&tls).await, documents(&tls).await);
+    let (port, asked) = documents(&tls).await;
+    let (other_port, other_asked) = documents(&tls).await;
     let set = vec![
         format!("mcp.client_metadata_hosts=localhost:{port}"),
         format!("mcp.client_metadata_ca={}", ca.path().display()),
@@ -159,7 +160,8 @@ async fn a_clients_document_is_fetched_from_allowed_hosts_only() {
     let browser = Browser::new(&world.host);
     let server = browser.get("/.well-known/oauth-authorization-server").await;
     assert_eq!(server["client_id_metadata_document_supported"], true);
-    let (id, back) = (|path: &str| format!("https://localhost:{port}{path}"), "http://127.0.0.1:49152/cb");
+    let id = |path: &str| format!("https://localhost:{port}{path}");
+    let back = "http://127.0.0.1:49152/cb";
     browser.log_in(&world, &id("/client.json"), back).await;
     let page = browser.authorize(&id("/client.json"), back).await.text().await.unwrap();
     assert!(page.contains(&format!("App (localhost:{port})")), "{page}");

@@ -45,7 +45,8 @@ async fn what_a_sessions_client_says_at_one_node_holds_at_the_others() {
     let first = first.await.unwrap();
     let session = first.session().unwrap();
     let at = |node: &Host| client(node, &trio.agent.api_key).within(session);
-    let (here, there) = (at(&trio.nodes[1]), at(&trio.nodes[2]));
+    let here = at(&trio.nodes[1]);
+    let there = at(&trio.nodes[2]);
     let globex = platform::create_tenant(&trio.administrator, "globex").await.unwrap();
     let intruder = globex.account("boss", &["tenant-admin", "agent"]).await.unwrap();
     let intruder = client(&trio.nodes[2], &intruder.api_key).within(session);

@@ -24,8 +24,8 @@ async fn own_tools(entry: &Value) -> Vec<Value> {
         .kill_on_drop(true)
         .spawn()
         .unwrap();
-    let (mut input, mut lines) =
-        (child.stdin.take().unwrap(), BufReader::new(child.stdout.take().unwrap()).lines());
+    let mut input = child.stdin.take().unwrap();
+    let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
     let hello = json!({ "protocolVersion": "2025-11-25", "capabilities": {}, "clientInfo": { "name": "test", "version": "1" } });
     let mut answer = Value::Null;
     for message in [
@@ -86,7 +86,8 @@ async fn on_request_every_tool_of_popular_servers_is_listed_as_its_server_lists_
         "git": entry(peers::server("mcp-server-git").unwrap(), &[], json!({})),
         "time": entry(peers::server("mcp-server-time").unwrap(), &[], json!({})),
     });
-    let (file, dir) = (format!("{here}/mcp.json"), format!("{here}/bridge"));
+    let file = format!("{here}/mcp.json");
+    let dir = format!("{here}/bridge");
     fs::write(&file, json!({ "mcpServers": servers }).to_string()).unwrap();
     let host = Host::start().await.unwrap();
     let (code, made, said) = aesp(&host, &["setup", "--servers", &file, "--dir", &dir]).await;

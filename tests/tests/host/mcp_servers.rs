@@ -200,7 +200,8 @@ async fn callers_with_credentials_have_servers_of_their_own() {
     let mut said = Vec::new();
     for name in ["ada", "grace"] {
         let account = world.acme.account(name, &["caller"]).await.unwrap();
-        let (secret, own) = (format!("token-of-{name}"), account.client(&world.host).unwrap());
+        let secret = format!("token-of-{name}");
+        let own = account.client(&world.host).unwrap();
         let request = PutCredentialRequest { name: "tools".into(), secret: secret.clone(), expires_at_ms: 0 };
         own.credentials().put_credential(request).await.unwrap();
         let client = McpClient::new(&world.host, Some(&account.api_key), None).unwrap();
@@ -241,7 +242,8 @@ def tried(secret, port):
 #[tokio::test]
 async fn a_confined_server_that_breaks_out_reaches_nothing() {
     let world = World::new().await.unwrap();
-    let (folder, shut) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let folder = tempfile::tempdir().unwrap();
+    let shut = tempfile::tempdir().unwrap();
     let secret = shut.path().join("secret");
     std::fs::write(&secret, "s3cr3t").unwrap();
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();

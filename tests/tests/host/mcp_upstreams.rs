@@ -155,7 +155,8 @@ async fn a_server_over_either_http_transport_reports_progress_and_is_used_again_
         options.selection.prefix = format!("{path}_");
         adopt(&world, &options.upstream, "1.0.0", &options.selection.prefix).await;
         let _bridge = bridge(&world, vec![options]).await;
-        let (echo, message) = (format!("{path}_echo"), json!({ "message": "there" }));
+        let echo = format!("{path}_echo");
+        let message = json!({ "message": "there" });
         calls(&client, &echo, message.clone()).await;
 
         let name = format!("{path}_trigger-long-running-operation");

@@ -30,7 +30,9 @@ async fn the_rules_pass_their_promtool_tests() {
 
 #[tokio::test]
 async fn every_alert_has_a_test_and_a_runbook_entry_with_real_commands() {
-    let (rules, tests, runbook) = (read(RULES), read(RULE_TESTS), read(RUNBOOK));
+    let rules = read(RULES);
+    let tests = read(RULE_TESTS);
+    let runbook = read(RUNBOOK);
     let alerts: BTreeSet<_> =
         rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).collect();
     let entries: Vec<_> =

@@ -122,7 +122,8 @@ async fn calls_are_nested_so_deep_and_no_deeper() {
 
     // A simulation knows how deep each was.
     let text = "forbid(principal, action, resource) when { [2, 3].contains(context.depth) };".to_owned();
-    let (tenant_id, policy_id) = (world.acme.id().to_owned(), "flat".to_owned());
+    let tenant_id = world.acme.id().to_owned();
+    let policy_id = "flat".to_owned();
     let request = v1::SimulatePolicyRequest { tenant_id, policy_id, text, ..Default::default() };
     let told = world.administrator.policies().simulate_policy(request).await.unwrap().into_inner();
     assert_eq!(told.changed, 2, "{told:?}");

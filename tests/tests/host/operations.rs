@@ -159,7 +159,8 @@ impl Secrets {
     async fn new() -> Self {
         let site = Site::cluster(Vec::new()).await.unwrap();
         let first = fs::read_to_string(site.folder().join("data/cluster.secret")).unwrap();
-        let (mut nodes, mut files) = (Vec::new(), Vec::new());
+        let mut nodes = Vec::new();
+        let mut files = Vec::new();
         for name in ["n1", "n2", "n3"] {
             let file = site.folder().join(format!("{name}.secret"));
             write(&file, &[first.trim()]);
@@ -206,7 +207,8 @@ fn write(file: &PathBuf, lines: &[&str]) {
 async fn the_secret_is_rotated_under_running_nodes_and_the_old_one_is_no_good_in_the_end() {
     let mut secrets = Secrets::new().await;
     let old = fs::read_to_string(&secrets.files[0]).unwrap();
-    let (old, new) = (old.trim(), "cd".repeat(32));
+    let old = old.trim();
+    let new = "cd".repeat(32);
     let steps: [&[&str]; 3] = [&[old, &new], &[&new, old], &[&new]];
     for (step, lines) in steps.iter().enumerate() {
         // One node after the other, as an operator would.

@@ -71,7 +71,8 @@ async fn a_search_takes_names_and_times_as_people_write_them() {
 #[tokio::test]
 async fn a_file_that_an_editor_saved_works_or_names_the_change() {
     let world = World::new().await.unwrap();
-    let (host, folder) = (&world.host, world.host.folder());
+    let host = &world.host;
+    let folder = world.host.folder();
     let forms = |text: &str| {
         [
             ("byte order mark", format!("\u{feff}{text}")),
@@ -119,7 +120,9 @@ async fn table(mut command: Command) -> String {
 #[tokio::test]
 async fn tables_show_the_names_that_the_caller_may_read() {
     let world = World::new().await.unwrap();
-    let (host, key, acme) = (&world.host, world.host.administrator_key(), world.acme.name());
+    let host = &world.host;
+    let key = world.host.administrator_key();
+    let acme = world.acme.name();
     let ann = world.acme.account("ann", &[]).await.unwrap();
     let _session = world.session().await.unwrap();
     let sessions = table(with_key(host, key, &format!("-t {acme} session list"))).await;

@@ -28,7 +28,8 @@ struct Proxy {
 }
 
 async fn head(stream: impl AsyncRead + Unpin) -> anyhow::Result<String> {
-    let (mut lines, mut head) = (BufReader::new(stream).lines(), String::new());
+    let mut lines = BufReader::new(stream).lines();
+    let mut head = String::new();
     while let Some(line) = lines.next_line().await?.filter(|line| !line.is_empty()) {
         head += &format!("{}\n", line.to_lowercase());
     }
@@ -85,7 +86,8 @@ impl Proxy {
 
 #[tokio::test]
 async fn a_node_goes_through_its_proxy_and_speaks_version_1_2_only_where_that_is_allowed() {
-    let (mut world, proxy) = (World::new().await.unwrap(), Proxy::start().await);
+    let mut world = World::new().await.unwrap();
+    let proxy = Proxy::start().await;
     let roots = world.host.folder().join("roots.pem");
     fs::write(&roots, &proxy.certificate).unwrap();
     world.host.set_variable("SSL_CERT_FILE", roots.display().to_string());
@@ -121,7 +123,8 @@ async fn a_node_goes_through_its_proxy_and_speaks_version_1_2_only_where_that_is
 
 #[tokio::test]
 async fn the_bridge_sends_nothing_for_this_machine_through_a_proxy() {
-    let (world, proxy) = (World::new().await.unwrap(), Proxy::start().await);
+    let world = World::new().await.unwrap();
+    let proxy = Proxy::start().await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://localhost:{}/mcp", listener.local_addr().unwrap().port());
     let server = axum::Router::new().fallback(async || axum::http::StatusCode::UNAUTHORIZED);

@@ -58,7 +58,8 @@ async fn a_credential_goes_with_its_owners_calls_and_nobody_elses() {
 async fn a_call_that_moves_to_another_runtime_takes_the_credential_of_that_moment() {
     let world = World::new().await.unwrap();
     world.acme.offer(Contract::new("mail").with_credential("mail")).await.unwrap();
-    let (first, second) = (Gate::new(), Gate::new());
+    let first = Gate::new();
+    let second = Gate::new();
     let dying = Worker::start(mail(world.runtime().unwrap(), &first)).await.unwrap();
     let agent = world.agent.client(&world.host).unwrap();
     give(&agent, "old").await;

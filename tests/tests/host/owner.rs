@@ -80,7 +80,9 @@ fn separation(name: &str) -> v1::Separation {
 }
 
 fn subject_request(tenant_id: &str) -> v1::OpenSubjectRequestRequest {
-    let (tenant_id, subject, kind) = (tenant_id.into(), "C-2".into(), v1::SubjectRequestKind::Export.into());
+    let tenant_id = tenant_id.into();
+    let subject = "C-2".into();
+    let kind = v1::SubjectRequestKind::Export.into();
     v1::OpenSubjectRequestRequest { tenant_id, subject, kind, ..Default::default() }
 }
 
@@ -99,7 +101,9 @@ fn exception(
     owner: &Account,
     until_ms: i64,
 ) -> v1::AddComplianceExceptionRequest {
-    let (tenant_id, check, owner) = (tenant_id.into(), check.into(), owner.principal.principal_id.clone());
+    let tenant_id = tenant_id.into();
+    let check = check.into();
+    let owner = owner.principal.principal_id.clone();
     v1::AddComplianceExceptionRequest { tenant_id, check, owner, reason: "a test".into(), until_ms }
 }
 
@@ -242,7 +246,8 @@ impl Owned {
         };
         ok(owner.separations().put_separation(request).await);
         for name in ["left", "away"] {
-            let (tenant_id, provider) = (tenant_id.clone(), Some(provider(name)));
+            let tenant_id = tenant_id.clone();
+            let provider = Some(provider(name));
             let request = v1::PutIdentityProviderRequest { tenant_id, provider };
             ok(world.administrator.identity_providers().put_identity_provider(request).await);
         }
@@ -261,7 +266,8 @@ impl Owned {
             };
             ok(owner.policies().create_policy(request).await).policy_id
         };
-        let (read, deleted) = (policy("read").await, policy("deleted").await);
+        let read = policy("read").await;
+        let deleted = policy("deleted").await;
         policy("rolled").await;
         let request = v1::UpdatePolicyRequest {
             tenant_id: tenant_id.clone(),
@@ -418,7 +424,8 @@ impl Owned {
             certificate_identity: BOUND.into(),
         };
         ok(world.administrator.identity().bind_certificate(bind).await);
-        let (session, victim) = (session.id().to_owned(), victim.principal.principal_id);
+        let session = session.id().to_owned();
+        let victim = victim.principal.principal_id;
         Self {
             world,
             owner,
@@ -471,11 +478,13 @@ impl Owned {
             ..Default::default()
         };
         let key = "runtime.mode".to_owned();
-        let (name, version) = ("echo".to_owned(), "1.0.0".to_owned());
+        let name = "echo".to_owned();
+        let version = "1.0.0".to_owned();
         match path.rsplit('/').next().unwrap() {
             "CreateSession" => v1::CreateSessionRequest::default().encode_to_vec(),
             "PutCredential" => {
-                let (name, secret) = ("tools".into(), "opaque".into());
+                let name = "tools".into();
+                let secret = "opaque".into();
                 v1::PutCredentialRequest { name, secret, expires_at_ms: 0 }.encode_to_vec()
             }
             "ListCredentials" => v1::ListCredentialsRequest {}.encode_to_vec(),
@@ -944,11 +953,13 @@ impl Owned {
                 v1::RemoveDirectoryRequest { tenant_id, name: "corp".into() }.encode_to_vec()
             }
             "ReadScim" => {
-                let (method, path) = ("GET".into(), "Users".into());
+                let method = "GET".into();
+                let path = "Users".into();
                 v1::ScimRequest { tenant_id, method, path, ..Default::default() }.encode_to_vec()
             }
             "WriteScim" => {
-                let (method, path) = ("POST".into(), "Users".into());
+                let method = "POST".into();
+                let path = "Users".into();
                 let body = br#"{"userName":"told"}"#.to_vec();
                 v1::ScimRequest { tenant_id, method, path, body, ..Default::default() }.encode_to_vec()
             }
@@ -1010,7 +1021,8 @@ impl Owned {
                 v1::GetIncidentRequest { tenant_id, incident_id: self.incident.clone() }.encode_to_vec()
             }
             "UpdateIncident" => {
-                let (incident_id, note) = (self.incident.clone(), "a test".into());
+                let incident_id = self.incident.clone();
+                let note = "a test".into();
                 v1::UpdateIncidentRequest { tenant_id, incident_id, note, ..Default::default() }
                     .encode_to_vec()
             }

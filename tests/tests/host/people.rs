@@ -149,7 +149,8 @@ async fn who_is_in_a_group_there_may_do_what_the_group_may_here() {
     // A simulation knows how she had logged in.
     let text = r#"forbid(principal, action, resource)
         when { context has authentication && context.authentication.amr.contains("otp") };"#;
-    let (tenant_id, policy_id) = (world.acme.id().to_owned(), "codes".to_owned());
+    let tenant_id = world.acme.id().to_owned();
+    let policy_id = "codes".to_owned();
     let request = v1::SimulatePolicyRequest { tenant_id, policy_id, text: text.into(), ..Default::default() };
     let told = world.administrator.policies().simulate_policy(request).await.unwrap().into_inner();
     assert_eq!(told.changed, 1, "{told:?}");
@@ -258,7 +259,8 @@ async fn a_program_of_the_provider_acts_for_itself_and_for_people() {
         let request = v1::ExchangeTokenRequest { subject_token: theirs, provider: String::new() };
         agent.authentication().exchange_token(request).await.unwrap().into_inner()
     };
-    let (for_ann, for_bob) = (exchange("ann").await, exchange("bob").await);
+    let for_ann = exchange("ann").await;
+    let for_bob = exchange("bob").await;
     let for_ann = with(&world.host, &for_ann.access_token);
     let session = for_ann.session(HOUR).await.unwrap();
     session.call("echo", json!({ "text": "x" })).await.unwrap();

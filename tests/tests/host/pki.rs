@@ -74,8 +74,10 @@ impl Governed {
     }
 
     async fn enrol(&self, invitation: &Value, folder: &Path) -> anyhow::Result<Value> {
-        let (token, authority) = (&invitation["join_token"], &invitation["ca_fingerprint"]);
-        let (token, authority) = (token.as_str().unwrap(), authority.as_str().unwrap());
+        let token = &invitation["join_token"];
+        let authority = &invitation["ca_fingerprint"];
+        let token = token.as_str().unwrap();
+        let authority = authority.as_str().unwrap();
         let folder = folder.display().to_string();
         let enrol = ["runtime", "enrol", "--dir", &folder, "--token", token, "--ca-fingerprint", authority];
         self.run(None, &enrol).await
@@ -127,9 +129,12 @@ async fn certificates_of_seconds_are_renewed_while_calls_run_and_none_fails() {
     governed.enrol(&invitation, &folder).await.unwrap();
     let _worker = governed.serve(&folder).await;
     let session = governed.world.session().await.unwrap();
-    let (began, end) = (Instant::now(), Duration::from_secs(LIFE + 4));
+    let began = Instant::now();
+    let end = Duration::from_secs(LIFE + 4);
     let first = Enrolment::open(&folder).unwrap().not_after_ms();
-    let (mut made, mut connections, mut certificates) = (0, 0, BTreeSet::new());
+    let mut made = 0;
+    let mut connections = 0;
+    let mut certificates = BTreeSet::new();
     while began.elapsed() < end {
         let answered = soon("a call", echo(&session, "on")).await.unwrap();
         answered.unwrap_or_else(|error| panic!("call {made} after {:?}: {error:?}", began.elapsed()));
@@ -171,7 +176,8 @@ async fn a_runtime_enrols_once_by_its_token_and_is_refused_when_its_certificate_
 
     until("the status shows everything", async || {
         let status = governed.administer(&["pki", "status"]).await;
-        let (node, runtime) = (&status["nodes"][0], &status["runtimes"][0]);
+        let node = &status["nodes"][0];
+        let runtime = &status["runtimes"][0];
         ensure!(runtime["runtime_id"] == "git-1" && runtime["state"] == "good", "{status}");
         let lists = node["revocation"].as_array().cloned().unwrap_or_default();
         ensure!(node["issuer"] == "vault" && lists.len() == 2, "{status}");

@@ -313,7 +313,8 @@ async fn recorded_calls_are_decided_again_before_a_policy_decides() {
     // A range has its own calls only: here the refused one, or those before it.
     let last = recorded(&world, "tool.invoke").await.iter().map(|event| event.timestamp_ms).max().unwrap();
     for (start_ms, end_ms, calls) in [(last - 1, 0, 1), (0, last - 1, 5)] {
-        let (tenant_id, policy_id) = (world.acme.id().to_owned(), "large".to_owned());
+        let tenant_id = world.acme.id().to_owned();
+        let policy_id = "large".to_owned();
         let request =
             v1::SimulatePolicyRequest { tenant_id, policy_id, start_ms, end_ms, ..Default::default() };
         let told = world.administrator.policies().simulate_policy(request).await.unwrap().into_inner();

@@ -184,7 +184,8 @@ async fn a_guard_rail_fails_closed_on_the_contracts_of_tenants() {
     let world = World::new().await.unwrap();
     let _worker = world.echo().await.unwrap();
     let every_tool = forbid_x("").replace(r#" == AESP::Tool::"""#, "");
-    let (name, text) = ("no-x".to_owned(), every_tool);
+    let name = "no-x".to_owned();
+    let text = every_tool;
     let mut policies = world.administrator.policies();
     policies
         .update_policy(v1::UpdatePolicyRequest { name, text, guard_rail: true, ..Default::default() })

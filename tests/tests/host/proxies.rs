@@ -44,8 +44,10 @@ impl Haproxy {
         } else {
             ("tcp", String::new(), format!("source 127.0.0.2 {option} check inter 1s"))
         };
-        let (grpc, https) = (reserve_port().unwrap(), reserve_port().unwrap());
-        let (to_grpc, to_https) = (node.grpc(), node.https());
+        let grpc = reserve_port().unwrap();
+        let https = reserve_port().unwrap();
+        let to_grpc = node.grpc();
+        let to_https = node.https();
         let config = format!(
             "global
   maxconn 256
@@ -119,8 +121,10 @@ async fn events_and_policies_see_the_client_behind_haproxy_and_a_gateway() {
     let trio = Trio::with(TRUST.map(str::to_owned).into()).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     trio.acme.policy("ban", BAN).await.unwrap();
-    let (session, gateway) = (trio.session(0).await.unwrap(), &trio.nodes[1]);
-    let (key, args) = (trio.agent.api_key.as_str(), json!({ "text": "hi" }));
+    let session = trio.session(0).await.unwrap();
+    let gateway = &trio.nodes[1];
+    let key = trio.agent.api_key.as_str();
+    let args = json!({ "text": "hi" });
     let path = format!("/v1/sessions/{}/tools/echo:call", session.id());
     let over_rest = async |address: Ipv4Addr, port: u16| {
         let request = post(gateway, address, port, &path).bearer_auth(key).json(&json!({ "args": args }));

@@ -57,7 +57,8 @@ async fn what_a_killed_owner_answered_is_in_the_log_of_the_others() {
         );
     }
     let folder = trio.site.folder();
-    let (export, kept) = (folder.join("acme.jsonl"), folder.join("kept.jsonl"));
+    let export = folder.join("acme.jsonl");
+    let kept = folder.join("kept.jsonl");
     fs::write(&export, acme.export().await.unwrap()).unwrap();
     keep(&kept, &[&receipts[0].1, &receipts[1].1]);
     let [export, kept] = [export.to_str().unwrap(), kept.to_str().unwrap()];
@@ -171,7 +172,8 @@ async fn what_was_taken_from_the_store_before_it_was_sealed_is_named() {
     world.host.restart().await.unwrap();
 
     let folder = world.host.folder();
-    let (export, kept) = (folder.join("acme.jsonl"), folder.join("kept.jsonl"));
+    let export = folder.join("acme.jsonl");
+    let kept = folder.join("kept.jsonl");
     fs::write(&export, world.acme.export().await.unwrap()).unwrap();
     keep(&kept, &[&receipt]);
     let [export, kept] = [export.to_str().unwrap(), kept.to_str().unwrap()];

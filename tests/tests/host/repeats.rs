@@ -19,10 +19,12 @@ use crate::support::{Gate, refused};
 async fn a_repeat_of_a_running_call_joins_it_at_every_door() {
     let world = World::new().await.unwrap();
     let gate = Gate::new();
-    let (inside, runs) = (gate.clone(), Arc::new(AtomicU32::new(0)));
+    let inside = gate.clone();
+    let runs = Arc::new(AtomicU32::new(0));
     let counted = Arc::clone(&runs);
     let runtime = world.runtime().unwrap().tool("echo", move |_, args| {
-        let (gate, runs) = (inside.clone(), Arc::clone(&counted));
+        let gate = inside.clone();
+        let runs = Arc::clone(&counted);
         async move {
             runs.fetch_add(1, Ordering::SeqCst);
             gate.pass().await;

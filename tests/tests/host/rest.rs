@@ -44,11 +44,10 @@ async fn an_agent_opens_a_session_and_calls_a_tool_in_plain_json() {
 
     // Without a key each is a call of its own.
     let path = format!("{session}/tools/echo:call");
-    let (a, b) = (
-        rest.post(&path, json!({ "args": { "text": "x" } })),
-        rest.post(&path, json!({ "args": { "text": "x" } })),
-    );
-    let (a, b) = (a.await.unwrap().body, b.await.unwrap().body);
+    let a = rest.post(&path, json!({ "args": { "text": "x" } }));
+    let b = rest.post(&path, json!({ "args": { "text": "x" } }));
+    let a = a.await.unwrap().body;
+    let b = b.await.unwrap().body;
     assert!(a["result"]["content"] == b["result"]["content"] && a["invocation_id"] != b["invocation_id"]);
 
     let wrong = rest.post(&path, json!({ "args": { "text": 7 } })).await.unwrap();

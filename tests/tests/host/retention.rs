@@ -48,7 +48,8 @@ async fn who_is_erased_at_one_node_is_unreadable_at_every_node_and_the_log_verif
         let session = client.session(aesp_tests::HOUR).await.unwrap();
         session.call("echo", json!({ "text": "of the other" })).await.unwrap();
     }
-    let (ada, bob) = (&trio.agent.principal.principal_id, &other.principal.principal_id);
+    let ada = &trio.agent.principal.principal_id;
+    let bob = &other.principal.principal_id;
     for node in &trio.nodes {
         assert_eq!(erased(node, ada).await.unwrap(), [false; 3], "before");
     }

@@ -62,7 +62,8 @@ async fn an_owner_gives_a_tool_to_a_program_and_a_reviewer_takes_it_back() {
         let found = open["items"].as_array().unwrap().iter().find(|one| one["principal_name"] == name);
         found.unwrap_or_else(|| panic!("{name}: {open}"))["item_id"].as_str().unwrap().to_owned()
     };
-    let (program, caller) = (item("bot"), item("assistant"));
+    let program = item("bot");
+    let caller = item("assistant");
     // Who is no reviewer decides nothing, and nobody without a reason.
     told(&bo, &["access", "review", "revoke", &review, &program, "--reason", "x"]).await;
     told(&ada, &["access", "review", "revoke", &review, &program, "--reason", " "]).await;

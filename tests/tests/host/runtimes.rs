@@ -26,7 +26,8 @@ async fn job(world: &World, name: &'static str, gate: &Gate) -> Worker {
 async fn a_reading_call_moves_to_another_runtime_when_its_own_dies() {
     let world = World::new().await.unwrap();
     world.acme.offer(Contract::new("job")).await.unwrap();
-    let (first, second) = (Gate::new(), Gate::new());
+    let first = Gate::new();
+    let second = Gate::new();
     let dying = job(&world, "first", &first).await;
     let session = world.session().await.unwrap();
     let call = session.call("job", json!({}));
@@ -69,7 +70,8 @@ async fn a_reading_call_moves_to_another_runtime_when_its_own_may_serve_the_tool
 async fn a_call_with_effects_is_not_repeated_and_can_be_settled() {
     let world = World::new().await.unwrap();
     world.acme.offer(Contract::new("job").effects(Effects::NonIdempotent)).await.unwrap();
-    let (first, second) = (Gate::new(), Gate::new());
+    let first = Gate::new();
+    let second = Gate::new();
     let dying = job(&world, "first", &first).await;
     let session = world.session().await.unwrap();
     let call = session

@@ -69,7 +69,8 @@ async fn trust(trio: &Trio, idp: &SamlIdp) -> anyhow::Result<()> {
     };
     let tested = trio.administrator.identity_providers().test_identity_provider(request).await?.into_inner();
     ensure!(tested.problem.is_empty() && tested.browser && tested.keys == 1, "{tested:?}");
-    let (group, role) = ("idp:eng".into(), "caller".into());
+    let group = "idp:eng".into();
+    let role = "caller".into();
     let request = v1::AssignGroupRoleRequest { tenant_id, group, role, ..Default::default() };
     trio.administrator.authorization().assign_group_role(request).await?;
     Ok(())
@@ -158,7 +159,8 @@ async fn who_comes_from_the_providers_page_goes_on_with_the_command_that_is_show
     if let Err(error) = saml::packages() {
         return peers::skip(&error.to_string());
     }
-    let (world, idp) = (World::new().await.unwrap(), SamlIdp::start().await.unwrap());
+    let world = World::new().await.unwrap();
+    let idp = SamlIdp::start().await.unwrap();
     let profile = world.host.folder().join("ann.toml");
     let aesp = |line: &str| {
         let mut command = world.host.command();
@@ -170,7 +172,8 @@ async fn who_comes_from_the_providers_page_goes_on_with_the_command_that_is_show
         command.env("AESP_API_KEY", world.host.administrator_key());
         command
     };
-    let (issuer, key) = (SamlIdp::ISSUER, idp.host_key().unwrap());
+    let issuer = SamlIdp::ISSUER;
+    let key = idp.host_key().unwrap();
     let trusted = format!(
         "add idp --issuer {issuer} --client-id {AUDIENCE} --saml-metadata {} --saml-key file:{} --saml-idp-initiated",
         idp.metadata(),

@@ -47,7 +47,8 @@ async fn keys_and_checkpoints_survive_an_editor() {
 #[tokio::test]
 async fn a_broken_file_is_refused_by_name_and_line() {
     let world = World::new().await.unwrap();
-    let (toml, json) = ("# first\ntoken = \"s3cret\" ]\n", "{\n]");
+    let toml = "# first\ntoken = \"s3cret\" ]\n";
+    let json = "{\n]";
     let pem = "-----BEGIN CERTIFICATE-----\nAA]A\n-----END CERTIFICATE-----\n";
     for (name, text, line) in [
         ("profile.toml", toml, "whoami --profile"),

@@ -171,7 +171,8 @@ async fn whoever_is_nobody_or_another_tells_the_host_nothing() {
     let keys = [&world.acme, &other]
         .map(async |tenant| tenant.account("idp", &["provisioner"]).await.unwrap().api_key);
     let [ours, theirs] = keys;
-    let (ours, theirs) = (HttpsClient::new(&world, &ours.await), HttpsClient::new(&world, &theirs.await));
+    let ours = HttpsClient::new(&world, &ours.await);
+    let theirs = HttpsClient::new(&world, &theirs.await);
     let made = ours.ask("POST", "Users", &json!({ "userName": "alice" }), "").await.1;
     let path = format!("Users/{}", made["id"].as_str().unwrap());
     assert_eq!(theirs.ask("GET", &path, &Value::Null, "").await.0, 404);

@@ -80,7 +80,8 @@ fn swap(one: &Path, other: &Path) {
 
 #[tokio::test]
 async fn the_store_of_another_host_is_not_opened_with_this_ones_key() {
-    let (mut host, other) = (stopped().await, stopped().await);
+    let mut host = stopped().await;
+    let other = stopped().await;
     swap(&data(&host), &data(&other));
     let before = fs::read(data(&host)).unwrap();
     start(&host).await.says("master key");

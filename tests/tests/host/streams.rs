@@ -16,7 +16,8 @@ async fn counting(second: Value, gate: &Gate) -> (World, Worker) {
     world.acme.offer(contract).await.unwrap();
     let inside = gate.clone();
     let worker = world.runtime().unwrap().streaming_tool("count", move |_, _, mut chunks| {
-        let (gate, second) = (inside.clone(), second.clone());
+        let gate = inside.clone();
+        let second = second.clone();
         async move {
             chunks.send(&json!(0)).await?;
             gate.pass().await;

@@ -79,7 +79,8 @@ fn ancestry<'a>(spans: &'a [Value], mut id: &'a str) -> (Vec<&'a str>, &'a str) 
 async fn one_trace_leads_from_the_agent_through_two_nodes_and_the_bridge_to_the_mcp_server() {
     let Some(oteltap) = program("AESP_OTELTAP_BIN", "oteltap", "oteltap") else { return };
     let folder = tempfile::tempdir().unwrap();
-    let (port, log) = (reserve_port().unwrap(), folder.path().join("spans"));
+    let port = reserve_port().unwrap();
+    let log = folder.path().join("spans");
     let mut command = Command::new(oteltap);
     command.arg("--port").arg(port.to_string()).env("PYTHONUNBUFFERED", "1");
     let mut collector = Process::start(command, &log).unwrap();
@@ -117,7 +118,8 @@ async fn one_trace_leads_from_the_agent_through_two_nodes_and_the_bridge_to_the_
         parent_at_server(json!({"traceparent": format!("00-{TRACE}-{AGENT_SPAN}-01")})).await.unwrap();
     assert_eq!(&continued[3..35], TRACE);
 
-    let (execute, served) = (format!("execute_tool {tool}"), format!("tools/call {tool}"));
+    let execute = format!("execute_tool {tool}");
+    let served = format!("tools/call {tool}");
     let path = vec!["tools/call read", "run", &execute, "forward", &served];
     let text = until("the spans have come", async || {
         let text = fs::read_to_string(&log)?;

@@ -91,7 +91,8 @@ async fn policies_see_flags_and_risk_and_a_feed_raises_both() {
     let world = World::with(HostOptions { set: settings, ..HostOptions::default() }).await.unwrap();
     offer(&world.acme).await;
     let _worker = Worker::start(serve(world.runtime().unwrap())).await.unwrap();
-    let (officer, session) = (Officer::of(&world.host, &world.acme).await, world.session().await.unwrap());
+    let officer = Officer::of(&world.host, &world.acme).await;
+    let session = world.session().await.unwrap();
     let forbid = r#"forbid(principal, action == AESP::Action::"tool.invoke", resource)
         when { context.threatFlags.contains("destination") || (context.riskScore > 50 && resource.name == "echo") };"#;
     world.acme.policy("wary", forbid).await.unwrap();

@@ -73,7 +73,8 @@ async fn a_token_opens_nothing_outside_of_its_time_its_tenant_and_its_key() {
     let globex = platform::create_tenant(&world.administrator, "globex").await.unwrap();
     let store = store_of(&world).await;
     let agent = principal_of(&store, world.acme.id(), "assistant").await;
-    let (own, now) = (signer(&store, options()).await, SystemClock.now());
+    let own = signer(&store, options()).await;
+    let now = SystemClock.now();
     opens(&world, &sign(&own, &agent, now)).await.expect("the test's tokens are like the node's");
 
     let ago = |seconds: i64| Timestamp(now.0 - seconds * 1_000);

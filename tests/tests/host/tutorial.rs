@@ -26,7 +26,8 @@ fn blocks(page: &str) -> Vec<Block<'_>> {
 fn script(page: &str, folder: &Path) -> (String, Vec<Vec<String>>) {
     // What it leaves running when a command fails ends with it.
     let head = "exec 2>&1\nset -euo pipefail\ntrap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n";
-    let (mut script, mut expected) = (head.to_owned(), Vec::new());
+    let mut script = head.to_owned();
+    let mut expected = Vec::new();
     for Block { info, text } in blocks(page) {
         match info.split_once(' ') {
             None if info == "sh" => {

@@ -286,7 +286,8 @@ async fn a_store_that_was_rolled_back_is_refused_by_the_witness_and_the_record_s
     let (mut host, client, witness, log) = witnessed(false).await;
     let before = cosigned_beyond(&client, 0).await;
     host.process().stop().await.unwrap();
-    let (store, copy) = (host.folder().join("data/store"), host.folder().join("copy"));
+    let store = host.folder().join("data/store");
+    let copy = host.folder().join("copy");
     copy_folder(&store, &copy);
     host.restart().await.unwrap();
     cosigned_beyond(&client, before + 5).await;

@@ -388,7 +388,8 @@ mod tests {
             change(&mut receiver);
             receiver.check().unwrap_err().0
         };
-        let (hook, mail) = ("https://soc.example/", "smtps://mail.example:465");
+        let hook = "https://soc.example/";
+        let mail = "smtps://mail.example:465";
         assert_eq!(wrong(Kind::Webhook, hook, |one| one.name = "a b".into()), "name");
         assert_eq!(wrong(Kind::Webhook, hook, |one| one.secret = None), "secret");
         assert_eq!(wrong(Kind::Webhook, hook, |one| one.user = "me".into()), "user");
@@ -404,7 +405,8 @@ mod tests {
 
     #[test]
     fn a_tenant_names_only_what_is_open_to_it() {
-        let (a, b) = (TenantId::from_bytes([1; 16]), TenantId::from_bytes([2; 16]));
+        let a = TenantId::from_bytes([1; 16]);
+        let b = TenantId::from_bytes([2; 16]);
         let named = |name: &str, tenants: Vec<String>| Receiver {
             name: name.into(),
             tenants,

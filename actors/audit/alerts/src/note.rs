@@ -202,7 +202,8 @@ impl Note {
         if self.due(alerts, silences, manner, now).is_none_or(|due| due > now) {
             return Vec::new();
         }
-        let (mut news, mut rest) = (Vec::new(), Vec::new());
+        let mut news = Vec::new();
+        let mut rest = Vec::new();
         for (id, told) in &self.members {
             let Some(alert) = alerts.get(id) else { continue };
             match need(alert, *told, silences, manner, now) {

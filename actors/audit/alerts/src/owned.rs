@@ -190,8 +190,10 @@ impl OwnedTenants {
                 **held = Some(self.load(tenant, fence, now).await?);
             }
             let known = held.as_ref().expect("it was just loaded");
-            let (from, head) = (known.read, known.head);
-            let (events, bytes) = (self.options.events, self.options.bytes);
+            let from = known.read;
+            let head = known.head;
+            let events = self.options.events;
+            let bytes = self.options.bytes;
             let read = self.store.run(move |tx| {
                 Box::pin(async move {
                     fence.check(tx).await?;
@@ -294,7 +296,9 @@ impl OwnedTenants {
         fence: Fence,
         writing: Writing,
     ) -> Result<(), NotWritten> {
-        let (tenant, head, before) = (known.desk.tenant, known.head, known.cursor);
+        let tenant = known.desk.tenant;
+        let head = known.head;
+        let before = known.cursor;
         let after = Cursor { step: before.step + 1, ..known.read };
         if writing.events.is_empty() {
             let written = self.store.run(move |tx| {
@@ -444,7 +448,8 @@ impl OwnedTenants {
 
     /// Tells metrics how things stand at this node.
     pub(crate) fn show(&self, now: Timestamp) {
-        let (mut firing, mut rules) = (HashMap::<&str, i64>::new(), 0);
+        let mut firing = HashMap::<&str, i64>::new();
+        let mut rules = 0;
         let mut notes = HashMap::<String, (i64, f64)>::new();
         for slot in self.slots().values() {
             let due = slot.due.lock().unwrap_or_else(PoisonError::into_inner);

@@ -97,8 +97,10 @@ mod tests {
             BTreeMap::from([("alertname".to_owned(), "a".to_owned()), ("tool".to_owned(), "x=y".to_owned())]);
         let fits = |matchers: &[&str]| {
             let matchers = matchers.iter().map(|text| text.parse().unwrap()).collect();
-            let (from, until) = (Timestamp(10), Timestamp(20));
-            let (id, author) = (SilenceId::from_bytes([1; 16]), PrincipalId::from_bytes([1; 16]));
+            let from = Timestamp(10);
+            let until = Timestamp(20);
+            let id = SilenceId::from_bytes([1; 16]);
+            let author = PrincipalId::from_bytes([1; 16]);
             let silence = Silence { id, matchers, from, until, reason: String::new(), author };
             assert_eq!(silenced_until([&silence], &labels, Timestamp(9)), None);
             assert_eq!(silenced_until([&silence], &labels, Timestamp(20)), None);

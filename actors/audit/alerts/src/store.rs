@@ -83,7 +83,8 @@ pub(crate) async fn load(
         desk.notes.insert(note.key.clone(), note);
     }
     let keys = tx.tenant_keys(tenant).await?;
-    let (mut orphans, mut lost) = (Vec::new(), Vec::new());
+    let mut orphans = Vec::new();
+    let mut lost = Vec::new();
     let mut wanted: Vec<AlertId> =
         desk.notes.values().flat_map(|note| note.members.keys().copied()).collect();
     for row in tx.scan_all::<GroupRow>(tenant, Vec::new()).await? {
@@ -131,7 +132,8 @@ async fn ages(
         }
     }
     for tracker in desk.trackers.iter_mut().filter(|tracker| tracker.rule.condition.needs_since()) {
-        let (rule, fingerprint) = (tracker.rule.name.clone(), tracker.rule.fingerprint.clone());
+        let rule = tracker.rule.name.clone();
+        let fingerprint = tracker.rule.fingerprint.clone();
         let since = match known.get(&(rule.clone(), fingerprint.clone())) {
             Some(since) => *since,
             None => {
@@ -187,7 +189,8 @@ impl Writing {
     pub(crate) fn of(desk: &TenantAlerts, changes: &Changes) -> Self {
         let group = |(place, key): &(usize, Key)| {
             let tracker = &desk.trackers[*place];
-            let (rule, fingerprint) = (tracker.rule.name.clone(), tracker.rule.fingerprint.clone());
+            let rule = tracker.rule.name.clone();
+            let fingerprint = tracker.rule.fingerprint.clone();
             let row = tracker.group(key).map(|group| GroupRow {
                 rule: rule.clone(),
                 fingerprint,
@@ -204,7 +207,8 @@ impl Writing {
     }
 
     pub(crate) fn with(mut self, orphans: Vec<Blind>, since: Vec<SinceRow>) -> Self {
-        (self.orphans, self.since) = (orphans, since);
+        self.orphans = orphans;
+        self.since = since;
         self
     }
 

@@ -60,13 +60,15 @@ impl Play {
     }
 
     pub(crate) fn observe(&mut self, event: &AuditEvent) {
-        let (mut changes, next) = (Changes::default(), &mut self.next);
+        let mut changes = Changes::default();
+        let next = &mut self.next;
         self.desk.observe(event, &mut |_| number(next), &mut changes);
         self.note(changes);
     }
 
     pub(crate) fn advance(&mut self, to: Timestamp) {
-        let (mut changes, next) = (Changes::default(), &mut self.next);
+        let mut changes = Changes::default();
+        let next = &mut self.next;
         self.desk.advance(to, &mut |_| number(next), &mut changes);
         self.note(changes);
     }

@@ -23,7 +23,8 @@ impl Template {
     /// # Errors
     /// Which value is not known, or that a brace is left open.
     pub(crate) fn parse(text: &str, groups: &[&str]) -> Result<Self, String> {
-        let (mut pieces, mut plain) = (Vec::new(), String::new());
+        let mut pieces = Vec::new();
+        let mut plain = String::new();
         let mut rest = text.chars().peekable();
         while let Some(c) = rest.next() {
             match c {

@@ -126,7 +126,8 @@ impl TenantAlerts {
         for place in 0..self.trackers.len() {
             let mut out = Out::new(ids);
             self.trackers[place].observe(now, at, event, &mut out);
-            let (turns, touched) = (out.turns, out.touched);
+            let turns = out.turns;
+            let touched = out.touched;
             self.take_in(place, turns, touched, changes);
         }
     }
@@ -154,7 +155,8 @@ impl TenantAlerts {
             }
             let mut out = Out::new(ids);
             self.trackers[place].advance(now, &mut out);
-            let (turns, touched) = (out.turns, out.touched);
+            let turns = out.turns;
+            let touched = out.touched;
             self.take_in(place, turns, touched, changes);
         }
     }
@@ -227,7 +229,8 @@ impl TenantAlerts {
                 let mut none = |_: Timestamp| AlertId::from_bytes([0; 16]);
                 let mut out = Out::new(&mut none);
                 self.trackers[place].end(&key, now, BY_HAND, &mut out);
-                let (turns, touched) = (out.turns, out.touched);
+                let turns = out.turns;
+                let touched = out.touched;
                 self.take_in(place, turns, touched, changes);
             }
         }

@@ -166,7 +166,8 @@ impl Tracker {
     fn look(&mut self, key: &Key, at: Timestamp, changed: bool, out: &mut Out<'_>) {
         self.plan(key, None);
         let Some(group) = self.groups.get_mut(key) else { return };
-        let (mut turns, before) = (Vec::new(), group.phase);
+        let mut turns = Vec::new();
+        let before = group.phase;
         let keep = group.look(&self.rule, at, out.ids, &mut turns);
         if changed || !keep || group.phase != before {
             out.touched.insert(key.clone());

@@ -210,7 +210,8 @@ impl Following {
             while *running < self.options.at_once {
                 let Some(tenant) = agenda.next(now) else { break };
                 *running += 1;
-                let (follower, ownership) = (Arc::clone(follower), self.ownership.clone());
+                let follower = Arc::clone(follower);
+                let ownership = self.ownership.clone();
                 let limit = self.options.step;
                 self.metrics.steps.with_label_values(&[follower.name()]).inc();
                 self.steps

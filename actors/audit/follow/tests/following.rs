@@ -133,7 +133,8 @@ async fn sees(follower: &Counts, tenant: TenantId, events: usize) {
 #[tokio::test]
 async fn what_any_process_commits_is_followed() {
     let world = World::new().await;
-    let (before, during) = (world.tenant().await, world.tenant().await);
+    let before = world.tenant().await;
+    let during = world.tenant().await;
     let (own, _duty) = world.recorder().await;
     let (others, _duty) = world.recorder().await;
     world.record(&own, before).await;
@@ -148,7 +149,8 @@ async fn what_any_process_commits_is_followed() {
 #[tokio::test]
 async fn a_step_that_fails_or_panics_is_made_again() {
     let world = World::new().await;
-    let (bad, good) = (world.tenant().await, world.tenant().await);
+    let bad = world.tenant().await;
+    let good = world.tenant().await;
     let (recorder, _duty) = world.recorder().await;
     let follower = world.follow(&recorder, (bad, 3));
     world.record(&recorder, bad).await;
@@ -163,7 +165,8 @@ async fn a_shard_that_comes_later_is_looked_at_whole() {
     let tenant = world.tenant().await;
     let (recorder, _duty) = world.recorder().await;
     let shard = usize::from(shard_of(tenant.as_bytes()).0);
-    let (mine, mut others) = (world.ownership.shards(), world.ownership.shards().to_vec());
+    let mine = world.ownership.shards();
+    let mut others = world.ownership.shards().to_vec();
     others[shard] = Shard { held: Held::No, ..others[shard] };
     world.ownership.replace(others.into());
     let follower = world.follow(&recorder, (tenant, 0));

@@ -107,7 +107,9 @@ mod tests {
 
     /// Splits the header, and takes its escapes away.
     fn read(line: &str) -> (Vec<String>, BTreeMap<String, String>) {
-        let (mut parts, mut part, mut rest) = (Vec::new(), String::new(), line);
+        let mut parts = Vec::new();
+        let mut part = String::new();
+        let mut rest = line;
         while parts.len() < 7 {
             let c = rest.chars().next().expect("the header has seven parts");
             rest = &rest[c.len_utf8()..];
@@ -126,7 +128,9 @@ mod tests {
 
     /// A key is what stands between a space and an unescaped `=`.
     fn pairs(text: &str) -> BTreeMap<String, String> {
-        let (mut out, mut key, mut value) = (BTreeMap::new(), String::new(), String::new());
+        let mut out = BTreeMap::new();
+        let mut key = String::new();
+        let mut value = String::new();
         let mut chars = text.chars();
         while let Some(c) = chars.next() {
             match c {
@@ -143,7 +147,8 @@ mod tests {
                     if !key.is_empty() {
                         out.insert(key, before);
                     }
-                    (key, value) = (next, String::new());
+                    key = next;
+                    value = String::new();
                 }
                 c => value.push(c),
             }

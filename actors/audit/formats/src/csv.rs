@@ -97,9 +97,12 @@ mod tests {
 
     /// Reads RFC 4180 with every cell in quotes.
     fn read(text: &str) -> Vec<Vec<String>> {
-        let (mut rows, mut row, mut rest) = (Vec::new(), Vec::new(), text);
+        let mut rows = Vec::new();
+        let mut row = Vec::new();
+        let mut rest = text;
         while let Some(quoted) = rest.strip_prefix('"') {
-            let (mut cell, mut inside) = (String::new(), quoted);
+            let mut cell = String::new();
+            let mut inside = quoted;
             loop {
                 let end = inside.find('"').expect("a cell ends");
                 cell.push_str(&inside[..end]);

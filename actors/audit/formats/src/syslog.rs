@@ -89,7 +89,8 @@ mod tests {
         while let Some(more) = rest.strip_prefix(' ') {
             let (name, more) = more.split_once("=\"").unwrap();
             assert!(name.len() <= 32 && name.chars().all(|c| c.is_ascii_graphic()));
-            let (mut value, mut chars) = (String::new(), more.char_indices());
+            let mut value = String::new();
+            let mut chars = more.char_indices();
             let end = loop {
                 match chars.next().unwrap() {
                     (at, '"') => break at,

@@ -38,7 +38,8 @@ async fn main() -> Result<()> {
         println!("SKIPPED: audit on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file");
         return Ok(());
     };
-    let (library, prefix) = (path("AESP_TEST_FDB_LIBRARY"), format!("append-rate-{}", std::process::id()));
+    let library = path("AESP_TEST_FDB_LIBRARY");
+    let prefix = format!("append-rate-{}", std::process::id());
     let store =
         Store::fdb(FdbOptions { cluster_file, library, prefix, ..FdbOptions::default() }, key).await?;
     let measured = measure("fdb", &store).await;
@@ -56,8 +57,9 @@ async fn measure(engine: &str, store: &Store) -> Result<()> {
     let (recorder, duty) =
         Recorder::start(store.clone(), Arc::new(SystemClock), entropy.clone(), Options::default()).await?;
     let appending = |tenants: &[TenantId], events: usize| {
-        let (recorder, entropy, tenants) =
-            (recorder.clone(), entropy.clone(), Arc::<[TenantId]>::from(tenants));
+        let recorder = recorder.clone();
+        let entropy = entropy.clone();
+        let tenants = Arc::<[TenantId]>::from(tenants);
         move |number: usize| {
             let unit = (0..events).map(|_| event(&entropy, tenants[number % tenants.len()])).collect();
             let recorder = recorder.clone();
@@ -65,9 +67,11 @@ async fn measure(engine: &str, store: &Store) -> Result<()> {
         }
     };
 
-    let (bare, nobody) = (store.clone(), TenantId::random(&entropy));
+    let bare = store.clone();
+    let nobody = TenantId::random(&entropy);
     let commit = repeat(IN_FLIGHT, move |number| {
-        let (store, key) = (bare.clone(), row_key(nobody, Kind::AUDIT_EVENT, &number.to_be_bytes()));
+        let store = bare.clone();
+        let key = row_key(nobody, Kind::AUDIT_EVENT, &number.to_be_bytes());
         async move { Ok(store.run(move |tx| Box::pin(std::future::ready(tx.set_raw(&key, &LEAF)))).await?) }
     })
     .await?;
@@ -106,14 +110,16 @@ async fn repeat<F>(callers: usize, work: impl Fn(usize) -> F + Clone + Send + 's
 where
     F: Future<Output = Result<()>> + Send,
 {
-    let (start, cpu) = (Instant::now(), cpu_seconds()?);
+    let start = Instant::now();
+    let cpu = cpu_seconds()?;
     let mut running = JoinSet::<Result<_>>::new();
     for caller in 0..callers {
         let work = work.clone();
         running.spawn(async move {
             let mut times = Vec::new();
             while start.elapsed() < TIME {
-                let (began, working) = (Instant::now(), work(times.len() * callers + caller));
+                let began = Instant::now();
+                let working = work(times.len() * callers + caller);
                 working.await?;
                 times.push(began.elapsed());
             }
@@ -122,7 +128,8 @@ where
     }
     let mut times = running.join_all().await.into_iter().collect::<Result<Vec<_>>>()?.concat();
     let done = times.len() as f64;
-    let (rate, cpu_us) = (done / start.elapsed().as_secs_f64(), (cpu_seconds()? - cpu) * 1e6 / done);
+    let rate = done / start.elapsed().as_secs_f64();
+    let cpu_us = (cpu_seconds()? - cpu) * 1e6 / done;
     times.sort_unstable();
     Ok(Measured { rate, median: times[times.len() / 2], cpu_us })
 }

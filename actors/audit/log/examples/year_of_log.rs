@@ -32,7 +32,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let base = std::env::args().nth(1).map_or_else(std::env::temp_dir, PathBuf::from);
     let number = |name: &str, usual: u64| std::env::var(name).map_or(Ok(usual), |text| text.parse::<u64>());
-    let (events, bytes) = (number("EVENTS", 1_000_000)?, number("VALUE_BYTES", 64)?);
+    let events = number("EVENTS", 1_000_000)?;
+    let bytes = number("VALUE_BYTES", 64)?;
     let mut rates = Vec::new();
     for before in [0, events] {
         let folder = tempfile::tempdir_in(&base)?;
@@ -94,7 +95,9 @@ async fn append(
     }
     let start = Instant::now();
     let callers = (0..CALLERS).map(|caller| {
-        let (recorder, entropy, about) = (recorder.clone(), entropy.clone(), accounts[caller % ACCOUNTS]);
+        let recorder = recorder.clone();
+        let entropy = entropy.clone();
+        let about = accounts[caller % ACCOUNTS];
         tokio::spawn(async move {
             let mut events = 0;
             while start.elapsed() < TIME {

@@ -111,7 +111,8 @@ impl Batch {
                 break;
             }
         }
-        let (timestamp, events) = (growth.timestamp, growth.events);
+        let timestamp = growth.timestamp;
+        let events = growth.events;
         let (links, signed) = growth.finish(tx).await?;
         let ran = written.len();
         let receipt = |last: Written| Some(Receipt::new(signed[last.chain].clone()?, last.index, last.leaf));
@@ -184,7 +185,8 @@ impl<'a> Growth<'a> {
     async fn add(&mut self, tx: &Transaction, drafts: &[Draft]) -> Result<Option<Written>, Refusal> {
         let mut last = None;
         for draft in drafts {
-            let (writer, timestamp) = (self.batch.chains.writer, self.timestamp);
+            let writer = self.batch.chains.writer;
+            let timestamp = self.timestamp;
             let chain = self.chain(tx, draft.event.tenant).await?;
             let grown = &mut self.chains[chain];
             let index =
@@ -241,7 +243,9 @@ impl<'a> Growth<'a> {
             tx.put(TenantId::PLATFORM, &chains.writer, &row).await?;
         }
         let mut signed = vec![None; self.chains.len()];
-        let (mut links, mut batches, mut trees) = (Vec::new(), Vec::new(), Vec::new());
+        let mut links = Vec::new();
+        let mut batches = Vec::new();
+        let mut trees = Vec::new();
         for (chain, grown) in self.chains.into_iter().enumerate() {
             if grown.leaves.is_empty() {
                 continue;

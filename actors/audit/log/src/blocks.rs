@@ -46,7 +46,8 @@ pub async fn pack(tx: &Transaction, tenant: TenantId, last: Position) -> Result<
     let prefix = rows::events(tenant);
     let end = [prefix.as_slice(), &last, &[0]].concat();
     let mut rest = Range::new(prefix, end).limit(FEW_ROWS).reverse(true).snapshot(true);
-    let (mut loose, mut bytes) = (Vec::new(), 0);
+    let mut loose = Vec::new();
+    let mut bytes = 0;
     while bytes < PACK_BYTES {
         let before = loose.len();
         loose.extend(tx.range_raw(rest.clone()).await?.into_iter().take_while(|row| !is_block(row)));
@@ -57,11 +58,13 @@ pub async fn pack(tx: &Transaction, tenant: TenantId, last: Position) -> Result<
         rest.end = loose[loose.len() - 1].0.to_vec();
     }
     loose.reverse();
-    let (mut first, mut bytes) = (0, 0);
+    let mut first = 0;
+    let mut bytes = 0;
     for (at, row) in loose.iter().enumerate() {
         if bytes + size(row) > BODY_BYTES && at > first {
             write(tx, &loose[first..at])?;
-            (first, bytes) = (at, 0);
+            first = at;
+            bytes = 0;
         }
         bytes += size(row);
     }
@@ -87,7 +90,8 @@ pub(crate) async fn range(tx: &Transaction, range: Range) -> Result<Vec<Row>, Er
             found.push(row);
             return Ok(());
         }
-        let (rows, left) = (unpack(row)?, range.limit - found.len());
+        let rows = unpack(row)?;
+        let left = range.limit - found.len();
         let inside = rows[..before(&rows, &range.end)].iter().skip(before(&rows, &range.start)).cloned();
         if range.reverse {
             found.extend(inside.rev().take(left));
@@ -98,7 +102,9 @@ pub(crate) async fn range(tx: &Transaction, range: Range) -> Result<Vec<Row>, Er
     };
     // The first row behind the range may be a block that begins in it.
     let behind = async || Ok::<_, Error>(next(tx, &range.end, true).await?.filter(is_block));
-    let (mut found, mut rest, mut page) = (Vec::new(), range.clone(), FEW_ROWS);
+    let mut found = Vec::new();
+    let mut rest = range.clone();
+    let mut page = FEW_ROWS;
     if range.reverse
         && let Some(block) = behind().await?
     {

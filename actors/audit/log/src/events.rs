@@ -74,7 +74,8 @@ async fn read(
 ) -> Result<Vec<(Position, Bytes)>, Error> {
     let mut range = Range::prefix(&rows::events(tenant)).snapshot(true);
     range.start = start;
-    let (mut out, mut read) = (Vec::new(), 0);
+    let mut out = Vec::new();
+    let mut read = 0;
     while out.len() < events && read < bytes {
         let limit = READ.min(events - out.len());
         let rows = cold::range(tx, tenant, range.clone().limit(limit)).await?;

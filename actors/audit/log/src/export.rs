@@ -172,9 +172,12 @@ impl Export {
             signature: Base64(Vec::new()),
         };
         let store = store.clone();
-        let (header, trailer) = (Some(header), Some(trailer));
+        let header = Some(header);
+        let trailer = Some(trailer);
         let digest = Digest::default();
-        let (after, range, leaves) = (None, None, None);
+        let after = None;
+        let range = None;
+        let leaves = None;
         Ok(Self {
             store,
             tenant,
@@ -243,7 +246,8 @@ impl Export {
     /// [`Error::InvalidCursor`]; [`Export::next`] fails so if these parts are not the same any more.
     pub fn resumed(mut self, cursor: &str) -> Result<Self, Error> {
         let resume = Resume::decode(cursor, &self.key)?;
-        (self.exported_at, self.end) = (resume.exported_at, resume.end);
+        self.exported_at = resume.exported_at;
+        self.end = resume.end;
         let kept = |(log_epoch, size, at, note)| Kept { head: Head { log_epoch, size }, at, note };
         self.sealed = resume.sealed.clone().map(kept);
         if let Some(header) = &mut self.header {
@@ -355,7 +359,9 @@ impl Export {
     }
 
     async fn read(&self) -> Result<Part, Error> {
-        let (tenant, after, end) = (self.tenant, self.after, self.end);
+        let tenant = self.tenant;
+        let after = self.after;
+        let end = self.end;
         self.store
             .run(move |tx| {
                 Box::pin(async move {
@@ -388,7 +394,8 @@ async fn read(
     let batches = cold::range(tx, tenant, batches.limit(PART_BATCHES).snapshot(true)).await?;
     let last_part = batches.len() < PART_BATCHES;
     let mut start = from(rows::events(tenant));
-    let (mut commits, mut bytes) = (Vec::new(), 0);
+    let mut commits = Vec::new();
+    let mut bytes = 0;
     for batch in batches {
         let commit = rows::commit(&batch.0).ok_or(Error::Damaged("a batch has a bad key"))?;
         let stop = past(rows::events(tenant), &commit);

@@ -74,7 +74,8 @@ pub async fn since(tx: &Transaction, after: Cursor, limit: usize) -> Result<Sinc
     let mut range = Range::prefix(&prefix).limit(limit).snapshot(true);
     range.start = [prefix.as_slice(), &after.0, &[0]].concat();
     let found = tx.range_raw(range).await?;
-    let (mut news, mut next) = (Vec::new(), after);
+    let mut news = Vec::new();
+    let mut next = after;
     for (key, value) in &found {
         next = cursor(&key[PREFIX_BYTES..])?;
         let (at, tenants) = read(value)?;

@@ -210,7 +210,8 @@ mod tests {
 
     #[test]
     fn a_readable_event_fits_as_its_leaf_does() {
-        let (who, other) = (PrincipalId::from_bytes([1; 16]), PrincipalId::from_bytes([2; 16]));
+        let who = PrincipalId::from_bytes([1; 16]);
+        let other = PrincipalId::from_bytes([2; 16]);
         let session = SessionId::from_bytes([3; 16]);
         let event = AuditEvent {
             event_type: EventType::ToolInvocation.into(),

@@ -84,7 +84,8 @@ pub(crate) fn encode(
 
 /// Returns the `AuditSealed` of the details, with `digest` in place of arguments and result.
 pub(crate) fn plaintext<const N: usize>(details: &Details, digest: impl Fn(&[u8]) -> [u8; N]) -> Vec<u8> {
-    let (mut sealed, mut field) = (Message(Vec::with_capacity(1024)), Message(Vec::with_capacity(256)));
+    let mut sealed = Message(Vec::with_capacity(1024));
+    let mut field = Message(Vec::with_capacity(256));
     sealed.text(1, &details.resource);
     sealed.text(2, &details.source_ip);
     sealed.text(3, &details.user_agent);

@@ -31,7 +31,8 @@ pub struct Handover {
 /// Returns what both keys sign when a key follows another.
 #[must_use]
 pub fn handover_text(number: u32, previous: &PublicKey, next: &PublicKey) -> Vec<u8> {
-    let (previous, next) = (BASE64.encode(&previous.0), BASE64.encode(&next.0));
+    let previous = BASE64.encode(&previous.0);
+    let next = BASE64.encode(&next.0);
     format!("{HANDOVER_PREFIX}\n{number}\n{previous}\n{next}\n").into_bytes()
 }
 

@@ -312,7 +312,8 @@ mod tests {
     fn export() -> (ManifestSigner, Vec<String>, Vec<u8>) {
         let signer = ManifestSigner(NodeKey::from_seed(&[7; 32]).unwrap());
         let places = ["", "01", "02", ""];
-        let (mut lines, mut file) = (Vec::new(), Vec::new());
+        let mut lines = Vec::new();
+        let mut file = Vec::new();
         for number in 0..3_usize {
             let bytes = format!("part {number}\n").into_bytes();
             let part = Part {

@@ -84,7 +84,8 @@ async fn open_all(
     entropy: &Entropy,
     origin: &Origin,
 ) -> Result<u64, Error> {
-    let (mut last, mut opened) = (None, 0);
+    let mut last = None;
+    let mut opened = 0;
     loop {
         let tenants = store.run(move |tx| Box::pin(tx.tenants_with_rows(last, AT_ONCE))).await?;
         let Some(end) = tenants.last().copied() else { return Ok(opened) };

@@ -183,7 +183,9 @@ pub async fn query_in(tx: &Transaction, query: &Query, span: Span) -> Result<Pag
     if !query.newest_first {
         ranges.reverse();
     }
-    let (mut page, mut rows_read, mut bytes_read) = (Page::default(), 0, 0);
+    let mut page = Page::default();
+    let mut rows_read = 0;
+    let mut bytes_read = 0;
     while let Some(mut range) = ranges.pop() {
         let rows = cold::range(tx, query.tenant, range.clone().limit(READ_ROWS)).await?;
         let last = rows.len() < READ_ROWS;

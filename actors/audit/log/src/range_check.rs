@@ -125,7 +125,9 @@ impl RangeCheck {
         }
         if self.log_epochs == 0 || self.epoch != log_epoch {
             // What another tree did not seal stays unsealed, whatever this one seals.
-            (self.epoch, self.unsealed, self.later) = (log_epoch, 0, None);
+            self.epoch = log_epoch;
+            self.unsealed = 0;
+            self.later = None;
             self.log_epochs += 1;
         }
         self.last = self.last.max(Some(at));
@@ -134,7 +136,8 @@ impl RangeCheck {
             self.unsealed += 1;
             let first = self.first_last.map_or(witness, |(first, _)| first);
             self.first_last = Some((first, witness));
-            (self.behind, self.later) = (None, None);
+            self.behind = None;
+            self.later = None;
         } else if at < self.range.start && self.events == 0 {
             self.before = Some(witness);
         } else if self.range.is_before(at) && self.later.is_none() {

@@ -102,10 +102,13 @@ impl Recorder {
             turn: Default::default(),
         };
         let write = |queue: &Arc<Queue>| {
-            let (store, clock, entropy) = (store.clone(), Arc::clone(&clock), entropy.clone());
+            let store = store.clone();
+            let clock = Arc::clone(&clock);
+            let entropy = entropy.clone();
             let queues = (Arc::clone(queue), Arc::clone(&queues));
             let key = (Arc::clone(&key), log_epoch);
-            let (options, committed) = (options.clone(), committed.clone());
+            let options = options.clone();
+            let committed = committed.clone();
             Writer::new(store, queues, clock, entropy, key, options, committed)
         };
         let writers = Writers::start(queues.iter().map(write).collect(), flusher, &options).await?;

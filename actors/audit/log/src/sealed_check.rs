@@ -51,14 +51,18 @@ impl Trees {
 
     /// Begins behind the first leaves of a log. Whether these are its leaves the next checkpoint shows.
     pub(crate) fn begin(&mut self, log_epoch: u32, leaves: Frontier) -> Result<(), Fault> {
-        (self.log_epoch, self.first, self.leaves) = (log_epoch, leaves.size(), leaves);
+        self.log_epoch = log_epoch;
+        self.first = leaves.size();
+        self.leaves = leaves;
         self.meet()
     }
 
     /// Takes in of which log epoch the events are that follow.
     pub(crate) fn commit(&mut self, log_epoch: u32) {
         if self.log_epoch != log_epoch {
-            (self.log_epoch, self.first, self.leaves) = (log_epoch, 0, Frontier::default());
+            self.log_epoch = log_epoch;
+            self.first = 0;
+            self.leaves = Frontier::default();
         }
     }
 
@@ -131,7 +135,8 @@ impl Trees {
         });
         log.roots.insert(head.size, head.root);
         log.checkpoints += 1;
-        (log.size, log.root) = (head.size, head.root);
+        log.size = head.size;
+        log.root = head.root;
         Ok(())
     }
 

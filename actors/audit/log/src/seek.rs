@@ -25,7 +25,8 @@ pub(crate) async fn seek(
     let prefix = first.slice(..first.len().saturating_sub(rows::POSITION_BYTES));
     let key = |number: u128| [prefix.as_ref(), &number.to_be_bytes()].concat();
     // INVARIANT: every event before `low` is too old; none at or after `high` need be looked at.
-    let (mut low, mut high) = (number(first)?, number(last)? + 1);
+    let mut low = number(first)?;
+    let mut high = number(last)? + 1;
     while low < high {
         let middle = low + (high - low) / 2;
         let probe = Range::new(key(middle), key(high)).limit(1).snapshot(true);

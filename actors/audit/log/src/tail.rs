@@ -98,7 +98,9 @@ mod tests {
     use crate::{Event, Options, Recorder};
 
     async fn read_all(store: &Store, from: ReadFrom, limit: usize, bytes: usize) -> (Vec<String>, usize) {
-        let (mut from, mut actions, mut reads) = (from, Vec::new(), 0);
+        let mut from = from;
+        let mut actions = Vec::new();
+        let mut reads = 0;
         loop {
             let tenant = TenantId::PLATFORM;
             let tail = store.run(move |tx| Box::pin(tail(tx, tenant, from, limit, bytes))).await.unwrap();

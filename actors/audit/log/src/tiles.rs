@@ -17,7 +17,9 @@ pub fn write_tiles(
     log: &SealedLog,
     mut write: impl FnMut(&str, &[u8]) -> io::Result<()>,
 ) -> io::Result<()> {
-    let (mut edge, mut entries, mut within) = (Edge::default(), Vec::new(), false);
+    let mut edge = Edge::default();
+    let mut entries = Vec::new();
+    let mut within = false;
     for line in export.lines() {
         let mut tiles: Vec<Tile> = Vec::new();
         match serde_json::from_str::<Line>(&line?)? {

@@ -58,8 +58,10 @@ impl Timeline {
         let runs = &mut self.runs;
         let least = (1..runs.len()).min_by_key(|at| runs[at - 1].events + runs[*at].events);
         let Some(at) = least.filter(|_| runs.len() >= RUNS) else { return };
-        let (one, next) = (runs[at - 1], runs.remove(at));
-        let (events, newest) = (one.events + next.events, one.newest.max(next.newest));
+        let one = runs[at - 1];
+        let next = runs.remove(at);
+        let events = one.events + next.events;
+        let newest = one.newest.max(next.newest);
         runs[at - 1] = Run { last: next.last, events, newest, mixed: true };
     }
 }
@@ -96,7 +98,8 @@ pub async fn spans(
     }
     let runs = tx.get::<Timeline>(tenant, &()).await?.unwrap_or_default().runs;
     let Some(&Run { last, .. }) = runs.last().filter(|_| runs.len() > 1) else { return Ok(None) };
-    let (mut spans, mut after) = (Vec::new(), None);
+    let mut spans = Vec::new();
+    let mut after = None;
     for run in runs {
         // The last one goes on into what is not sealed yet.
         let span = Span { after, upto: (run.last != last).then_some(run.last) };

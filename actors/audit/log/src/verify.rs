@@ -147,7 +147,8 @@ pub fn verify_with(mut export: impl BufRead, trust: &Trust, against: Against<'_>
         asked: against.range,
         ..Verifier::default()
     };
-    let (mut number, mut line) = (0, Vec::new());
+    let mut number = 0;
+    let mut line = Vec::new();
     loop {
         number += 1;
         read_line(&mut export, &mut line, number)?;

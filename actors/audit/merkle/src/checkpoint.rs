@@ -61,7 +61,9 @@ impl Checkpoint {
     #[must_use]
     pub fn read(text: &str) -> Option<Self> {
         let mut lines = text.strip_suffix('\n')?.split('\n');
-        let (origin, size, root) = (lines.next()?, lines.next()?, lines.next()?);
+        let origin = lines.next()?;
+        let size = lines.next()?;
+        let root = lines.next()?;
         // Lines that follow are extensions, which are ignored, but there is never an empty one.
         if origin.is_empty() || lines.any(str::is_empty) {
             return None;
@@ -107,7 +109,8 @@ mod tests {
     #[test]
     fn a_checkpoint_is_signed_and_read_back() {
         let head = Checkpoint { origin: "aesp/0a1b".into(), size: 20_852_163, root: [7; 32] };
-        let (own, other) = (pair(1), pair(2));
+        let own = pair(1);
+        let other = pair(2);
         let note = head.sign(&own).unwrap();
         assert!(note.starts_with(
             "aesp/0a1b\n20852163\nBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwc=\n\n\u{2014} aesp/0a1b "

@@ -168,7 +168,8 @@ mod tests {
 
     #[test]
     fn a_cosignature_is_checked_and_stays_in_the_note() {
-        let ((key, pair), (head, note)) = (witness(1), note());
+        let (key, pair) = witness(1);
+        let (head, note) = note();
         assert_eq!(key.to_string().parse(), Ok(key.clone()));
         let line = key.cosign(&head.text(), 1_790_000_000, &pair);
         let seen = key.check(&head.text(), &line).unwrap();
@@ -188,7 +189,9 @@ mod tests {
 
     #[test]
     fn forged_ones_are_named() {
-        let ((key, pair), (other, its), (head, _)) = (witness(1), witness(2), note());
+        let (key, pair) = witness(1);
+        let (other, its) = witness(2);
+        let (head, _) = note();
         let text = head.text();
         let wrong = Checkpoint { root: [8; 32], ..head }.text();
         assert_eq!(key.check(&text, &key.cosign(&wrong, 5, &pair)), Err(CosignatureError::Signature));

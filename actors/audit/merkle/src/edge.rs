@@ -128,7 +128,8 @@ mod tests {
 
     #[test]
     fn two_levels_of_tiles_fill_up() {
-        let (mut edge, mut full) = (Edge::default(), Vec::new());
+        let mut edge = Edge::default();
+        let mut full = Vec::new();
         let leaves = leaves(TILE_WIDTH * TILE_WIDTH + 1);
         leaves.iter().for_each(|leaf| edge.push(*leaf, &mut full));
         assert_eq!(full.len(), TILE_WIDTH + 1);

@@ -174,7 +174,8 @@ pub(crate) type Signatures<'n> = Vec<(&'n str, Vec<u8>)>;
 /// Takes the text and the signatures of a note apart.
 pub(crate) fn split(note: &str) -> Result<(&str, Signatures<'_>), Error> {
     let end = note.rfind("\n\n").ok_or(Error::Form)?;
-    let (text, signatures) = (&note[..=end], &note[end + 2..]);
+    let text = &note[..=end];
+    let signatures = &note[end + 2..];
     if !is_text(text) {
         return Err(Error::Form);
     }

@@ -20,7 +20,8 @@ impl Needs {
         if index >= size {
             return None;
         }
-        let (mut tree, mut ranges) = (0..size, Vec::new());
+        let mut tree = 0..size;
+        let mut ranges = Vec::new();
         while tree.end - tree.start > 1 {
             let middle = split(&tree);
             if index < middle {
@@ -43,7 +44,8 @@ impl Needs {
         if from == 0 || from > to {
             return None;
         }
-        let (mut tree, mut ranges) = (0..to, Vec::new());
+        let mut tree = 0..to;
+        let mut ranges = Vec::new();
         while from != tree.end {
             let middle = split(&tree);
             if from <= middle {
@@ -120,7 +122,8 @@ pub fn is_consistent((from, from_root): (u64, &Hash), (to, to_root): (u64, &Hash
         return from > 0 && from == to && from_root == to_root && proof.is_empty();
     }
     let mut hashes = proof.iter();
-    let (mut node, mut last) = (from - 1, to - 1);
+    let mut node = from - 1;
+    let mut last = to - 1;
     while node & 1 == 1 {
         node >>= 1;
         last >>= 1;
@@ -128,7 +131,8 @@ pub fn is_consistent((from, from_root): (u64, &Hash), (to, to_root): (u64, &Hash
     // A first tree that is perfect is its own first hash.
     let first = if from.is_power_of_two() { Some(from_root) } else { hashes.next() };
     let Some(first) = first else { return false };
-    let (mut from_hash, mut to_hash) = (*first, *first);
+    let mut from_hash = *first;
+    let mut to_hash = *first;
     for hash in hashes {
         if last == 0 {
             return false;
@@ -161,7 +165,8 @@ mod tests {
     }
 
     fn tiles(leaves: &[Hash]) -> Vec<Tile> {
-        let (mut edge, mut tiles) = (Edge::default(), Vec::new());
+        let mut edge = Edge::default();
+        let mut tiles = Vec::new();
         leaves.iter().for_each(|leaf| edge.push(*leaf, &mut tiles));
         tiles.extend(edge.tiles());
         tiles

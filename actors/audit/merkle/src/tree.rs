@@ -50,7 +50,8 @@ pub fn root_of_path(leaf: Hash, index: u64, count: u64, path: &[Hash]) -> Option
     if index >= count {
         return None;
     }
-    let (mut node, mut last) = (index, count - 1);
+    let mut node = index;
+    let mut last = count - 1;
     let mut hash = leaf;
     for sibling in path {
         if last == 0 {

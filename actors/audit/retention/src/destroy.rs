@@ -40,14 +40,16 @@ pub async fn due(
     limits: &Limits,
     now: Timestamp,
 ) -> Result<(Vec<Due>, BTreeSet<HoldId>), Error> {
-    let (mut due, mut held) = (Vec::new(), BTreeSet::new());
+    let mut due = Vec::new();
+    let mut held = BTreeSet::new();
     let partitions = tx.audit_partitions(tenant).await?;
     // Nothing of a stretch that is not over is looked at: mostly there is no other.
     let over: Vec<AuditPartition> = partitions.into_iter().filter(|one| one.period.end() <= now).collect();
     if over.is_empty() {
         return Ok((due, held));
     }
-    let (policy, holds) = (policy(tx, tenant).await?, holds(tx, tenant).await?);
+    let policy = policy(tx, tenant).await?;
+    let holds = holds(tx, tenant).await?;
     for partition in over {
         let (days, name) = policy.kept(partition.period.class, limits.default_days);
         let days = limits.bound(days);

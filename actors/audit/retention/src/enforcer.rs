@@ -151,7 +151,8 @@ impl Wiring {
     /// Moves what is old of one tenant.
     async fn archive(&self, tenant: TenantId, fence: Fence) -> Result<(), Error> {
         let Some(archive) = &self.archive else { return Ok(()) };
-        let (store, clock) = (&self.store, &*self.clock);
+        let store = &self.store;
+        let clock = &*self.clock;
         let moved = archive.run(store, tenant, clock, Some(fence), &self.metrics, ARCHIVING).await?;
         if moved.events > 0 {
             info!(%tenant, bundles = moved.bundles, events = moved.events, "old events were moved to the archive");
@@ -162,7 +163,8 @@ impl Wiring {
     /// Destroys what is due at one tenant; returns how many holds are in the way.
     async fn destroy(&self, tenant: TenantId, fence: Fence) -> Result<usize, Error> {
         loop {
-            let (limits, now) = (self.limits, self.clock.now());
+            let limits = self.limits;
+            let now = self.clock.now();
             // Looked at first: mostly nothing is due, and then nothing is written.
             let looked =
                 self.store.run(move |tx| Box::pin(async move { due(tx, tenant, &limits, now).await }));

@@ -63,7 +63,8 @@ pub async fn partitions(
     limits: &Limits,
     now: Timestamp,
 ) -> Result<Vec<Partition>, Error> {
-    let (policy, holds) = (policy(tx, tenant).await?, holds(tx, tenant).await?);
+    let policy = policy(tx, tenant).await?;
+    let holds = holds(tx, tenant).await?;
     let all = tx.audit_partitions(tenant).await?;
     Ok(all.into_iter().map(|partition| one(partition, &policy, &holds, limits, now)).collect())
 }

@@ -115,7 +115,8 @@ fn found(row: &SweepRow) -> u64 {
 }
 
 async fn segment(tx: &Transaction, tenant: TenantId, row: &mut SweepRow) -> Result<(), Error> {
-    let (keys, number) = (row.pass.clone(), row.segment);
+    let keys = row.pass.clone();
+    let number = row.segment;
     let in_time = move |oldest: Timestamp, newest: Timestamp| {
         keys.iter().any(|(key, _)| match key {
             AuditKeyName::Partition(partition) => {

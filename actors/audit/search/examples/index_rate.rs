@@ -29,7 +29,8 @@ const PAUSE: Duration = Duration::from_millis(50);
 async fn main() -> Result<(), Box<dyn Error>> {
     let number =
         |index: usize, usual: u64| std::env::args().nth(index).map_or(Ok(usual), |text| text.parse::<u64>());
-    let (rate, seconds) = (number(1, 20_000)?, number(2, 20)?);
+    let rate = number(1, 20_000)?;
+    let seconds = number(2, 20)?;
     let base = std::env::args().nth(3).map_or_else(std::env::temp_dir, PathBuf::from);
     let folder = tempfile::tempdir_in(&base)?;
     let made = Arc::new(Made::new(folder.path()).await?);
@@ -37,9 +38,11 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let (recorder, duty) =
         Recorder::start(made.store.clone(), clock, made.entropy.clone(), Options::default()).await?;
     let written = Arc::new(AtomicU64::new(0));
-    let (begun, cpu) = (Instant::now(), cpu_seconds()?);
+    let begun = Instant::now();
+    let cpu = cpu_seconds()?;
     let writer = tokio::spawn({
-        let (made, written) = (Arc::clone(&made), Arc::clone(&written));
+        let made = Arc::clone(&made);
+        let written = Arc::clone(&written);
         async move {
             let mut ticks = interval(TICK);
             ticks.set_missed_tick_behavior(MissedTickBehavior::Burst);

@@ -49,7 +49,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
     println!("{events} events written in {:.1} s", begun.elapsed().as_secs_f64());
 
     let index = Index::new(made.store.clone(), Metrics::unregistered()?);
-    let (begun, cpu) = (Instant::now(), cpu_seconds()?);
+    let begun = Instant::now();
+    let cpu = cpu_seconds()?;
     while index.advance(made.tenant, made.fence).await? == Step::More {}
     let status = index.status(made.tenant).await?.0;
     println!(
@@ -104,7 +105,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
     ];
     println!("goals at 10 million: p95 of a page 50 ms, a count by hour and outcome 500 ms");
     for (what, filter) in &searches {
-        let (mut times, mut found) = (Vec::new(), 0);
+        let mut times = Vec::new();
+        let mut found = 0;
         for round in 0..ROUNDS {
             let query = Query { filter: filter(round), newest_first: true, ..Query::new(made.tenant) };
             let begun = Instant::now();
@@ -118,13 +120,15 @@ async fn main() -> Result<(), Box<dyn Error>> {
         ("principal", vec![GroupBy::Principal]),
     ];
     for (what, by) in counts {
-        let (mut times, mut lines) = (Vec::new(), 0);
+        let mut times = Vec::new();
+        let mut lines = 0;
         // That by principals takes seconds.
         for _ in 0..if by == [GroupBy::Principal] { 1 } else { 10 } {
             let begun = Instant::now();
             let mut cursor = String::new();
             loop {
-                let (by, filter) = (by.clone(), Filter::default());
+                let by = by.clone();
+                let filter = Filter::default();
                 let question = Question { tenant: made.tenant, start: None, end: None, filter, by, cursor };
                 let answer = index.statistics(&question).await?;
                 lines = answer.groups.len();

@@ -104,7 +104,8 @@ pub(crate) async fn read(
         Ok(None) => return Ok(None),
         row => sound(row, first)?,
     };
-    let (mut reader, mut out) = (Reader(&row), Vec::with_capacity(numbers.len()));
+    let mut reader = Reader(&row);
+    let mut out = Vec::with_capacity(numbers.len());
     for number in block * SEGMENTS..(block + 1) * SEGMENTS {
         let slice = reader.bytes().map_err(|_| Error::Segment(first))?;
         if numbers.get(out.len()) == Some(&number) {

@@ -60,7 +60,8 @@ fn slice_of(rest: &[u8]) -> u8 {
 
 /// Cuts a row into its slices, each of which has the form of a row.
 pub(crate) fn slices(row: &[u8]) -> Result<Vec<Vec<u8>>, Malformed> {
-    let (mut reader, mut out) = (Reader(row), vec![Vec::<u8>::new(); SLICES]);
+    let mut reader = Reader(row);
+    let mut out = vec![Vec::<u8>::new(); SLICES];
     while !reader.is_empty() {
         let entry = reader.0;
         let slice = slice_of(reader.take(HASH_BYTES)?);

@@ -136,7 +136,8 @@ impl Cells {
         let mut hour = 0_i64;
         while !input.is_empty() {
             hour = hour.checked_add(unzigzag(&mut input)?).ok_or(Malformed)?;
-            let (kind, outcome) = (unzigzag(&mut input)?, unzigzag(&mut input)?);
+            let kind = unzigzag(&mut input)?;
+            let outcome = unzigzag(&mut input)?;
             let sort = Sort {
                 hour,
                 kind: kind.try_into().map_err(|_| Malformed)?,
@@ -200,7 +201,8 @@ mod tests {
             counter.add(&stored(hour, action, count, vec![principal; 16]), &event);
         }
         let (coarse, fine) = counter.finish();
-        let (coarse, fine) = (Cells::unpack(&coarse).unwrap(), Cells::unpack(&fine).unwrap());
+        let coarse = Cells::unpack(&coarse).unwrap();
+        let fine = Cells::unpack(&fine).unwrap();
         let shown = |cells: &Cells| -> Vec<(i64, String, u64, u64)> {
             let text = |index| String::from_utf8(cells.name(index).to_vec()).unwrap();
             cells.counts.iter().map(|(s, t)| (s.hour, text(s.action), t.events, t.occurrences)).collect()

@@ -65,7 +65,8 @@ impl Follow {
     /// # Errors
     /// The store's, or that of a damaged log. The same part comes again with the next call.
     pub async fn next(&mut self) -> Result<News, Error> {
-        let (query, span) = (self.query.clone(), Span { after: self.after, upto: None });
+        let query = self.query.clone();
+        let span = Span { after: self.after, upto: None };
         let start = self.start;
         let read = self.store.run(move |tx| {
             let query = query.clone();
@@ -73,7 +74,9 @@ impl Follow {
                 let mut opener = Opener::load(tx, query.tenant).await?;
                 let stored = read_span(tx, query.tenant, span, ROWS).await?;
                 opener.learn(tx, stored.iter().map(|one| &one.leaf)).await?;
-                let (mut events, mut bytes, mut after) = (Vec::new(), 0, span.after);
+                let mut events = Vec::new();
+                let mut bytes = 0;
+                let mut after = span.after;
                 let mut at_end = stored.len() < ROWS;
                 for one in stored {
                     if bytes >= PART_BYTES {

@@ -15,13 +15,15 @@ fn number(position: &Position) -> u128 {
 pub(crate) fn pack(places: &[Position]) -> Vec<u8> {
     let mut stretches: Vec<(u128, u128, u128)> = Vec::new();
     for place in places.iter().map(number) {
-        let (commit, index) = (place >> INDEX_BITS, place & u128::from(u16::MAX));
+        let commit = place >> INDEX_BITS;
+        let index = place & u128::from(u16::MAX);
         match stretches.last_mut() {
             Some((last, first, count)) if *last == commit && *first + *count == index => *count += 1,
             _ => stretches.push((commit, index, 1)),
         }
     }
-    let (mut out, mut before) = (Vec::new(), 0);
+    let mut out = Vec::new();
+    let mut before = 0;
     for (commit, first, count) in stretches {
         put(&mut out, commit - before);
         put(&mut out, first);
@@ -33,12 +35,15 @@ pub(crate) fn pack(places: &[Position]) -> Vec<u8> {
 
 /// Returns some of the `count` places that [`pack`] was given, by their ascending numbers.
 pub(crate) fn pick(bytes: &[u8], count: usize, ordinals: &[usize]) -> Result<Vec<Position>, Malformed> {
-    let (mut input, mut out) = (Reader(bytes), Vec::with_capacity(ordinals.len()));
-    let (mut commit, mut passed) = (0_u128, 0);
+    let mut input = Reader(bytes);
+    let mut out = Vec::with_capacity(ordinals.len());
+    let mut commit = 0_u128;
+    let mut passed = 0;
     while !input.is_empty() {
         commit =
             commit.checked_add(input.wide()?).filter(|c| c.leading_zeros() >= INDEX_BITS).ok_or(Malformed)?;
-        let (first, more): (u16, usize) = (input.number()?, input.number()?);
+        let first: u16 = input.number()?;
+        let more: usize = input.number()?;
         if more > count - passed {
             return Err(Malformed);
         }

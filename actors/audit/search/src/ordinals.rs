@@ -67,7 +67,8 @@ pub(crate) fn unpack(input: &mut Reader<'_>, into: &mut Ordinals) -> Result<(), 
     let runs: usize = input.number()?;
     let mut next = 0_usize;
     for _ in 0..runs {
-        let (gap, more): (u16, u16) = (input.number()?, input.number()?);
+        let gap: u16 = input.number()?;
+        let more: u16 = input.number()?;
         let first = next + usize::from(gap);
         next = first + usize::from(more) + 1;
         if next > SEGMENT_EVENTS {

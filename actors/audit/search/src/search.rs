@@ -115,7 +115,8 @@ impl Reading<'_> {
         wanted: &[Vec<crate::bucket::Term>],
         page: &mut Page,
     ) -> Result<bool, Error> {
-        let (mut width, mut rows) = (FIRST_SEGMENTS, 0);
+        let mut width = FIRST_SEGMENTS;
+        let mut rows = 0;
         while !segments.is_empty() {
             let part = if self.query.newest_first {
                 let from = segments.end.saturating_sub(width).max(segments.start);

@@ -29,7 +29,8 @@ pub(crate) async fn write(
     let keys = tx.tenant_keys(tenant).await?;
     let mut opener = Opener::load(tx, tenant).await?;
     opener.learn(tx, events.iter().map(|stored| &stored.leaf)).await?;
-    let (mut terms, mut counter) = (Terms::default(), Counter::default());
+    let mut terms = Terms::default();
+    let mut counter = Counter::default();
     for (ordinal, stored) in (0_u16..).zip(events) {
         let event = opener.inside(&stored.leaf);
         counter.add(stored, &event);

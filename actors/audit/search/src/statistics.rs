@@ -155,12 +155,14 @@ impl Index {
     }
 
     async fn count_events(&self, question: &Question) -> Result<Statistics, Error> {
-        let (mut query, mut groups) = (question.query(), Groups::new(&question.by));
+        let mut query = question.query();
+        let mut groups = Groups::new(&question.by);
         let mut index = Status::default();
         for _ in 0..PAGES {
             let found = self.search(&query).await?;
             found.page.events.iter().try_for_each(|event| groups.event(event))?;
-            (index, query.cursor) = (found.index, found.page.next_cursor);
+            index = found.index;
+            query.cursor = found.page.next_cursor;
             if query.cursor.is_empty() {
                 break;
             }
@@ -170,8 +172,10 @@ impl Index {
 
     async fn count_segments(&self, question: &Question, source: Source) -> Result<Statistics, Error> {
         let most = if source == Source::Coarse { COARSE_SEGMENTS } else { FINE_SEGMENTS };
-        let (mut query, mut groups) = (question.query(), Groups::new(&question.by));
-        let (mut segments, mut pages) = (0, 0);
+        let mut query = question.query();
+        let mut groups = Groups::new(&question.by);
+        let mut segments = 0;
+        let mut pages = 0;
         loop {
             let asked = query.clone();
             let step = self.store.run(move |tx| {

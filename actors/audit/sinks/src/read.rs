@@ -54,8 +54,10 @@ impl Reader {
     }
 
     async fn tail(&self, tenant: TenantId, fence: Fence, after: Option<Position>) -> Result<Tail, Error> {
-        let (sink, since) = (self.sink, self.filter.since);
-        let (events, bytes) = (self.limits.batch_events.min(READ_EVENTS), self.limits.batch_bytes);
+        let sink = self.sink;
+        let since = self.filter.since;
+        let events = self.limits.batch_events.min(READ_EVENTS);
+        let bytes = self.limits.batch_bytes;
         let tail = self.store.run(move |tx| {
             Box::pin(async move {
                 fence.check(tx).await?;

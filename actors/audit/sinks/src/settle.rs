@@ -37,7 +37,8 @@ pub(crate) async fn settle(
         let refused: Vec<_> =
             settled.refused.iter().filter(|refusal| kept(refusal.tenant)).cloned().collect();
         let noted = store.run(move |tx| {
-            let (cursors, refused) = (cursors.clone(), refused.clone());
+            let cursors = cursors.clone();
+            let refused = refused.clone();
             Box::pin(async move {
                 for cursor in &cursors {
                     cursor.fence.check(tx).await?;

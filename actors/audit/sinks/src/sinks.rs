@@ -159,7 +159,9 @@ impl Sinks {
     /// [`Error::Unknown`], or the store's.
     pub async fn reports(&self, name: &str) -> Result<(SinkRow, Vec<(Incarnation, Report)>), Error> {
         let sink = self.find(name)?;
-        let (id, now, name) = (sink.id, self.inner.clock.now(), sink.config.name.clone());
+        let id = sink.id;
+        let now = self.inner.clock.now();
+        let name = sink.config.name.clone();
         let own = (self.inner.node, sink.report(&*self.inner.clock));
         let found = self.inner.store.run(move |tx| {
             let name = name.clone();
@@ -184,7 +186,8 @@ impl Sinks {
 }
 
 async fn prepare(config: &Config, wiring: &Wiring) -> Result<(Sink, Vec<Worker>), Error> {
-    let (name, now) = (config.name.clone(), wiring.clock.now());
+    let name = config.name.clone();
+    let now = wiring.clock.now();
     let known = wiring.store.run(move |tx| {
         let name = name.clone();
         Box::pin(async move { rows::know(tx, &name, now).await })
@@ -294,7 +297,8 @@ impl Job for StatusJob {
             return Ok(());
         }
         *reported = Some(Instant::now());
-        let (node, now) = (inner.node, inner.clock.now());
+        let node = inner.node;
+        let now = inner.clock.now();
         let told: Vec<_> = reports.into_iter().map(|(sink, report)| (sink.id, report)).collect();
         let written = inner.store.run(move |tx| {
             let told = told.clone();

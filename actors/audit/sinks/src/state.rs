@@ -244,7 +244,8 @@ impl State {
             && matches!(last.what, What::Skip)
             && last.tenant == entry.tenant
         {
-            (last.position, last.at) = (entry.position, entry.at);
+            last.position = entry.position;
+            last.at = entry.at;
             return;
         }
         self.queue_bytes += entry.len_bytes();
@@ -342,7 +343,8 @@ impl State {
                 settled.cursors.len() - 1
             });
             let cursor = &mut settled.cursors[place];
-            (cursor.position, cursor.at) = (entry.position, entry.at);
+            cursor.position = entry.position;
+            cursor.at = entry.at;
             let is_sent = matches!(entry.what, What::Send(_));
             cursor.taken += u64::from(is_sent && !aside.contains(&(entry.tenant, entry.position)));
         }
@@ -447,7 +449,8 @@ impl State {
     }
 
     fn cut(&mut self) -> Delivery {
-        let (mut entries, mut bytes) = (Vec::new(), 0);
+        let mut entries = Vec::new();
+        let mut bytes = 0;
         while let Some(entry) = self.queue.front() {
             let more = entry.len_bytes();
             let full = entries.len() >= self.limits.batch_events || bytes + more > self.limits.batch_bytes;

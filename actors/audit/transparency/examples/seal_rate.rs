@@ -60,10 +60,12 @@ async fn main() {
             Sealer::new(store.clone(), recorder.clone(), clock, entropy.clone(), metrics, Options::default())
                 .await
                 .unwrap();
-        let (sealer, start) = (Arc::new(sealer), Instant::now());
+        let sealer = Arc::new(sealer);
+        let start = Instant::now();
         let mut sealing = JoinSet::new();
         for &tenant in &all {
-            let (sealer, fence) = (Arc::clone(&sealer), ownership.fence(tenant.as_bytes()).unwrap());
+            let sealer = Arc::clone(&sealer);
+            let fence = ownership.fence(tenant.as_bytes()).unwrap();
             sealing
                 .spawn(async move { while sealer.advance(tenant, fence).await.unwrap() == Advance::More {} });
         }
@@ -89,7 +91,8 @@ async fn keep_up(
     (tenant, fence): (TenantId, Fence),
 ) {
     let size = async || Checkpoint::glance(&log.checkpoint().await.unwrap()).unwrap().size;
-    let (mut written, mut sealed) = (size().await, 0);
+    let mut written = size().await;
+    let mut sealed = 0;
     let (wrote, mut ticks) = mpsc::channel(TICKS as usize);
     let writing = tokio::spawn(async move {
         let mut pace = interval(TICK);
@@ -112,7 +115,8 @@ async fn keep_up(
     }
     writing.await.unwrap();
     lags.sort_unstable();
-    let (median, longest) = (lags[lags.len() / 2], lags[lags.len() - 1]);
+    let median = lags[lags.len() / 2];
+    let longest = lags[lags.len() - 1];
     println!(
         "at 20,000 events/s: sealed after {median:.2?} in the median, {longest:.2?} at most (goal: below 2 s)"
     );

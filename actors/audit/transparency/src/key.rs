@@ -76,7 +76,8 @@ impl LogKeys {
     /// [`Error::Impossible`] if the key provider has no new one; the store's, or [`Error::Key`].
     pub async fn rotate(tx: &Transaction, now: Timestamp) -> Result<LogKey, Error> {
         let (number, mut old) = signing(tx).await?;
-        let (next, mut new) = (number + 1, KeyRow::next(tx, now).await?);
+        let next = number + 1;
+        let mut new = KeyRow::next(tx, now).await?;
         let public = new.public_half()?;
         if Self::all(tx).await?.iter().any(|key| key.public == public) {
             return Err(Error::Impossible(
@@ -84,7 +85,8 @@ impl LogKeys {
             ));
         }
         let text = handover_text(next, &old.public_half()?, &public);
-        let (by_previous, by_next) = (old.sign(tx, &text).await?, new.sign(tx, &text).await?);
+        let by_previous = old.sign(tx, &text).await?;
+        let by_next = new.sign(tx, &text).await?;
         new.handover = Some((BASE64.encode(&by_previous), BASE64.encode(&by_next)));
         old.seed.zeroize();
         old.seed = None;
@@ -102,7 +104,8 @@ impl LogKeys {
         if log_keys.is_empty() {
             return Ok(None);
         }
-        let ((_, signer), mut certificates) = (signing(tx).await?, Vec::new());
+        let (_, signer) = signing(tx).await?;
+        let mut certificates = Vec::new();
         for key in aesp_audit::batch_keys(tx).await? {
             certificates.push((key, signer.sign(tx, &node_key_text(&key)).await?));
         }
@@ -152,7 +155,8 @@ impl KeyRow {
         let pair = Ed25519KeyPair::generate().map_err(|_| Error::Key("it can't be generated"))?;
         let seed = pair.seed().map_err(|_| UNREADABLE)?;
         let seed = seed.as_be_bytes().map_err(|_| UNREADABLE)?;
-        let (public, seed) = (BASE64.encode(pair.public_key().as_ref()), Some(BASE64.encode(seed.as_ref())));
+        let public = BASE64.encode(pair.public_key().as_ref());
+        let seed = Some(BASE64.encode(seed.as_ref()));
         Ok(Self { public, seed, since, handover: None })
     }
 

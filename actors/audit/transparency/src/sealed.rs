@@ -70,8 +70,8 @@ impl Sealed {
         let damaged = || {
             Error::Damaged(format!("the tiles do not lead to the root signed for size {}", self.head.size))
         };
-        let (whole, since) =
-            (Needs::root(size), Needs::consistency(size, self.head.size).ok_or_else(damaged)?);
+        let whole = Needs::root(size);
+        let since = Needs::consistency(size, self.head.size).ok_or_else(damaged)?;
         let tiles = self.tiles(tx, &[&whole, &since]).await?;
         let root = whole.hashes(&tiles).and_then(|hashes| hashes.first().copied()).ok_or_else(damaged)?;
         let proof = since.hashes(&tiles).ok_or_else(damaged)?;
@@ -111,7 +111,8 @@ impl Sealed {
                 "there is no proof from size {from} to size {to}: it goes from 1 or more upwards"
             ))
         })?;
-        let (from_root, to_root) = (self.root(tx, from).await?, self.root(tx, to).await?);
+        let from_root = self.root(tx, from).await?;
+        let to_root = self.root(tx, to).await?;
         let tiles = self.tiles(tx, &[&needs]).await?;
         let proof =
             needs.hashes(&tiles).ok_or_else(|| Error::Damaged("a tile of the proof is cut".into()))?;

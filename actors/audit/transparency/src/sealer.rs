@@ -120,7 +120,8 @@ impl Sealer {
             return;
         }
         error!(%tenant, what, "the stored log is not what was signed: sealing has stopped");
-        let (kind, outcome) = (EventType::SecurityAlert, Outcome::Failure);
+        let kind = EventType::SecurityAlert;
+        let outcome = Outcome::Failure;
         let mut event = Event::new(&self.entropy, TenantId::PLATFORM, kind, actions::LOG_DAMAGED, outcome);
         event.details.resource = format!("tenant:{tenant}");
         event.details.reason = what.clone();

@@ -145,7 +145,8 @@ impl Witnessing {
             wiring.entropy.clone(),
             Options::default(),
         );
-        let (metrics, telling) = (wiring.metrics.clone(), teller.clone());
+        let metrics = wiring.metrics.clone();
+        let telling = teller.clone();
         work.spawn(async move { grow(grower, fence, heads, metrics, telling).await });
         let anchors = self.0.anchor.clone().map(|config| Anchors {
             config,
@@ -156,7 +157,8 @@ impl Witnessing {
             metrics: wiring.metrics.clone(),
             failing: None,
         });
-        let (reads, quorum) = (log.clone(), self.0.quorum > 0);
+        let reads = log.clone();
+        let quorum = self.0.quorum > 0;
         work.spawn(async move { anchor(anchors, reads, fence, quorum).await });
         loop {
             tokio::select! {

@@ -262,7 +262,9 @@ impl Worker {
         (status, asked_at): (&Status, Timestamp),
         verdict: Verdict,
     ) -> Attempt {
-        let (name, metrics, now) = (row.name.clone(), &self.shared.metrics, self.shared.clock.now());
+        let name = row.name.clone();
+        let metrics = &self.shared.metrics;
+        let now = self.shared.clock.now();
         let resource = format!("witness:{name}");
         let about = [("origin", status.head.origin.clone()), ("size", status.head.size.to_string())];
         match verdict {

@@ -101,7 +101,8 @@ struct World {
 
 impl World {
     async fn new() -> Self {
-        let (store, entropy) = (Store::for_tests(), Entropy::from_seed(7));
+        let store = Store::for_tests();
+        let entropy = Entropy::from_seed(7);
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         let options = aesp_audit::Options::default();
         let started = Recorder::start(store.clone(), Arc::clone(&clock), entropy.clone(), options).await;

@@ -166,7 +166,9 @@ impl Shared {
         while let Some((from, _)) = state.segments.last().copied() {
             match self.segment(line, from).await {
                 Ok((head, _, digest, _)) => {
-                    (state.to, state.to_time, state.tail) = (head.to, head.to_time, digest);
+                    state.to = head.to;
+                    state.to_time = head.to_time;
+                    state.tail = digest;
                     break;
                 }
                 Err(error @ (Error::Damaged { .. } | Error::OtherCluster { .. })) => {

@@ -58,7 +58,8 @@ pub(crate) fn read_segment(
         let (version, after) = rest.split_first_chunk::<8>().ok_or_else(cut)?;
         let (place, after) = after.split_first_chunk::<2>().ok_or_else(cut)?;
         let (length, after) = after.split_first_chunk::<4>().ok_or_else(cut)?;
-        let (version, place) = (u64::from_be_bytes(*version), u16::from_be_bytes(*place));
+        let version = u64::from_be_bytes(*version);
+        let place = u16::from_be_bytes(*place);
         let length = u32::from_be_bytes(*length) as usize;
         if after.len() < length {
             return Err(cut());

@@ -93,7 +93,8 @@ pub async fn export(
     let mac_key = hmac::Key::new(hmac::HMAC_SHA256, mac_key.as_slice());
     let mut frames = Frames::begin(out, &mac_key, format)?;
     frames.frame(HEADER, &json(&header)?)?;
-    let (mut count, mut frame) = (Count::default(), Vec::new());
+    let mut count = Count::default();
+    let mut frame = Vec::new();
     if let Some(TenantSource { packed: (key, value), .. }) = tenant {
         count.add(key, value);
         put_row(&mut frame, key, value);

@@ -107,7 +107,9 @@ pub(super) async fn load(
     file.seek(SeekFrom::Start(0))?;
     let mut reader = Reader::begin(file)?;
     header(&mut reader)?;
-    let (mut rows, mut bytes, mut written) = (Rows::new(), 0, 0);
+    let mut rows = Rows::new();
+    let mut bytes = 0;
+    let mut written = 0;
     while let (ROWS, frame) = reader.next()? {
         let mut frame = frame.as_slice();
         while let Some((key, value)) = take_row(&mut frame)? {

@@ -76,7 +76,8 @@ impl World {
             target,
             source_description: "file:a".into(),
         };
-        let (mut out, clock) = (Vec::new(), ManualClock::new(Timestamp(1_800_000_000_000)));
+        let mut out = Vec::new();
+        let clock = ManualClock::new(Timestamp(1_800_000_000_000));
         let source = Source { engine, cluster: ClusterId("one".into()), kept, tenant: None };
         let exported = export(&source, &wrapping, &clock, &mut out, &mut |_| {}).await?;
         Ok((out, exported))
@@ -93,7 +94,8 @@ async fn import_into(
     key: &Arc<FileKeyProvider>,
 ) -> Result<restore_epoch::NewEpoch, Error> {
     let clock = Arc::new(ManualClock::new(Timestamp(1_800_000_100_000))) as Arc<dyn Clock>;
-    let (store, entropy) = (on(engine, key), Entropy::from_seed(4));
+    let store = on(engine, key);
+    let entropy = Entropy::from_seed(4);
     let mut file = Cursor::new(file);
     import(&mut file, &store, &**key, clock, &entropy, &mut |_| {}).await.map(|(_, reborn)| reborn)
 }
@@ -143,7 +145,8 @@ async fn an_export_is_a_store_on_any_engine_under_any_key() {
 async fn what_is_not_as_it_was_written_is_refused_before_anything_is_written() {
     let world = World::new().await;
     let file = world.export().await;
-    let (clear, empty) = (memory(), memory());
+    let clear = memory();
+    let empty = memory();
     for at in [0, 9, 12, 200, file.len() / 2, file.len() - 100, file.len() - 1] {
         let refused = import_into(&file[..at], &empty, &world.key).await;
         assert!(matches!(refused, Err(Error::Truncated(_) | Error::NotAnExport)), "cut at {at}: {refused:?}");

@@ -40,7 +40,8 @@ pub async fn drill(
     entropy: &Entropy,
     told: &mut (dyn FnMut(Step) + Send),
 ) -> Drilled {
-    let (at, started) = (clock.now(), Instant::now());
+    let at = clock.now();
+    let started = Instant::now();
     let mut reached = Reached::default();
     let outcome = attempt(place, scratch, options, clock, entropy, (at, &mut reached), told).await;
     Drilled::ended((at, started), reached, outcome)
@@ -131,10 +132,12 @@ impl Drilled {
         recorder: &aesp_audit::Recorder,
         entropy: &Entropy,
     ) -> Result<(), aesp_proto::Error> {
-        let (row, event) = (self.row.clone(), self.event(entropy));
+        let row = self.row.clone();
+        let event = self.event(entropy);
         recorder
             .record(move |tx| {
-                let (row, event) = (row.clone(), event.clone());
+                let row = row.clone();
+                let event = event.clone();
                 Box::pin(async move {
                     row.keep(tx).await?;
                     Ok(((), vec![event]))

@@ -44,7 +44,8 @@ pub(super) fn drill_trouble(
     every: Option<Duration>,
     now: Timestamp,
 ) -> Option<String> {
-    let (last, every) = (last?, every?);
+    let last = last?;
+    let every = every?;
     if !last.passed {
         return Some(format!("the last recovery drill failed: {}", last.reason));
     }

@@ -274,7 +274,8 @@ impl From<aesp_objects::Error> for Error {
 
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
-        let (code, next) = (error.code(), error.next());
+        let code = error.code();
+        let next = error.next();
         if code == ErrorCode::InternalError {
             return Self::internal(error);
         }

@@ -203,9 +203,11 @@ impl BackupJob {
             seen.snapshot.as_ref().is_some_and(|snapshot| to.is_some_and(|to| snapshot.from <= to))
         };
         let make = || {
-            let (live, wiring) = (Arc::clone(&self.live), self.leader.wiring.clone());
+            let live = Arc::clone(&self.live);
+            let wiring = self.leader.wiring.clone();
             async move {
-                let (clock, scratch) = (Arc::clone(&wiring.clock), &live.watched.section.scratch_dir);
+                let clock = Arc::clone(&wiring.clock);
+                let scratch = &live.watched.section.scratch_dir;
                 drill(&live.place, scratch, live.options.clone(), clock, &wiring.entropy, &mut |_| {}).await
             }
             .boxed()

@@ -89,7 +89,8 @@ impl Leader {
         let mut ticks = interval(LOOK);
         while self.leads() {
             ticks.tick().await;
-            let (now, every) = (self.wiring.clock.now(), self.watched.section.drill());
+            let now = self.wiring.clock.now();
+            let every = self.watched.section.drill();
             let mut age = None;
             self.watched.note(|seen| {
                 seen.drill_trouble = drill_trouble(seen.drill.as_ref(), every, now);

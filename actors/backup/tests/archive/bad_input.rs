@@ -65,8 +65,10 @@ async fn altered_and_cut_off_objects_are_found() {
 async fn missing_swapped_and_doubled_segments_are_found() {
     let (fixture, info) = archive().await;
     let segments = fixture.files("segments");
-    let (one, other) = (&segments[segments.len() - 3], &segments[segments.len() - 2]);
-    let (first, second) = (fs::read(one).unwrap(), fs::read(other).unwrap());
+    let one = &segments[segments.len() - 3];
+    let other = &segments[segments.len() - 2];
+    let first = fs::read(one).unwrap();
+    let second = fs::read(other).unwrap();
     fs::remove_file(other).unwrap();
     is_damaged(&fixture, &info).await;
     fs::write(other, &first).unwrap();

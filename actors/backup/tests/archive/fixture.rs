@@ -134,7 +134,8 @@ pub(crate) async fn back_up(writer: &Writer) -> SnapshotInfo {
 pub(crate) async fn restored(archive: &Archive, at: Point) -> Result<(Rows, Restored), Error> {
     let folder = tempfile::tempdir().unwrap();
     let engine = LmdbEngine::open(folder.path(), options()).await.unwrap();
-    let (archive, into) = (archive.clone(), engine.clone());
+    let archive = archive.clone();
+    let into = engine.clone();
     // As a task, which a node makes of it.
     let task = async move { archive.restore(at, Scope::Everything, &into, &mut |_| {}).await };
     let done = tokio::spawn(task).await.unwrap()?;

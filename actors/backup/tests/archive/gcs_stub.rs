@@ -86,7 +86,8 @@ async fn list(
         objects.iter().filter(|(name, _)| name.starts_with(&prefix) && name.as_str() >= from.as_str());
     let mut parts = Vec::new();
     for (name, content) in found.by_ref().take(PAGE) {
-        let (size, time) = (content.len(), "<LastModified>2026-01-01T00:00:00.000Z</LastModified>");
+        let size = content.len();
+        let time = "<LastModified>2026-01-01T00:00:00.000Z</LastModified>";
         parts.push(format!("<Contents><Key>{name}</Key><Size>{size}</Size>{time}</Contents>"));
     }
     if let Some((next, _)) = found.next() {

@@ -7,8 +7,8 @@ use crate::fixture::{CHUNK, Fixture, back_up, restored, rows};
 async fn the_one_that_was_overtaken_stops() {
     let fixture = Fixture::new().await;
     let first = fixture.writer().await;
-    let (mut shipper, mut snapshotter) =
-        (Shipper::new(first.clone()), Snapshotter::new(first.clone(), CHUNK));
+    let mut shipper = Shipper::new(first.clone());
+    let mut snapshotter = Snapshotter::new(first.clone(), CHUNK);
     fixture.set("a", b"1").await;
     shipper.step().await.unwrap();
     let second = fixture.writer().await;

@@ -85,7 +85,8 @@ impl Http {
                         endpoint = self.endpoint.name,
                         "reloaded a certificate for outbound connections"
                     );
-                    (held.fingerprint, held.client) = (fingerprint, client);
+                    held.fingerprint = fingerprint;
+                    held.client = client;
                 }
                 Ok(None) => {}
                 Err(error) => {

@@ -109,7 +109,8 @@ impl Jobs {
     #[expect(clippy::disallowed_methods, reason = "the task only stops a root, which nothing else owns")]
     async fn with_own_root(metrics: Metrics, board: Board, stop: CancellationToken) -> Result<Self, Error> {
         let supervisor = Supervisor::root("jobs", metrics).await?;
-        let (root, stopped) = (supervisor.clone(), stop.clone());
+        let root = supervisor.clone();
+        let stopped = stop.clone();
         tokio::spawn(async move {
             stopped.cancelled().await;
             // An error says that it has stopped already.
@@ -124,7 +125,8 @@ impl Jobs {
     }
 
     fn start_boxed(&self, schedule: Schedule, make: Box<dyn Fn() -> Box<dyn Job> + Send + Sync>) {
-        let (entry, stop) = (self.board.add(schedule), self.stop.clone());
+        let entry = self.board.add(schedule);
+        let stop = self.stop.clone();
         self.supervisor.declare(schedule.name, schedule.restart, move || {
             (JobActor, Arguments { job: Some(make()), entry: Arc::clone(&entry), stop: stop.clone() })
         });

@@ -71,9 +71,11 @@ impl Supervisor {
     /// [`Error::Gone`] if this supervisor ended.
     pub async fn nest(&self, name: &'static str, restart: Restart) -> Result<Self, Error> {
         let declared = Declared::default();
-        let (metrics, kept) = (self.metrics.clone(), declared.clone());
+        let metrics = self.metrics.clone();
+        let kept = declared.clone();
         let factory = move || {
-            let (declared, metrics) = (kept.clone(), metrics.clone());
+            let declared = kept.clone();
+            let metrics = metrics.clone();
             (SupervisorActor, Arguments { name, declared, metrics, root: None })
         };
         let address = self.start(name, restart, factory).await?;

@@ -89,7 +89,8 @@ impl Running<'_> {
             &validated.admitted.request.arguments,
             b"",
         );
-        let (tenant, session) = (validated.admitted.caller.tenant(), validated.admitted.session.id);
+        let tenant = validated.admitted.caller.tenant();
+        let session = validated.admitted.session.id;
         let sealed = [b"asked".as_slice(), session.as_bytes(), &call, state.as_bytes()].concat();
         let keys = self.calls.store().run(move |tx| Box::pin(async move { tx.tenant_keys(tenant).await }));
         Ok(keys.await.map_err(Error::from)?.digest(&sealed))

@@ -40,7 +40,8 @@ impl Running<'_> {
         let who = self.permitted.disclosure(self.calls);
         let masked = async {
             // The rules may have changed since the arguments were masked.
-            (protection.rules, protection.enforced) = (who.rules()?, who.view.masks());
+            protection.rules = who.rules()?;
+            protection.enforced = who.view.masks();
             protection.data.detector = Arc::clone(protection.rules.detector());
             let masked = protection.result(who, result).await?;
             self.has_read(&protection).await?;
@@ -117,7 +118,9 @@ impl Running<'_> {
             self.calls.privacy().keep(&mut protection.data, &event, true).await?;
         }
         if self.has_read(protection).await? {
-            let (scope, fence, memory) = (&protection.data.scope, self.fence, self.memory.as_ref());
+            let scope = &protection.data.scope;
+            let fence = self.fence;
+            let memory = self.memory.as_ref();
             let stored = self.calls.store().run_borrowing(|tx| {
                 Box::pin(async move {
                     fence.check(tx).await?;
@@ -130,7 +133,8 @@ impl Running<'_> {
     }
 
     async fn scan(&self, protection: &Protection, held: &mut Held, end: bool) -> Result<Vec<Scanned>, Error> {
-        let (rules, contract) = (&protection.rules, self.permitted.validated.contract.contract());
+        let rules = &protection.rules;
+        let contract = self.permitted.validated.contract.contract();
         // The model reads a text as a whole.
         if rules.finds_names(contract.name()) && !end {
             let too_long = || {

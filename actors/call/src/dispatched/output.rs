@@ -45,7 +45,8 @@ impl Running<'_> {
 
     /// Returns how the call ends, if what its tool said may not be passed on.
     pub(crate) async fn screen(&mut self, said: ToolOutput) -> Option<Ending> {
-        let (calls, permitted) = (self.calls, &*self.permitted);
+        let calls = self.calls;
+        let permitted = &*self.permitted;
         let contract = permitted.validated.contract.contract();
         let screened = calls
             .screen(contract, said, |kind, action, outcome| calls.event(permitted, kind, action, outcome));
@@ -62,9 +63,11 @@ impl Running<'_> {
         }
         let Some(identity) = self.holder.as_ref().and_then(|holder| holder.identity()) else { return };
         let validated = &self.permitted.validated;
-        let (tenant, contract) = (validated.admitted.caller.tenant(), validated.contract.contract());
+        let tenant = validated.admitted.caller.tenant();
+        let contract = validated.contract.contract();
         if self.calls.drift().note(&identity, (tenant, *contract.digest().as_bytes()), conforms) {
-            let (calls, tool) = (self.calls.clone(), contract.name().to_owned());
+            let calls = self.calls.clone();
+            let tool = contract.name().to_owned();
             self.calls.tasks().spawn(async move {
                 if let Err(error) = calls.quarantine(&identity, tenant, &tool).await {
                     warn!(runtime = &*identity, tool, %error, "failed to quarantine a runtime that violated its contract");

@@ -14,7 +14,8 @@ const CERTIFICATE: &str = "spiffe://test/agent";
 #[tokio::test]
 async fn a_token_is_taken_whose_key_only_another_node_has_heard_of() {
     let pipeline = Pipeline::start(Store::for_tests()).await;
-    let (entropy, now) = (Entropy::from_system(), SystemClock.now());
+    let entropy = Entropy::from_system();
+    let now = SystemClock.now();
     let rotated = pipeline.store.run_borrowing(|tx| Box::pin(rotate_signing_key(tx, &entropy, now)));
     rotated.await.expect("is rotated");
     let view = pipeline.views.get(TENANT).await.expect("the store answers");
@@ -27,7 +28,9 @@ async fn a_token_is_taken_whose_key_only_another_node_has_heard_of() {
 #[tokio::test]
 async fn a_caller_whose_certificate_is_unbound_or_given_to_another_is_not_who_it_was() {
     let pipeline = Pipeline::start(Store::for_tests()).await;
-    let (store, authenticator, agent) = (&pipeline.store, &pipeline.authenticator, pipeline.agent);
+    let store = &pipeline.store;
+    let authenticator = &pipeline.authenticator;
+    let agent = pipeline.agent;
     let identity: CertificateIdentity = CERTIFICATE.parse().expect("is one");
     let bind = async |to| {
         store.run_borrowing(|tx| Box::pin(bind_certificate(tx, TENANT, to, &identity))).await.expect("binds");
@@ -42,8 +45,10 @@ async fn a_caller_whose_certificate_is_unbound_or_given_to_another_is_not_who_it
     let refusal = authenticator.recheck(&caller).await.expect_err("it is nobody's");
     assert_eq!(refusal.code(), ErrorCode::CertificateInvalid);
 
-    let (name, kind) = ("other".parse().expect("is a name"), PrincipalType::ServiceAccount);
-    let (entropy, now) = (Entropy::from_system(), SystemClock.now());
+    let name = "other".parse().expect("is a name");
+    let kind = PrincipalType::ServiceAccount;
+    let entropy = Entropy::from_system();
+    let now = SystemClock.now();
     let other = store.run_borrowing(|tx| Box::pin(create_principal(tx, TENANT, kind, &name, &entropy, now)));
     bind(other.await.expect("is created").id).await;
     authenticator.by_certificate(CERTIFICATE, Source::default()).await.expect("the other may use it");

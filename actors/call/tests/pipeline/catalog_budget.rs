@@ -94,7 +94,8 @@ async fn a_change_and_a_page_read_no_more_rows_in_a_large_catalogue() {
 
     settle().await;
     rows();
-    let (mut listed, mut after) = (0, None);
+    let mut listed = 0;
+    let mut after = None;
     loop {
         let page = page(after).await;
         listed += page.contracts.len();
@@ -113,7 +114,8 @@ async fn an_agent_gets_every_tool_once_in_pages_that_fit_a_message() {
     let caller = pipeline.caller().await.unwrap();
     let granted = pipeline.decisions.permit_tenant(&caller, "session.create", TENANT).await.unwrap();
     for (limit, pages) in [(1_000, 2), (29, 7)] {
-        let (mut tools, mut after) = (Vec::new(), String::new());
+        let mut tools = Vec::new();
+        let mut after = String::new();
         for number in 1..=pages {
             let page =
                 pipeline.calls.tools(&granted, pipeline.session, Kind::Tool, &after, limit).await.unwrap();

@@ -18,7 +18,8 @@ const NEVER: &str = r#"forbid(principal, action == AESP::Action::"tool.invoke", 
 
 /// Starts a node with these rows of a rate card, and a hard budget of so many micro-units.
 async fn priced(rows: &str, amount: i64) -> Pipeline {
-    let (pipeline, now) = (Pipeline::start(Store::for_tests()).await, SystemClock.now());
+    let pipeline = Pipeline::start(Store::for_tests()).await;
+    let now = SystemClock.now();
     let rates = sheet::rates(&format!("tool,unit,price,charge\n{rows}"), "USD").expect("is a card");
     let card = &RateCard { rates, ..Default::default() };
     let budget = BudgetDefinition { name: "all".into(), amount, auto_shutdown: true, ..Default::default() };
@@ -47,7 +48,8 @@ async fn charges(pipeline: &Pipeline) -> Vec<String> {
 
 /// Returns what the budget has spent, and what intents hold of it.
 async fn budget(pipeline: &Pipeline) -> (i64, i64) {
-    let (view, asked) = (&pipeline.views.get(TENANT).await.expect("is read"), &ListBudgetsRequest::default());
+    let view = &pipeline.views.get(TENANT).await.expect("is read");
+    let asked = &ListBudgetsRequest::default();
     let listed = pipeline
         .store
         .run_borrowing(|tx| Box::pin(aesp_cost::budgets(tx, &view.costs, asked, ("", 1), SystemClock.now())));
@@ -66,7 +68,8 @@ async fn a_call_of_unknown_outcome_holds_its_cost_until_its_late_result_is_charg
     assert_eq!((charges(&pipeline).await.len(), budget(&pipeline).await), (0, (0, 20)));
 
     let dispatches = pipeline.dispatches.lock().unwrap().clone();
-    let (status, content_json) = (ResultStatus::Success.into(), "{}".into());
+    let status = ResultStatus::Success.into();
+    let content_json = "{}".into();
     let result = Some(FunctionResult { status, content_json, ..Default::default() });
     for settled in [Settled::Recorded, Settled::Unwanted] {
         let result = ToolResult { result: result.clone(), ..Default::default() };

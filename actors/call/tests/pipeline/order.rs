@@ -29,7 +29,8 @@ async fn stores() -> (TempDir, Staged, Store, Store) {
         Box::pin(async move {
             aesp_tenant::create_platform(tx, NOW).await?;
             aesp_identity::ensure_signing_key(tx, &Entropy::from_seed(1), NOW).await?;
-            let (name, display_name) = ("acme".into(), String::new());
+            let name = "acme".into();
+            let display_name = String::new();
             let quotas = Quotas::default();
             let new = NewTenant { id: TENANT, name, display_name, quotas, metadata: BTreeMap::new() };
             aesp_tenant::create(tx, new, NOW).await?;
@@ -109,7 +110,8 @@ async fn signing_keys_that_were_loaded_earlier_never_replace_newer_ones() {
     let loaded = store.run(|tx| Box::pin(Tokens::load(tx, TokenOptions::default())));
     let tokens = Arc::new(loaded.await.expect("there is a key"));
     let reload = || {
-        let (store, tokens) = (store.clone(), Arc::clone(&tokens));
+        let store = store.clone();
+        let tokens = Arc::clone(&tokens);
         tokio::spawn(async move {
             let reloaded = store.run(move |tx| {
                 let tokens = Arc::clone(&tokens);

@@ -217,7 +217,8 @@ fn a_small_call_writes_and_allocates_little() {
         (counts.bytes.load(SeqCst) / CALLS, allocated.count_total as usize / CALLS)
     };
     cost("warm", true);
-    let (unnamed, named) = (cost("free", false), cost("kept", true));
+    let unnamed = cost("free", false);
+    let named = cost("kept", true);
     assert!(unnamed.0 <= 735 && unnamed.1 <= 160, "bytes and allocations: {unnamed:?}");
     assert!(named.0 <= 1_320 && named.1 <= 240, "bytes and allocations: {named:?}");
 }

@@ -132,7 +132,9 @@ async fn what_was_read_goes_out_while_the_right_to_it_holds_and_not_after() {
     let granted: Granted =
         pipeline.decisions.permit_tenant(&caller, "session.create", TENANT).await.expect("is permitted");
     pipeline.decisions.still(&granted).await.expect("nothing has changed");
-    let (agent, store, views) = (pipeline.agent, &pipeline.store, &pipeline.views);
+    let agent = pipeline.agent;
+    let store = &pipeline.store;
+    let views = &pipeline.views;
     let bumped = store.run(|tx| Box::pin(async move { tx.bump_revision(TENANT).await }));
     bumped.await.map_err(|error: aesp_storage::Error| error).expect("is changed");
     views.refresh(TENANT).await.expect("the store answers");

@@ -52,7 +52,8 @@ async fn five_identical_failures_in_a_row_are_a_retry_loop() {
 async fn a_runtime_is_idle_and_a_quota_unused_only_after_a_day() {
     let cluster = Cluster::start("2026-05-01T00:00Z").await;
     let runtimes = [("busy", "search@1.0.0"), ("idle", "render@1.0.0")].map(|(id, tool)| {
-        let (tools, connected_at_ms) = (vec![tool.to_owned()], cluster.clock.now().0);
+        let tools = vec![tool.to_owned()];
+        let connected_at_ms = cluster.clock.now().0;
         v1::ConnectedRuntime { runtime_id: id.into(), tools, connected_at_ms, ..Default::default() }
     });
     cluster.called("search", "1", &[Outcome::Success]).await;

@@ -33,7 +33,8 @@ async fn a_late_charge_that_reaches_a_threshold_is_announced() {
 #[tokio::test(start_paused = true)]
 async fn a_node_counts_what_another_has_charged_to_its_lease() {
     let mut cluster = Cluster::start("2026-01-01T12:00Z").await;
-    let (node, other) = (cluster.node().await, cluster.node().await);
+    let node = cluster.node().await;
+    let other = cluster.node().await;
     cluster.set_budget(10, BudgetPeriod::Month).await;
     cluster.spend_late([&node, &other], 10).await;
     tokio::time::advance(Duration::from_secs(2)).await;

@@ -66,7 +66,8 @@ async fn add_a_million(cluster: &Cluster, month: Span) {
 
 #[tokio::test(start_paused = true)]
 async fn a_report_on_a_month_reads_as_many_rows_for_ten_million_calls_as_for_one() {
-    let (folder, rows) = (tempfile::tempdir().unwrap(), Arc::new(AtomicUsize::new(0)));
+    let folder = tempfile::tempdir().unwrap();
+    let rows = Arc::new(AtomicUsize::new(0));
     let key = Arc::new(FileKeyProvider::create(&folder.path().join("master.key")).unwrap());
     let engine = Arc::new(Counting(MemoryEngine::new(MemoryOptions::default()), Arc::clone(&rows)));
     let store = Store::new(engine, key, Arc::new(SystemClock), Entropy::from_seed(2));
@@ -75,7 +76,9 @@ async fn a_report_on_a_month_reads_as_many_rows_for_ten_million_calls_as_for_one
     let node = cluster.node().await;
     // Its ends lie within hours of UTC, so every level is read.
     let month = Zone::named("Asia/Kolkata").unwrap().month("2026-11").unwrap();
-    let (start_ms, end_ms, group_by) = (month.start.0, month.end.0, vec!["tool".to_owned()]);
+    let start_ms = month.start.0;
+    let end_ms = month.end.0;
+    let group_by = vec!["tool".to_owned()];
     let asked = v1::GetUsageReportRequest { start_ms, end_ms, group_by, ..Default::default() };
     let report = async || {
         rows.store(0, SeqCst);

@@ -29,13 +29,18 @@ impl Accounts {
         from: Option<IpAddr>,
         source: &Details,
     ) -> Result<(Result<Grant, Error>, Change), Error> {
-        let (now, entropy, host) = (self.clock.now(), self.entropy.clone(), Arc::clone(&self.host));
+        let now = self.clock.now();
+        let entropy = self.entropy.clone();
+        let host = Arc::clone(&self.host);
         let login = self.event(tenant, EventType::Authentication, actions::AUTHENTICATION_LOGIN, source);
         let provided =
             self.event(tenant, EventType::ConfigurationChange, actions::PRINCIPAL_PROVISION, source);
         let arrived = self.recorder.record_for(tenant, move |tx| {
-            let (arrival, entropy, host) = (arrival.clone(), entropy.clone(), Arc::clone(&host));
-            let (mut login, mut provided) = (login.clone(), provided.clone());
+            let arrival = arrival.clone();
+            let entropy = entropy.clone();
+            let host = Arc::clone(&host);
+            let mut login = login.clone();
+            let mut provided = provided.clone();
             Box::pin(async move {
                 let (person, session) = arrival.weigh(tx, tenant, now).await?;
                 let Arrival { proof, on_taken_name, came_of, key, .. } = arrival;
@@ -81,10 +86,12 @@ impl Accounts {
         token: RefreshToken,
         source: &Details,
     ) -> Result<Option<ProviderLogin>, Error> {
-        let (tenant, now) = (token.tenant(), self.clock.now());
+        let tenant = token.tenant();
+        let now = self.clock.now();
         let event = self.event(tenant, EventType::Authentication, actions::AUTHENTICATION_LOGOUT, source);
         let ended = self.recorder.record_for(tenant, move |tx| {
-            let (token, mut event) = (token.clone(), event.clone());
+            let token = token.clone();
+            let mut event = event.clone();
             Box::pin(async move {
                 let (principal, came_of) = aesp_identity::revoke_refresh_token(tx, &token, now).await?;
                 event.principal = Some(principal);
@@ -109,7 +116,8 @@ impl Accounts {
         let event = self.event(tenant, EventType::Authentication, actions::AUTHENTICATION_LOGOUT, source);
         let now = self.clock.now();
         let ended = self.recorder.record_for(tenant, move |tx| {
-            let (left, mut event) = (left.clone(), event.clone());
+            let left = left.clone();
+            let mut event = event.clone();
             Box::pin(async move {
                 left.count(tx, tenant, now).await?;
                 let known = aesp_identity::find_person(tx, tenant, &left.source, &left.external_id).await?;

@@ -137,10 +137,12 @@ impl Accounts {
     ) -> Result<usize, Error> {
         let entropy = self.entropy.clone();
         let disabled = self.recorder.record_for(tenant, move |tx| {
-            let (found, entropy) = (found.clone(), entropy.clone());
+            let found = found.clone();
+            let entropy = entropy.clone();
             Box::pin(async move {
                 fence.check(tx).await?;
-                let (mut disabled, mut events) = (Vec::new(), Vec::new());
+                let mut disabled = Vec::new();
+                let mut events = Vec::new();
                 for (id, since) in found {
                     if !aesp_identity::disable_unused(tx, tenant, id, now).await? {
                         continue;
@@ -195,7 +197,8 @@ impl Accounts {
         let heir = named.or_else(|| longest_serving(&identity, &administrators, from));
         let entropy = self.entropy.clone();
         let handed = self.recorder.record_for(tenant, move |tx| {
-            let (owned, entropy) = (owned.clone(), entropy.clone());
+            let owned = owned.clone();
+            let entropy = entropy.clone();
             Box::pin(async move {
                 let event = |action: Action, kind, account: PrincipalId| {
                     let mut event = Event::new(&entropy, tenant, kind, action, Outcome::Success);

@@ -32,7 +32,8 @@ async fn main() -> Result<(), Box<dyn StdError>> {
     let now = SystemClock.now();
     let (principal, tokens, snapshot) = store
         .run::<_, Error, _>(|tx| {
-            let (entropy, name) = (entropy.clone(), name.clone());
+            let entropy = entropy.clone();
+            let name = name.clone();
             Box::pin(async move {
                 tx.create_tenant_keys(tenant).await?;
                 ensure_signing_key(tx, &entropy, now).await?;

@@ -112,7 +112,8 @@ pub async fn set_terms(
         // Its tokens may say a later end.
         row.generation += 1;
     }
-    (row.owner, row.expires_at) = (owner, expires_at);
+    row.owner = owner;
+    row.expires_at = expires_at;
     tx.put(tenant, &principal, &row).await?;
     tx.bump_revision(tenant).await?;
     Ok(Principal::from_row(tenant, principal, row))

@@ -150,7 +150,8 @@ impl WireClaims {
             Some(actor) => (actor.sub, actor.generation, Some(subject)),
             None => (subject.principal, subject.generation, None),
         };
-        let (acr, amr) = (self.acr, self.amr);
+        let acr = self.acr;
+        let amr = self.amr;
         Claims {
             token: self.jti,
             principal,

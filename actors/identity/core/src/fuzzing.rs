@@ -27,8 +27,10 @@ pub fn credential(bytes: &[u8]) {
     let length = bytes.len().min(64);
     payload[..length].copy_from_slice(&bytes[..length]);
     let [tenant, id] = [&payload[..16], &payload[16..32]];
-    let (tenant, id) = (TenantId::from_slice(tenant), TokenId::from_slice(id));
-    let (tenant, id) = (tenant.expect("16 bytes"), id.expect("16 bytes"));
+    let tenant = TenantId::from_slice(tenant);
+    let id = TokenId::from_slice(id);
+    let tenant = tenant.expect("16 bytes");
+    let id = id.expect("16 bytes");
     let secret: [u8; 32] = payload[32..].try_into().expect("32 bytes");
     let text = ApiKey::new(tenant, id, Secret::from_bytes(secret)).reveal();
     let read = ApiKey::from_str(&text).expect("its own text");

@@ -113,7 +113,8 @@ pub async fn login_with_code(
     lifetime: RefreshTerms,
 ) -> Result<CodeLogin, Error> {
     let principal = holder(tx, key, now).await?;
-    let (tenant, id) = (principal.tenant, principal.id);
+    let tenant = principal.tenant;
+    let id = principal.id;
     let Some(mut row) = tx.get::<OneTimeRow>(tenant, &id).await?.filter(|row| row.confirmed) else {
         // It has no codes: whatever was given is none.
         return Err(Error::WrongCode);
@@ -128,7 +129,8 @@ pub async fn login_with_code(
         tx.put(tenant, &id, &row).await?;
         return Ok(CodeLogin::Refused { principal: id, retry_after: pause });
     };
-    (row.last_step, row.failures) = (step, 0);
+    row.last_step = step;
+    row.failures = 0;
     tx.put(tenant, &id, &row).await?;
     let proof = Proof { at: now, acr: None, amr: vec!["mfa".into(), "otp".into()] };
     let grant = begin_family(tx, principal, Some((proof, None)), entropy, now, lifetime).await?;

@@ -36,7 +36,8 @@ pub async fn revoke_refresh_token(
     now: Timestamp,
 ) -> Result<(PrincipalId, Option<ProviderLogin>), Error> {
     let row = authentic_family(tx, token).await?;
-    let (principal, came_of) = (row.principal, row.came_of.clone());
+    let principal = row.principal;
+    let came_of = row.came_of.clone();
     if !row.revoked {
         end_family(tx, token.tenant(), token.id(), row, now).await?;
     }

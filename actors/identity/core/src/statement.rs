@@ -68,14 +68,16 @@ impl Statement {
         let principal = find_person(tx, tenant, &stated.source, &stated.external_id).await?;
         let known = principal.and_then(|one| one.persons.into_iter().find(|known| known.is(&stated)));
         let until = known.as_ref().and_then(|known| self.complete(&mut stated, known, &row, now));
-        let (at, before) = (whole_seconds(self.at), (row.id_token_at, row.groups_at.clone()));
+        let at = whole_seconds(self.at);
+        let before = (row.id_token_at, row.groups_at.clone());
         let is_newest = !self.precedes(row.stated_at);
         // Newer tokens of the other kind, which never had groups, contradict none.
         let is_first_with_groups = self.has_groups
             && row.groups_at.is_empty()
             && row.stated_by.is_some_and(|kind| kind != self.kind);
         if is_newest {
-            (row.stated_at, row.stated_by) = (Some(at), Some(self.kind));
+            row.stated_at = Some(at);
+            row.stated_by = Some(self.kind);
         } else if !is_first_with_groups {
             // Replicas of one program have tokens of different ages that all say the same.
             let same =

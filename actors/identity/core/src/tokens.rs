@@ -193,7 +193,9 @@ impl Tokens {
         entropy: &Entropy,
         now: Timestamp,
     ) -> Result<AccessToken, Error> {
-        let (family, proof, key) = (Some(grant.family), grant.proof.clone(), grant.key);
+        let family = Some(grant.family);
+        let proof = grant.proof.clone();
+        let key = grant.key;
         let claims = self.claims(&grant.principal, style, entropy, now);
         let expires_at = claims.expires_at.min(whole_seconds(grant.refresh_expires_at));
         self.sign(Claims { family, proof, key, expires_at, ..claims }, style)

@@ -76,7 +76,8 @@ pub async fn put_credential(
     if !known && list_credentials(tx, tenant, owner).await?.len() >= MOST {
         return Err(Error::TooManyCredentials);
     }
-    let (name, secret) = (asked.name.clone(), asked.secret.clone());
+    let name = asked.name.clone();
+    let secret = asked.secret.clone();
     let row = OwnCredentialRow { name, secret, stored_at: now, expires_at };
     tx.put(tenant, &key, &row).await?;
     Ok(row.to_wire())

@@ -147,7 +147,8 @@ pub(crate) enum SyncInfo {
 
 /// Source: RFC 4533 §2.5.
 pub(crate) fn sync_info(message: StructureTag) -> Option<SyncInfo> {
-    let (mut name, mut value) = (None, None);
+    let mut name = None;
+    let mut value = None;
     for part in message.expect_constructed()? {
         match part.id {
             0 => name = part.expect_primitive(),
@@ -164,7 +165,9 @@ pub(crate) fn sync_info(message: StructureTag) -> Option<SyncInfo> {
         (1..=3, PL::C(parts)) => parts,
         _ => return None,
     };
-    let (mut cookie, mut flag, mut ids) = (None, None, HashSet::new());
+    let mut cookie = None;
+    let mut flag = None;
+    let mut ids = HashSet::new();
     for part in parts {
         match part.payload {
             // A boolean, an octet string, a set.

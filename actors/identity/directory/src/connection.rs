@@ -189,7 +189,8 @@ impl Connection {
                 let mut controls = search.controls.clone();
                 controls.retain(|control| control.ctype == ber::EXTENDED_DN);
                 let base = plain(&entry.dn).to_owned();
-                let (base, attributes) = (base.as_str(), attributes.as_slice());
+                let base = base.as_str();
+                let attributes = attributes.as_slice();
                 let rest = Search {
                     base,
                     scope: Scope::Base,
@@ -267,7 +268,8 @@ impl Line {
                     search.attributes.to_vec(),
                 ));
                 let mut answer = Box::new(asked.await.map_err(failure)?);
-                let (mut found, mut room) = (Vec::new(), Budget::for_page());
+                let mut found = Vec::new();
+                let mut room = Budget::for_page();
                 while let Some(part) = Box::pin(answer.next()).await.map_err(failure)? {
                     room.take(&part.0)?;
                     if !part.is_ref() && !part.is_intermediate() {

@@ -40,7 +40,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Dialogue<S> {
         self.stream.flush().await.map_err(broken)?;
         let closed = || Failure::new(Cause::Unreachable, "it has closed the connection");
         let too_long = || Failure::new(Cause::Garbled, "its answer is too long");
-        let (mut entries, mut room) = (Vec::new(), wire::MAX_BYTES);
+        let mut entries = Vec::new();
+        let mut room = wire::MAX_BYTES;
         loop {
             let message = wire::message(&mut self.stream).await.map_err(broken)?.ok_or_else(closed)?;
             // A server need not heed the limit of a search.

@@ -70,7 +70,8 @@ async fn is_familiar(
 ) -> bool {
     let Some(from) = from else { return false };
     let read = store.run(move |tx| {
-        let (source, id) = (source.clone(), id.clone());
+        let source = source.clone();
+        let id = id.clone();
         Box::pin(async move { aesp_identity::is_familiar(tx, tenant, &source, &id, from).await })
     });
     read.await.unwrap_or_else(|error| {

@@ -62,7 +62,9 @@ impl Request {
 
     /// Returns nothing if the filter can't be read.
     pub(crate) fn search(search: &Search<'_>) -> Option<Self> {
-        let (no_aliases, no_time_limit, with_values) = (0, 0, [0]);
+        let no_aliases = 0;
+        let no_time_limit = 0;
+        let with_values = [0];
         let mut out = Encoder::new();
         out.within(SEARCH, |out| {
             out.text(search.base);
@@ -137,7 +139,8 @@ impl Answer {
 fn result(operation: StructureTag, controls: Option<StructureTag>) -> Option<LdapResult> {
     let mut parts = operation.expect_constructed()?.into_iter();
     let rc = number(parts.next()?, Types::Enumerated)?;
-    let (matched, text) = (text(parts.next()?)?, text(parts.next()?)?);
+    let matched = text(parts.next()?)?;
+    let text = text(parts.next()?)?;
     // One that can't be read is not left out: it may say that the password is good for nothing but its change.
     let controls = controls.map_or(Some(Vec::new()), StructureTag::expect_constructed)?;
     let ctrls = controls.into_iter().map(control).collect::<Option<_>>()?;

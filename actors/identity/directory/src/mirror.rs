@@ -46,7 +46,8 @@ impl Mirror {
             && (&known.name, &known.keys) == (&group.name, &group.keys)
         {
             // Who stays a member is not touched: there may be a hundred thousand.
-            let (id, before) = (Arc::clone(id), known.members.clone());
+            let id = Arc::clone(id);
+            let before = known.members.clone();
             self.change_members(&id, &before, &group.members);
             self.groups.insert(id, group.clone());
             return true;
@@ -178,7 +179,8 @@ impl Mirror {
         let holders = |key: &Key| self.holders.get(key).into_iter().flatten();
         let primary = user.primary().and_then(|key| self.named.get(&key));
         let mut open: Vec<&Arc<str>> = holders(&user.key()).chain(primary).collect();
-        let (mut seen, mut names) = (HashSet::new(), BTreeSet::new());
+        let mut seen = HashSet::new();
+        let mut names = BTreeSet::new();
         while let Some(id) = open.pop() {
             let Some(group) = self.groups.get(id).filter(|_| seen.insert(id)) else { continue };
             names.insert(group.name.clone());
@@ -204,14 +206,16 @@ mod tests {
     }
 
     fn user(name: &str) -> (String, Record) {
-        let (dn, id) = (format!("uid={name},dc=x"), format!("id-{name}"));
+        let dn = format!("uid={name},dc=x");
+        let id = format!("id-{name}");
         let entry = Entry::of(&dn, &[("entryUUID", &[id.as_bytes()]), ("uid", &[name.as_bytes()])]);
         let (id, user) = settings().user(&entry).unwrap();
         (id, Record::User(user))
     }
 
     fn group(name: &str, members: &[String]) -> (String, Record) {
-        let (dn, id) = (format!("cn={name},dc=x"), format!("id-{name}"));
+        let dn = format!("cn={name},dc=x");
+        let id = format!("id-{name}");
         let members: Vec<&[u8]> = members.iter().map(|member| member.as_bytes()).collect();
         let entry = Entry::of(
             &dn,
@@ -265,7 +269,8 @@ mod tests {
 
     /// The memberships of five users and five groups, one byte a change: which entry, and whom it has.
     fn apply(changes: &[(u8, u8, bool)]) -> (Mirror, HashMap<u8, u8>) {
-        let (mut mirror, mut model) = (Mirror::default(), HashMap::new());
+        let mut mirror = Mirror::default();
+        let mut model = HashMap::new();
         for name in 0..5 {
             let (id, record) = user(&format!("u{name}"));
             mirror.put(&id, &record);

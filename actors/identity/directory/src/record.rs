@@ -337,14 +337,16 @@ mod tests {
             &[("objectGUID", &[&[7; 16]]), ("sAMAccountName", &[b"g"]), ("member", &[member.as_bytes()])],
         );
         let alice = Entry::of("CN=Renamed", &[("objectGUID", &[&GUID]), ("sAMAccountName", &[b"alice"])]);
-        let (group, alice) = (ad.group(&group).unwrap().1, ad.user(&alice).unwrap().1);
+        let group = ad.group(&group).unwrap().1;
+        let alice = ad.user(&alice).unwrap().1;
         assert!(group.members.iter().eq([&alice.key()]));
 
         let ldap = Settings::parse(LDAP, "").unwrap();
         let id: (&str, &[&[u8]]) = ("entryUUID", &[b"3222eacc-8f64-1041-8293-bfa0bd82b162"]);
         let group = Entry::of("cn=g,dc=x", &[id, ("cn", &[b"g"]), ("member", &[b"UID=alice, dc=x"])]);
         let alice = Entry::of("uid=Alice,dc=x", &[id, ("uid", &[b"alice"])]);
-        let (group, alice) = (ldap.group(&group).unwrap().1, ldap.user(&alice).unwrap().1);
+        let group = ldap.group(&group).unwrap().1;
+        let alice = ldap.user(&alice).unwrap().1;
         assert!(group.members.iter().eq([&alice.key()]));
         // Without what everybody has it is nobody.
         assert!(ldap.user(&Entry::of("uid=x", &[("uid", &[b"x"])])).is_none());

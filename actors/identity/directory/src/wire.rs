@@ -120,7 +120,8 @@ pub(crate) async fn message(stream: &mut (impl AsyncRead + Unpin)) -> io::Result
 
 /// Tells whether everything within a message ends within what it is in, and nothing lies too deep.
 pub(crate) fn is_harmless(message: &[u8]) -> bool {
-    let (mut at, mut ends) = (0, Vec::with_capacity(MAX_DEPTH));
+    let mut at = 0;
+    let mut ends = Vec::with_capacity(MAX_DEPTH);
     ends.push(message.len());
     while let Some(end) = ends.last().copied() {
         if at == end {
@@ -144,7 +145,8 @@ pub(crate) fn is_harmless(message: &[u8]) -> bool {
 /// Returns whether an element has others within, and where its content starts and ends.
 fn element(message: &[u8], at: usize) -> Option<(bool, usize, usize)> {
     let [tag, length] = *message.get(at..)?.first_chunk::<2>()?;
-    let (mut start, mut bytes) = (at + 2, usize::from(length));
+    let mut start = at + 2;
+    let mut bytes = usize::from(length);
     if length > 0x7f {
         let count = bytes - 0x80;
         let digits = message.get(start..start + count).filter(|digits| digits.len() <= 8)?;

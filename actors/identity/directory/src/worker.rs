@@ -162,7 +162,8 @@ impl Worker {
         let cookies =
             Cookies { users: self.state.users_cookie.clone(), groups: self.state.groups_cookie.clone() };
         let (sender, mut news) = mpsc::channel(2 * NEWS);
-        let (pool, teller) = (Arc::clone(&self.pool), sender.clone());
+        let pool = Arc::clone(&self.pool);
+        let teller = sender.clone();
         // A task of its own, so that the next transaction fills while one commits.
         let mut feed = AbortOnDropHandle::new(tokio::spawn(async move {
             let Err(failure) = feed::follow(&pool, cookies, &teller).await;
@@ -208,7 +209,8 @@ impl Worker {
     /// Keeps what was told.
     async fn take(&mut self, batch: Vec<News>) -> Result<(), Error> {
         let mut rows = Rows::default();
-        let (before, was_current) = (self.state.clone(), self.current);
+        let before = self.state.clone();
+        let was_current = self.current;
         let settings = &self.directory.settings;
         let filters_by_group = !settings.is_active_directory()
             && [Sort::Users, Sort::Groups].into_iter().any(|sort| settings.filters_by_group(sort));
@@ -250,7 +252,8 @@ impl Worker {
             self.make_room(&mut rows).await?;
         }
         let (users, groups) = self.mirror.counts();
-        (self.state.users, self.state.groups) = (users as u64, groups as u64);
+        self.state.users = users as u64;
+        self.state.groups = groups as u64;
         let same = before == State { current_at: before.current_at, ..self.state.clone() };
         if !same || was_current != self.current || !rows.is_empty() || self.noted.elapsed() >= NOTED {
             self.keep(rows, true).await?;
@@ -265,10 +268,14 @@ impl Worker {
 
     async fn keep(&mut self, rows: Rows, with_state: bool) -> Result<(), Error> {
         self.work.wiring.metrics.entries.inc_by(rows.changed.len() as u64);
-        let (tenant, fence, key) = (self.tenant, self.fence, self.key);
-        let (rows, state) = (Arc::new(rows.changed), with_state.then(|| self.state.clone()));
+        let tenant = self.tenant;
+        let fence = self.fence;
+        let key = self.key;
+        let rows = Arc::new(rows.changed);
+        let state = with_state.then(|| self.state.clone());
         let kept = self.work.wiring.store.run(move |tx| {
-            let (rows, state) = (Arc::clone(&rows), state.clone());
+            let rows = Arc::clone(&rows);
+            let state = state.clone();
             Box::pin(async move {
                 fence.check(tx).await?;
                 for (id, record) in rows.iter() {

@@ -92,7 +92,8 @@ impl Client {
         }
         let Some((known, is_fresh)) = self.known.current() else { return self.newer(None).await };
         if !is_fresh {
-            let (client, old) = (Arc::clone(self), Arc::clone(&known));
+            let client = Arc::clone(self);
+            let old = Arc::clone(&known);
             tokio::spawn(async move {
                 if let Err(error) = client.newer(Some(&old)).await {
                     tracing::warn!(provider = %client.provider.name, %error, "failed to refresh provider keys; keeping old keys");

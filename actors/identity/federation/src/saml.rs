@@ -52,7 +52,8 @@ impl Federation {
     pub async fn saml_metadata(&self, tenant: TenantId, named: &SourceName) -> Result<String, Error> {
         let (client, _) = self.choose(tenant, Some(named)).await?;
         let at = At::new(tenant, &client)?;
-        let (login, logout) = (self.place(&at, ""), self.place(&at, "/logout"));
+        let login = self.place(&at, "");
+        let logout = self.place(&at, "/logout");
         let keys = at.party.credentials().await.map_err(|failure| client.away(failure))?;
         let entity_id = &client.provider.client_id;
         Ok(OwnMetadata { entity_id, login: &login, logout: &logout, keys: &keys }.to_xml())
@@ -89,11 +90,13 @@ impl Federation {
             let why = "it wants signed requests: give it a key of the Host (--saml-key)";
             return Err(client.away(Failure::new(Cause::Refused, why)));
         }
-        let (provider, now) = (&client.provider, self.now());
+        let provider = &client.provider;
+        let now = self.now();
         let attempt = Attempt::begin(keys, provider, (self.address(), addressed), self.entropy(), now)?;
         let answer_to = self.place(&at, "");
         let issuer = provider.client_id.as_str();
-        let (id, destination) = (attempt.request.as_str(), endpoint.address.as_str());
+        let id = attempt.request.as_str();
+        let destination = endpoint.address.as_str();
         let request = LoginRequest { id, at: now, issuer, destination, answer_to: &answer_to };
         let relay_state = Some(attempt.relay_state.as_str());
         let address = self.sent(&at, endpoint, (Purpose::Login, id, &request.to_xml()), relay_state).await?;
@@ -109,7 +112,8 @@ impl Federation {
         answered: Answered<'_>,
     ) -> Result<Arrival, Error> {
         let at = At::new(tenant, client)?;
-        let (provider, now) = (&client.provider, self.now());
+        let provider = &client.provider;
+        let now = self.now();
         if !answered.state.is_empty() || !at.party.settings.idp_initiated {
             let addressed = (answered.redirect_uri, answered.code_verifier);
             Attempt::resume(keys, provider, addressed, answered.state, now)?;
@@ -118,9 +122,12 @@ impl Federation {
             return Err(Refusal::Issuer.into());
         }
         let code: Code = answered.code.parse()?;
-        let (name, state) = (provider.name.clone(), answered.state.to_owned());
+        let name = provider.name.clone();
+        let state = answered.state.to_owned();
         let taken = self.store().run::<_, Error, _>(move |tx| {
-            let (code, name, state) = (code.clone(), name.clone(), state.clone());
+            let code = code.clone();
+            let name = name.clone();
+            let state = state.clone();
             Box::pin(async move { take(tx, tenant, &code, (&name, &state), now).await })
         });
         let waiting = taken.await?;
@@ -164,7 +171,8 @@ impl Federation {
     ) -> Result<Taken, Error> {
         let (client, keys) = self.choose(tenant, Some(named)).await?;
         let at = At::new(tenant, &client)?;
-        let (provider, now) = (&client.provider, self.now());
+        let provider = &client.provider;
+        let now = self.now();
         let attempt = match Attempt::returned(&keys, provider, (self.address(), relay_state), now) {
             Ok(attempt) => Some(attempt),
             // Providers send there what they like along with somebody who comes from their own page.
@@ -208,9 +216,13 @@ impl Federation {
             came_of: logout::remembered(&provider.name, &assertion),
         };
         let code = Code::draw(self.entropy(), now);
-        let (kept, id, issued) = (code.clone(), assertion.id, Timestamp(assertion.issued_at));
+        let kept = code.clone();
+        let id = assertion.id;
+        let issued = Timestamp(assertion.issued_at);
         let keeping = self.store().run::<_, Error, _>(move |tx| {
-            let (code, id, waiting) = (kept.clone(), id.clone(), waiting.clone());
+            let code = kept.clone();
+            let id = id.clone();
+            let waiting = waiting.clone();
             Box::pin(async move {
                 use_once(tx, tenant, (&waiting.source, &id), issued, now).await?;
                 keep(tx, tenant, &code, &waiting, now).await

@@ -47,7 +47,8 @@ impl AcmeIssuer {
     pub fn new(settings: Acme, folder: &Path) -> Result<Self, String> {
         let endpoint =
             Endpoint { ca: settings.ca.clone(), ..Endpoint::new("ACME", &settings.directory, TIMEOUT) };
-        let (http, file) = (Arc::new(Http::new(&endpoint)?), folder.join(ACCOUNT));
+        let http = Arc::new(Http::new(&endpoint)?);
+        let file = folder.join(ACCOUNT);
         Ok(Self { settings, file, http, account: OnceCell::new() })
     }
 

@@ -61,8 +61,10 @@ mod tests {
     fn what_others_made_is_understood_and_says_nothing_else_with_a_wrong_bit() {
         assert!(Certificate::read(&corpus("certificate")).is_some());
         assert!(Request::read(&corpus("request")).unwrap().nameless().is_ok());
-        let (published, answered) = (corpus("list"), corpus("word"));
-        let (listed, said) = (list(&published).unwrap(), word(&answered).unwrap());
+        let published = corpus("list");
+        let answered = corpus("word");
+        let listed = list(&published).unwrap();
+        let said = word(&answered).unwrap();
         for at in 0..published.len().max(answered.len()) {
             let spoilt = |bytes: &[u8]| {
                 let mut bytes = bytes.to_vec();

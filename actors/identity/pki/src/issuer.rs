@@ -63,7 +63,8 @@ pub async fn obtain(issuer: &dyn Issuer, order: &Order, now: Timestamp) -> Resul
     if certificate.key != order.request.key() {
         return Err(wrong("it is of another key".into()));
     }
-    let (asked, given) = (set(&order.names), set(&certificate.names));
+    let asked = set(&order.names);
+    let given = set(&certificate.names);
     if asked != given {
         let list =
             |names: BTreeSet<&Name>| names.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");

@@ -77,7 +77,8 @@ impl Lists {
 
     /// Fetches those whose time it is. Returns the URLs of the sources that are away since now, and of those that are back.
     pub async fn step(&mut self, now: Timestamp) -> (Vec<String>, Vec<String>) {
-        let (mut away, mut back) = (Vec::new(), Vec::new());
+        let mut away = Vec::new();
+        let mut back = Vec::new();
         for source in self.sources.iter_mut().filter(|source| source.next <= now) {
             let before = source.trouble.is_some();
             source.step(&self.authorities, self.every, now, &self.metrics).await;

@@ -119,8 +119,10 @@ impl Question {
     fn check_signature(&self, basic: &BasicOcspResponse, now: Timestamp) -> Result<(), &'static str> {
         const DAMAGED: &str = "its signature can't be read";
         let signed = basic.tbs_response_data.to_der().map_err(|_| DAMAGED)?;
-        let (algorithm, signature) = (basic.signature_algorithm.to_der(), basic.signature.to_der());
-        let (algorithm, signature) = (algorithm.map_err(|_| DAMAGED)?, signature.map_err(|_| DAMAGED)?);
+        let algorithm = basic.signature_algorithm.to_der();
+        let signature = basic.signature.to_der();
+        let algorithm = algorithm.map_err(|_| DAMAGED)?;
+        let signature = signature.map_err(|_| DAMAGED)?;
         let (_, algorithm) = AlgorithmIdentifier::from_der(&algorithm).map_err(|_| DAMAGED)?;
         let (_, signature) = BitString::from_der(&signature).map_err(|_| DAMAGED)?;
         let (_, issuer) = X509Certificate::from_der(&self.issuer).map_err(|_| DAMAGED)?;
@@ -130,7 +132,8 @@ impl Question {
         let appointed = basic.certs.iter().flatten().filter_map(|one| one.to_der().ok()).any(|der| {
             X509Certificate::from_der(&der).is_ok_and(|(_, one)| {
                 let purpose = one.extended_key_usage().ok().flatten();
-                let (from, until) = (one.validity().not_before, one.validity().not_after);
+                let from = one.validity().not_before;
+                let until = one.validity().not_after;
                 purpose.is_some_and(|purpose| purpose.value.ocsp_signing)
                     && one.issuer().as_raw() == issuer.subject().as_raw()
                     && one.verify_signature(Some(issuer.public_key())).is_ok()
@@ -158,7 +161,8 @@ mod tests {
 
     #[test]
     fn what_was_said_long_ago_does_not_hold_whatever_it_says_of_its_end() {
-        let (now, hour) = (Timestamp(1_800_000_000_000), Duration::from_secs(3_600));
+        let now = Timestamp(1_800_000_000_000);
+        let hour = Duration::from_secs(3_600);
         let before = Timestamp(now.0 - 3_600_000);
         assert_eq!(holds(now, None, now), Some(now.plus(SLACK)));
         assert_eq!(holds(before, None, now), None);

@@ -66,7 +66,8 @@ impl Responders {
         let Some((end_entity, above)) = shown.split_first() else { return Ok(()) };
         let mut fingerprint = [0; 32];
         fingerprint.copy_from_slice(digest(&SHA256, end_entity).as_ref());
-        let (now, known) = (self.clock.now(), self.lock().get(&fingerprint).copied());
+        let now = self.clock.now();
+        let known = self.lock().get(&fingerprint).copied();
         let known = known.filter(|known| known.said.until > now);
         if let Some(known) = known.filter(|known| now < known.asked_at.plus(self.every)) {
             return verdict(known.said.word);

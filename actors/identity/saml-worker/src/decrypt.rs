@@ -35,7 +35,8 @@ pub(crate) fn decrypt(encrypted: &Element, keys: &[String], is_signed: bool) -> 
         "http://www.w3.org/2001/04/xmlenc#aes256-cbc" if is_signed => (Cipher::aes_256_cbc(), true),
         _ => return Err(Refusal::Encryption),
     };
-    let (content, wrapped_bytes) = (bytes(data)?, bytes(wrapped)?);
+    let content = bytes(data)?;
+    let wrapped_bytes = bytes(wrapped)?;
     let opened = keys.iter().find_map(|pem| {
         let key = PKey::private_key_from_pem(pem.as_bytes()).ok()?;
         let secret = unwrap(wrapped, &wrapped_bytes, &key)?;

@@ -14,7 +14,8 @@ pub fn message(bytes: &[u8]) {
         certificates: vec![BASE64.encode(CERTIFICATE)],
         algorithms: vec![Algorithm::Rs256, Algorithm::Es256],
     };
-    let (form, text) = (BASE64.encode(bytes), String::from_utf8_lossy(bytes).into_owned());
+    let form = BASE64.encode(bytes);
+    let text = String::from_utf8_lossy(bytes).into_owned();
     for question in [
         Question::Response { message: form.clone(), trust: trust(), keys: Vec::new() },
         Question::Logout { message: Message::Form(form), trust: trust() },

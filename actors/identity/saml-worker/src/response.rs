@@ -26,8 +26,8 @@ pub(crate) fn read(message: &str, trust: &Trust, keys: &[String]) -> Result<Answ
     if status.need_attribute("Value")? != SUCCESS {
         return Ok(Answer::Declined { status: reason(status)? });
     }
-    let (open, sealed) =
-        (response.all(ASSERTION, "Assertion").count(), response.all(ASSERTION, "EncryptedAssertion").count());
+    let open = response.all(ASSERTION, "Assertion").count();
+    let sealed = response.all(ASSERTION, "EncryptedAssertion").count();
     if open + sealed != 1 || response.count(ASSERTION, "Assertion") != open {
         return Err(Refusal::Several);
     }

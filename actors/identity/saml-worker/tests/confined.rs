@@ -20,7 +20,8 @@ fn it_is_confined_before_it_reads_anything() {
         std::thread::yield_now();
         about("status").contains("Seccomp:\t2")
     });
-    let (status, limits) = (about("status"), about("limits"));
+    let status = about("status");
+    let limits = about("limits");
     worker.kill().unwrap();
     worker.wait().unwrap();
     assert!(filtered && status.contains("NoNewPrivs:\t1"), "{status}");

@@ -37,7 +37,8 @@ pub struct Expected<'a> {
 /// # Errors
 /// [`Refusal`] with the first thing that is wrong.
 pub fn check(response: &Response, expected: &Expected<'_>, now: Timestamp) -> Result<(), Refusal> {
-    let (envelope, assertion) = (&response.envelope, &response.assertion);
+    let envelope = &response.envelope;
+    let assertion = &response.assertion;
     if assertion.issuer != expected.issuer
         || envelope.issuer.as_ref().is_some_and(|issuer| issuer != expected.issuer)
     {

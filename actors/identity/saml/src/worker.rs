@@ -69,8 +69,11 @@ impl Worker {
 
 /// Returns the worker's answer, and what it complained of.
 async fn talk(mut child: Child, asked: &[u8]) -> std::io::Result<(Vec<u8>, Vec<u8>)> {
-    let (stdin, stdout, stderr) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
-    let (mut answer, mut complaint) = (Vec::new(), Vec::new());
+    let stdin = child.stdin.take();
+    let stdout = child.stdout.take();
+    let stderr = child.stderr.take();
+    let mut answer = Vec::new();
+    let mut complaint = Vec::new();
     let ask = async {
         if let Some(mut stdin) = stdin {
             // A worker that does not listen says why.

@@ -76,7 +76,8 @@ async fn report(analyser: &Analyser, recorder: &Recorder, tenant: TenantId) -> R
     let mut events = Vec::new();
     for hidden in by_policy.into_values().take(MAX_POLICIES) {
         let name = visibility::name_of(analyser, tenant, &hidden).await?;
-        let (kind, action) = (EventType::SecurityAlert, actions::POLICY_HIDDEN_ARGUMENT);
+        let kind = EventType::SecurityAlert;
+        let action = actions::POLICY_HIDDEN_ARGUMENT;
         let mut event = Event::new(&analyser.entropy, tenant, kind, action, Outcome::Failure);
         event.details.resource = format!("policy:{name}");
         event.details.reason = format!("{}; {}", hidden.describe("it"), hidden.remedy);

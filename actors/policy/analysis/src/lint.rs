@@ -35,7 +35,8 @@ impl Analyser {
         let looks_back = view.policy.looks_back();
         let range = Range { start_ms: asked.start_ms, end_ms: asked.end_ms, limit: asked.limit, looks_back };
         // Those that decided alone, and those that said the same as others.
-        let (mut alone, mut among) = (BTreeSet::<String>::new(), BTreeSet::<String>::new());
+        let mut alone = BTreeSet::<String>::new();
+        let mut among = BTreeSet::<String>::new();
         let mut pasts = HashMap::new();
         let in_force = [&*view.policy];
         let looked = recorded(self, view, &in_force, range, |call| {

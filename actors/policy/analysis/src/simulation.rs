@@ -188,7 +188,8 @@ impl Compared<'_> {
         });
         line.count += 1;
         if call.at.0 > line.last_at_ms {
-            (line.last_at_ms, line.last_event_id) = (call.at.0, call.event);
+            line.last_at_ms = call.at.0;
+            line.last_event_id = call.event;
         }
     }
 }
@@ -267,8 +268,8 @@ impl Call {
         event: &AuditEvent,
         undecided: &mut BTreeSet<Arc<str>>,
     ) -> Option<Self> {
-        let (tool, visible) =
-            (self.contract.resource(self.own.tenant), self.contract.contract().policy_visible());
+        let tool = self.contract.resource(self.own.tenant);
+        let visible = self.contract.contract().policy_visible();
         let readers: Vec<_> =
             policies.iter().flat_map(|one| one.readers_of_redacted(&tool, visible)).collect();
         if readers.is_empty() {

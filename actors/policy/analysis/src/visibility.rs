@@ -37,7 +37,8 @@ pub struct Review {
 impl Review {
     /// Reviews a valid policy. Looks at every tool in service: not for an async thread.
     pub fn of(view: &TenantView, text: &str) -> Self {
-        let (tenant, nobody) = (view.id, PrincipalId::from_bytes([0; 16]));
+        let tenant = view.id;
+        let nobody = PrincipalId::from_bytes([0; 16]);
         let policy =
             StoredPolicy::validated(TokenId::from_bytes([0; 16]), "", text.into(), nobody, Timestamp(0));
         let alone = Snapshot::empty(tenant).with_policy(&policy);

@@ -136,10 +136,12 @@ impl Found {
         for name in required(to).difference(&required(from)) {
             self.add(place, &format!("{name} must be there"));
         }
-        let (any, nothing) = (Value::Bool(true), Map::new());
+        let any = Value::Bool(true);
+        let nothing = Map::new();
         let properties =
             |schema: &'_ Map<String, Value>| schema.get("properties").and_then(Value::as_object).cloned();
-        let (before, after) = (properties(from).unwrap_or_default(), properties(to).unwrap_or(nothing));
+        let before = properties(from).unwrap_or_default();
+        let after = properties(to).unwrap_or(nothing);
         let others = to.get("additionalProperties").unwrap_or(&any);
         for (name, schema) in &before {
             self.narrows(schema, after.get(name).unwrap_or(others), &format!("{place}/{name}"));

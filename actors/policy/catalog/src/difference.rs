@@ -32,7 +32,8 @@ pub fn difference(contract: &Contract, definition: &str) -> Option<String> {
     }
     // A contract with a shape is not refused for anything else, so that would only hide the cause.
     if contract.shape().is_some() {
-        (before, now) = (aesp_mcp::meaning(before), aesp_mcp::meaning(now));
+        before = aesp_mcp::meaning(before);
+        now = aesp_mcp::meaning(now);
     }
     let mut found = Vec::new();
     compare(Some(&before), Some(&now), "", &mut found);

@@ -26,7 +26,8 @@ pub fn mcp(json: &[u8]) {
 /// If a schema that was accepted can't be used, or the two ways to check a document disagree.
 pub fn schema(input: &[u8]) {
     let at = input.iter().position(|byte| *byte == b'\n').unwrap_or(input.len());
-    let (schema, document) = (&input[..at], input.get(at + 1..).unwrap_or_default());
+    let schema = &input[..at];
+    let document = input.get(at + 1..).unwrap_or_default();
     let draft = v1::ContractDraft {
         name: "tool".into(),
         version: "1.0.0".into(),

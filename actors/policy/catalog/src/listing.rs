@@ -104,7 +104,8 @@ impl Listings {
         }
         found.sort();
         let mut page = v1::ListContractsResponse::default();
-        let (mut bytes, mut shown) = (0, 0);
+        let mut bytes = 0;
+        let mut shown = 0;
         'page: for some in found[..found.len().min(limit)].chunks(READ_ROWS) {
             let rows = store.run_borrowing(|tx| Box::pin(read(tx, tenant, some))).await?;
             for (place, row) in some.iter().zip(rows) {

@@ -66,7 +66,8 @@ pub fn import_mcp_with(request: &v1::ImportMcpRequest) -> Result<Import, Error> 
     let subscribes = list["capabilities"]["resources"]["subscribe"] == json!(true);
     let may_ask: Vec<String> =
         list["clientCapabilities"].as_object().map(|all| all.keys().cloned().collect()).unwrap_or_default();
-    let (mut import, version) = (Import::default(), request.version.as_str());
+    let mut import = Import::default();
+    let version = request.version.as_str();
     import.timeout_given = request.timeout_ms > 0;
     for one in &all {
         let draft = match one.feature {
@@ -110,7 +111,8 @@ fn tool(
         return Err("a tool has a name".to_owned());
     }
     let (effects, risk) = claims(tool.get("annotations"));
-    let (number, text) = (json!({"type": "number"}), json!({"type": "string"}));
+    let number = json!({"type": "number"});
+    let text = json!({"type": "string"});
     let progress = json!({"type": "object", "properties": {"progress": number, "total": number, "message": text}, "additionalProperties": false});
     Ok(v1::ContractDraft {
         traits: Some(v1::ContractTraits { may_ask: may_ask.to_vec(), ..traits(listed) }),

@@ -51,7 +51,9 @@ fn draft(name: &str, version: &str) -> v1::ContractDraft {
 }
 
 fn resource(name: &str, uri: &str, completed_by: &str) -> v1::ContractDraft {
-    let (kind, uri, completed_by) = (v1::ContractKind::Resource.into(), uri.into(), completed_by.into());
+    let kind = v1::ContractKind::Resource.into();
+    let uri = uri.into();
+    let completed_by = completed_by.into();
     let traits = v1::ContractTraits { kind, uri, completed_by, ..Default::default() };
     v1::ContractDraft { traits: Some(traits), ..draft(name, "1.0.0") }
 }
@@ -79,7 +81,8 @@ impl World {
 
     async fn offer(&self, owner: TenantId, draft: v1::ContractDraft) -> Result<(), Error> {
         self.create(owner, draft.clone()).await?;
-        let (which, by) = ((draft.name.as_str(), draft.version.as_str()), PrincipalId::from_bytes([9; 16]));
+        let which = (draft.name.as_str(), draft.version.as_str());
+        let by = PrincipalId::from_bytes([9; 16]);
         self.0
             .run_borrowing(|tx| Box::pin(activate(tx, owner, which, None, by, Timestamp(1))))
             .await
@@ -102,7 +105,8 @@ impl World {
 
     /// Returns every page of a listing, each version as `NAME@VERSION`.
     async fn pages(&self, listings: &Listings, filter: Filter, limit: usize) -> Vec<Vec<String>> {
-        let (mut pages, mut after) = (Vec::new(), None);
+        let mut pages = Vec::new();
+        let mut after = None;
         loop {
             let page = listings.page(&self.0, ACME, filter.clone(), after, limit).await.unwrap();
             assert!(prost::Message::encoded_len(&page) < MAX_PAGE_BYTES + 10_000);
@@ -135,7 +139,8 @@ async fn a_store_without_count_and_uri_index_gets_them() {
     let world = World::new().await;
     world.offer(ACME, resource("first", "x://one", "")).await.unwrap();
     world.create(ACME, resource("second", "x://one", "")).await.unwrap();
-    let (start, end) = (row_key(ACME, RowKind::CONTRACT_COUNT, &[]), row_key(ACME, RowKind::PRINCIPAL, &[]));
+    let start = row_key(ACME, RowKind::CONTRACT_COUNT, &[]);
+    let end = row_key(ACME, RowKind::PRINCIPAL, &[]);
     let cleared = world.0.run(|tx| Box::pin(std::future::ready(tx.clear_range_raw(&start, &end))));
     cleared.await.unwrap();
     assert_eq!(world.count().await, None);
@@ -171,7 +176,8 @@ async fn only_a_draft_is_replaced() {
 
 #[tokio::test]
 async fn a_snapshot_follows_changes_and_names_them() {
-    let (world, compiler) = (World::new().await, Arc::default());
+    let world = World::new().await;
+    let compiler = Arc::default();
     let names = |snapshot: &Snapshot, kind| -> Vec<String> {
         snapshot
             .listed_for(SESSION, kind, "", 1_000)
@@ -224,7 +230,8 @@ async fn a_snapshot_follows_changes_and_names_them() {
 
 #[tokio::test]
 async fn pages_are_in_order_and_follow_changes() {
-    let (world, listings) = (World::new().await, Listings::default());
+    let world = World::new().await;
+    let listings = Listings::default();
     for (name, version) in [("b", "1.10.0"), ("b", "1.9.0"), ("ab", "0.0.0-a"), ("a", "1.0.0")] {
         world.create(ACME, draft(name, version)).await.unwrap();
     }

@@ -366,7 +366,8 @@ fn what_else_an_mcp_server_has_becomes_contracts_that_are_read() {
     assert_eq!((prompt.contract().name(), prompt.contract().kind()), ("git_review", Kind::Prompt));
     assert_eq!(prompt.contract().traits().unwrap().completed_by, completion.name);
     assert!(prompt.check_arguments(br#"{"file":"a"}"#).is_ok() && prompt.check_arguments(b"{}").is_err());
-    let (readme, docs) = (compile(readme), compile(docs));
+    let readme = compile(readme);
+    let docs = compile(docs);
     assert!(readme.contract().supports_streaming() && readme.contract().effects() == Effects::ReadOnly);
     assert!(readme.check_arguments(br#"{"uri":"file:///readme"}"#).is_ok());
     assert!(readme.check_arguments(br#"{"uri":"file:///docs/a"}"#).is_err());
@@ -577,7 +578,8 @@ async fn a_break_needs_a_major_version_and_some_sessions_try_a_new_one_first() {
         successor: Some(successor.parse().expect("a version")),
         reason: "2.0.0 is better".into(),
     };
-    let (wrong, right) = (deprecation("3.0.0"), deprecation("2.0.0"));
+    let wrong = deprecation("3.0.0");
+    let right = deprecation("2.0.0");
     let which = ("git_log", "1.0.0");
     let refused = in_tx!(world.store, [wrong], |tx| deprecate(tx, tenant(1), which, &wrong).await);
     assert!(matches!(refused, Err(Error::NoSuccessor)));

@@ -33,7 +33,10 @@ impl Uris {
         if !text.contains(['{', '}']) {
             return Ok(Self::One(text.to_owned()));
         }
-        let (mut pattern, mut reserved, mut literal, mut rest) = (r"\A".to_owned(), Vec::new(), 0, text);
+        let mut pattern = r"\A".to_owned();
+        let mut reserved = Vec::new();
+        let mut literal = 0;
+        let mut rest = text;
         while let Some((before, after)) = rest.split_once('{') {
             let (variable, after) = after.split_once('}').ok_or("a variable of a template ends with }")?;
             pattern.push_str(&regex::escape(before));

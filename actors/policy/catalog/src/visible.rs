@@ -37,7 +37,9 @@ pub(crate) fn read(listed: &[v1::PolicyVisible], parameters: &Value) -> Result<V
     if default.iter().any(|one| !one.cedar_type.is_empty()) {
         return Err(format!("policy_visible {DEFAULT:?} takes no cedar_type"));
     }
-    let (parameters, mut seen, mut visible) = (Parameters(parameters), HashSet::new(), Vec::new());
+    let parameters = Parameters(parameters);
+    let mut seen = HashSet::new();
+    let mut visible = Vec::new();
     for one in named {
         if !seen.insert(one.path.as_str()) {
             return Err(format!("policy_visible names {:?} twice", one.path));

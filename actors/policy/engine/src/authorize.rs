@@ -299,7 +299,8 @@ fn forbidden(
             Remedy::Approval(requirement) => Some(requirement.to_string()),
             Remedy::StepUp(_) => None,
         });
-        let (requirements, demands) = (requirements.collect(), vec![demand()]);
+        let requirements = requirements.collect();
+        let demands = vec![demand()];
         return Box::new(Decision::Pending(Pending { requirements, demands, basis }));
     }
     let reason = match forbids.iter().find_map(|entry| entry.reason.as_ref()) {

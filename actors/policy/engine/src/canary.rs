@@ -42,7 +42,8 @@ mod tests {
     fn about_as_many_sessions_as_are_asked_for_are_taken_and_always_the_same() {
         let entropy = Entropy::from_seed(7);
         let sessions: Vec<_> = (0..10_000).map(|_| SessionId::random(&entropy)).collect();
-        let (policy, nobody) = (TokenId::random(&entropy), PrincipalId::random(&entropy));
+        let policy = TokenId::random(&entropy);
+        let nobody = PrincipalId::random(&entropy);
         let mut canary =
             Canary { version: Version::new(1, 0, 0), percent: 0, principals: vec![], shadow: false };
         let taken = |canary: &Canary| -> Vec<bool> {

@@ -8,7 +8,9 @@ const MAX_OPERATORS: usize = 400;
 /// Checks every policy of a text, without understanding it.
 pub(crate) fn check(text: &str) -> Result<(), String> {
     let bytes = text.as_bytes();
-    let (mut position, mut depth, mut operators) = (0, 0_usize, 0_usize);
+    let mut position = 0;
+    let mut depth = 0_usize;
+    let mut operators = 0_usize;
     while position < bytes.len() {
         match bytes[position] {
             b'"' => position = end_of_string(bytes, position),

@@ -158,7 +158,8 @@ fn overruled(entry: &Entry, forbidden: &HashMap<Scope, Arc<str>>) -> Option<Flaw
             let scope = |action: Option<ActionIndex>| (action, principal.cloned(), resource.cloned());
             forbidden.get(&scope(None)).or_else(|| forbidden.get(&scope(action)))
         };
-        let (principal, resource) = (principal.as_ref(), resource.as_ref());
+        let principal = principal.as_ref();
+        let resource = resource.as_ref();
         let widest = of(None, None).or_else(|| of(principal, None));
         widest.or_else(|| of(None, resource)).or_else(|| of(principal, resource)).cloned()
     };

@@ -50,7 +50,9 @@ impl Needs {
     /// Returns what a condition reads; everything when that is not plain to see.
     pub(crate) fn of(condition: &Expr) -> Self {
         let is_context = |part: &Expr| matches!(part.expr_kind(), ExprKind::Var(Var::Context));
-        let (mut needs, mut contexts, mut accesses) = (Self::empty(), 0, 0);
+        let mut needs = Self::empty();
+        let mut contexts = 0;
+        let mut accesses = 0;
         for part in condition.subexpressions() {
             contexts += usize::from(is_context(part));
             needs |= match part.expr_kind() {

@@ -152,8 +152,10 @@ impl StoredPolicy {
         created_by: PrincipalId,
         created_at: Timestamp,
     ) -> Self {
-        let (name, description) = (name.to_owned(), String::new());
-        let (version, schema) = (first_version(), schema_fingerprint());
+        let name = name.to_owned();
+        let description = String::new();
+        let version = first_version();
+        let schema = schema_fingerprint();
         Self { id, name, description, text, created_at, created_by, version, schema, strict: true }
     }
 }

@@ -102,7 +102,9 @@ impl Vocabulary {
     fn read() -> Self {
         let (schema, _) = Schema::from_cedarschema_str(SCHEMA).expect("the published schema is tested");
         let named = |name: &str| -> EntityTypeName { name.parse().expect("a literal of the schema") };
-        let (session, tool, data) = (named("AESP::Session"), named("AESP::Tool"), named("AESP::Data"));
+        let session = named("AESP::Session");
+        let tool = named("AESP::Tool");
+        let data = named("AESP::Data");
         let entities = schema.action_entities().expect("the published schema is tested");
         let groups: HashSet<EntityUid> = schema.action_groups().cloned().collect();
 

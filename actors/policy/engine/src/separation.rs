@@ -54,7 +54,8 @@ impl Separation {
     /// Returns what is wrong if more than one of the roles is among these.
     pub(crate) fn broken(&self, principal: PrincipalId, held: &BTreeSet<&str>) -> Option<Conflict> {
         let roles: Vec<_> = self.roles.iter().filter(|role| held.contains(role.as_str())).cloned().collect();
-        let (separation, description) = (self.name.clone(), self.description.clone());
+        let separation = self.name.clone();
+        let description = self.description.clone();
         (roles.len() > 1).then_some(Conflict { separation, description, principal, roles })
     }
 

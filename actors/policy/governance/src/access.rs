@@ -81,7 +81,8 @@ pub async fn request_access(
     }
     let thing = Thing::of(tx, tenant, wanted).await?;
     let demand = thing.demand(tx, tenant, requester).await?;
-    let (artifact, content) = (&thing.artifact, &thing.content);
+    let artifact = &thing.artifact;
+    let content = &thing.content;
     let approval = file(tx, tenant, id, (artifact, content), demand, (requester, wish), now).await?;
     if approval.id == id {
         tx.put(tenant, &id, wanted).await?;

@@ -265,7 +265,8 @@ mod tests {
 
     #[test]
     fn it_is_for_its_holder_and_what_it_names() {
-        let (own, now) = (begun(), Timestamp(MINUTE));
+        let own = begun();
+        let now = Timestamp(MINUTE);
         assert!(own.allows(person(1), "tool.invoke", &tool("restart"), now));
         assert!(own.allows(person(1), "config.write", &Resource::Tenant(TenantId::PLATFORM), now));
         assert!(!own.allows(person(2), "tool.invoke", &tool("restart"), now));

@@ -116,7 +116,8 @@ async fn a_contract_goes_into_service_once_everybody_agreed_who_must() {
     let ask = |number| {
         run(&store, move |tx| {
             Box::pin(async move {
-                let (contract, wish) = (contract("1.0.0"), Wish::default());
+                let contract = contract("1.0.0");
+                let wish = Wish::default();
                 let what = (&Artifact::contract(&contract), &contract.document());
                 Ok(request_demanded(tx, ACME, id(number), what, (person(1), &wish), NOW).await?)
             })
@@ -145,7 +146,8 @@ async fn what_others_must_approve_by_now_is_not_approved() {
         run(&store, move |tx| {
             let artifact = artifact.clone();
             Box::pin(async move {
-                let (content, wish) = (json!({}), Wish::default());
+                let content = json!({});
+                let wish = Wish::default();
                 let asked = (person(1), &wish);
                 Ok(request(tx, ACME, id(number), (&artifact, &content), asked, NOW).await?)
             })

@@ -27,7 +27,8 @@ pub(crate) struct Demand {
 impl Demand {
     /// Returns what is demanded where no workflow says anything: that somebody agrees.
     pub(crate) fn anybody(sort: Sort, workflow: &str) -> Self {
-        let (workflow, stages) = (workflow.to_owned(), vec![Stage::anybody()]);
+        let workflow = workflow.to_owned();
+        let stages = vec![Stage::anybody()];
         Self { workflow, stages, expires_after: usual(sort), tested: false }
     }
 

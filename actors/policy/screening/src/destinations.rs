@@ -52,7 +52,8 @@ impl Destinations {
 
     /// Reports a connection that a scanner saw.
     pub(crate) fn seen(&self, host: &str, scanner: &str) -> Finding {
-        let (host, place) = (spelt(host), format!("seen by {scanner}"));
+        let host = spelt(host);
+        let place = format!("seen by {scanner}");
         if self.is_declared(&host) {
             return finding(Severity::Note, CHECK, &place, &format!("connects to {host}, as declared"));
         }

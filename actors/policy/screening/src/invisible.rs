@@ -46,7 +46,8 @@ pub(crate) fn invisible(text: &str) -> Option<Invisible> {
     if text.is_ascii() {
         return None;
     }
-    let (mut letters, mut other_flags) = (0, 0);
+    let mut letters = 0;
+    let mut other_flags = 0;
     for run in TAGS.find_iter(text) {
         let tags = run.as_str().trim_end_matches(CANCEL_TAG).chars();
         let spelled: String = tags.filter_map(|tag| char::from_u32(u32::from(tag) - TAG_OFFSET)).collect();

@@ -97,8 +97,8 @@ fn number(keywords: &Map<String, Value>) -> f64 {
 fn text(keywords: &Map<String, Value>) -> String {
     let length =
         |word: &str| keywords.get(word).and_then(Value::as_u64).and_then(|n| usize::try_from(n).ok());
-    let (least, most) =
-        (length("minLength").unwrap_or(0).min(10_000), length("maxLength").unwrap_or(usize::MAX));
+    let least = length("minLength").unwrap_or(0).min(10_000);
+    let most = length("maxLength").unwrap_or(usize::MAX);
     let pattern = keywords.get("pattern").and_then(Value::as_str).and_then(|text| Regex::new(text).ok());
     let padded = |text: &&str| format!("{text}{}", "a".repeat(least.saturating_sub(text.len())));
     let fits =

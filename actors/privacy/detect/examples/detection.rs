@@ -69,7 +69,8 @@ fn sentences(lines: &[Value]) {
         }
     }
     for (name, [right, found, recalled, labels]) in counts {
-        let (precision, recall) = (right as f64 / found as f64, recalled as f64 / labels as f64);
+        let precision = right as f64 / found as f64;
+        let recall = recalled as f64 / labels as f64;
         let baselines = match name {
             "core types" => "  (goal 0.97 / 0.90; Presidio 0.93 / 0.79; ContextForge 0.99 / 0.62)",
             "PHONE_NUMBER" => "  (Presidio 0.73 / 0.59; ContextForge 1.00 / 0.22)",
@@ -182,7 +183,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     let start = seconds(1, || drop(scan(r#"{"email": "ada@example.org", "note": "call 415-555-0132"}"#)));
     println!("first scan, with compilation: {:.1} ms", start * 1e3);
 
-    let (labelled, customer_map) = (lines("sentences.jsonl")?, read("customers.json")?);
+    let labelled = lines("sentences.jsonl")?;
+    let customer_map = read("customers.json")?;
     let documents: Vec<_> = lines("ordinary.jsonl")?.iter().map(|line| line["doc"].to_string()).collect();
     sentences(&labelled);
     ordinary(&documents);

@@ -36,7 +36,8 @@ impl Scan<'_, '_> {
         start = self.text.ceil_char_boundary(start + escape_rest(&bytes[..sign], start));
         start = run_end(&bytes[..sign], start, |byte| matches!(byte, b'.' | b'-' | b'+'));
 
-        let (from, mut end) = (sign + width, sign + width);
+        let from = sign + width;
+        let mut end = sign + width;
         while end - from < DOMAIN_BYTES
             && (is_letter_at(bytes, end) || matches!(bytes.get(end), Some(b'.' | b'-')))
         {
@@ -101,7 +102,8 @@ impl Scan<'_, '_> {
 
     /// Looks for an IPv6 or MAC address around a colon. Returns the end of what was read.
     pub(crate) fn colons(&mut self, colon: usize) -> usize {
-        let (bytes, builtin) = (self.bytes, self.detector.builtin);
+        let bytes = self.bytes;
+        let builtin = self.detector.builtin;
         let end = run_end(bytes, colon, |byte| byte.is_ascii_hexdigit() || matches!(byte, b':' | b'.'));
         let mut start = run_start(bytes, colon, 4, |byte| byte.is_ascii_hexdigit());
         if !begins_word(bytes, start) || (start == colon && !bytes[colon..].starts_with(b"::")) {

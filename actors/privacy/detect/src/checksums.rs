@@ -86,7 +86,8 @@ pub(crate) fn base58(text: &str) -> bool {
             "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz".find(character).unwrap_or(0);
         for byte in bytes.iter_mut().rev() {
             carry += usize::from(*byte) * 58;
-            (*byte, carry) = (carry as u8, carry >> 8);
+            *byte = carry as u8;
+            carry = carry >> 8;
         }
     }
     Sha256::digest(Sha256::digest(&bytes[..21]))[..4] == bytes[21..]

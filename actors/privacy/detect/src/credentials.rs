@@ -45,7 +45,8 @@ impl<'d> Scan<'d, '_> {
     ///
     /// The pattern's group `v` is the finding and `r` its random part. They default to the match, and to what follows the prefix.
     pub(crate) fn credential(&mut self, rule: &'d Rule, start: usize, after: usize) -> usize {
-        let (bytes, rest) = (self.bytes, &self.bytes[start..]);
+        let bytes = self.bytes;
+        let rest = &self.bytes[start..];
         let Some(found) = rule.alone().find(rest) else {
             return run_end(bytes, after, |byte| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-'));
         };
@@ -54,7 +55,8 @@ impl<'d> Scan<'d, '_> {
         let value = group("v").unwrap_or(found);
         let random =
             group("r").or(group("v")).map_or(&found.as_bytes()[after - start..], |part| part.as_bytes());
-        let (from, to) = (start + value.start(), start + value.end());
+        let from = start + value.start();
+        let to = start + value.end();
         let end = match rule.row.name {
             "PRIVATE_KEY" => key_length(&bytes[to..]).map(|length| to + length),
             "AWS_ACCESS_KEY" if !is_aws_key(bytes, from, to) => None,
@@ -80,7 +82,8 @@ fn key_length(rest: &[u8]) -> Option<usize> {
     let body = &rest[..memmem::find(rest, b"-----").unwrap_or(rest.len())];
     let classes = [u8::is_ascii_uppercase, u8::is_ascii_lowercase, u8::is_ascii_digit];
     let is_mixed = |line: &Match<'_>| classes.iter().all(|class| line.as_bytes().iter().any(class));
-    let (mut end, mut characters) = (0, 0);
+    let mut end = 0;
+    let mut characters = 0;
     for line in KEY_LINE.find_iter(body) {
         if line.start() > end + BODY_OFFSET {
             break;

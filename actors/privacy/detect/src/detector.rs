@@ -54,13 +54,17 @@ static BUILTIN: LazyLock<Builtin> = LazyLock::new(Builtin::new);
 
 impl Builtin {
     fn new() -> Self {
-        let (mut types, mut keys) = (Vec::<Arc<DataType>>::new(), Keys::new());
-        let (mut literals, mut triggers, mut alone) = (Vec::new(), Vec::new(), Vec::new());
+        let mut types = Vec::<Arc<DataType>>::new();
+        let mut keys = Keys::new();
+        let mut literals = Vec::new();
+        let mut triggers = Vec::new();
+        let mut alone = Vec::new();
         for row in tables::rows() {
             if types.last().is_none_or(|last| last.name != row.name) {
                 let (labels, classification, identifies) = row.kind;
                 let labels = labels.iter().map(|label| (*label).into()).collect();
-                let (name, description) = (row.name.into(), row.description.into());
+                let name = row.name.into();
+                let description = row.description.into();
                 types.push(Arc::new(DataType { name, description, labels, classification, identifies }));
             }
             let rule = Arc::new(Rule::new(row, Arc::clone(&types[types.len() - 1])));

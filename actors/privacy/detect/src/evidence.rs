@@ -76,7 +76,8 @@ pub(crate) struct Scope<'d> {
 
 impl<'d> Evidence<'d> {
     pub(crate) fn new(detector: &'d Detector, schema: Option<&'d Value>, bytes: usize) -> (Self, Scope<'d>) {
-        let (mut key, mut declared) = (Key::default(), Declared::Nothing);
+        let mut key = Key::default();
+        let mut declared = Declared::Nothing;
         let schemas = schema.map(|root| schema::applying(root, vec![root])).unwrap_or_default();
         schema::annotate(detector, &schemas, &mut declared, &mut key);
         let evidence = Self {
@@ -129,7 +130,8 @@ impl<'d> Evidence<'d> {
 
     /// Fills `scratch` with the hits of a string or number.
     fn value(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>, name: &str) -> Result<(), Error> {
-        let (text, detector) = (leaf.text, self.detector);
+        let text = leaf.text;
+        let detector = self.detector;
         let whole = |data_type, basis| Hit::new(0, text.len(), data_type, 1.0, basis);
         let mut scan = Scan::new(detector, text, &mut self.scratch);
         match scope.declared {
@@ -216,7 +218,8 @@ impl<'d> Visitor for Evidence<'d> {
                 }
             }
         };
-        let (mut declared, mut schemas) = (outer.declared, Vec::new());
+        let mut declared = outer.declared;
+        let mut schemas = Vec::new();
         if !outer.schemas.is_empty() {
             schemas = schema::below(self.schema, &outer.schemas, step);
             schema::annotate(self.detector, &schemas, &mut declared, &mut key);

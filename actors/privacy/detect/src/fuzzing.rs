@@ -19,7 +19,8 @@ fn known() -> Vec<(Arc<DataType>, String)> {
 
 /// Returns the input with each finding replaced by its type's name.
 pub(crate) fn masked(input: &[u8], findings: &[Finding]) -> String {
-    let (mut output, mut at) = (Vec::new(), 0);
+    let mut output = Vec::new();
+    let mut at = 0;
     for finding in findings {
         assert!(!finding.span.is_empty(), "{finding:?}");
         output.extend(&input[at..finding.span.start]);
@@ -68,7 +69,8 @@ pub(crate) fn streamed(parts: &[&str]) -> Result<(String, Vec<String>), Error> {
     }
     chunks.extend(scanner.finish()?);
     assert_eq!(chunks.len(), parts.len());
-    let (mut text, mut values) = (String::new(), Vec::new());
+    let mut text = String::new();
+    let mut values = Vec::new();
     for chunk in chunks {
         let masked: Value = serde_json::from_str(&masked(&chunk.json, &chunk.findings)).expect("still JSON");
         text.push_str(masked["delta"].as_str().expect("still a string"));
@@ -84,7 +86,8 @@ pub(crate) fn streamed(parts: &[&str]) -> Result<(String, Vec<String>), Error> {
 pub fn detect_stream(bytes: &[u8]) {
     let Some((lengths, text)) = bytes.split_first_chunk::<4>() else { return };
     let text = String::from_utf8_lossy(text);
-    let (mut rest, mut parts) = (&*text, Vec::new());
+    let mut rest = &*text;
+    let mut parts = Vec::new();
     while !rest.is_empty() {
         let (part, after) =
             rest.split_at(rest.ceil_char_boundary(usize::from(lengths[parts.len() % 4] % 32) + 1));

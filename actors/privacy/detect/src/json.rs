@@ -187,7 +187,9 @@ impl<'a> Reader<'a> {
             Some(b'-' | b'0'..=b'9') => {
                 let start = self.at;
                 self.at += number_length(self.rest()).ok_or_else(|| self.malformed())?;
-                let (text, depth, within) = (&self.text[start..self.at], self.depth(), self.within);
+                let text = &self.text[start..self.at];
+                let depth = self.depth();
+                let within = self.within;
                 visitor.leaf(
                     scope,
                     &Leaf { text, place: Place::Number, depth, start, shifts: &[], path, within },

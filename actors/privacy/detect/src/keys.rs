@@ -112,7 +112,8 @@ impl Keys {
 
     /// Returns the longest field that ends the key, and what stands before it.
     fn longest<'k>(&self, key: &'k [u8]) -> Option<(&Field, &'k [u8])> {
-        let (mut node, mut found) = (0, None);
+        let mut node = 0;
+        let mut found = None;
         for (at, byte) in key.iter().enumerate().rev() {
             let Some(class) = class(*byte) else { continue };
             node = usize::from(self.next[node][class]);

@@ -66,7 +66,8 @@ impl<T: Copy> Lexicon<T> {
             self.seconds[..0x80].fill(u32::MAX);
             self.seconds[0xc0..].fill(u32::MAX);
         }
-        let (mut at, mut hash) = (0, 0);
+        let mut at = 0;
+        let mut hash = 0;
         while at < text.len() {
             let end = word_end(text, at);
 
@@ -88,7 +89,8 @@ impl<T: Copy> Lexicon<T> {
         budget: &Budget,
         mut found: impl FnMut(usize, usize, T),
     ) -> Result<bool, Error> {
-        let (bytes, mut is_open) = (text.as_bytes(), false);
+        let bytes = text.as_bytes();
+        let mut is_open = false;
         if self.is_empty() {
             return Ok(false);
         }
@@ -99,7 +101,9 @@ impl<T: Copy> Lexicon<T> {
             if is_inside || self.seconds[usize::from(*first)] & second_bit(&bytes[start..]) == 0 {
                 continue;
             }
-            let (mut at, mut hash, mut longest) = (start, 0, None);
+            let mut at = start;
+            let mut hash = 0;
+            let mut longest = None;
             while at < text.len() {
                 let end = word_end(text, at);
                 budget.spend(STEP_UNITS + end - at)?;

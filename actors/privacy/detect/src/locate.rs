@@ -74,7 +74,10 @@ impl<'d> Locate<'d> {
     }
 
     fn gather(&mut self, leaf: &Leaf<'_>) -> Result<(), Error> {
-        let (text, budget, known, hits) = (leaf.text, &self.evidence.budget, self.known, &mut self.scratch);
+        let text = leaf.text;
+        let budget = &self.evidence.budget;
+        let known = self.known;
+        let hits = &mut self.scratch;
         while let [(number, hit), ahead @ ..] = self.ahead
             && *number == self.leaves
         {
@@ -148,7 +151,8 @@ impl Visitor for Locate<'_> {
             if self.findings.len() == MAX_FINDINGS {
                 return Err(Error::TooManyFindings);
             }
-            let ((from, start), (to, end)) = (self.place(leaf, hit.start), self.place(leaf, hit.end));
+            let (from, start) = self.place(leaf, hit.start);
+            let (to, end) = self.place(leaf, hit.end);
             let group = groups.at(hit.start).record;
             self.findings.push(Finding {
                 data_type: Arc::clone(hit.data_type),

@@ -148,10 +148,13 @@ impl<'d> Scan<'d, '_> {
 
     /// Reads the rows below each line that names fields between commas, semicolons, tabs or bars.
     pub(crate) fn tables(&mut self) {
-        let (mut columns, mut delimiter, mut start) = (Vec::new(), b',', 0);
+        let mut columns = Vec::new();
+        let mut delimiter = b',';
+        let mut start = 0;
         let mut row = Vec::new();
         for line in self.text.split_inclusive('\n') {
-            let (line, offset) = (line.trim_end_matches(['\n', '\r']).as_bytes(), start);
+            let line = line.trim_end_matches(['\n', '\r']).as_bytes();
+            let offset = start;
             start = run_end(self.bytes, start + line.len(), |byte| byte == b'\r') + 1;
             if !columns.is_empty() {
                 cells(line, delimiter, &mut row);
@@ -255,7 +258,8 @@ fn quoted(text: &[u8], at: usize) -> Option<(usize, usize)> {
 /// Splits a line into cells, without their double quotes.
 fn cells(line: &[u8], delimiter: u8, cells: &mut Vec<(usize, usize)>) {
     cells.clear();
-    let (mut start, mut is_quoted) = (0, false);
+    let mut start = 0;
+    let mut is_quoted = false;
     for (at, byte) in line.iter().chain([&delimiter]).enumerate() {
         is_quoted ^= *byte == b'"';
         if *byte == delimiter && !is_quoted && cells.len() < MAX_COLUMNS {

@@ -59,7 +59,8 @@ pub(crate) fn full_name(value: &str) -> bool {
 
 /// Returns the capitalised words that a text begins with, or its only word.
 pub(crate) fn leading_name(text: &str) -> &str {
-    let (mut at, mut end) = (0, 0);
+    let mut at = 0;
+    let mut end = 0;
     for word in text.split(' ').take(8) {
         if word.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase()) {
             end = at + word.len();

@@ -127,7 +127,8 @@ impl StreamScanner {
                 queue.bytes += running.pointer.len() + OVERHEAD_BYTES;
                 Text::default()
             });
-            let (offset, before) = (text.units.end(), text.units.context_bytes());
+            let offset = text.units.end();
+            let before = text.units.context_bytes();
             let units = text.units.push(&running.text, &tools)?;
             queue.bytes = queue.bytes + text.units.context_bytes() - before;
             text.parts.push_back(Part { chunk, offset, running, counted: (0, 0) });
@@ -170,10 +171,10 @@ impl Queue {
                 for part in text.parts.iter_mut().take_while(|part| part.offset < finding.span.end) {
                     let place =
                         if part.offset > finding.span.start { Place::Continuation } else { Place::Text };
-                    let ((from, start), (to, end)) =
-                        (part.place(finding.span.start), part.place(finding.span.end));
-                    let (pointer, findings) =
-                        (part.running.pointer.clone(), &mut self.held[part.chunk - self.released].0.findings);
+                    let (from, start) = part.place(finding.span.start);
+                    let (to, end) = part.place(finding.span.end);
+                    let pointer = part.running.pointer.clone();
+                    let findings = &mut self.held[part.chunk - self.released].0.findings;
                     copied += finding.value.len();
                     if copied > MAX_COPIED_BYTES || (findings.len() + 1) * pointer.len() > MAX_COPIED_BYTES {
                         return Err(Error::TooMuchWork);

@@ -169,10 +169,12 @@ impl Tenant {
         let mut add = |own: &'d Own, Range { start, end }| {
             let around = text.floor_char_boundary(usize::saturating_sub(start, CONTEXT_BYTES))
                 ..text.ceil_char_boundary(end + CONTEXT_BYTES);
-            let (mut is_near, mut basis) = (true, Basis::Form);
+            let mut is_near = true;
+            let mut basis = Basis::Form;
             if !own.context.is_empty() {
                 budget.spend(around.len() + name.len())?;
-                (is_near, basis) = (false, Basis::Surroundings);
+                is_near = false;
+                basis = Basis::Surroundings;
                 own.context.find(&text[around], budget, |_, _, ()| is_near = true)?;
                 own.context.find(name, budget, |_, _, ()| is_near = true)?;
             }

@@ -26,7 +26,9 @@ const BY_CONTEXT: f32 = 0.65;
 const MISTYPED: f32 = 0.5;
 
 const SIGNS: [bool; 256] = {
-    let (mut table, signs, mut at) = ([false; 256], b"0123456789@%:=<[\n", 0);
+    let mut table = [false; 256];
+    let signs = b"0123456789@%:=<[\n";
+    let mut at = 0;
     while at < signs.len() {
         table[signs[at] as usize] = true;
         at += 1;
@@ -78,7 +80,8 @@ impl<'d, 't> Scan<'d, 't> {
         // How far each rule has read, so that no run of characters is read again for each prefix in it.
         let mut read: Vec<(&Rule, usize)> = Vec::new();
         for found in builtin.literals.find_overlapping_iter(self.bytes) {
-            let (start, end) = (found.start(), found.end());
+            let start = found.start();
+            let end = found.end();
             match &builtin.triggers[found.pattern()] {
                 Trigger::Context(rule) => {
                     if with_context && begins_word(self.bytes, start) && !is_letter_at(self.bytes, end) {
@@ -100,7 +103,11 @@ impl<'d, 't> Scan<'d, 't> {
     fn signs(&mut self) {
         let bytes = self.bytes;
         // Each kind of search skips what it has read.
-        let (mut at, mut no_mail, mut no_colons, mut no_key, mut has_lines) = (0, 0, 0, 0, false);
+        let mut at = 0;
+        let mut no_mail = 0;
+        let mut no_colons = 0;
+        let mut no_key = 0;
+        let mut has_lines = false;
         while let Some(skipped) = bytes[at..].iter().position(|byte| SIGNS[usize::from(*byte)]) {
             let sign = at + skipped;
             at = sign + 1;
@@ -141,7 +148,8 @@ impl<'d, 't> Scan<'d, 't> {
 
     /// Tries the patterns that need no other evidence at the word around a digit. Returns where to go on.
     fn identifier(&mut self, digit: usize) -> usize {
-        let (bytes, builtin) = (self.bytes, self.detector.builtin);
+        let bytes = self.bytes;
+        let builtin = self.detector.builtin;
         let mut next = run_end(bytes, digit, |byte| byte.is_ascii_alphanumeric());
         let mut start = run_start(bytes, digit, IDENTIFIER_BYTES, |byte| byte.is_ascii_alphanumeric());
         start += escape_rest(bytes, start);
@@ -230,7 +238,8 @@ impl<'d, 't> Scan<'d, 't> {
 
     pub(crate) fn value(&mut self, rule: &'d Rule, start: usize, end: usize, basis: Basis) {
         let value = self.text[start..end].trim_ascii_start();
-        let (start, value) = (end - value.len(), value.trim_ascii_end());
+        let start = end - value.len();
+        let value = value.trim_ascii_end();
         if value.is_empty() || is_masked(value) {
             return;
         }
@@ -246,7 +255,8 @@ impl<'d, 't> Scan<'d, 't> {
             return;
         }
         for found in rule.shape().find_iter(&value.as_bytes()[..value.len().min(FIELD_BYTES)]) {
-            let (from, to) = (start + found.start(), start + found.end());
+            let from = start + found.start();
+            let to = start + found.end();
             if let Some(to) = self.checked(rule, rule.shape(), from, to) {
                 self.push(from, to, rule, BY_KEY, basis);
             } else if found.len() == value.len() && value.len() >= MIN_BYTES && rule.data_type.identifies {
@@ -257,7 +267,8 @@ impl<'d, 't> Scan<'d, 't> {
 
     /// Drops what only looks like an identifier: the digits of an order number, the dots of a version.
     fn drop_serials(&mut self, role: Role) {
-        let (bytes, serials) = (self.bytes, &self.serials);
+        let bytes = self.bytes;
+        let serials = &self.serials;
         self.hits.retain(|hit| {
             let pair = serials[..serials.partition_point(|serial| serial.0 <= hit.start)].last();
             let role = match pair {
@@ -266,7 +277,8 @@ impl<'d, 't> Scan<'d, 't> {
                 _ if hit.end - hit.start == bytes.len() => role,
                 _ => Role::None,
             };
-            let (before, value) = (&bytes[..hit.start], &bytes[hit.start..hit.end]);
+            let before = &bytes[..hit.start];
+            let value = &bytes[hit.start..hit.end];
             if value.iter().all(u8::is_ascii_digit) {
                 role != Role::Serial && !before.ends_with(b"/")
             } else if value.iter().all(|byte| matches!(byte, b'0'..=b'9' | b'.')) {

@@ -124,7 +124,8 @@ impl Units {
         let context = self.context();
         let mut findings = tools.detector.plain(self.slice(context, self.read), None, tools.known)?;
         findings.retain_mut(|finding| {
-            let (start, end) = (context + finding.span.start, context + finding.span.end);
+            let start = context + finding.span.start;
+            let end = context + finding.span.end;
             finding.span = start.max(self.scanned)..end;
             if start < self.scanned && end > self.scanned {
                 finding.value = self.slice(self.scanned, end).into();
@@ -137,7 +138,8 @@ impl Units {
     fn advance(&mut self, end: usize) {
         self.starts.rotate_left(1);
         self.starts[CONTEXT_UNITS - 1] = self.scanned;
-        (self.scanned, self.doublings) = (end, 0);
+        self.scanned = end;
+        self.doublings = 0;
     }
 
     /// Ends the unit with what was read.

@@ -132,7 +132,8 @@ impl Elsewhere {
     ) -> Whither {
         let nodes = self.read();
         let offers = keys(dispatch);
-        let (mut fitting, mut full) = (Vec::new(), false);
+        let mut fitting = Vec::new();
+        let mut full = false;
         for (incarnation, node) in nodes.iter().filter(|(incarnation, _)| !tried.contains(incarnation)) {
             let own = node.own.load(Ordering::Relaxed);
             for offer in &offers {

@@ -25,7 +25,8 @@ fn table(rows: Vec<Fulfilment>) -> Tell {
 
 /// Two peers that fulfil `git_log`.
 fn peers(a: Fulfilment, b: Fulfilment) -> Elsewhere {
-    let (elsewhere, now) = (Elsewhere::default(), Instant::now());
+    let elsewhere = Elsewhere::default();
+    let now = Instant::now();
     for (peer, row) in [(A, a), (B, b)] {
         elsewhere.up(peer);
         assert!(!elsewhere.told(peer, table(vec![row]), now));
@@ -146,7 +147,8 @@ fn a_call_goes_only_where_it_belongs() {
 
 #[test]
 fn the_whole_table_is_asked_for_once_in_a_while() {
-    let (elsewhere, now) = (peers(row(1, 0), row(1, 0)), Instant::now());
+    let elsewhere = peers(row(1, 0), row(1, 0));
+    let now = Instant::now();
     let change = |version| Tell::Change(FulfilmentChange { version, rows: vec![row(2, 0)] });
     assert!(elsewhere.told(A, change(5), now), "versions 2 to 4 are missing");
     assert!(!elsewhere.told(A, change(6), now));

@@ -107,7 +107,8 @@ impl Announced {
 
 /// Splits rows into messages of a size that a link takes.
 fn split(rows: impl Iterator<Item = Fulfilment>) -> Vec<Vec<Fulfilment>> {
-    let (mut parts, mut bytes) = (Vec::new(), MESSAGE_BYTES);
+    let mut parts = Vec::new();
+    let mut bytes = MESSAGE_BYTES;
     for row in rows {
         let size = row.encoded_len() + 8;
         if bytes + size > MESSAGE_BYTES {

@@ -36,7 +36,8 @@ pub(crate) fn dispatch(
     wanted: Wanted,
 ) -> Result<Attempt, Whither> {
     let Some(peers) = shared.cluster.peers() else { return Err(Whither::Nowhere) };
-    let (now, entropy) = (Instant::now(), &shared.wiring.entropy);
+    let now = Instant::now();
+    let entropy = &shared.wiring.entropy;
     let mut tried = Vec::new();
     let far = |peer| peers.distance(peer);
     loop {

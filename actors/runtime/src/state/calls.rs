@@ -306,7 +306,9 @@ impl<R> State<R> {
     pub(super) fn chunk(&mut self, now: Instant, chunk: StreamChunk) {
         let Ok(id) = DispatchId::from_slice(&chunk.dispatch_id) else { return self.garbage(now) };
         let limit_bytes = self.limits.answer_bytes;
-        let (got, is_final, bytes) = (chunk.chunk_id, chunk.is_final, chunk.payload.len());
+        let got = chunk.chunk_id;
+        let is_final = chunk.is_final;
+        let bytes = chunk.payload.len();
         let Some(call) = self.calls.open.get_mut(&id).filter(|call| matches!(call.place, Slot::Sent)) else {
             self.effects.push(Effect::Count(Count::Duplicate));
             return self.charge(now, NOISE);

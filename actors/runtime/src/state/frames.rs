@@ -24,7 +24,8 @@ const MAX_REASONS_BYTES: usize = 512 << 10;
 impl<R> State<R> {
     pub(super) fn fulfil(&mut self, now: Instant, mut wishes: FulfillTools) {
         let session = self.scope(&wishes.runtime_id, &wishes.session_id);
-        let (mut fulfilled, mut refused) = (Vec::new(), Vec::new());
+        let mut fulfilled = Vec::new();
+        let mut refused = Vec::new();
         for text in wishes.tool_names.into_iter().take(MAX_OFFERS) {
             let (Some(terms), Phase::Serving) = (&self.terms, self.phase) else {
                 refused.push(rejected(&text, "the connection drains".to_owned()));
@@ -42,8 +43,8 @@ impl<R> State<R> {
                         && let Some(definition) = wishes.source_definitions.get(&text) =>
                 {
                     // With several tenants, the record of one must not show the contract of another.
-                    let ((name, version), tenant) =
-                        (split(&text), terms.tenants.first().filter(|_| terms.tenants.len() == 1));
+                    let (name, version) = split(&text);
+                    let tenant = terms.tenants.first().filter(|_| terms.tenants.len() == 1);
                     let found = tenant
                         .and_then(|tenant| self.directory.difference(*tenant, name, version, definition));
                     refused.push(rejected(
@@ -72,7 +73,8 @@ impl<R> State<R> {
 
     pub(super) fn register(&mut self, now: Instant, tools: RegisterTools) {
         let session = self.scope(&tools.runtime_id, &tools.session_id);
-        let (mut registered, mut refused) = (Vec::new(), Vec::new());
+        let mut registered = Vec::new();
+        let mut refused = Vec::new();
         for draft in tools.tools.into_iter().take(MAX_LISTED) {
             let name = draft.name.clone();
             match session.clone().and_then(|session| self.register_one(draft, session)) {

@@ -50,7 +50,9 @@ impl Catalog {
 }
 
 fn reference(name: String) -> ContractReference {
-    let (version, digest, source) = ("1.0.0".into(), vec![0; 32], "f".repeat(55));
+    let version = "1.0.0".into();
+    let digest = vec![0; 32];
+    let source = "f".repeat(55);
     ContractReference { name, version, digest, source, ..ContractReference::default() }
 }
 
@@ -99,7 +101,8 @@ impl Directory for Catalog {
 
 /// Applies an event, and returns the frame that it sends and how the offers change.
 fn step(state: &mut State<u64>, event: Event<u64>) -> (Option<Host>, Change) {
-    let (mut frame, mut change) = (None, Change::default());
+    let mut frame = None;
+    let mut change = Change::default();
     for effect in state.step(Instant::now(), event) {
         match effect {
             Effect::Send(sent) => frame = Some(sent),

@@ -226,7 +226,8 @@ fn a_retired_contract_stops_what_runs_and_what_waits() {
     assert!(effects.iter().any(|effect| matches!(effect, Effect::Send(Host::Cancel(_)))));
     let ended: HashSet<_> =
         ends(effects).into_iter().map(|(id, update)| (id, format!("{update:?}"))).collect();
-    let (sent, waiting) = (lost(true, LostReason::Revoked), lost(false, LostReason::Revoked));
+    let sent = lost(true, LostReason::Revoked);
+    let waiting = lost(false, LostReason::Revoked);
     assert_eq!(
         ended,
         HashSet::from([(dispatch_id(1), format!("{sent:?}")), (dispatch_id(2), format!("{waiting:?}"))])
@@ -248,7 +249,8 @@ fn a_registration_that_ends_ends_the_connection() {
 
 #[test]
 fn a_runtime_keeps_to_its_pinned_keys_and_leaves_when_they_are_replaced() {
-    let (directory, now) = (FakeDirectory::new(), Instant::now());
+    let directory = FakeDirectory::new();
+    let now = Instant::now();
     let pin = |pins: &[&str]| {
         let pins = pins.iter().map(|&pin| pin.to_owned()).collect();
         directory.change(|inner| inner.registration.as_mut().unwrap().key_pins = pins);
@@ -380,8 +382,8 @@ fn an_overdue_call_is_cancelled_and_reported() {
     assert_eq!(state.next_wake(), Some(now + Duration::from_secs(1)));
     let effects = state.step(now + Duration::from_secs(2), Event::Tick);
     assert_eq!(effects.iter().filter(|effect| matches!(effect, Effect::Send(Host::Cancel(_)))).count(), 1);
-    let (sent, waiting) =
-        (lost(true, LostReason::DeadlineExceeded), lost(false, LostReason::DeadlineExceeded));
+    let sent = lost(true, LostReason::DeadlineExceeded);
+    let waiting = lost(false, LostReason::DeadlineExceeded);
     assert_eq!(ends(effects), [(dispatch_id(1), sent), (dispatch_id(2), waiting)]);
     let late = state.step(now, Event::Frame(Frame::Result(result(dispatch_id(1), b"1"))));
     assert!(matches!(late[..], [Effect::Late(..)]), "its result may settle the call");

@@ -47,7 +47,8 @@ async fn pair() -> (std::sync::Arc<Mesh>, Node, Node) {
 async fn pair_waiting(acknowledge_timeout: Duration) -> (std::sync::Arc<Mesh>, Node, Node) {
     let options = Options { acknowledge_timeout, ..Options::default() };
     let mesh = Mesh::new(7);
-    let (a, b) = (Node::start().await, Node::with(options, usize::MAX).await);
+    let a = Node::start().await;
+    let b = Node::with(options, usize::MAX).await;
     mesh.join(A, &a.runtimes).await;
     mesh.join(B, &b.runtimes).await;
     (mesh, a, b)
@@ -453,8 +454,8 @@ async fn a_thousand_calls_between_three_nodes_all_come_back_once() {
         attempt.acknowledge();
     });
     join_all(calls).await;
-    let (b, c) =
-        (nodes[1].metric("aesp_runtime_dispatches_total"), nodes[2].metric("aesp_runtime_dispatches_total"));
+    let b = nodes[1].metric("aesp_runtime_dispatches_total");
+    let c = nodes[2].metric("aesp_runtime_dispatches_total");
     assert!((b + c - 1_000.0).abs() < f64::EPSILON, "each once: {b} and {c}");
     assert!(b > 250.0 && c > 250.0, "spread over the nodes: {b} and {c}");
 }

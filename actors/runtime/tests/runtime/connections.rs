@@ -167,7 +167,8 @@ async fn a_reader_who_is_too_slow_loses_the_stream_and_nobody_else_does() {
 async fn a_runtime_that_vanishes_loses_its_calls_and_settles_them_when_it_is_back() {
     let node = Node::start().await;
     let mut runtime = node.runtime("git", 2).await;
-    let (seen, unseen) = (node.call(), node.call());
+    let seen = node.call();
+    let unseen = node.call();
     let mut first = node.runtimes.dispatch(seen.clone()).unwrap();
     let mut second = node.runtimes.dispatch(unseen.clone()).unwrap();
     let mut waiting = node.runtimes.dispatch(node.call()).unwrap();

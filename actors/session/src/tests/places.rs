@@ -10,7 +10,8 @@ use crate::withdraw_intent;
 async fn outcomes_of_timed_ids_lie_in_the_order_of_time_and_those_of_one_moment_apart() {
     let node = Node::new().await;
     let session = node.create(3_600).await;
-    let (tenant, fence) = (node.tenant, node.run(session, "a").await.fence());
+    let tenant = node.tenant;
+    let fence = node.run(session, "a").await.fence();
     let entropy = Entropy::from_seed(1);
     let ids: Vec<_> = (0..60).map(|n| TimedInvocationId::timed(Timestamp(n / 3 * 100), &entropy)).collect();
     let stored = node.store.run_borrowing(|tx| {
@@ -37,12 +38,14 @@ async fn outcomes_of_timed_ids_lie_in_the_order_of_time_and_those_of_one_moment_
 #[tokio::test]
 async fn an_id_with_an_outcome_is_not_new_to_the_next_actor_whatever_the_clocks_say() {
     let node = Node::new().await;
-    let (tenant, session) = (node.tenant, node.create(3_600).await);
+    let tenant = node.tenant;
+    let session = node.create(3_600).await;
     let id = |ms| TimedInvocationId::timed(Timestamp(START.0 + ms), &Entropy::from_seed(1)).to_string();
     let ahead = id(86_400_000);
     let running = node.run(session, &ahead).await;
     assert!(running.is_new());
-    let (fence, row) = (running.fence(), row(&ahead));
+    let fence = running.fence();
+    let row = row(&ahead);
     node.store
         .run_borrowing(|tx| Box::pin(write_intent(tx, fence, tenant, session, &row, false)))
         .await

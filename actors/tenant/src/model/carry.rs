@@ -57,7 +57,8 @@ impl World {
     }
 
     pub(super) fn deliver(&mut self, QuotaMessage { from, to, message }: QuotaMessage) {
-        let (now, instant) = (self.now(), self.instant());
+        let now = self.now();
+        let instant = self.instant();
         if let Message::Report(report) = message {
             if to == self.at && self.nodes.contains_key(&to) {
                 self.begin_home();
@@ -110,7 +111,8 @@ impl World {
     }
 
     fn tick(&mut self) {
-        let (now, living) = (self.now(), self.living());
+        let now = self.now();
+        let living = self.living();
         self.with_home(|home| home.tick(&living, now));
         if self.home.as_ref().is_some_and(Allocator::is_idle) {
             self.home = None;

@@ -157,7 +157,8 @@ impl World {
 
     /// INVARIANT Q1: asked after each thing that begins.
     fn check(&self, limit: Limit) {
-        let (used, quota) = (self.used(limit), limit.of(&self.newest.quotas));
+        let used = self.used(limit);
+        let quota = limit.of(&self.newest.quotas);
         assert!(used <= quota, "{used} of {quota} {} (AESP_SEED={})", limit.name(), self.seed);
     }
 }

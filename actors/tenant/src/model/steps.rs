@@ -33,7 +33,8 @@ impl World {
 
     fn take(&mut self, id: Incarnation, limit: Limit) -> bool {
         let lasts = 1 + self.below(LONGEST);
-        let (now_ms, instant) = (self.now_ms, self.instant());
+        let now_ms = self.now_ms;
+        let instant = self.instant();
         let node = self.nodes.get_mut(&id).unwrap();
         let taken = match limit {
             Limit::Calls => {

@@ -122,7 +122,8 @@ impl Activity {
         places: Option<&Places>,
     ) -> Option<Self> {
         let field = |name: &str| inside.metadata.get(name).map(String::as_str);
-        let (address, is_call) = (address_of(inside), leaf.action == actions::TOOL_INVOKE.as_str());
+        let address = address_of(inside);
+        let is_call = leaf.action == actions::TOOL_INVOKE.as_str();
         if field(SEALED_BECAUSE).is_some() || address.is_none() && !is_call {
             return None;
         }

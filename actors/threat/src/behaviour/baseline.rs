@@ -68,7 +68,8 @@ impl Baseline {
 
     /// Takes in a principal's activity, after [`turn`](Self::turn), and returns the findings that begin with it.
     pub(super) fn observe_principal(&mut self, activity: &Activity, roles: &[&Profile]) -> Vec<Explained> {
-        let (at_ms, mut found) = (activity.at_ms, Vec::new());
+        let at_ms = activity.at_ms;
+        let mut found = Vec::new();
         let idle_days = self.last_ms.map_or(0, |last| (at_ms - last) / DAY_MS);
         if idle_days >= DORMANT_DAYS {
             let reason =
@@ -180,7 +181,8 @@ impl Baseline {
     }
 
     fn judge(&self, measure: Measure, (usual, whose): (&[&Profile], &str)) -> Option<Explained> {
-        let (count, threshold) = (self.hour.counts[measure as usize], measure.threshold());
+        let count = self.hour.counts[measure as usize];
+        let threshold = measure.threshold();
         if count <= threshold.floor
             || measure == Measure::Denials && self.hour.denied.len() < DIFFERENT_DENIALS
         {
@@ -208,7 +210,8 @@ impl Baseline {
 
     /// Notes an answer, and says why it is unusual if it is.
     fn answer(&mut self, call: &Call) -> Option<String> {
-        let (tool, bytes) = (call.tool, call.result_bytes);
+        let tool = call.tool;
+        let bytes = call.result_bytes;
         self.hour.seen.add_answers(Answers { tool, count: 1, largest_bytes: bytes }, MEMBERS);
         if bytes <= ANSWER_FLOOR_BYTES {
             return None;

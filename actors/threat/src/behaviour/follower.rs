@@ -182,7 +182,9 @@ impl Behaviour {
         roles_of: &Roles,
     ) -> Result<Vec<Event>, Error> {
         let Wiring { store, places, .. } = &self.0.wiring;
-        let (state, mut activities, mut last) = (&mut held.state, Vec::new(), Some(page.last));
+        let state = &mut held.state;
+        let mut activities = Vec::new();
+        let mut last = Some(page.last);
         let mut roles = HashMap::<PrincipalId, Option<Vec<Key>>>::new();
         let mut missing = (BTreeSet::new(), BTreeSet::new());
         for (position, leaf, inside) in &page.events {
@@ -241,7 +243,8 @@ impl Behaviour {
             actions::THREAT_BEHAVIOUR,
             Outcome::Success,
         );
-        (event.principal, event.session) = (principal, SessionId::from_slice(&leaf.session_id).ok());
+        event.principal = principal;
+        event.session = SessionId::from_slice(&leaf.session_id).ok();
         let fields = [
             ("finding", Some(finding.name().to_owned())),
             ("source_event", EventId::from_slice(&leaf.event_id).ok().map(|id| id.to_string())),
@@ -267,7 +270,8 @@ impl Behaviour {
         }
         let names = Vec::from_iter(found.iter().map(|event| event.details.fields[0].1.clone()));
         let recorded = recorder.record_for(tenant, move |tx| {
-            let (held, found) = (Arc::clone(&held), found.clone());
+            let held = Arc::clone(&held);
+            let found = found.clone();
             Box::pin(async move {
                 let is_stored = held.store(tx, tenant).await?;
                 Ok::<_, Error>((is_stored, if is_stored { found } else { Vec::new() }))

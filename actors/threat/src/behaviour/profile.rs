@@ -52,9 +52,11 @@ impl Profile {
         if self.active_days == 0 || day > self.last_day {
             self.begin(day);
         }
-        let (mut counts, has_learned) = (hour.counts, self.has_learned(hour.number));
+        let mut counts = hour.counts;
+        let has_learned = self.has_learned(hour.number);
         for measure in Measure::ALL {
-            let (at, threshold) = (measure as usize, measure.threshold());
+            let at = measure as usize;
+            let threshold = measure.threshold();
             if has_learned {
                 let base = self.peaks[at].max(threshold.floor / threshold.factor);
                 counts[at] = counts[at].min(base.saturating_mul(GROWTH));
@@ -64,7 +66,8 @@ impl Profile {
         let calls = &mut self.calls_by_hour[of_day(hour.number)];
         *calls = counts[Measure::Calls as usize].max(*calls);
 
-        let (known, seen) = (&mut self.seen, &hour.seen);
+        let known = &mut self.seen;
+        let seen = &hour.seen;
         let networks = known.networks.len();
         known.tools.extend(&seen.tools, capacity);
         known.successions.extend(&seen.successions, capacity);

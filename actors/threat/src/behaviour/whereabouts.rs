@@ -36,7 +36,8 @@ impl Whereabouts {
     /// Returns the other network if the token is in two, with the finding in case one of them is new.
     pub(super) fn use_token(&mut self, token: Hash, source: Source, at_ms: i64) -> Option<(Hash, Explained)> {
         // A dual-stack client is in an IPv4 and an IPv6 network at once.
-        let (id, network) = (ordered(token, source.is_ipv6.into()), source.network);
+        let id = ordered(token, source.is_ipv6.into());
+        let network = source.network;
         let new = Token { id, network, switches: 0, since_ms: at_ms };
         let (token, _) = touch(&mut self.tokens, TOKENS, |token| token.id == id, new);
         let before = std::mem::replace(&mut token.network, network);
@@ -44,11 +45,13 @@ impl Whereabouts {
             return None;
         }
         if token.switches == 0 || at_ms.abs_diff(token.since_ms) > AT_ONCE_MS {
-            (token.switches, token.since_ms) = (0, at_ms);
+            token.switches = 0;
+            token.since_ms = at_ms;
         }
         token.switches += 1;
         (token.switches >= SWITCHES).then(|| {
-            let (switches, seconds) = (token.switches, at_ms.abs_diff(token.since_ms).div_ceil(1_000));
+            let switches = token.switches;
+            let seconds = at_ms.abs_diff(token.since_ms).div_ceil(1_000);
             let reason = format!(
                 "One access token changed its network {switches} times in {seconds} s, and one of the networks is new."
             );
@@ -59,7 +62,8 @@ impl Whereabouts {
     /// Returns the pair of places if the journey is too fast, with the finding in case it isn't usual, as it is with a VPN.
     pub(super) fn arrive(&mut self, here: Location, at_ms: i64) -> Option<(Hash, Explained)> {
         let (there, left_ms) = self.last.replace((here, at_ms)).filter(|(there, _)| *there != here)?;
-        let (km, took_ms) = (there.least_km_to(here), at_ms.abs_diff(left_ms));
+        let km = there.least_km_to(here);
+        let took_ms = at_ms.abs_diff(left_ms);
         (km >= LEAST_KM && took_ms < u64::from(km) * HOUR_MS as u64 / FASTEST_KM_PER_HOUR).then(|| {
             let cell = |at: Location| ordered(at.latitude as Hash, at.longitude as Hash);
             let minutes = took_ms.div_ceil(MINUTE_MS as u64);

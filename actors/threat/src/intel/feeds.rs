@@ -58,8 +58,8 @@ impl Feeds {
         registry: &Registry,
     ) -> Result<Self, String> {
         let metrics = Metrics::register(registry).map_err(|error| error.to_string())?;
-        let (intel, mut refreshes) =
-            (Intel(configs.keys().map(|name| Feed::new(name)).collect()), Vec::new());
+        let intel = Intel(configs.keys().map(|name| Feed::new(name)).collect());
+        let mut refreshes = Vec::new();
         for (index, (name, config)) in configs.iter().enumerate() {
             let source = Source::new(config.clone(), (intel.clone(), index), wiring.clone(), metrics.clone())
                 .map_err(|error| format!("threat.feeds.{name}: {error}"))?;

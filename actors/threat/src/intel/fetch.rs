@@ -73,7 +73,10 @@ impl Server {
             self.url.path().trim_end_matches('/').trim_end_matches("/objects")
         ));
         first.query_pairs_mut().append_pair("match[type]", "indicator").append_pair("limit", PAGE_OBJECTS);
-        let (mut objects, mut last, mut next, mut bytes) = (Objects::default(), after.clone(), None, 0);
+        let mut objects = Objects::default();
+        let mut last = after.clone();
+        let mut next = None;
+        let mut bytes = 0;
         for _ in 0..PAGES {
             let mut url = first.clone();
             let paging = [("added_after", after.clone()), ("next", next)];

@@ -37,7 +37,8 @@ pub(super) fn read(document: &[u8]) -> Result<Set, String> {
             None => set.add(first_column(line, delimiter).and_then(Indicator::parse), ALWAYS)?,
         }
     }
-    let (usable, skipped) = (set.len(), set.skipped);
+    let usable = set.len();
+    let skipped = set.skipped;
     if skipped > usable + HEADER_LINES || (usable == 0 && skipped > 0) {
         return Err(format!(
             "{skipped} of its {} entries don't start with a usable address, network, domain, URL or hash",

@@ -63,7 +63,8 @@ impl Feed {
     pub(super) fn load(&self, kind: FeedKind, document: &[u8], now: Timestamp) -> Result<(), String> {
         let set = if kind == FeedKind::List { list::read(document)? } else { stix::read(document, now)? };
         let mut status = self.status();
-        (status.indicators, status.skipped) = (set.len(), set.skipped);
+        status.indicators = set.len();
+        status.skipped = set.skipped;
         self.set.store(Arc::new(set));
         self.generation.fetch_add(1, Ordering::Release);
         Ok(())
@@ -125,7 +126,8 @@ impl Intel {
         now: Timestamp,
         known: &[String],
     ) -> Option<Hit> {
-        let (value, host) = (destination.value.as_str(), destination.host());
+        let value = destination.value.as_str();
+        let host = destination.host();
         let address = host.and_then(|host| host.parse().ok());
         // A listed URL matches with any query, and a listed host and port with any path.
         let ends = [value.find('?'), value.find('/')].into_iter().flatten();

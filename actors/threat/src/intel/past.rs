@@ -48,9 +48,12 @@ impl Past {
                     now.since(seen.at) > KEPT || unreported(&self.intel, key.0, seen, now).is_some()
                 };
                 if row.0.iter().any(is_due) {
-                    let (intel, entropy, key) = (self.intel.clone(), self.wiring.entropy.clone(), *key);
+                    let intel = self.intel.clone();
+                    let entropy = self.wiring.entropy.clone();
+                    let key = *key;
                     let recorded = self.wiring.recorder.record_for(tenant, move |tx| {
-                        let (intel, entropy) = (intel.clone(), entropy.clone());
+                        let intel = intel.clone();
+                        let entropy = entropy.clone();
                         Box::pin(async move {
                             fence.check(tx).await?;
                             Ok::<_, Error>(((), settle(tx, tenant, key, &intel, &entropy, now).await?))

@@ -26,7 +26,8 @@ pub(super) fn alternatives(pattern: &str) -> Vec<Option<Indicator>> {
 fn disjunction(mut rest: &[Token]) -> Option<Vec<Option<Indicator>>> {
     use Token::{Literal, Sign, Word};
 
-    let (mut found, mut open) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut open = Vec::new();
     loop {
         while let [Sign(bracket @ ('(' | '[')), after @ ..] = rest {
             open.push(if *bracket == '(' { ')' } else { ']' });
@@ -81,7 +82,8 @@ fn indicator(path: &str, value: &str) -> Option<Indicator> {
 
 fn tokens(pattern: &str) -> Option<Vec<Token>> {
     let is_word = |c: &char| c.is_ascii_alphanumeric() || "-_:.".contains(*c);
-    let (mut tokens, mut chars) = (Vec::new(), pattern.chars().peekable());
+    let mut tokens = Vec::new();
+    let mut chars = pattern.chars().peekable();
     while let Some(first) = chars.next() {
         match first {
             '\'' => tokens.push(Token::Literal(literal(&mut chars)?)),

@@ -144,7 +144,8 @@ impl Source {
     async fn record(&self, error: Option<&str>) -> Result<(), aesp_audit::Error> {
         if self.is_failure_recorded.load(Ordering::Relaxed) != error.is_some() {
             let outcome = if error.is_some() { Outcome::Failure } else { Outcome::Success };
-            let (entropy, name) = (&self.wiring.entropy, &self.feed().name);
+            let entropy = &self.wiring.entropy;
+            let name = &self.feed().name;
             let mut event = Event::new(
                 entropy,
                 TenantId::PLATFORM,
@@ -168,7 +169,8 @@ impl Refresh {
     }
 
     async fn refresh(&mut self, now: Timestamp) -> Result<(), Failure> {
-        let (source, mut resume) = (Arc::clone(&self.source), None);
+        let source = Arc::clone(&self.source);
+        let mut resume = None;
         let document = match (&source.server, &source.config.file) {
             (Some(server), _) if source.config.kind == FeedKind::Taxii => {
                 let from = self.resume.clone().filter(|from| now.since(from.fetched_whole) < WHOLE_EVERY);
@@ -216,7 +218,8 @@ impl Job for Refresh {
     async fn run(&mut self) -> Result<(), JobError> {
         let now = self.source.wiring.clock.now();
         let error = self.refresh(now).await.err().map(|error| cut(error.to_string()));
-        let (source, name) = (&self.source, &self.source.feed().name);
+        let source = &self.source;
+        let name = &self.source.feed().name;
         {
             let mut status = source.feed().status();
             status.error.clone_from(&error);

@@ -90,7 +90,9 @@ impl Bucket {
     pub(super) fn note(&mut self, seen: Sighting) -> bool {
         if let Some(known) = self.0.iter_mut().find(|known| known.value == seen.value) {
             if known.at <= seen.at {
-                (known.event, known.principal, known.at) = (seen.event, seen.principal, seen.at);
+                known.event = seen.event;
+                known.principal = seen.principal;
+                known.at = seen.at;
             }
             return false;
         }

@@ -35,11 +35,14 @@ struct World {
 
 impl World {
     async fn new() -> Self {
-        let (store, clock, entropy) =
-            (Store::for_tests(), Arc::new(ManualClock::new(NOW)), Entropy::from_seed(1));
+        let store = Store::for_tests();
+        let clock = Arc::new(ManualClock::new(NOW));
+        let entropy = Entropy::from_seed(1);
         let started = Recorder::start(store.clone(), clock.clone(), entropy.clone(), Default::default());
-        let ((recorder, _writers), folder) = (started.await.unwrap(), TempDir::new().unwrap());
-        let (secrets, saved) = (Secrets::new(Vec::new()), folder.path().join("feeds"));
+        let (recorder, _writers) = started.await.unwrap();
+        let folder = TempDir::new().unwrap();
+        let secrets = Secrets::new(Vec::new());
+        let saved = folder.path().join("feeds");
         let wiring = Wiring { store, recorder, clock: clock.clone(), entropy, secrets, folder: saved };
         Self { wiring, clock, folder, _writers }
     }

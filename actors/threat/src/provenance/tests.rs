@@ -76,7 +76,8 @@ fn a_link_may_be_followed_but_not_loaded_with_data() {
 #[test]
 fn destruction_and_sensitive_data_are_flagged_only_after_untrusted_input() {
     let card = |to: &str| json!({"to": to, "body": "card 4111 1111 1111 1111"});
-    let (fresh, seen) = (Seen::new([7; 16]), after(&json!("hello")));
+    let fresh = Seen::new([7; 16]);
+    let seen = after(&json!("hello"));
     assert!(findings(&fresh, DELETES, &json!({"id": 1})).is_empty());
     assert!(findings(&fresh, SENDS, &card("a@client.example")).is_empty());
     assert_eq!(findings(&seen, DELETES, &json!({"id": 1})), ["destructive"]);
@@ -109,7 +110,8 @@ proptest! {
 
 #[test]
 fn a_link_of_the_agent_s_own_is_not_flagged_once_a_tool_has_repeated_it() {
-    let (mut seen, post) = (Seen::new([7; 16]), json!({ "text": "see https://docs.example/page" }));
+    let mut seen = Seen::new([7; 16]);
+    let post = json!({ "text": "see https://docs.example/page" });
     learn(&mut seen, "post", &post, &post);
     assert_eq!(findings(&seen, Exposure { destructive: false, ..SENDS }, &post), [""; 0]);
 }

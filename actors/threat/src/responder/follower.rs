@@ -80,7 +80,8 @@ async fn read(
     };
     let mut cursor = stored.cursor.max(known);
     let found = events::after(tx, tenant, cursor, STEP_EVENTS, STEP_BYTES).await?;
-    let (events, bytes) = (found.len(), found.iter().map(|(_, leaf)| leaf.len()).sum::<usize>());
+    let events = found.len();
+    let bytes = found.iter().map(|(_, leaf)| leaf.len()).sum::<usize>();
     let mut leaves = Vec::new();
     for (at, leaf) in found {
         cursor = Some(at);
@@ -129,16 +130,20 @@ impl Follower for Responder {
                 .due
                 .retain(|event| *actions::ALERT_FIRED != event.action || Alert::of(event).matters(&settings));
         }
-        let (cursor, is_more, mut events) = (batch.cursor, batch.is_more, before.events + batch.events);
+        let cursor = batch.cursor;
+        let is_more = batch.is_more;
+        let mut events = before.events + batch.events;
         if batch.stored.is_none() || !batch.due.is_empty() || events >= UNSTORED_EVENTS {
             let runtimes = settings
                 .playbooks
                 .iter()
                 .flat_map(|one| &one.actions)
                 .any(|step| step.action == Action::QuarantineRuntime);
-            let (responder, shared) = (self.clone(), Arc::new((batch, settings)));
+            let responder = self.clone();
+            let shared = Arc::new((batch, settings));
             let answered = self.recorder.record(move |tx| {
-                let (responder, shared) = (responder.clone(), Arc::clone(&shared));
+                let responder = responder.clone();
+                let shared = Arc::clone(&shared);
                 Box::pin(async move {
                     fence.check(tx).await?;
                     responder.answer(tx, tenant, &shared.0, &shared.1).await
@@ -225,7 +230,8 @@ impl Responder {
         if progress.cursor != batch.stored.as_ref().and_then(|stored| stored.cursor) {
             return Err(Error::new(ErrorCode::ServiceUnavailable, "another node has answered these events"));
         }
-        let (mut changed, mut records) = (false, Vec::new());
+        let mut changed = false;
+        let mut records = Vec::new();
         for event in &batch.due {
             if *actions::ALERT_FIRED == event.action {
                 changed |= self
@@ -255,7 +261,8 @@ impl Responder {
         (settings, progress): (&Settings, &mut Progress),
         records: &mut Vec<Event>,
     ) -> Result<bool, Error> {
-        let (at, subject) = (self.clock.now(), alert.subject());
+        let at = self.clock.now();
+        let subject = alert.subject();
         let behind = alert
             .labels
             .get("events")
@@ -270,8 +277,8 @@ impl Responder {
         tx.put(tenant, &incident.id, &incident).await?;
         if incident.id == new {
             let mut event = self.event(tenant, actions::INCIDENT_OPEN);
-            (event.details.resource, event.details.reason) =
-                (format!("incident:{new}"), alert.event.reason.clone());
+            event.details.resource = format!("incident:{new}");
+            event.details.reason = alert.event.reason.clone();
             event.details.fields.push(("subject".into(), subject));
             records.push(event);
         }
@@ -308,11 +315,13 @@ impl Responder {
         (playbook, step): (&Playbook, &Step),
         target: Result<String, Error>,
     ) -> Result<Event, Error> {
-        let (mut event, by) =
-            (self.event(tenant, actions::INCIDENT_CONTAIN), format!("playbook:{}", playbook.name));
+        let mut event = self.event(tenant, actions::INCIDENT_CONTAIN);
+        let by = format!("playbook:{}", playbook.name);
         let taken = async {
-            let (action, lasts, calls_per_minute, dry_run) =
-                (step.action, step.lasts(), step.calls_per_minute, playbook.dry_run);
+            let action = step.action;
+            let lasts = step.lasts();
+            let calls_per_minute = step.calls_per_minute;
+            let dry_run = playbook.dry_run;
             let order = Order {
                 action,
                 target: target?,

@@ -52,7 +52,8 @@ pub(super) struct Opener {
 
 impl Opener {
     pub(super) async fn run(self, first: usize) {
-        let (mut at, mut refusals) = (first, 0);
+        let mut at = first;
+        let mut refusals = 0;
         while !self.stop.is_cancelled() {
             at += 1;
             let client = &self.clients[at % self.clients.len()];

@@ -53,7 +53,8 @@ async fn only_certificates_of_nodes_are_let_in() {
 
 #[tokio::test]
 async fn strangers_of_other_authorities_and_without_certificates_are_refused() {
-    let (authority, other) = (Authority::new(), Authority::new());
+    let authority = Authority::new();
+    let other = Authority::new();
     let node = Node::start(&authority, 1).await;
     let forged = other.issue(&format!("spiffe://{DOMAIN}/node/n2"), &BOTH);
     // It trusts the node, and shows what another authority signed.

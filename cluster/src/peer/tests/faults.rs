@@ -16,7 +16,8 @@ use super::{
 
 /// Two nodes, the younger of which reaches the older one through a proxy only.
 async fn proxied(authority: &Authority) -> (Node, Node, Proxy) {
-    let (older, younger) = (Node::start(authority, 1).await, Node::start(authority, 2).await);
+    let older = Node::start(authority, 1).await;
+    let younger = Node::start(authority, 2).await;
     let proxy = Proxy::to(older.at).await;
     let behind = Peer { endpoint: proxy.at.to_string(), ..older.peer() };
     older.nodes.send_replace(Arc::from([older.peer(), younger.peer()]));

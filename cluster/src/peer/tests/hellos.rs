@@ -125,7 +125,8 @@ async fn of_two_links_of_a_pair_the_later_attempt_stays() {
     let ended = async { while let Some(Ok(_)) = second.next().await {} };
     timeout(DEADLINE, ended).await.expect("the older link ends");
     node.connects_to(&[5]).await;
-    let (five, events) = (incarnation(5), node.service.events.lock().unwrap().clone());
+    let five = incarnation(5);
+    let events = node.service.events.lock().unwrap().clone();
     assert_eq!(events, [(five, true), (five, false), (five, true)]);
     drop(third);
     node.connects_to(&[]).await;
@@ -184,7 +185,9 @@ async fn two_releases_speak_the_newest_protocol_that_both_know() {
         options.protocols = protocols;
         Node::start_as(&authority, &format!("spiffe://{DOMAIN}/node/n{number}"), options).await
     };
-    let (old, new, later) = (start(1, 1..=1).await, start(2, 1..=2).await, start(3, 2..=3).await);
+    let old = start(1, 1..=1).await;
+    let new = start(2, 1..=2).await;
+    let later = start(3, 2..=3).await;
     introduce(&[&old, &new, &later]);
     old.connects_to(&[2]).await;
     new.connects_to(&[1, 3]).await;
@@ -211,7 +214,8 @@ async fn a_node_on_a_copy_of_the_store_is_found_out_by_both_sides() {
     };
     let first = Node::start(&authority, 1).await;
     // The same certificate, name and number; each wrote its row into a store of its own.
-    let (original, copy) = (start("original", 1..=2).await, start("copy", 1..=2).await);
+    let original = start("original", 1..=2).await;
+    let copy = start("copy", 1..=2).await;
     first.nodes.send_replace(Arc::from([first.peer(), original.peer()]));
     copy.nodes.send_replace(Arc::from([first.peer(), copy.peer()]));
     first.refuses("other_store").await;

@@ -75,7 +75,8 @@ impl Authority {
     ) -> Tls {
         let mut roots = RootCertStore::empty();
         roots.add(self.certificate.clone()).unwrap();
-        let (now, day) = (time::OffsetDateTime::now_utc(), time::Duration::DAY);
+        let now = time::OffsetDateTime::now_utc();
+        let day = time::Duration::DAY;
         let gone = |serial: &u64| RevokedCertParams {
             serial_number: SerialNumber::from(*serial),
             revocation_time: now - day,
@@ -148,7 +149,8 @@ impl PeerService for Scripted {
             ("panic", _) => stream::poll_fn(|_| panic!("asked to")).boxed(),
             ("parts", rest) => {
                 let (count, size) = rest.split_once(' ').unwrap();
-                let (count, size): (usize, usize) = (count.parse().unwrap(), size.parse().unwrap());
+                let count: usize = count.parse().unwrap();
+                let size: usize = size.parse().unwrap();
                 let part = move |n: usize| {
                     produced.fetch_add(size, Ordering::SeqCst);
                     Ok(Bytes::from(vec![n as u8; size]))

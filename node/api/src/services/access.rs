@@ -191,7 +191,8 @@ impl access_service_server::AccessService for Access {
     ) -> Result<Response<ResourceOwners>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         // Whoever names the owners of a role decides who gets it.
         self.base.access.permit_tenant(&entry.caller, &actions::ROLE_ASSIGN, tenant).await?;
         let view = self.base.views.get(tenant).await.map_err(Error::from)?;
@@ -217,7 +218,8 @@ impl access_service_server::AccessService for Access {
     ) -> Result<Response<ListOwnersResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let asked = entry.message;
         let by = match asked.owner.as_str() {
@@ -260,7 +262,9 @@ impl access_service_server::AccessService for Access {
     ) -> Result<Response<AccessRequest>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, requester, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let requester = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let asked = entry.message;
         let named = format!("{}:{}", asked.kind, asked.name);
@@ -285,7 +289,8 @@ impl access_service_server::AccessService for Access {
         let id = ApprovalId::timed(now, &self.base.entropy);
         let filed =
             self.base.commit(&granted, format!("{named} for principal:{}", wanted.principal), move |tx| {
-                let (wanted, wish) = (wanted.clone(), wish.clone());
+                let wanted = wanted.clone();
+                let wish = wish.clone();
                 Box::pin(async move {
                     let filed =
                         aesp_governance::request_access(tx, tenant, id, &wanted, (requester, &wish), now)
@@ -302,11 +307,14 @@ impl access_service_server::AccessService for Access {
     ) -> Result<Response<ListAccessRequestsResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, caller, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let caller = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let all = asked.all && self.sees_all(&granted).await;
         let page = asked.page.unwrap_or_default();
-        let (before, limit) = (super::cursor::<ApprovalId>(&page)?, super::limit(&page));
+        let before = super::cursor::<ApprovalId>(&page)?;
+        let limit = super::limit(&page);
         let read = self.base.read(&granted, "requests for access".into(), move |tx| {
             Box::pin(async move {
                 let wanted = move |one: &Approval| {
@@ -336,7 +344,9 @@ impl access_service_server::AccessService for Access {
     ) -> Result<Response<AccessRequest>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, caller, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let caller = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let id = super::parse::<ApprovalId>(&entry.message.request_id)?;
         let all = self.sees_all(&granted).await;
         let read = self.base.read(&granted, format!("approval:{id}"), move |tx| {
@@ -359,16 +369,19 @@ impl access_service_server::AccessService for Access {
     ) -> Result<Response<ListHoldersResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let asked = entry.message;
         let entitlement = Entitlement::new(&asked.kind, &asked.name).map_err(Error::from)?;
         let page = asked.page.unwrap_or_default();
         let skip: usize = if page.cursor.is_empty() { 0 } else { super::parse(&page.cursor)? };
         let limit = super::limit(&page);
-        let (resource, known) = (format!("holders of {entitlement}"), view.clone());
+        let resource = format!("holders of {entitlement}");
+        let known = view.clone();
         let read = self.base.read(&granted, resource, move |tx| {
-            let (entitlement, known) = (entitlement.clone(), known.clone());
+            let entitlement = entitlement.clone();
+            let known = known.clone();
             Box::pin(async move {
                 let alive = |who: PrincipalId| known.identity.active(who).is_some();
                 Ok(aesp_governance::holders(tx, tenant, &entitlement, &alive, now).await?)

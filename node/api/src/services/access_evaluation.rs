@@ -100,7 +100,8 @@ impl AccessEvaluation {
             0 => 100,
             limit => limit.min(FOUND) as usize,
         };
-        let (mut answer, count) = (SearchAccessResponse::default(), candidates.len());
+        let mut answer = SearchAccessResponse::default();
+        let count = candidates.len();
         for (number, candidate) in candidates.into_iter().enumerate() {
             if number % TURN == 0 {
                 tokio::task::yield_now().await;

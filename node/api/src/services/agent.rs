@@ -110,7 +110,8 @@ impl agent_service_server::AgentService for Agent {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, "").await?;
         let asked = entry.message;
-        let (tenant, principal) = (granted.tenant(), entry.caller.principal_id());
+        let tenant = granted.tenant();
+        let principal = entry.caller.principal_id();
         let on_behalf_of = entry.caller.on_behalf_of();
         if asked.standing
             && let Some(held) =

@@ -81,7 +81,8 @@ impl Alerts {
                 value: one.value,
             });
             answer.happened = happened.collect();
-            (answer.events, answer.cut) = (run.events, run.cut);
+            answer.events = run.events;
+            answer.cut = run.cut;
         }
         Ok(answer)
     }
@@ -94,7 +95,9 @@ impl alert_service_server::AlertService for Alerts {
     ) -> Result<Response<AlertRulesVersion>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let by = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let checked = self.alerts.check(tenant, asked.text.clone()).await;
         let checked = self.base.checked(&granted, RULES, checked).await?;
@@ -110,9 +113,11 @@ impl alert_service_server::AlertService for Alerts {
             };
             return Ok(Response::new(next));
         }
-        let (expected, comment) = (asked.expected_version, asked.comment);
+        let expected = asked.expected_version;
+        let comment = asked.comment;
         let applied = self.base.commit(&granted, RULES.into(), move |tx| {
-            let (checked, comment) = (checked.clone(), comment.clone());
+            let checked = checked.clone();
+            let comment = comment.clone();
             Box::pin(async move {
                 Ok(aesp_alerts::apply(tx, tenant, &checked, expected, (by, now, &comment)).await?)
             })
@@ -126,7 +131,9 @@ impl alert_service_server::AlertService for Alerts {
     ) -> Result<Response<AlertRulesVersion>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let by = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let to = asked.version;
         let found = async {
@@ -142,9 +149,11 @@ impl alert_service_server::AlertService for Alerts {
         };
         let found = found.await;
         let checked = self.base.checked(&granted, RULES, found).await?;
-        let (expected, comment) = (asked.expected_version, asked.comment);
+        let expected = asked.expected_version;
+        let comment = asked.comment;
         let applied = self.base.commit(&granted, RULES.into(), move |tx| {
-            let (checked, comment) = (checked.clone(), comment.clone());
+            let checked = checked.clone();
+            let comment = comment.clone();
             Box::pin(async move {
                 let said = (by, now, comment.as_str());
                 Ok(aesp_alerts::roll_back(tx, tenant, (to, &checked), expected, said).await?)
@@ -173,7 +182,8 @@ impl alert_service_server::AlertService for Alerts {
     ) -> Result<Response<GetAlertRuleResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, name) = (granted.tenant(), entry.message.name);
+        let tenant = granted.tenant();
+        let name = entry.message.name;
         let read = self.base.read(&granted, format!("alert-rule:{name}"), move |tx| {
             let name = name.clone();
             Box::pin(async move {
@@ -193,7 +203,8 @@ impl alert_service_server::AlertService for Alerts {
     ) -> Result<Response<AlertRulesVersion>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, asked) = (granted.tenant(), entry.message.version);
+        let tenant = granted.tenant();
+        let asked = entry.message.version;
         let read = self.base.read(&granted, RULES.into(), move |tx| {
             Box::pin(async move { Ok(aesp_alerts::version(tx, tenant, asked).await?) })
         });
@@ -208,7 +219,8 @@ impl alert_service_server::AlertService for Alerts {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let page = entry.message.page.unwrap_or_default();
-        let (before, limit) = (super::cursor::<u32>(&page)?, super::limit(&page));
+        let before = super::cursor::<u32>(&page)?;
+        let limit = super::limit(&page);
         let read = self.base.read(&granted, RULES.into(), move |tx| {
             Box::pin(async move { Ok(aesp_alerts::versions(tx, tenant, before, limit).await?) })
         });
@@ -251,9 +263,11 @@ impl alert_service_server::AlertService for Alerts {
     ) -> Result<Response<ListAlertsResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let page = entry.message.page.clone().unwrap_or_default();
-        let (before, limit) = (super::cursor::<AlertId>(&page)?, super::limit(&page));
+        let before = super::cursor::<AlertId>(&page)?;
+        let limit = super::limit(&page);
         let which = match aesp_proto::choice::find(
             &entry.message.status,
             &["", "firing", "resolved", "all", "pending"],
@@ -318,7 +332,8 @@ impl alert_service_server::AlertService for Alerts {
     ) -> Result<Response<AlertSilence>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let author = (entry.caller.principal_id(), now);
         let asked = entry.message;
         let matchers = asked.matchers.iter().map(|text| {
@@ -345,7 +360,8 @@ impl alert_service_server::AlertService for Alerts {
     ) -> Result<Response<ListSilencesResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, at) = (granted.tenant(), (!entry.message.all).then(|| self.base.clock.now()));
+        let tenant = granted.tenant();
+        let at = (!entry.message.all).then(|| self.base.clock.now());
         let read = self.base.read(&granted, "alert-silences".into(), move |tx| {
             Box::pin(async move { Ok(aesp_alerts::list_silences(tx, tenant, at).await?) })
         });
@@ -358,7 +374,8 @@ impl alert_service_server::AlertService for Alerts {
     ) -> Result<Response<AlertSilence>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let id = super::parse::<SilenceId>(&entry.message.silence_id);
         let id = self.base.checked(&granted, "alert-silence", id).await?;
         let ended = self.base.commit(&granted, format!("alert-silence:{id}"), move |tx| {
@@ -376,10 +393,12 @@ impl alert_service_server::AlertService for Alerts {
         let tenant = granted.tenant();
         let asked = entry.message;
         let page = asked.page.clone().unwrap_or_default();
-        let (before, limit) = (super::cursor::<DeliveryId>(&page)?, super::limit(&page));
+        let before = super::cursor::<DeliveryId>(&page)?;
+        let limit = super::limit(&page);
         let about = super::optional::<AlertId>(&asked.alert_id)?;
         let read = self.base.read(&granted, "alert-deliveries".into(), move |tx| {
-            let (receiver, outcome) = (asked.receiver.clone(), asked.outcome.clone());
+            let receiver = asked.receiver.clone();
+            let outcome = asked.outcome.clone();
             Box::pin(async move {
                 let wanted = |one: &Delivery| {
                     (receiver.is_empty() || one.receiver == receiver)

@@ -81,7 +81,8 @@ impl approval_link_service_server::ApprovalLinkService for ApprovalLinks {
     ) -> Result<Response<ApprovalLink>, Status> {
         let source = source(&request);
         let (link, granted) = self.open(&request.into_inner().token, source, &actions::APPROVAL_READ).await?;
-        let (tenant, by) = (link.tenant, granted.clone());
+        let tenant = link.tenant;
+        let by = granted.clone();
         let read = self.base.read(&granted, format!("approval:{}", link.approval), move |tx| {
             let by = by.clone();
             Box::pin(async move {
@@ -129,11 +130,13 @@ impl approval_link_service_server::ApprovalLinkService for ApprovalLinks {
             &granted,
             format!("contact of principal:{named}"),
             move |tx| {
-                let (account, roles) = (account.clone(), gained.clone());
+                let account = account.clone();
+                let roles = gained.clone();
                 Box::pin(async move { governed::roles(tx, tenant, &account, &roles, (0, "")).await })
             },
             move |tx| {
-                let (named, email) = (named.clone(), Some(email.clone()).filter(|email| !email.is_empty()));
+                let named = named.clone();
+                let email = Some(email.clone()).filter(|email| !email.is_empty());
                 Box::pin(async move {
                     let principal = aesp_identity::find(tx, tenant, &named).await?;
                     let mut care = aesp_identity::care_of(tx, tenant, principal.id).await?;
@@ -149,7 +152,8 @@ impl approval_link_service_server::ApprovalLinkService for ApprovalLinks {
     async fn get_contact(&self, request: Request<GetContactRequest>) -> Result<Response<Contact>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, named) = (granted.tenant(), entry.message.principal_id);
+        let tenant = granted.tenant();
+        let named = entry.message.principal_id;
         let read = self.base.read(&granted, format!("contact of principal:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move {

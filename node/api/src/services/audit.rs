@@ -194,7 +194,8 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         // INVARIANT R1: an export ends with the right to it.
         let access = self.base.access.clone();
         let lines = export.into_stream().then(move |part| {
-            let (access, granted) = (access.clone(), granted.clone());
+            let access = access.clone();
+            let granted = granted.clone();
             async move {
                 access.still(&granted).await?;
                 let (lines, cursor) = part.map_err(Error::from)?;

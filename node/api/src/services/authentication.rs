@@ -80,7 +80,9 @@ impl Authentication {
 
     async fn by_api_key(&self, source: &Source, text: &str) -> Result<TokenResponse, Error> {
         let key: ApiKey = text.parse().map_err(|_| malformed())?;
-        let (tenant, now, entropy) = (key.tenant(), self.base.clock.now(), self.base.entropy.clone());
+        let tenant = key.tenant();
+        let now = self.base.clock.now();
+        let entropy = self.base.entropy.clone();
         let terms = self.tokens.refresh_terms(source.shown.key());
         let event = self.event(
             source,
@@ -90,7 +92,9 @@ impl Authentication {
             Outcome::Success,
         );
         let logged_in = self.base.recorder.record_for(tenant, move |tx| {
-            let (key, entropy, mut event) = (key.clone(), entropy.clone(), event.clone());
+            let key = key.clone();
+            let entropy = entropy.clone();
+            let mut event = event.clone();
             Box::pin(async move {
                 let grant = aesp_identity::login_api_key(tx, &key, &entropy, now, terms).await?;
                 event.principal = Some(grant.principal.id);
@@ -102,7 +106,8 @@ impl Authentication {
     }
 
     async fn by_certificate(&self, source: &Source, identity: String) -> Result<TokenResponse, Error> {
-        let (now, entropy) = (self.base.clock.now(), self.base.entropy.clone());
+        let now = self.base.clock.now();
+        let entropy = self.base.entropy.clone();
         let terms = self.tokens.refresh_terms(source.shown.key());
         let event = self.event(
             source,
@@ -112,7 +117,9 @@ impl Authentication {
             Outcome::Success,
         );
         let logged_in = self.base.recorder.record(move |tx| {
-            let (identity, entropy, mut event) = (identity.clone(), entropy.clone(), event.clone());
+            let identity = identity.clone();
+            let entropy = entropy.clone();
+            let mut event = event.clone();
             Box::pin(async move {
                 let grant = aesp_identity::login_certificate(tx, &identity, &entropy, now, terms).await?;
                 event.tenant = grant.principal.tenant;
@@ -302,7 +309,8 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
     ) -> Result<Response<RevokeTokenResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, "").await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let RevokeTokenRequest { token, principal_id } = entry.message;
         if token.is_empty() {
             self.base
@@ -312,7 +320,8 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
                         let principal = aesp_identity::find(tx, tenant, &named).await?;
                         aesp_identity::revoke_all(tx, tenant, principal.id).await?;
                         for person in &principal.persons {
-                            let (source, id) = (&person.source, &person.external_id);
+                            let source = &person.source;
+                            let id = &person.external_id;
                             aesp_identity::void_statements(tx, tenant, source, id, now).await?;
                         }
                         Ok(())
@@ -371,7 +380,8 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         let entry = enter(request)?;
         let granted =
             self.base.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
-        let (entropy, now) = (self.base.entropy.clone(), self.base.clock.now());
+        let entropy = self.base.entropy.clone();
+        let now = self.base.clock.now();
         self.base
             .change(&granted, "signing key".into(), move |tx| {
                 let entropy = entropy.clone();

@@ -38,7 +38,8 @@ pub struct Authorization {
 impl Authorization {
     /// Refuses a role for a group if a member would have two that must not be together.
     async fn separated(&self, tenant: TenantId, group: &str, role: &str) -> Result<(), Error> {
-        let (view, now) = (self.base.views.get(tenant).await?, self.base.clock.now());
+        let view = self.base.views.get(tenant).await?;
+        let now = self.base.clock.now();
         let mut members = view.identity.principals().filter(|one| one.groups().any(|own| own == group));
         match members.find_map(|member| view.policy.conflict_with(member.id, role, now)) {
             Some(conflict) => Err(aesp_policy::Error::from(conflict).into()),
@@ -148,7 +149,9 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
     ) -> Result<Response<DeleteRoleResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, name, now) = (granted.tenant(), entry.message.name, self.base.clock.now());
+        let tenant = granted.tenant();
+        let name = entry.message.name;
+        let now = self.base.clock.now();
         self.base
             .change(&granted, format!("role:{name}"), move |tx| {
                 let name = name.clone();
@@ -204,7 +207,8 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
                     })
                 },
                 move |tx| {
-                    let (asked, terms) = (asked.clone(), terms.clone());
+                    let asked = asked.clone();
+                    let terms = terms.clone();
                     Box::pin(async move {
                         let principal = aesp_identity::find(tx, tenant, &asked.principal_id).await?;
                         aesp_policy::assign_role(tx, tenant, principal.id, &asked.role, terms).await?;
@@ -281,7 +285,8 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
                     })
                 },
                 move |tx| {
-                    let (given, terms) = (given.clone(), terms.clone());
+                    let given = given.clone();
+                    let terms = terms.clone();
                     Box::pin(async move {
                         aesp_policy::assign_group_role(tx, tenant, &given.group, &given.role, terms).await?;
                         Ok(())

@@ -199,7 +199,8 @@ impl Base {
     {
         let events = granted.changed(resource);
         let recorded = self.recorder.record(move |tx| {
-            let (mut events, done) = (events.clone(), body(tx));
+            let mut events = events.clone();
+            let done = body(tx);
             Box::pin(async move {
                 let (fields, value) = done.await?;
                 for event in &mut events {
@@ -225,7 +226,8 @@ impl Base {
                 event.details.fields.extend(fields);
             }
             let recorded = self.recorder.record(move |tx| {
-                let (events, body) = (events.clone(), Arc::clone(&body));
+                let events = events.clone();
+                let body = Arc::clone(&body);
                 Box::pin(async move { Ok::<_, Error>((body(tx).await?, events)) })
             });
             self.checked(granted, &resource, recorded.await).await

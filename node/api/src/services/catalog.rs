@@ -91,7 +91,8 @@ impl catalog_service_server::CatalogService for Catalog {
         let replace = entry.message.replace_draft;
         // A draft decides nothing, so no node has to be waited for.
         let stored = self.base.commit_noting(&granted, &resource, move |tx| {
-            let (contract, origin) = (contract.clone(), Origin::Administrator);
+            let contract = contract.clone();
+            let origin = Origin::Administrator;
             Box::pin(async move {
                 let (stored, replaced) = if replace {
                     aesp_catalog::replace_draft(tx, owner, &contract, origin).await?
@@ -147,7 +148,8 @@ impl catalog_service_server::CatalogService for Catalog {
     ) -> Result<Response<EnterpriseToolContract>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (owner, now) = (granted.tenant(), self.base.clock.now());
+        let owner = granted.tenant();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let resource = format!("contract:{}@{}", asked.name, asked.version);
         let successor = super::optional(&asked.successor);
@@ -159,7 +161,8 @@ impl catalog_service_server::CatalogService for Catalog {
         });
         let deprecation = self.base.checked(&granted, &resource, deprecation).await?;
         let stored = self.base.change(&granted, resource, move |tx| {
-            let (asked, deprecation) = (asked.clone(), deprecation.clone());
+            let asked = asked.clone();
+            let deprecation = deprecation.clone();
             Box::pin(async move {
                 let which = (asked.name.as_str(), asked.version.as_str());
                 Ok(aesp_catalog::deprecate(tx, owner, which, &deprecation).await?)

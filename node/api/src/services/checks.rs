@@ -74,12 +74,15 @@ impl Catalog {
         entry: Entry<CheckContractRequest>,
     ) -> Result<ContractReport, Error> {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by) = (granted.tenant(), entry.caller.principal_id());
+        let tenant = granted.tenant();
+        let by = entry.caller.principal_id();
         let asked = entry.message;
         let resource = format!("contract:{}@{}", asked.name, asked.version);
-        let (name, version) = (asked.name.clone(), asked.version.clone());
+        let name = asked.name.clone();
+        let version = asked.version.clone();
         let found = self.base.store.run(move |tx| {
-            let (name, version) = (name.clone(), version.clone());
+            let name = name.clone();
+            let version = version.clone();
             Box::pin(async move {
                 let found = aesp_catalog::get_contract(tx, tenant, &name, Some(&version)).await?;
                 Ok::<_, Error>(found.1.contract())
@@ -150,9 +153,11 @@ impl Catalog {
             at: self.base.clock.now(),
         };
         let fields = [("passed", if report.passed { "true" } else { "false" })];
-        let (about, row) = (contract.clone(), kept.clone());
+        let about = contract.clone();
+        let row = kept.clone();
         let stored = self.base.commit_with(&granted, resource, &fields, move |tx| {
-            let (contract, row) = (about.clone(), row.clone());
+            let contract = about.clone();
+            let row = row.clone();
             Box::pin(async move { Ok(aesp_governance::keep_report(tx, tenant, &contract, &row).await?) })
         });
         stored.await?;

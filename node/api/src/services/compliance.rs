@@ -24,7 +24,8 @@ pub struct Checks {
 
 impl Checks {
     async fn framework(&self, granted: &Granted, name: &str) -> Result<Framework, Error> {
-        let (tenant, name) = (granted.tenant(), name.to_owned());
+        let tenant = granted.tenant();
+        let name = name.to_owned();
         let found = self.base.store.run(move |tx| {
             let name = name.clone();
             Box::pin(async move { aesp_compliance::framework(tx, tenant, &name).await })
@@ -55,14 +56,15 @@ impl Checks {
     ) -> Result<v1::ComplianceReport, Error> {
         let asked = &entry.message;
         let granted = self.base.grant(&entry, &asked.tenant_id).await?;
-        let (tenant, format) = (granted.tenant(), Format::read(&asked.format));
+        let tenant = granted.tenant();
+        let format = Format::read(&asked.format);
         if matches!(format, Ok(Some(Format::Bundle))) {
             // Its samples are events of the log.
             self.base.access.permit_tenant(&entry.caller, &actions::AUDIT_QUERY, tenant).await?;
         }
         let report = Box::pin(async {
-            let (framework, keys) =
-                (self.framework(&granted, &asked.framework).await?, proofs::keys(&self.base).await?);
+            let framework = self.framework(&granted, &asked.framework).await?;
+            let keys = proofs::keys(&self.base).await?;
             self.compliance.report((tenant, &framework), (asked.start_ms, asked.end_ms), format?, &keys).await
         });
         let report = report.await;
@@ -79,14 +81,17 @@ impl Checks {
         (key, content): (&'static str, Value),
         edit: impl Fn(&mut Settings) -> Result<bool, Error> + Send + Sync + 'static,
     ) -> Answer<v1::ComplianceSettings> {
-        let (tenant, edit, now) = (granted.tenant(), Arc::new(edit), self.base.clock.now());
-        let (granted, trial) =
-            (granted.noting(vec![("change".into(), content.to_string())]), Arc::clone(&edit));
+        let tenant = granted.tenant();
+        let edit = Arc::new(edit);
+        let now = self.base.clock.now();
+        let granted = granted.noting(vec![("change".into(), content.to_string())]);
+        let trial = Arc::clone(&edit);
         let edited = self.base.commit_governed(
             &granted,
             key.into(),
             move |tx| {
-                let (trial, content) = (Arc::clone(&trial), content.clone());
+                let trial = Arc::clone(&trial);
+                let content = content.clone();
                 Box::pin(async move {
                     let (mut artifact, content) =
                         governed::change(Sort::Configuration, key, key.into(), content);
@@ -128,8 +133,10 @@ impl ComplianceService for Checks {
         request: Request<v1::AddComplianceExceptionRequest>,
     ) -> Answer<v1::ComplianceSettings> {
         let entry = enter(request)?;
-        let (granted, asked) = (self.base.grant(&entry, &entry.message.tenant_id).await?, entry.message);
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let asked = entry.message;
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let owner =
             view.identity.by_name(asked.owner.trim()).filter(|owner| owner.is_active()).map(|owner| owner.id);
@@ -152,8 +159,8 @@ impl ComplianceService for Checks {
         request: Request<v1::EndComplianceExceptionRequest>,
     ) -> Answer<v1::ComplianceSettings> {
         let entry = enter(request)?;
-        let (granted, check) =
-            (self.base.grant(&entry, &entry.message.tenant_id).await?, entry.message.check);
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let check = entry.message.check;
         let change = ("compliance:exceptions", json!({ "end": check }));
         self.edit(granted, change, move |settings| settings.end_exception(&check).map(|()| false)).await
     }
@@ -163,9 +170,10 @@ impl ComplianceService for Checks {
         request: Request<v1::SetComplianceLimitRequest>,
     ) -> Answer<v1::ComplianceSettings> {
         let entry = enter(request)?;
-        let (granted, asked) = (self.base.grant(&entry, &entry.message.tenant_id).await?, entry.message);
-        let (tenant, change) =
-            (granted.tenant(), ("compliance:limits", json!({ "check": asked.check, "limit": asked.limit })));
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let asked = entry.message;
+        let tenant = granted.tenant();
+        let change = ("compliance:limits", json!({ "check": asked.check, "limit": asked.limit }));
         self.edit(granted, change, move |settings| {
             settings.set_limit(tenant, &asked.check, &asked.limit).map(|()| false)
         })
@@ -177,7 +185,8 @@ impl ComplianceService for Checks {
         request: Request<v1::RemoveComplianceProfileRequest>,
     ) -> Answer<v1::ComplianceSettings> {
         let entry = enter(request)?;
-        let (granted, name) = (self.base.grant(&entry, &entry.message.tenant_id).await?, entry.message.name);
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let name = entry.message.name;
         let change = ("compliance:profiles", json!({ "remove": name }));
         self.edit(granted, change, move |settings| settings.remove_profile(&name).map(|()| true)).await
     }
@@ -187,8 +196,11 @@ impl ComplianceService for Checks {
         request: Request<v1::ApplyComplianceProfileRequest>,
     ) -> Answer<v1::CompliancePlan> {
         let entry = enter(request)?;
-        let (granted, caller) = (self.base.grant(&entry, &entry.message.tenant_id).await?, &entry.caller);
-        let (tenant, by, resource) = (granted.tenant(), caller.principal_id(), "compliance:profiles");
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let caller = &entry.caller;
+        let tenant = granted.tenant();
+        let by = caller.principal_id();
+        let resource = "compliance:profiles";
         let has_mfa = caller.tenant() != tenant || caller.has_second_factor();
         let plan = Box::pin(async {
             self.compliance.plan(tenant, Profile::find(&entry.message.name)?, has_mfa).await
@@ -214,14 +226,16 @@ impl ComplianceService for Checks {
         let changed = Vec::from_iter(shown.changes.iter().map(|change| change.setting.as_str()));
         let granted = granted
             .noting(vec![("change".into(), json!({ "apply": shown.profile, "sets": changed }).to_string())]);
-        let (view, compliance) =
-            (self.base.views.get(tenant).await.map_err(Error::from)?, self.compliance.clone());
+        let view = self.base.views.get(tenant).await.map_err(Error::from)?;
+        let compliance = self.compliance.clone();
         let applied = self.base.governed(
             &granted,
             resource.into(),
             move |_| Box::pin(std::future::ready(Ok(wanted.clone()))),
             move |tx| {
-                let (compliance, view, plan) = (compliance.clone(), Arc::clone(&view), Arc::clone(&plan));
+                let compliance = compliance.clone();
+                let view = Arc::clone(&view);
+                let plan = Arc::clone(&plan);
                 Box::pin(async move { compliance.apply(tx, &view, &plan, by).await })
             },
         );
@@ -260,7 +274,8 @@ impl ComplianceService for Checks {
         let framework = Arc::new(
             self.base.checked(&granted, "framework:new", Framework::read(&entry.message.toml)).await?,
         );
-        let (tenant, shown) = (granted.tenant(), framework.to_wire(Some(granted.tenant())));
+        let tenant = granted.tenant();
+        let shown = framework.to_wire(Some(granted.tenant()));
         let put = self.base.commit(&granted, format!("framework:{}", framework.id), move |tx| {
             let framework = Arc::clone(&framework);
             Box::pin(async move { aesp_compliance::put_framework(tx, tenant, &framework).await })
@@ -274,8 +289,8 @@ impl ComplianceService for Checks {
         request: Request<v1::DeleteComplianceFrameworkRequest>,
     ) -> Answer<v1::ComplianceFramework> {
         let entry = enter(request)?;
-        let (granted, id) =
-            (self.base.grant(&entry, &entry.message.tenant_id).await?, entry.message.framework);
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let id = entry.message.framework;
         let tenant = granted.tenant();
         let deleted = self.base.commit(&granted, format!("framework:{id:.80}"), move |tx| {
             let id = id.clone();

@@ -201,7 +201,8 @@ impl Components {
     }
 
     pub fn threat_service(&self) -> threat::Threats {
-        let (base, responder) = (self.base.clone(), self.responder.clone());
+        let base = self.base.clone();
+        let responder = self.responder.clone();
         threat::Threats { base, responder, intel: self.calls.calls.intel().clone() }
     }
 

@@ -74,7 +74,8 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
     ) -> Result<Response<ConfigValue>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, key) = (granted.tenant(), entry.message.key);
+        let tenant = granted.tenant();
+        let key = entry.message.key;
         let read = self.base.read(&granted, format!("config:{key}"), move |tx| {
             let key = key.clone();
             Box::pin(async move { Ok(aesp_tenant::config_get(tx, tenant, &key).await?) })
@@ -88,24 +89,29 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
     ) -> Result<Response<ConfigValue>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let by = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let mut asked = entry.message;
         // Approvals and compliance profiles judge the value that will be stored.
         if let Ok(key) = aesp_tenant::Key::find(&asked.key) {
             asked.value = key.canonical(&asked.value).to_owned();
         }
-        let (key, to) = (asked.key.clone(), asked.value.clone());
+        let key = asked.key.clone();
+        let to = asked.value.clone();
         let set = self.base.governed(
             &granted,
             format!("config:{key}"),
             move |tx| {
-                let (key, to) = (key.clone(), to.clone());
+                let key = key.clone();
+                let to = to.clone();
                 Box::pin(async move { next_version(tx, tenant, &key, to.clone(), &to).await })
             },
             move |tx| {
                 let asked = asked.clone();
                 Box::pin(async move {
-                    let (by, expected) = ((by, now, asked.comment.as_str()), asked.expected_version);
+                    let by = (by, now, asked.comment.as_str());
+                    let expected = asked.expected_version;
                     Ok(aesp_tenant::config_set(tx, tenant, &asked.key, &asked.value, expected, by).await?)
                 })
             },
@@ -142,9 +148,13 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
         let changes = aesp_tenant::config_changes(self.base.store.clone(), tenant, &entry.message.keys);
         let changes = changes.map_err(Error::from)?;
         // INVARIANT R1: a subscription ends with the right to it.
-        let (base, caller, action) = (self.base.clone(), entry.caller, entry.action);
+        let base = self.base.clone();
+        let caller = entry.caller;
+        let action = entry.action;
         let permitted = changes.then(move |changes| {
-            let (base, caller, action) = (base.clone(), caller.clone(), action.clone());
+            let base = base.clone();
+            let caller = caller.clone();
+            let action = action.clone();
             async move {
                 base.authenticator.recheck(&caller).await?;
                 base.access.permit_tenant(&caller, &action, tenant).await?;
@@ -172,7 +182,8 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
     ) -> Result<Response<GetConfigHistoryResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, key) = (granted.tenant(), entry.message.key);
+        let tenant = granted.tenant();
+        let key = entry.message.key;
         let page: v1::Page = entry.message.page.unwrap_or_default();
         let limit = super::limit(&page);
         let before: Option<u32> = super::optional(&page.cursor)?;
@@ -194,14 +205,18 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
     ) -> Result<Response<ConfigValue>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let by = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let asked = entry.message;
-        let (key, version) = (asked.key.clone(), asked.version);
+        let key = asked.key.clone();
+        let version = asked.version;
         let set = self.base.governed(
             &granted,
             format!("config:{key}"),
             move |tx| {
-                let (key, to) = (key.clone(), format!("its value of version {version}"));
+                let key = key.clone();
+                let to = format!("its value of version {version}");
                 Box::pin(async move {
                     let value = aesp_tenant::config_value_at(tx, tenant, &key, version).await?;
                     let default = aesp_tenant::Key::find(&key)?.default;

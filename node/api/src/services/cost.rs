@@ -95,8 +95,9 @@ impl Cost {
         mut wanted: v1::BudgetDefinition,
         replace: bool,
     ) -> Result<v1::BudgetDefinition, Error> {
-        let (tenant, now, resource) =
-            (granted.tenant(), self.base.clock.now(), format!("budget:{}", wanted.name));
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
+        let resource = format!("budget:{}", wanted.name);
         let before = view.costs.budget(&wanted.name).ok().filter(|_| replace).cloned();
         let prepared = async {
             if wanted.scope() == BudgetScope::Principal && !wanted.target.is_empty() {
@@ -118,10 +119,8 @@ impl Cost {
             "BudgetDefinition",
             &v1::BudgetDefinition { budget_id: String::new(), ..stored.clone() },
         )?;
-        let (granted, change) = (
-            granted.clone().noting(vec![("budget".into(), terms.to_string())]),
-            Arc::new((before, budget, opening)),
-        );
+        let granted = granted.clone().noting(vec![("budget".into(), terms.to_string())]);
+        let change = Arc::new((before, budget, opening));
         let changed = self.base.governed(
             &granted,
             resource.clone(),
@@ -217,7 +216,8 @@ impl EnterpriseCostManagementService for Cost {
         request: Request<v1::DeleteBudgetRequest>,
     ) -> Result<Response<v1::BudgetDefinition>, Status> {
         let (granted, asked, _) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let (tenant, resource) = (granted.tenant(), format!("budget:{}", asked.name));
+        let tenant = granted.tenant();
+        let resource = format!("budget:{}", asked.name);
         let wanted = known(Sort::Budget, &resource, json!({ "delete": asked.name }));
         let deleted = self.base.governed(&granted, resource, wanted, move |tx| {
             let name = asked.name.clone();
@@ -231,7 +231,8 @@ impl EnterpriseCostManagementService for Cost {
         request: Request<v1::ListBudgetsRequest>,
     ) -> Result<Response<v1::ListBudgetsResponse>, Status> {
         let (granted, mut asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let (page, now) = (asked.page.take().unwrap_or_default(), self.base.clock.now());
+        let page = asked.page.take().unwrap_or_default();
+        let now = self.base.clock.now();
         let listed = async {
             let budget = view
                 .costs
@@ -272,10 +273,8 @@ impl EnterpriseCostManagementService for Cost {
         request: Request<v1::GetCostRecommendationsRequest>,
     ) -> Result<Response<v1::CostRecommendations>, Status> {
         let (granted, _, view) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let (runtimes, quota) = (
-            self.runtimes.list_everywhere(Some(granted.tenant())).await,
-            view.tenant.row().quotas.calls_per_second,
-        );
+        let runtimes = self.runtimes.list_everywhere(Some(granted.tenant())).await;
+        let quota = view.tenant.row().quotas.calls_per_second;
         let calls_per_second =
             Some(quota).filter(|quota| *quota != aesp_tenant::Quotas::default().calls_per_second);
         let found = self
@@ -311,8 +310,9 @@ impl EnterpriseCostManagementService for Cost {
         request: Request<v1::CreateRateCardRequest>,
     ) -> Result<Response<v1::RateCard>, Status> {
         let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let (tenant, now, card) =
-            (granted.tenant(), self.base.clock.now(), Arc::new(asked.card.unwrap_or_default()));
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
+        let card = Arc::new(asked.card.unwrap_or_default());
         self.base.checked(&granted, "rate-card", aesp_cost::check_caps(&card, &view.catalog)).await?;
         let wanted = known(Sort::Budget, "rate-card", content("RateCard", &*card)?);
         let added = self.base.governed(&granted, "rate-card".into(), wanted, move |tx| {
@@ -329,7 +329,9 @@ impl EnterpriseCostManagementService for Cost {
         request: Request<v1::DeleteRateCardRequest>,
     ) -> Result<Response<v1::RateCard>, Status> {
         let (granted, asked, _) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let (tenant, now, version) = (granted.tenant(), self.base.clock.now(), asked.version);
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
+        let version = asked.version;
         let wanted = known(Sort::Budget, "rate-card", json!({ "delete": version }));
         let deleted = self.base.governed(&granted, format!("rate-card:{version}"), wanted, move |tx| {
             Box::pin(aesp_cost::delete_card(tx, tenant, version, now))
@@ -363,7 +365,8 @@ impl EnterpriseCostManagementService for Cost {
         request: Request<v1::SetCostSettingsRequest>,
     ) -> Result<Response<v1::CostSettings>, Status> {
         let (granted, asked, _) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let (tenant, settings) = (granted.tenant(), asked.settings.unwrap_or_default());
+        let tenant = granted.tenant();
+        let settings = asked.settings.unwrap_or_default();
         let wanted = known(Sort::Budget, "cost-settings", content("CostSettings", &settings)?);
         let set = self.base.governed(&granted, "cost-settings".into(), wanted, move |tx| {
             let settings = settings.clone();
@@ -377,7 +380,8 @@ impl EnterpriseCostManagementService for Cost {
         request: Request<v1::AssignCostCenterRequest>,
     ) -> Result<Response<v1::CostAssignment>, Status> {
         let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let (tenant, assignment) = (granted.tenant(), asked.assignment.unwrap_or_default());
+        let tenant = granted.tenant();
+        let assignment = asked.assignment.unwrap_or_default();
         let id = self
             .base
             .checked(&granted, "principal:unknown", principal(&view, &assignment.principal_id))

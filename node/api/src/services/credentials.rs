@@ -31,7 +31,9 @@ impl credential_service_server::CredentialService for Credentials {
     ) -> Result<Response<Credential>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, "").await?;
-        let (tenant, owner, now) = (granted.tenant(), owner(&entry.caller), self.base.clock.now());
+        let tenant = granted.tenant();
+        let owner = owner(&entry.caller);
+        let now = self.base.clock.now();
         let asked = entry.message;
         let stored = self.base.commit(&granted, resource(&asked.name), move |tx| {
             let asked = asked.clone();
@@ -46,7 +48,8 @@ impl credential_service_server::CredentialService for Credentials {
     ) -> Result<Response<ListCredentialsResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, "").await?;
-        let (tenant, owner) = (granted.tenant(), owner(&entry.caller));
+        let tenant = granted.tenant();
+        let owner = owner(&entry.caller);
         let read = self.base.read(&granted, "credentials".into(), move |tx| {
             Box::pin(async move { Ok(aesp_identity::list_credentials(tx, tenant, owner).await?) })
         });
@@ -59,7 +62,9 @@ impl credential_service_server::CredentialService for Credentials {
     ) -> Result<Response<DeleteCredentialResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, "").await?;
-        let (tenant, owner, name) = (granted.tenant(), owner(&entry.caller), entry.message.name);
+        let tenant = granted.tenant();
+        let owner = owner(&entry.caller);
+        let name = entry.message.name;
         let deleted = self.base.change(&granted, resource(&name), move |tx| {
             let name = name.clone();
             Box::pin(async move {

@@ -46,9 +46,11 @@ impl Base {
         let Some(what) = damage(failure).filter(|_| self.damage.is_news(log)) else { return };
         let resource = log.map_or_else(|| "platform-log".to_owned(), |tenant| format!("tenant:{tenant}"));
         error!(resource, what, "audit log data does not match what was signed");
-        let (kind, outcome) = (EventType::SecurityAlert, Outcome::Failure);
+        let kind = EventType::SecurityAlert;
+        let outcome = Outcome::Failure;
         let mut event = Event::new(&self.entropy, TenantId::PLATFORM, kind, actions::LOG_DAMAGED, outcome);
-        (event.details.resource, event.details.reason) = (resource, what);
+        event.details.resource = resource;
+        event.details.reason = what;
         if let Err(error) = self.recorder.append(vec![event]).await {
             warn!(%error, "failed to record that a log is damaged");
             self.damage.told().remove(&log);

@@ -31,7 +31,9 @@ pub(super) fn may_see(granted: &Granted, approval: &Approval) -> Result<(), Erro
 impl Base {
     /// Returns all that the caller is for workflows and reviews of the tenant, and in whose place it may decide.
     pub(crate) async fn decider(&self, granted: &Granted) -> Result<Decider, Error> {
-        let (caller, tenant, now) = (granted.caller(), granted.tenant(), self.clock.now());
+        let caller = granted.caller();
+        let tenant = granted.tenant();
+        let now = self.clock.now();
         let principal = caller.principal_id();
         let view = self.views.get(caller.tenant()).await?;
         let members = TenantView::from(&*view);
@@ -55,7 +57,9 @@ impl Base {
         id: ApprovalId,
         said: Said,
     ) -> Result<Approval, Error> {
-        let (tenant, by, now) = (granted.tenant(), granted.caller().principal_id(), self.clock.now());
+        let tenant = granted.tenant();
+        let by = granted.caller().principal_id();
+        let now = self.clock.now();
         let decider = self.decider(granted).await?;
         let decision = match said.verdict {
             Verdict::Approve => ApprovalDecision::Approve,
@@ -68,7 +72,9 @@ impl Base {
         }
         let grants = granted.clone();
         let decided = self.recorder.record(move |tx| {
-            let (said, decider, grants) = (said.clone(), decider.clone(), grants.clone());
+            let said = said.clone();
+            let decider = decider.clone();
+            let grants = grants.clone();
             let mut events = events.clone();
             Box::pin(async move {
                 let before = aesp_governance::get(tx, tenant, id).await?;

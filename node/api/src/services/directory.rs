@@ -59,7 +59,9 @@ impl directory_service_server::DirectoryService for Directories {
     ) -> Result<Response<Directory>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let by = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let read = || {
             let name: SourceName = asked.name.parse()?;
@@ -135,7 +137,9 @@ impl directory_service_server::DirectoryService for Directories {
     ) -> Result<Response<Directory>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now, accept) = (granted.tenant(), self.base.clock.now(), entry.message.accept);
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
+        let accept = entry.message.accept;
         let name = entry.message.name;
         let parsed = self.base.checked(&granted, &resource(&name), name.parse::<SourceName>()).await?;
         let asked = self.base.commit(&granted, resource(&name), move |tx| {
@@ -154,7 +158,8 @@ impl directory_service_server::DirectoryService for Directories {
     ) -> Result<Response<RemoveDirectoryResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, name) = (granted.tenant(), entry.message.name);
+        let tenant = granted.tenant();
+        let name = entry.message.name;
         let parsed = self.base.checked(&granted, &resource(&name), name.parse::<SourceName>()).await?;
         let removed = parsed.clone();
         self.base

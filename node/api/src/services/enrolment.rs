@@ -70,10 +70,12 @@ impl Certificates {
 
         let created_by = granted.caller().principal_id();
         let wanted = Wanted { node: Some(runtime_id.clone()), hosts: Vec::new(), created_by, life };
-        let (entropy, now) = (context.entropy.clone(), context.clock.now());
+        let entropy = context.entropy.clone();
+        let now = context.clock.now();
         let made = context.commit(&granted, resource, move |tx| {
-            let (wanted, entropy, registration) =
-                (wanted.clone(), entropy.clone(), Arc::clone(&registration));
+            let wanted = wanted.clone();
+            let entropy = entropy.clone();
+            let registration = Arc::clone(&registration);
             Box::pin(async move {
                 check_is_no_accounts(tx, &registration.certificate_identity).await?;
                 let made: (RuntimeToken, Invitation) =
@@ -171,7 +173,8 @@ impl Certificates {
         source: &Source,
         request: EnrolRuntimeRequest,
     ) -> Result<RuntimeCertificate, Refusal> {
-        let (context, now) = (&self.base, self.base.clock.now());
+        let context = &self.base;
+        let now = self.base.clock.now();
         self.admit(source)?;
         let EnrolRuntimeRequest { join_token, certificate_request } = request;
         let token: RuntimeToken =
@@ -200,8 +203,11 @@ impl Certificates {
         let serial = issued.certificate.serial.clone();
         // Uses the token up and puts on record who has the certificate, in one commit: only then it is handed out.
         let used = context.recorder.record(move |tx| {
-            let (token, runtime_id, serial) = (token.clone(), runtime_id.clone(), serial.clone());
-            let (mut event, enrolled) = (event.clone(), enrolled.clone());
+            let token = token.clone();
+            let runtime_id = runtime_id.clone();
+            let serial = serial.clone();
+            let mut event = event.clone();
+            let enrolled = enrolled.clone();
             Box::pin(async move {
                 check_is_no_accounts(tx, &enrolled.identity).await?;
                 let used = aesp_identity::use_join_token(tx, &token, &runtime_id, &serial, now).await?;
@@ -242,7 +248,8 @@ impl Certificates {
         let event = self.event(source, RENEW, &registration.runtime_id, &issued);
         let enrolled = self.enrolled(&registration, &issued);
         let noted = self.base.recorder.record(move |tx| {
-            let (event, enrolled) = (event.clone(), enrolled.clone());
+            let event = event.clone();
+            let enrolled = enrolled.clone();
             Box::pin(async move {
                 aesp_pki::note_runtime(tx, enrolled).await?;
                 Ok::<_, Error>(((), vec![event]))
@@ -310,8 +317,8 @@ impl Certificates {
             because(reason)(error)
         })?;
         // One that the nodes would refuse helps nobody.
-        let (files, certificates) =
-            (self.pki.tls().clone(), chain(issued.pem.as_bytes()).unwrap_or_default());
+        let files = self.pki.tls().clone();
+        let certificates = chain(issued.pem.as_bytes()).unwrap_or_default();
         let checked = tokio::task::spawn_blocking(move || tls::refusal(&files, &certificates, now)).await;
         match checked.map_err(Error::internal).and_then(|checked| checked.map_err(Error::internal)) {
             Ok(None) => Ok(issued),

@@ -60,7 +60,9 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
     ) -> Result<Response<v1::Approval>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, requester, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let requester = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let wish = (|| {
             if !aesp_proto::choice::matches(&asked.artifact_type, Sort::Contract.as_str()) {
@@ -87,7 +89,8 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         let id = ApprovalId::timed(now, &self.base.entropy);
         let resource = format!("approval of contract:{}", asked.artifact_id);
         let filed = self.base.commit(&granted, resource, move |tx| {
-            let (asked, wish) = (asked.clone(), wish.clone());
+            let asked = asked.clone();
+            let wish = wish.clone();
             Box::pin(async move {
                 let (name, version) = version_of(&asked.artifact_id)?;
                 let draft = aesp_governance::contract(tx, tenant, name, version).await?.ok_or_else(|| {
@@ -110,7 +113,8 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
     ) -> Result<Response<v1::Approval>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let verdict = match asked.decision() {
             ApprovalDecision::Approve => Ok(Verdict::Approve),
@@ -130,9 +134,11 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
     ) -> Result<Response<ListPendingApprovalsResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let page = entry.message.page.unwrap_or_default();
-        let (after, limit) = (super::cursor::<ApprovalId>(&page)?, super::limit(&page));
+        let after = super::cursor::<ApprovalId>(&page)?;
+        let limit = super::limit(&page);
         let read = self.base.read(&granted, "approvals".into(), move |tx| {
             Box::pin(async move { Ok(aesp_governance::open_requests(tx, tenant, after, limit).await?) })
         });
@@ -151,7 +157,8 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
     ) -> Result<Response<v1::Approval>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let id = super::parse::<ApprovalId>(&entry.message.approval_id)?;
         let by = granted.clone();
         let read = self.base.read(&granted, format!("approval:{id}"), move |tx| {
@@ -177,14 +184,17 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
     ) -> Result<Response<GetApprovalHistoryResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let page = asked.page.clone().unwrap_or_default();
-        let (before, limit) = (super::cursor::<ApprovalId>(&page)?, super::limit(&page));
+        let before = super::cursor::<ApprovalId>(&page)?;
+        let limit = super::limit(&page);
         let sort = super::optional::<Sort>(&asked.artifact_type)?;
         let by = granted.clone();
         let read = self.base.read(&granted, "approvals".into(), move |tx| {
-            let (by, thing) = (by.clone(), asked.artifact_id.clone());
+            let by = by.clone();
+            let thing = asked.artifact_id.clone();
             Box::pin(async move {
                 let wanted = move |one: &Approval| {
                     sort.is_none_or(|sort| one.artifact.sort == sort)
@@ -207,7 +217,9 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
     ) -> Result<Response<ApprovalDelegation>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, principal, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let principal = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let home = if tenant == entry.caller.tenant() {
             Ok(())
@@ -278,7 +290,8 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
     ) -> Result<Response<DeleteApprovalWorkflowResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, name) = (granted.tenant(), entry.message.name);
+        let tenant = granted.tenant();
+        let name = entry.message.name;
         let wanted = governed::known(Sort::Workflow, &name, json!({ "deleted": name }));
         let deleted = self.base.governed(&granted, format!("workflow:{name}"), wanted, move |tx| {
             let name = name.clone();

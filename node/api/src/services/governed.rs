@@ -48,11 +48,14 @@ impl Base {
         W: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<Wanted, Error>> + Send + Sync + 'static,
         F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync + 'static,
     {
-        let (tenant, now) = (granted.tenant(), self.clock.now());
-        let (wanted, body) = (Arc::new(wanted), Arc::new(body));
+        let tenant = granted.tenant();
+        let now = self.clock.now();
+        let wanted = Arc::new(wanted);
+        let body = Arc::new(body);
         let within = Arc::clone(&wanted);
         let changed = self.commit_noting(granted, &resource, move |tx| {
-            let (wanted, body) = (Arc::clone(&within), Arc::clone(&body));
+            let wanted = Arc::clone(&within);
+            let body = Arc::clone(&body);
             Box::pin(async move {
                 let mut taken = Vec::<String>::new();
                 for (artifact, _) in wanted(tx).await? {
@@ -77,20 +80,25 @@ impl Base {
 
     /// Asks for every approval that is missing, on record. Returns the refusal that names the requests.
     async fn ask(&self, granted: &Granted, wanted: Arc<Body<Wanted>>) -> Result<Error, Error> {
-        let (tenant, now) = (granted.tenant(), self.clock.now());
+        let tenant = granted.tenant();
+        let now = self.clock.now();
         let requester = granted.caller().principal_id();
         let wish = Wish { on_behalf_of: granted.caller().on_behalf_of(), ..Wish::default() };
         let mut event = granted.event(EventType::ConfigurationChange, Outcome::Success, "");
         event.action = actions::APPROVAL_REQUEST.into();
         let entropy = self.entropy.clone();
         let asked = self.recorder.record_for(tenant, move |tx| {
-            let (wanted, event, entropy) = (Arc::clone(&wanted), event.clone(), entropy.clone());
+            let wanted = Arc::clone(&wanted);
+            let event = event.clone();
+            let entropy = entropy.clone();
             let wish = wish.clone();
             Box::pin(async move {
-                let (mut missing, mut events) = (Vec::new(), Vec::new());
+                let mut missing = Vec::new();
+                let mut events = Vec::new();
                 for (artifact, content) in wanted(tx).await? {
                     let id = ApprovalId::timed(now, &entropy);
-                    let (what, asked) = ((&artifact, &content), (requester, &wish));
+                    let what = (&artifact, &content);
+                    let asked = (requester, &wish);
                     let approval =
                         aesp_governance::request_demanded(tx, tenant, id, what, asked, now).await?;
                     let Some(approval) = approval.filter(|one| one.status(now) == Status::Pending) else {

@@ -125,7 +125,8 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         let name: PrincipalName =
             self.base.checked(&granted, "principal", entry.message.name.parse::<PrincipalName>()).await?;
         let roles = entry.message.roles;
-        let (entropy, now) = (self.base.entropy.clone(), self.base.clock.now());
+        let entropy = self.base.entropy.clone();
+        let now = self.base.clock.now();
         self.base.may_give(&entry.caller, tenant, &roles).await?;
         let owner = entry.message.owner;
         let creator = (entry.caller.tenant() == tenant).then(|| entry.caller.principal_id());
@@ -139,7 +140,9 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
                 Box::pin(async move { governed::roles(tx, tenant, &account, &roles, (0, "")).await })
             },
             move |tx| {
-                let (name, roles, entropy) = (name.clone(), roles.clone(), entropy.clone());
+                let name = name.clone();
+                let roles = roles.clone();
+                let entropy = entropy.clone();
                 let owner = owner.clone();
                 Box::pin(async move {
                     let (principal, key) =
@@ -211,7 +214,8 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
     ) -> Result<Response<CreateServiceAccountResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, named) = (granted.tenant(), entry.message.principal_id);
+        let tenant = granted.tenant();
+        let named = entry.message.principal_id;
         let overlap = Duration::from_secs(entry.message.overlap_seconds.into());
         let allowed = if overlap <= LONGEST_OVERLAP {
             Ok(())
@@ -219,7 +223,8 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
             Err(Error::invalid("the old and new key may overlap for 30 days at most"))
         };
         self.base.checked(&granted, &format!("principal:{named}"), allowed).await?;
-        let (entropy, now) = (self.base.entropy.clone(), self.base.clock.now());
+        let entropy = self.base.entropy.clone();
+        let now = self.base.clock.now();
         let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let caller = entry.caller.principal_id();
         // Whoever has the key of another account is that account.
@@ -229,16 +234,19 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         if !gained.is_empty() {
             self.base.may_give(&entry.caller, tenant, &gained).await?;
         }
-        let (account, key_of) = (format!("key of {named}"), named.clone());
+        let account = format!("key of {named}");
+        let key_of = named.clone();
         let rotated = self.base.governed(
             &granted,
             format!("principal:{named}"),
             move |tx| {
-                let (account, roles) = (account.clone(), gained.clone());
+                let account = account.clone();
+                let roles = gained.clone();
                 Box::pin(async move { governed::roles(tx, tenant, &account, &roles, (0, "")).await })
             },
             move |tx| {
-                let (named, entropy) = (key_of.clone(), entropy.clone());
+                let named = key_of.clone();
+                let entropy = entropy.clone();
                 Box::pin(async move {
                     let id = aesp_identity::find(tx, tenant, &named).await?.id;
                     let (principal, key) =
@@ -285,7 +293,8 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
     ) -> Result<Response<v1::Principal>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, named) = (granted.tenant(), entry.message.principal_id);
+        let tenant = granted.tenant();
+        let named = entry.message.principal_id;
         let reset = self.base.change(&granted, format!("principal:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move {
@@ -318,7 +327,8 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         let identity = asked.certificate_identity.parse::<CertificateIdentity>();
         let identity = self.base.checked(&granted, &named, identity).await?;
         let bound = self.base.change(&granted, named, move |tx| {
-            let (named, identity) = (asked.principal_id.clone(), identity.clone());
+            let named = asked.principal_id.clone();
+            let identity = identity.clone();
             Box::pin(async move {
                 let id = aesp_identity::find(tx, tenant, &named).await?.id;
                 let principal = aesp_identity::bind_certificate(tx, tenant, id, &identity).await?;
@@ -334,12 +344,14 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
     ) -> Result<Response<v1::Principal>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, asked) = (granted.tenant(), entry.message);
+        let tenant = granted.tenant();
+        let asked = entry.message;
         let named = format!("principal:{}", asked.principal_id);
         let identity = asked.certificate_identity.parse::<CertificateIdentity>();
         let identity = self.base.checked(&granted, &named, identity).await?;
         let unbound = self.base.change(&granted, named, move |tx| {
-            let (named, identity) = (asked.principal_id.clone(), identity.clone());
+            let named = asked.principal_id.clone();
+            let identity = identity.clone();
             Box::pin(async move {
                 let id = aesp_identity::find(tx, tenant, &named).await?.id;
                 let principal = aesp_identity::unbind_certificate(tx, tenant, id, &identity).await?;
@@ -366,7 +378,8 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
     ) -> Result<Response<v1::Principal>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, named) = (granted.tenant(), entry.message.principal_id);
+        let tenant = granted.tenant();
+        let named = entry.message.principal_id;
         let now = self.base.clock.now();
         let read = self.base.read(&granted, format!("principal:{named}"), move |tx| {
             let named = named.clone();

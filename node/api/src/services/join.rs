@@ -48,10 +48,13 @@ impl Nodes {
         // A token that can't be used here is of no use.
         let signer = with(&self.joins, JoinGate::signer).await;
         let ca_fingerprint = context.checked(&granted, RESOURCE, signer).await?;
-        let (entropy, now, template) =
-            (context.entropy.clone(), context.clock.now(), granted.changed(RESOURCE));
+        let entropy = context.entropy.clone();
+        let now = context.clock.now();
+        let template = granted.changed(RESOURCE);
         let made = context.recorder.record(move |tx| {
-            let (wanted, entropy, mut events) = (wanted.clone(), entropy.clone(), template.clone());
+            let wanted = wanted.clone();
+            let entropy = entropy.clone();
+            let mut events = template.clone();
             Box::pin(async move {
                 let (token, invitation): (JoinToken, _) =
                     aesp_identity::create_join_token(tx, &wanted, &entropy, now).await?;
@@ -161,7 +164,8 @@ impl Nodes {
         }
         let seeds = nodes.into_iter().map(|node| node.endpoint).filter(|seed| !seed.is_empty()).collect();
 
-        let (name, hosts) = (node.clone(), invitation.hosts.clone());
+        let name = node.clone();
+        let hosts = invitation.hosts.clone();
         let id = self.cluster.id().to_owned();
         let given = with(&self.joins, move |door| {
             Ok((door.sign(request, &name, &hosts, now)?, door.gives(&id, seeds)?))
@@ -178,9 +182,12 @@ impl Nodes {
 
     /// Tells what the token is good for, without using it.
     async fn invitation(&self, token: &JoinToken, node: &str) -> Result<Invitation, Refusal> {
-        let (token, node, now) = (token.clone(), node.to_owned(), self.base.clock.now());
+        let token = token.clone();
+        let node = node.to_owned();
+        let now = self.base.clock.now();
         let found = self.base.store.run(move |tx| {
-            let (token, node) = (token.clone(), node.clone());
+            let token = token.clone();
+            let node = node.clone();
             Box::pin(async move { aesp_identity::find_join_token(tx, &token, Some(&node), now).await })
         });
         found.await.map_err(|error| {
@@ -200,7 +207,8 @@ impl Nodes {
         node: String,
         signed: &init::Signed,
     ) -> Result<(), Refusal> {
-        let (now, serial) = (self.base.clock.now(), signed.serial.clone());
+        let now = self.base.clock.now();
+        let serial = signed.serial.clone();
         let kind = EventType::Authentication;
         let mut event = Event::new(&self.base.entropy, TenantId::PLATFORM, kind, ACTION, Outcome::Success);
         event.details.resource = format!("node:{node}");
@@ -208,7 +216,9 @@ impl Nodes {
         event.details.fields =
             vec![("token".into(), token.id().to_string()), ("serial".into(), serial.clone())];
         let used = self.base.recorder.record(move |tx| {
-            let (token, node, serial) = (token.clone(), node.clone(), serial.clone());
+            let token = token.clone();
+            let node = node.clone();
+            let serial = serial.clone();
             let mut event = event.clone();
             Box::pin(async move {
                 let used = aesp_identity::use_join_token(tx, &token, &node, &serial, now).await?;

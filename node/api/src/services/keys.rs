@@ -194,7 +194,8 @@ impl key_service_server::KeyService for Keys {
         let granted = self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
         let current = self.base.store.master_key_version().await;
         let current = self.base.checked(&granted, "keys", current).await?;
-        let (version, now) = (current.clone(), self.base.clock.now());
+        let version = current.clone();
+        let now = self.base.clock.now();
         self.base
             .commit(&granted, "keys".into(), move |tx| {
                 let version = version.clone();

@@ -49,7 +49,8 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
     ) -> Result<Response<ListUnusedAccountsResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let view = self.base.views.get(tenant).await.map_err(Error::from)?;
         let config = view.tenant.config();
         let days = if entry.message.days == 0 { config.unused_days() } else { entry.message.days };
@@ -120,7 +121,9 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
     ) -> Result<Response<v1::Principal>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, named, now) = (granted.tenant(), entry.message.principal_id, self.base.clock.now());
+        let tenant = granted.tenant();
+        let named = entry.message.principal_id;
+        let now = self.base.clock.now();
         let enabled = self.base.change(&granted, format!("principal:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move {

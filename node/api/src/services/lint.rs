@@ -26,7 +26,8 @@ impl policy_lint_service_server::PolicyLintService for Lint {
     ) -> Result<Response<LintPoliciesResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, asked) = (granted.tenant(), entry.message);
+        let tenant = granted.tenant();
+        let asked = entry.message;
         // The answer tells who called what.
         self.base.access.permit_tenant(&entry.caller, &actions::AUDIT_QUERY, tenant).await?;
         let view = TenantView::from(&*self.base.views.get(tenant).await.map_err(Error::from)?);

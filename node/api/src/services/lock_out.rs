@@ -79,7 +79,8 @@ pub(super) async fn check_role_list(
     if !is_author(granted, named) {
         return Ok(());
     }
-    let (tenant, author) = (granted.tenant(), granted.caller().principal_id());
+    let tenant = granted.tenant();
+    let author = granted.caller().principal_id();
     let held = base.store.run(move |tx| {
         Box::pin(async move { Ok::<_, Error>(aesp_policy::list_assignments(tx, tenant, author).await?) })
     });

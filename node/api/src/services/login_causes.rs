@@ -19,7 +19,8 @@ impl Authentication {
     ) -> Result<T, Error> {
         let outcome = outcome.map_err(Into::into);
         if let Some(cause) = outcome.as_ref().err().and_then(cause) {
-            let (action, reason) = (actions::AUTHENTICATION_LOGIN.into(), cause.into());
+            let action = actions::AUTHENTICATION_LOGIN.into();
+            let reason = cause.into();
             self.base.recorder.observe_cause(Refused {
                 source_ip: source.ip,
                 action,

@@ -59,12 +59,17 @@ impl Base {
         source: &SourceName,
         why: &str,
     ) -> Result<(), Error> {
-        let (tenant, now) = (granted.tenant(), self.clock.now());
-        let (mut cursor, mut changed) = (String::new(), false);
+        let tenant = granted.tenant();
+        let now = self.clock.now();
+        let mut cursor = String::new();
+        let mut changed = false;
         loop {
-            let (source, entropy) = (source.clone(), self.entropy.clone());
+            let source = source.clone();
+            let entropy = self.entropy.clone();
             let step = self.store.run(move |tx| {
-                let (source, cursor, entropy) = (source.clone(), cursor.clone(), entropy.clone());
+                let source = source.clone();
+                let cursor = cursor.clone();
+                let entropy = entropy.clone();
                 Box::pin(async move {
                     aesp_directory::shut_out(tx, tenant, &source, &cursor, &entropy, now).await
                 })
@@ -179,7 +184,8 @@ impl Authentication {
         });
         let vouched = self.noting_cause(source, tenant, vouched)?;
         let proof = Proof { at: self.base.clock.now(), acr: None, amr: vec!["pwd".into()] };
-        let (person, on_taken_name) = (vouched.person, vouched.on_taken_name);
+        let person = vouched.person;
+        let on_taken_name = vouched.on_taken_name;
         let session = RefreshTerms::default().total;
         let arrival = Arrival {
             person,
@@ -242,7 +248,8 @@ impl Authentication {
             return Err(Error::invalid("code_challenge must be the SHA-256 of a secret, in base64url")
                 .remedy("make a new random secret for each login, and give it as code_verifier at its end"));
         }
-        let (back, challenge) = (&asked.redirect_uri, &asked.code_challenge);
+        let back = &asked.redirect_uri;
+        let challenge = &asked.code_challenge;
         let begun = self.federation.begin(tenant, named.as_ref(), back, challenge).await?;
         Ok(BeginLoginResponse {
             provider: begun.provider.to_string(),
@@ -322,7 +329,8 @@ impl Authentication {
     }
 
     pub(super) async fn describe(&self, caller: &Caller) -> Result<WhoAmIResponse, Error> {
-        let (tenant, now) = (caller.tenant(), self.base.clock.now());
+        let tenant = caller.tenant();
+        let now = self.base.clock.now();
         let view = self.base.views.get(tenant).await?;
         let own = Some(caller.principal_id());
         let (sessions, _) = self.sessions.list(tenant, own, None, SESSIONS_SHOWN).await?;
@@ -351,14 +359,16 @@ impl Authentication {
     /// Gives the caller a token by which it acts for whoever the other token is of.
     pub(super) async fn exchange(&self, entry: Entry<ExchangeTokenRequest>) -> Result<TokenResponse, Error> {
         let granted = self.base.grant(&entry, "").await?;
-        let (caller, tenant) = (&entry.caller, granted.tenant());
+        let caller = &entry.caller;
+        let tenant = granted.tenant();
         let subject = match caller.on_behalf_of() {
             None => self.subject(caller, tenant, &entry.message).await,
             Some(_) => Err(Error::invalid("a delegated token can't be used for further delegation")
                 .remedy("exchange the token with the agent's own token")),
         };
         let subject = self.base.settled(&granted, EventType::Authentication, "token", subject).await?;
-        let (entropy, now) = (&self.base.entropy, self.base.clock.now());
+        let entropy = &self.base.entropy;
+        let now = self.base.clock.now();
         let represented = self.base.views.get(tenant).await?.identity.principal(subject.principal).cloned();
         let style = self.base.token_style(represented.as_deref().unwrap_or(caller.principal())).await?;
         // A bound token buys no unbound one.

@@ -18,15 +18,20 @@ impl Authentication {
     /// Logs an account in with its API key and a code. A wrong one is on record: whoever gave it has the key.
     pub(super) async fn by_code(&self, source: &Source, login: &CodeLogin) -> Result<TokenResponse, Error> {
         let key: ApiKey = login.api_key.parse().map_err(|_| malformed())?;
-        let (tenant, now, entropy) = (key.tenant(), self.base.clock.now(), self.base.entropy.clone());
+        let tenant = key.tenant();
+        let now = self.base.clock.now();
+        let entropy = self.base.entropy.clone();
         let terms = self.tokens.refresh_terms(source.shown.key());
         let event = |kind, outcome| self.event(source, tenant, kind, actions::AUTHENTICATION_LOGIN, outcome);
         let granted = event(EventType::Authentication, Outcome::Success);
         let refused = event(EventType::SecurityAlert, Outcome::Denied);
         let code = login.code.trim().to_owned();
         let outcome = self.base.recorder.record_for(tenant, move |tx| {
-            let (key, code, entropy) = (key.clone(), code.clone(), entropy.clone());
-            let (mut granted, mut refused) = (granted.clone(), refused.clone());
+            let key = key.clone();
+            let code = code.clone();
+            let entropy = entropy.clone();
+            let mut granted = granted.clone();
+            let mut refused = refused.clone();
             Box::pin(async move {
                 let login = aesp_identity::login_with_code(tx, &key, &code, &entropy, now, terms).await?;
                 let event = match &login {
@@ -60,8 +65,10 @@ impl Authentication {
         entry: Entry<EnrollOneTimeCodesRequest>,
     ) -> Result<EnrollOneTimeCodesResponse, Error> {
         let granted = self.base.grant(&entry, "").await?;
-        let (tenant, principal) = (granted.tenant(), entry.caller.principal_id());
-        let (code, now) = (entry.message.code, self.base.clock.now());
+        let tenant = granted.tenant();
+        let principal = entry.caller.principal_id();
+        let code = entry.message.code;
+        let now = self.base.clock.now();
         let resource = format!("principal:{principal}");
         if !code.is_empty() {
             let confirmed = self.base.commit(&granted, resource, move |tx| {

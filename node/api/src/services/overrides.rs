@@ -42,7 +42,9 @@ fn wire(one: Override, tenant: TenantId, now: Timestamp) -> EmergencyOverride {
 impl Governance {
     pub(super) async fn begin(&self, entry: Entry<BeginOverrideRequest>) -> Result<EmergencyOverride, Error> {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, holder, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let holder = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let scope =
             Scope { actions: asked.actions.into_iter().collect(), tools: asked.tools.into_iter().collect() };
@@ -91,7 +93,9 @@ impl Governance {
 
     pub(super) async fn end(&self, entry: Entry<EndOverrideRequest>) -> Result<EmergencyOverride, Error> {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let by = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let id = super::parse::<OverrideId>(&entry.message.override_id);
         let id = self.base.checked(&granted, "override", id).await?;
         let ended = self.base.change(&granted, format!("override:{id}"), move |tx| {
@@ -105,7 +109,9 @@ impl Governance {
         entry: Entry<ReviewOverrideRequest>,
     ) -> Result<EmergencyOverride, Error> {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let by = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let id = super::parse::<OverrideId>(&entry.message.override_id);
         let id = self.base.checked(&granted, "override", id).await?;
         let findings = entry.message.findings;
@@ -123,9 +129,11 @@ impl Governance {
         entry: Entry<ListOverridesRequest>,
     ) -> Result<ListOverridesResponse, Error> {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let page = entry.message.page.unwrap_or_default();
-        let (before, limit) = (super::cursor::<OverrideId>(&page)?, super::limit(&page));
+        let before = super::cursor::<OverrideId>(&page)?;
+        let limit = super::limit(&page);
         let read = self.base.read(&granted, "overrides".into(), move |tx| {
             Box::pin(async move { Ok(aesp_governance::list_overrides(tx, tenant, before, limit).await?) })
         });

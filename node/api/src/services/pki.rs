@@ -74,7 +74,8 @@ impl pki_service_server::PkiService for Certificates {
     ) -> Result<Response<RenewNodeCertificatesResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
-        let (named, now) = (entry.message.node, self.base.clock.now());
+        let named = entry.message.node;
+        let now = self.base.clock.now();
         let resource = if named.is_empty() { RESOURCE.into() } else { format!("node:{named}") };
         let asked = self.base.commit(&granted, resource, move |tx| {
             let named = named.clone();

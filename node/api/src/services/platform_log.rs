@@ -33,7 +33,8 @@ impl PlatformLogs {
 
     async fn platform_log(&self) -> Result<PlatformLog, Error> {
         let log = self.witnessing.log();
-        let (note, status) = (log.checkpoint().await?, log.status().await?);
+        let note = log.checkpoint().await?;
+        let status = log.status().await?;
         let head = Checkpoint::glance(&note)
             .ok_or_else(|| aesp_transparency::Error::Damaged("the last checkpoint is invalid".into()))?;
         let keys = proofs::public_keys(&self.base).await?;
@@ -185,9 +186,11 @@ impl platform_log_service_server::PlatformLogService for PlatformLogs {
     ) -> Result<Response<ResetWitnessResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.operator(&entry).await?;
-        let (name, witnessing) = (entry.message.name, self.witnessing.clone());
+        let name = entry.message.name;
+        let witnessing = self.witnessing.clone();
         let reset = self.base.commit(&granted, format!("witness:{name}"), move |tx| {
-            let (name, witnessing) = (name.clone(), witnessing.clone());
+            let name = name.clone();
+            let witnessing = witnessing.clone();
             Box::pin(async move { Ok(witnessing.reset(tx, &name).await?) })
         });
         reset.await?;

@@ -48,7 +48,8 @@ impl Policies {
         tests: &str,
         guard_rail: bool,
     ) -> Result<(Tested, Review), Error> {
-        let (text, tests) = (text.to_owned(), tests.to_owned());
+        let text = text.to_owned();
+        let tests = tests.to_owned();
         let view = self.base.views.get(granted.tenant()).await?;
         let view = TenantView::from(&*view);
         let tested = aside::compute(move || {
@@ -77,7 +78,8 @@ impl Policies {
     }
 
     async fn find(&self, granted: &Granted, named: &str) -> Result<Policy, Error> {
-        let (tenant, named) = (granted.tenant(), named.to_owned());
+        let tenant = granted.tenant();
+        let named = named.to_owned();
         let found = self.base.store.run(move |tx| {
             let named = named.clone();
             Box::pin(async move { Ok::<_, Error>(aesp_policy::find_policy(tx, tenant, &named).await?) })
@@ -91,9 +93,11 @@ impl Policies {
         named: &str,
         version: Option<Version>,
     ) -> Result<(Policy, PolicyVersion), Error> {
-        let (tenant, named) = (granted.tenant(), named.to_owned());
+        let tenant = granted.tenant();
+        let named = named.to_owned();
         let found = self.base.store.run(move |tx| {
-            let (named, version) = (named.clone(), version.clone());
+            let named = named.clone();
+            let version = version.clone();
             Box::pin(async move { chosen(tx, tenant, &named, version.as_ref()).await })
         });
         found.await
@@ -109,11 +113,14 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
     async fn create_policy(&self, request: Request<CreatePolicyRequest>) -> Result<Response<Wire>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, author, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let author = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let CreatePolicyRequest { name, description, text, .. } = entry.message;
         let version = Some(Version::new(1, 0, 0));
         let proposal = Proposal { name, description, text, ..Proposal::default() };
-        let (id, resource) = (TokenId::random(&self.base.entropy), format!("policy:{}", proposal.name));
+        let id = TokenId::random(&self.base.entropy);
+        let resource = format!("policy:{}", proposal.name);
         let granted = granted.noting(fields(id, version.as_ref(), None));
         let in_order = self.in_order(&granted, Some("aesp policy apply")).await;
         self.base.checked(&granted, &resource, in_order).await?;
@@ -123,7 +130,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         self.base.checked(&granted, &resource, kept).await?;
         let wanted = governed::known(Sort::Policy, &proposal.name, json!({ "text": proposal.text }));
         let created = self.base.governed(&granted, resource, wanted, move |tx| {
-            let (proposal, tested) = (proposal.clone(), tested.clone());
+            let proposal = proposal.clone();
+            let tested = tested.clone();
             Box::pin(async move {
                 Ok(aesp_policy::create_policy(tx, tenant, id, &proposal, &tested, author, now).await?)
             })
@@ -151,12 +159,14 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             comment: asked.comment,
             guard_rail: asked.guard_rail,
         };
-        let (id, tenant) = (TokenId::random(&self.base.entropy), granted.tenant());
+        let id = TokenId::random(&self.base.entropy);
+        let tenant = granted.tenant();
         let (tested, review) =
             self.test(&granted, &resource, &proposal.text, &proposal.tests, proposal.guard_rail).await?;
         let failed_tests = tested.failed().to_vec();
         let proposed = self.base.commit_noting(&granted, &resource, move |tx| {
-            let (proposal, tested) = (proposal.clone(), tested.clone());
+            let proposal = proposal.clone();
+            let tested = tested.clone();
             Box::pin(async move {
                 let (policy, version) =
                     aesp_policy::propose_policy(tx, tenant, id, &proposal, &tested, change).await?;
@@ -176,7 +186,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let mut asked = entry.message;
-        let (tenant, resource) = (granted.tenant(), format!("policy:{}", asked.policy_id));
+        let tenant = granted.tenant();
+        let resource = format!("policy:{}", asked.policy_id);
         if let Some(canary) = &mut asked.canary {
             let resolved = self.base.resolve_principals(&granted, "", &mut canary.principal_ids).await;
             self.base.checked(&granted, &resource, resolved).await?;
@@ -204,12 +215,15 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
             self.test(&granted, &resource, &chosen.text, &chosen.tests, policy.guard_rail).await?;
         let tried_with = canary.as_ref().map(tried_with);
         // By its id: the name may be another policy's by then.
-        let (named, version) = (policy.id.to_string(), chosen.version);
+        let named = policy.id.to_string();
+        let version = chosen.version;
         let content = json!({ "version": version.to_string(), "text": chosen.text, "canary": tried_with });
         let wanted = governed::known(Sort::Policy, &policy.name, content);
         let change = self.change(&granted, asked.expected_version);
         let activated = self.base.governed(&granted, resource, wanted, move |tx| {
-            let (named, version, canary) = (named.clone(), version.clone(), canary.clone());
+            let named = named.clone();
+            let version = version.clone();
+            let canary = canary.clone();
             let tested = tested.clone();
             Box::pin(async move {
                 // What was looked at, whatever has come meanwhile.
@@ -227,14 +241,18 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
     ) -> Result<Response<SimulatePolicyResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, asked) = (granted.tenant(), entry.message);
+        let tenant = granted.tenant();
+        let asked = entry.message;
         // The answer tells who called what.
         self.base.access.permit_tenant(&entry.caller, &actions::AUDIT_QUERY, tenant).await?;
         let resource = format!("policy:{}", asked.policy_id);
         let wanted = self.base.checked(&granted, &resource, version(&asked.version)).await?;
-        let (named, text) = (asked.policy_id.clone(), asked.text.clone());
+        let named = asked.policy_id.clone();
+        let text = asked.text.clone();
         let found = self.base.store.run(move |tx| {
-            let (named, text, wanted) = (named.clone(), text.clone(), wanted.clone());
+            let named = named.clone();
+            let text = text.clone();
+            let wanted = wanted.clone();
             Box::pin(async move {
                 if text.is_empty() {
                     let (policy, version) = chosen(tx, tenant, &named, wanted.as_ref()).await?;
@@ -301,7 +319,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
     ) -> Result<Response<DeletePolicyResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, named) = (granted.tenant(), entry.message.policy_id);
+        let tenant = granted.tenant();
+        let named = entry.message.policy_id;
         let resource = format!("policy:{named}");
         let found = self.find(&granted, &named).await;
         let Policy { id, name, active, .. } = self.base.checked(&granted, &resource, found).await?;
@@ -321,7 +340,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
     async fn get_policy(&self, request: Request<GetPolicyRequest>) -> Result<Response<Wire>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, named) = (granted.tenant(), entry.message.policy_id);
+        let tenant = granted.tenant();
+        let named = entry.message.policy_id;
         let read = self.base.read(&granted, format!("policy:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move { Ok(aesp_policy::find_policy(tx, tenant, &named).await?) })
@@ -337,7 +357,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let page = entry.message.page.unwrap_or_default();
-        let (after, limit) = (super::cursor::<TokenId>(&page)?, super::limit(&page));
+        let after = super::cursor::<TokenId>(&page)?;
+        let limit = super::limit(&page);
         let read = self.base.read(&granted, "policies".into(), move |tx| {
             Box::pin(async move { Ok(aesp_policy::list_policies(tx, tenant, after, limit).await?) })
         });
@@ -354,7 +375,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
     ) -> Result<Response<ListPolicyVersionsResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, named) = (granted.tenant(), entry.message.policy_id);
+        let tenant = granted.tenant();
+        let named = entry.message.policy_id;
         let read = self.base.read(&granted, format!("policy:{named}"), move |tx| {
             let named = named.clone();
             Box::pin(async move {

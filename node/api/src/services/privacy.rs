@@ -90,8 +90,9 @@ impl PrivacyService for Privacy {
     ) -> Result<Response<v1::PutConsentsResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now, asked) =
-            (granted.tenant(), self.base.clock.now(), Arc::new((entry.message, granted.clone())));
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
+        let asked = Arc::new((entry.message, granted.clone()));
         let stored = self.base.recorder.record_for(tenant, move |tx| {
             let asked = Arc::clone(&asked);
             Box::pin(async move {
@@ -116,7 +117,8 @@ impl PrivacyService for Privacy {
     ) -> Result<Response<Consents>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let subject = self.base.consenting(tenant, &entry.message.subject).await;
         let subject = self.base.checked(&granted, "consents", subject).await?;
         let asked = Arc::new((entry.message, granted.clone()));
@@ -143,7 +145,8 @@ impl PrivacyService for Privacy {
     ) -> Result<Response<Consents>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let subject = self.base.consenting(tenant, &entry.message.subject).await;
         let subject = self.base.settled(&granted, EventType::DataAccess, "consents", subject).await?;
         let found = self.base.read(&granted, format!("subject:{subject}"), move |tx| {
@@ -158,10 +161,12 @@ impl PrivacyService for Privacy {
     ) -> Result<Response<v1::ListDataFlowsResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, tool, page) =
-            (granted.tenant(), entry.message.tool, entry.message.page.unwrap_or_default());
+        let tenant = granted.tenant();
+        let tool = entry.message.tool;
+        let page = entry.message.page.unwrap_or_default();
         let found = self.base.read(&granted, "data flows".into(), move |tx| {
-            let (tool, page) = (tool.clone(), page.clone());
+            let tool = tool.clone();
+            let page = page.clone();
             Box::pin(async move { aesp_privacy::flows(tx, tenant, &tool, &page.cursor, limit(&page)).await })
         });
         Ok(Response::new(found.await?))
@@ -173,7 +178,9 @@ impl PrivacyService for Privacy {
     ) -> Result<Response<v1::SubjectRequest>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now, entropy) = (granted.tenant(), self.base.clock.now(), self.base.entropy.clone());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
+        let entropy = self.base.entropy.clone();
         let id = SubjectRequestId::timed(now, &entropy);
         let resource = format!("subject-request:{id}");
         let subject = self.base.data_subject(tenant, &entry.message.subject).await;
@@ -200,7 +207,9 @@ impl PrivacyService for Privacy {
     ) -> Result<Response<v1::SubjectRequest>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now, reason) = (granted.tenant(), self.base.clock.now(), entry.message.reason);
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
+        let reason = entry.message.reason;
         let id = parse::<SubjectRequestId>(&entry.message.request_id);
         let id = self.base.checked(&granted, "subject-request:unknown", id).await?;
         let closed = self.base.commit(&granted, format!("subject-request:{id}"), move |tx| {
@@ -216,8 +225,9 @@ impl PrivacyService for Privacy {
     ) -> Result<Response<v1::ListSubjectRequestsResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now, page) =
-            (granted.tenant(), self.base.clock.now(), entry.message.page.unwrap_or_default());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
+        let page = entry.message.page.unwrap_or_default();
         let found = self.base.read(&granted, "subject requests".into(), move |tx| {
             let page = page.clone();
             Box::pin(async move {
@@ -242,14 +252,17 @@ impl PrivacyService for Privacy {
     ) -> Result<Response<v1::EraseDataSubjectResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now, salt) = (granted.tenant(), self.base.clock.now(), self.base.entropy.bytes());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
+        let salt = self.base.entropy.bytes();
         let subject = self.base.data_subject(tenant, &entry.message.subject).await;
         let subject = self.base.checked(&granted, "subject:unknown", subject).await?;
         // An erased event's charge can't be rolled up any more.
         self.base
             .checked(&granted, "subject:unknown", aesp_cost::caught_up(&self.base.store, tenant).await)
             .await?;
-        let (by, asked) = (granted.caller().principal_id(), Arc::new(entry.message));
+        let by = granted.caller().principal_id();
+        let asked = Arc::new(entry.message);
         // Not `data-subject:…`: the record of an erasure must not be erased with the subject.
         let resource = format!("subject:{subject}");
         let erased = self.base.commit_noting(&granted, &resource, move |tx| {

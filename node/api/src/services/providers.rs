@@ -57,10 +57,12 @@ impl Providers {
         let Some(arrival) = arrival.filter(|_| steps.iter().all(|step| step.passed)) else {
             return Ok(steps);
         };
-        let (now, entropy) = (self.base.clock.now(), self.base.entropy.clone());
+        let now = self.base.clock.now();
+        let entropy = self.base.entropy.clone();
         // The login's own steps, in a transaction that always fails, so that nothing of them is kept.
         let tried = self.base.store.run::<Infallible, Tried, _>(move |tx| {
-            let (arrival, entropy) = (arrival.clone(), entropy.clone());
+            let arrival = arrival.clone();
+            let entropy = entropy.clone();
             Box::pin(async move {
                 let (person, _) = arrival.weigh(tx, tenant, now).await?;
                 Err(Tried::Done(Box::new(

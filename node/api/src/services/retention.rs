@@ -47,7 +47,8 @@ impl retention_service_server::RetentionService for Retention {
     ) -> Result<Response<RetentionPolicy>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, version) = (granted.tenant(), entry.message.version);
+        let tenant = granted.tenant();
+        let version = entry.message.version;
         let rules = self.base.read(&granted, "retention policy".into(), move |tx| {
             Box::pin(async move { Ok(wanted_version(tx, tenant, version).await?) })
         });
@@ -60,7 +61,8 @@ impl retention_service_server::RetentionService for Retention {
     ) -> Result<Response<RetentionPolicy>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, limits) = (granted.tenant(), self.limits());
+        let tenant = granted.tenant();
+        let limits = self.limits();
         let by = (granted.caller().principal_id(), self.base.clock.now());
         let expected = entry.message.expected_version;
         let new = NewPolicy {
@@ -223,7 +225,9 @@ impl retention_service_server::RetentionService for Retention {
     ) -> Result<Response<ListAuditPartitionsResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, limits, now) = (granted.tenant(), self.limits(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let limits = self.limits();
+        let now = self.base.clock.now();
         let found = self.base.read(&granted, "audit partitions".into(), move |tx| {
             Box::pin(async move { Ok(partitions(tx, tenant, &limits, now).await?) })
         });
@@ -259,10 +263,12 @@ impl retention_service_server::RetentionService for Retention {
     ) -> Result<Response<RunAuditArchiveResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, retention) = (granted.tenant(), &self.retention);
+        let tenant = granted.tenant();
+        let retention = &self.retention;
         // At whichever node: what is moved is decided by the row of the last bundle, and of two one finds that the other was faster.
         let moved = async {
-            let (archive, clock) = (retention.archive()?, &*self.base.clock);
+            let archive = retention.archive()?;
+            let clock = &*self.base.clock;
             archive.run(&self.base.store, tenant, clock, None, retention.metrics(), RUN).await
         };
         let moved = self.base.checked(&granted, "audit archive", moved.await).await?;

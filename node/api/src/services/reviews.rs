@@ -63,7 +63,8 @@ fn review(one: &AccessReview) -> v1::AccessReview {
 }
 
 fn item(view: &View, one: &ReviewItem) -> v1::ReviewItem {
-    let (holder, origin) = (&one.holder, one.holder.origin);
+    let holder = &one.holder;
+    let origin = one.holder.origin;
     let (principal, group) = match &holder.who {
         Who::Principal(id) => (Some(*id), String::new()),
         Who::Group(group) => (None, group.clone()),
@@ -94,7 +95,8 @@ fn report(
     items: &[ReviewItem],
     format: &str,
 ) -> Result<ReviewReport, Error> {
-    let (whole, items) = (review(one), items.iter().map(|one| item(view, one)).collect::<Vec<_>>());
+    let whole = review(one);
+    let items = items.iter().map(|one| item(view, one)).collect::<Vec<_>>();
     let named = |id: &str| id.parse::<PrincipalId>().map(|id| name_of(view, id)).unwrap_or_default();
     let (media_type, content) = match aesp_proto::choice::find(format, &["", "json", "csv"]) {
         Some("" | "json") => {
@@ -200,7 +202,9 @@ impl access_review_service_server::AccessReviewService for Reviews {
     ) -> Result<Response<v1::AccessReview>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let by = entry.caller.principal_id();
+        let now = self.base.clock.now();
         // Whoever begins a review says who takes roles from others, and that time does.
         self.base.access.permit_tenant(&entry.caller, &actions::ROLE_REVOKE, tenant).await?;
         let view = self.base.views.get(tenant).await.map_err(Error::from)?;
@@ -211,7 +215,8 @@ impl access_review_service_server::AccessReviewService for Reviews {
         let id = ReviewId::timed(now, &self.base.entropy);
         let warnings = self.base.approver_warnings(tenant, "the list of reviewers", &plan.reviewers).await;
         let begun = self.base.commit(&granted, format!("review:{id} of {}", plan.entitlement), move |tx| {
-            let (plan, view) = (plan.clone(), view.clone());
+            let plan = plan.clone();
+            let view = view.clone();
             Box::pin(async move {
                 let alive = |who: PrincipalId| view.identity.active(who).is_some();
                 Ok(aesp_governance::begin_review(tx, tenant, id, &plan, by, (&alive, now)).await?)
@@ -229,7 +234,8 @@ impl access_review_service_server::AccessReviewService for Reviews {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let page = entry.message.page.unwrap_or_default();
-        let (before, limit) = (super::cursor::<ReviewId>(&page)?, super::limit(&page));
+        let before = super::cursor::<ReviewId>(&page)?;
+        let limit = super::limit(&page);
         let read = self.base.read(&granted, "reviews".into(), move |tx| {
             Box::pin(async move { Ok(aesp_governance::list_reviews(tx, tenant, before, limit).await?) })
         });
@@ -253,7 +259,8 @@ impl access_review_service_server::AccessReviewService for Reviews {
         let asked = entry.message;
         let id = super::parse::<ReviewId>(&asked.review_id)?;
         let page = asked.page.unwrap_or_default();
-        let (after, limit) = (super::cursor::<u32>(&page)?, super::limit(&page));
+        let after = super::cursor::<u32>(&page)?;
+        let limit = super::limit(&page);
         let read = self.base.read(&granted, format!("review:{id}"), move |tx| {
             Box::pin(async move {
                 let review = aesp_governance::get_review(tx, tenant, id).await?;
@@ -277,7 +284,8 @@ impl access_review_service_server::AccessReviewService for Reviews {
     ) -> Result<Response<v1::ReviewItem>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, now) = (granted.tenant(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let confirms = match aesp_proto::choice::find(&asked.decision, &["CONFIRM", "REVOKE"]) {
             Some("CONFIRM") => Ok(true),
@@ -290,9 +298,11 @@ impl access_review_service_server::AccessReviewService for Reviews {
         let named = format!("review:{} item:{}", asked.review_id, asked.item_id);
         let (id, number, confirms) = self.base.checked(&granted, &named, read).await?;
         let decider = self.base.decider(&granted).await?;
-        let (fields, reason) = ([("decision", asked.decision.as_str())], asked.reason.clone());
+        let fields = [("decision", asked.decision.as_str())];
+        let reason = asked.reason.clone();
         let decided = self.base.commit_with(&granted, named, &fields, move |tx| {
-            let (decider, reason) = (decider.clone(), reason.clone());
+            let decider = decider.clone();
+            let reason = reason.clone();
             Box::pin(async move {
                 let said = (confirms, reason.as_str());
                 Ok(aesp_governance::decide_review(tx, tenant, (id, number), &decider, said, now).await?)
@@ -311,7 +321,9 @@ impl access_review_service_server::AccessReviewService for Reviews {
     ) -> Result<Response<v1::AccessReview>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, by, now) = (granted.tenant(), entry.caller.principal_id(), self.base.clock.now());
+        let tenant = granted.tenant();
+        let by = entry.caller.principal_id();
+        let now = self.base.clock.now();
         let asked = entry.message;
         let read = super::parse::<ReviewId>(&asked.review_id).and_then(|id| {
             let said = !asked.reason.trim().is_empty() && asked.reason.len() <= 1_000;

@@ -37,7 +37,8 @@ pub(super) async fn update(
     let resource = format!("role:{}", updated.name);
     let granted = &granted.clone().noting(difference(&edit));
     // Who gets a second role at this very moment has neither: the snapshot sees to that.
-    let (role, now) = (edit.after.clone(), base.clock.now());
+    let role = edit.after.clone();
+    let now = base.clock.now();
     let then = aside::compute(move || {
         view.policy.check_edit(&role, now)?;
         view.policy.with_role(&role)
@@ -66,7 +67,8 @@ pub(super) async fn update(
 
 /// Says for the record which inherited roles and grants come and go.
 fn difference(edit: &RoleEdit) -> Fields {
-    let (before, after) = (rights(&edit.before), rights(&edit.after));
+    let before = rights(&edit.before);
+    let after = rights(&edit.after);
     let list = |rights: BTreeSet<String>| rights.into_iter().collect::<Vec<_>>().join("; ");
     vec![("added".to_owned(), list(&after - &before)), ("removed".to_owned(), list(&before - &after))]
 }

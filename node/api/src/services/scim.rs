@@ -50,7 +50,8 @@ impl Scim {
         let aesp_directory::Error::Scim(refusal) = error else {
             return self.base.settled(granted, kind, resource, Err(error)).await;
         };
-        let (status, body) = (refusal.status(), refusal.body());
+        let status = refusal.status();
+        let body = refusal.body();
         let events = granted.failed(kind, resource, &aesp_directory::Error::Scim(refusal).into());
         self.base.recorder.append(events).await?;
         Ok(wire(Answer { status, body: Some(body), ..Answer::default() }))
@@ -61,7 +62,8 @@ impl scim_service_server::ScimService for Scim {
     async fn read_scim(&self, request: Request<ScimRequest>) -> Result<Response<ScimResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, asked) = (granted.tenant(), asked(entry.message));
+        let tenant = granted.tenant();
+        let asked = asked(entry.message);
         let resource = resource(&asked);
         let read = self.base.store.run(move |tx| {
             let asked = asked.clone();
@@ -82,12 +84,16 @@ impl scim_service_server::ScimService for Scim {
     async fn write_scim(&self, request: Request<ScimRequest>) -> Result<Response<ScimResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, asked) = (granted.tenant(), asked(entry.message));
+        let tenant = granted.tenant();
+        let asked = asked(entry.message);
         let resource = resource(&asked);
-        let (events, entropy, now) =
-            (granted.changed(&resource), self.base.entropy.clone(), self.base.clock.now());
+        let events = granted.changed(&resource);
+        let entropy = self.base.entropy.clone();
+        let now = self.base.clock.now();
         let written = self.base.recorder.record_for(tenant, move |tx| {
-            let (asked, events, entropy) = (asked.clone(), events.clone(), entropy.clone());
+            let asked = asked.clone();
+            let events = events.clone();
+            let entropy = entropy.clone();
             Box::pin(async move {
                 let answer = scim::write(tx, tenant, &asked, &entropy, now).await?;
                 Ok::<_, aesp_directory::Error>((answer, events))

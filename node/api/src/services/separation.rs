@@ -21,7 +21,8 @@ pub struct Separations {
 impl Separations {
     /// Refuses a separation that somebody breaks already.
     async fn is_kept(&self, tenant: aesp_proto::TenantId, wanted: &Separation) -> Result<(), Error> {
-        let (view, now) = (self.base.views.get(tenant).await?, self.base.clock.now());
+        let view = self.base.views.get(tenant).await?;
+        let now = self.base.clock.now();
         let wanted = std::slice::from_ref(wanted);
         let broken: Vec<_> = view
             .identity
@@ -49,7 +50,8 @@ impl separation_of_duty_service_server::SeparationOfDutyService for Separations 
         let tenant = granted.tenant();
         let named = entry.message.separation.ok_or_else(|| Error::invalid("separation is missing"));
         let wanted: Separation = self.base.checked(&granted, "separation", named).await?.into();
-        let (wire, resource) = (wanted.to_wire(), format!("separation:{}", wanted.name));
+        let wire = wanted.to_wire();
+        let resource = format!("separation:{}", wanted.name);
         let kept = self.is_kept(tenant, &wanted).await;
         self.base.checked(&granted, &resource, kept).await?;
         let put = self.base.change(&granted, resource, move |tx| {
@@ -66,7 +68,8 @@ impl separation_of_duty_service_server::SeparationOfDutyService for Separations 
     ) -> Result<Response<DeleteSeparationResponse>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (tenant, name) = (granted.tenant(), entry.message.name);
+        let tenant = granted.tenant();
+        let name = entry.message.name;
         let deleted = self.base.change(&granted, format!("separation:{name}"), move |tx| {
             let name = name.clone();
             Box::pin(async move {
@@ -89,7 +92,8 @@ impl separation_of_duty_service_server::SeparationOfDutyService for Separations 
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         self.base.read(&granted, "separations".into(), |_| Box::pin(async { Ok(()) })).await?;
         let view = self.base.views.get(granted.tenant()).await.map_err(Error::from)?;
-        let (all, now) = (view.policy.separations(), self.base.clock.now());
+        let all = view.policy.separations();
+        let now = self.base.clock.now();
         let mut separations: Vec<_> = all.iter().map(Separation::to_wire).collect();
         separations.sort_by(|a, b| a.name.cmp(&b.name));
         let conflicts = view.identity.principals().flat_map(|principal| {

@@ -143,7 +143,8 @@ impl tenant_service_server::TenantService for Tenants {
         // While its keys are there its sessions can still be ended, each with its record.
         let view = self.base.checked(&granted, &resource, self.base.views.get(tenant).await).await?;
         if view.tenant.row().name == confirmed {
-            let (scope, who) = (aesp_session::Scope::Tenant(tenant), super::origin(&granted));
+            let scope = aesp_session::Scope::Tenant(tenant);
+            let who = super::origin(&granted);
             let ended = self.base.propagation.end_sessions(scope, "the tenant is deleted", who).await;
             self.base.checked(&granted, &resource, ended).await?;
         }

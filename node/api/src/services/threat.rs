@@ -49,9 +49,11 @@ impl Threats {
             + Sync
             + 'static,
     {
-        let (events, body) = (granted.changed(resource), Arc::new(body));
+        let events = granted.changed(resource);
+        let body = Arc::new(body);
         let recorded = self.base.recorder.record(move |tx| {
-            let (mut events, body) = (events.clone(), Arc::clone(&body));
+            let mut events = events.clone();
+            let body = Arc::clone(&body);
             Box::pin(async move { Ok::<_, Error>((body(tx, &mut events[0]).await?, events)) })
         });
         self.base.checked(granted, resource, recorded.await).await
@@ -70,7 +72,8 @@ impl ThreatService for Threats {
     ) -> Result<Response<v1::ThreatStatus>, Status> {
         let (granted, _, view) = self.enter(request, |asked| &asked.tenant_id).await?;
         self.base.was_read(&granted, "threats".into(), None).await?;
-        let (threats, now) = (&view.threats, self.base.clock.now());
+        let threats = &view.threats;
+        let now = self.base.clock.now();
         let risk = |id: PrincipalId| v1::PrincipalRisk {
             principal_id: id.to_string(),
             name: view.identity.principal(id).map(|known| known.name.to_string()).unwrap_or_default(),
@@ -99,7 +102,9 @@ impl ThreatService for Threats {
         request: Request<v1::ListIncidentsRequest>,
     ) -> Result<Response<v1::ListIncidentsResponse>, Status> {
         let (granted, asked, _) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let (tenant, page, closed) = (granted.tenant(), asked.page.unwrap_or_default(), asked.include_closed);
+        let tenant = granted.tenant();
+        let page = asked.page.unwrap_or_default();
+        let closed = asked.include_closed;
         let page = (self.base.checked(&granted, "incidents", cursor(&page)).await?, limit(&page));
         let read = self.base.read(&granted, "incidents".into(), move |tx| {
             Box::pin(aesp_threat::incidents(tx, tenant, closed, page))
@@ -112,10 +117,8 @@ impl ThreatService for Threats {
         request: Request<v1::GetIncidentRequest>,
     ) -> Result<Response<v1::Incident>, Status> {
         let (granted, asked, _) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let (tenant, id) = (
-            granted.tenant(),
-            self.base.checked(&granted, "incident:unknown", parse(&asked.incident_id)).await?,
-        );
+        let tenant = granted.tenant();
+        let id = self.base.checked(&granted, "incident:unknown", parse(&asked.incident_id)).await?;
         let read = self.base.read(&granted, format!("incident:{id}"), move |tx| {
             Box::pin(aesp_threat::incident(tx, tenant, id))
         });
@@ -129,14 +132,15 @@ impl ThreatService for Threats {
         let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
         let owner = (!asked.owner.is_empty()).then(|| principal(&view, &asked.owner)).transpose();
         let read = owner.and_then(|owner| Ok((parse(&asked.incident_id)?, owner)));
-        let ((id, owner), now) =
-            (self.base.checked(&granted, "incident:unknown", read).await?, self.base.clock.now());
+        let (id, owner) = self.base.checked(&granted, "incident:unknown", read).await?;
+        let now = self.base.clock.now();
         let given = [("owner", &asked.owner), ("state", &asked.state), ("note", &asked.note)];
         let given = given.into_iter().filter(|(_, text)| !text.is_empty());
         let granted = granted.noting(given.map(|(name, text)| (name.to_owned(), text.clone())).collect());
         let updated = self
             .commit(&granted, &format!("incident:{id}"), move |tx, event| {
-                let (state, note) = (asked.state.clone(), asked.note.clone());
+                let state = asked.state.clone();
+                let note = asked.note.clone();
                 Box::pin(async move {
                     aesp_threat::update_incident(tx, (id, owner, &state, &note), (event, now)).await
                 })
@@ -166,10 +170,11 @@ impl ThreatService for Threats {
                 dry_run: asked.dry_run,
             })
         });
-        let (order, responder) =
-            (self.base.checked(&granted, "action:new", order).await?, self.responder.clone());
+        let order = self.base.checked(&granted, "action:new", order).await?;
+        let responder = self.responder.clone();
         let taken = self.commit(&granted, "action:new", move |tx, event| {
-            let (order, responder) = (order.clone(), responder.clone());
+            let order = order.clone();
+            let responder = responder.clone();
             Box::pin(async move { responder.contain(tx, order, event).await })
         });
         let measure = taken.await?;
@@ -182,10 +187,8 @@ impl ThreatService for Threats {
         request: Request<v1::UndoActionRequest>,
     ) -> Result<Response<v1::ResponseAction>, Status> {
         let (granted, asked, _) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let (id, responder) = (
-            self.base.checked(&granted, "action:unknown", parse(&asked.action_id)).await?,
-            self.responder.clone(),
-        );
+        let id = self.base.checked(&granted, "action:unknown", parse(&asked.action_id)).await?;
+        let responder = self.responder.clone();
         let ended = self
             .commit(&granted, &format!("action:{id}"), move |tx, event| {
                 let responder = responder.clone();

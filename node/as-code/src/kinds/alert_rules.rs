@@ -62,7 +62,8 @@ impl Kind for AlertRules {
         if wanted.text.is_empty() {
             return Ok(());
         }
-        let (tenant_id, text) = (tenant.id.clone(), wanted.text.clone());
+        let tenant_id = tenant.id.clone();
+        let text = wanted.text.clone();
         let request = v1::TestAlertRulesRequest { tenant_id, text, ..Default::default() };
         match tenant.client.alerts().test_alert_rules(request).await?.into_inner().failed.len() {
             0 => Ok(()),

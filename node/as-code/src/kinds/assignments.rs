@@ -119,7 +119,8 @@ impl Kind for Assignments {
         let Assignment {
             role, account: principal_id, group, expires_at: expires_at_ms, when: condition, ..
         } = wanted;
-        let (mut authorization, tenant_id) = (tenant.client.authorization(), tenant.id.clone());
+        let mut authorization = tenant.client.authorization();
+        let tenant_id = tenant.id.clone();
         if group.is_empty() {
             let request = v1::AssignRoleRequest { tenant_id, principal_id, role, expires_at_ms, condition };
             authorization.assign_role(request).await?;
@@ -132,7 +133,8 @@ impl Kind for Assignments {
 
     async fn remove(&self, tenant: &Tenant, held: Assignment) -> Result<(), Failure> {
         let Assignment { role, account: principal_id, group, .. } = held;
-        let (mut authorization, tenant_id) = (tenant.client.authorization(), tenant.id.clone());
+        let mut authorization = tenant.client.authorization();
+        let tenant_id = tenant.id.clone();
         if group.is_empty() {
             let request = v1::RevokeRoleRequest { tenant_id, principal_id, role, even_if_locked_out: false };
             authorization.revoke_role(request).await?;

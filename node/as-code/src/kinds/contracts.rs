@@ -177,17 +177,22 @@ impl Kind for Contracts {
     }
 
     async fn put(&self, tenant: &Tenant, wanted: Version, held: Option<Version>) -> Result<(), Failure> {
-        let (mut catalog, tenant_id) = (tenant.client.catalog(), tenant.id.clone());
+        let mut catalog = tenant.client.catalog();
+        let tenant_id = tenant.id.clone();
         let draft = draft_of(&wanted.wire());
-        let (name, version) = (draft.name.clone(), draft.version.clone());
+        let name = draft.name.clone();
+        let version = draft.version.clone();
         // A draft that waits for approval stays as it is.
         let stored = if held.is_some_and(|held| wanted.has_content_of(&held)) {
-            let (tenant_id, name, version) = (tenant_id.clone(), name.clone(), version.clone());
+            let tenant_id = tenant_id.clone();
+            let name = name.clone();
+            let version = version.clone();
             catalog
                 .get_contract(v1::GetContractRequest { tenant_id, name, version, allow_draft: true })
                 .await?
         } else {
-            let (tenant_id, draft) = (tenant_id.clone(), Some(draft));
+            let tenant_id = tenant_id.clone();
+            let draft = Some(draft);
             catalog
                 .create_contract(v1::CreateContractRequest { tenant_id, draft, replace_draft: true })
                 .await?

@@ -64,7 +64,9 @@ impl Kind for Policies {
         if self.guard_rail && tenant.id != TenantId::PLATFORM.to_string() {
             return Err(Failure::usage("only the platform has guard-rails", "move it to policies/"));
         }
-        let (tenant_id, text, tests) = (tenant.id.clone(), wanted.text.clone(), wanted.tests.clone());
+        let tenant_id = tenant.id.clone();
+        let text = wanted.text.clone();
+        let tests = wanted.tests.clone();
         let request = v1::ValidatePolicyRequest { tenant_id, text, tests };
         let answer = tenant.client.policies().validate_policy(request).await?.into_inner();
         if answer.valid && answer.failed_tests.is_empty() {

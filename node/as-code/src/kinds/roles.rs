@@ -118,8 +118,9 @@ impl Kind for Roles {
     }
 
     async fn put(&self, tenant: &Tenant, wanted: v1::Role, held: Option<v1::Role>) -> Result<(), Failure> {
-        let (mut authorization, tenant_id, role) =
-            (tenant.client.authorization(), tenant.id.clone(), Some(wanted));
+        let mut authorization = tenant.client.authorization();
+        let tenant_id = tenant.id.clone();
+        let role = Some(wanted);
         if held.is_some() {
             let request =
                 v1::UpdateRoleRequest { tenant_id, role, expected: held, even_if_locked_out: false };

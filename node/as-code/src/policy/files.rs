@@ -92,7 +92,8 @@ fn one(path: &Path) -> Result<File, Failure> {
 
 /// Returns what would change in force, as a unified diff; empty for nothing.
 pub fn changes(name: &str, in_force: &str, file: &str) -> String {
-    let (before, after) = (file::comparable(in_force), file::comparable(file));
+    let before = file::comparable(in_force);
+    let after = file::comparable(file);
     if before == after {
         return String::new();
     }

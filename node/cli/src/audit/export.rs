@@ -122,7 +122,8 @@ pub(crate) async fn with_proofs(
     mut written: u64,
 ) -> Result<u64, Failure> {
     let mut parts = ctx.client()?.audit().export_audit_logs(request.clone()).await?.into_inner();
-    let (draft, progress) = (beside(path, ".part"), beside(path, PROGRESS));
+    let draft = beside(path, ".part");
+    let progress = beside(path, PROGRESS);
     let failed = |error: io::Error| unwritable(&draft, &error);
     let mut out = OpenOptions::new().append(true).create(true).open(&draft).map_err(failed)?;
     if out.metadata()?.len() < written {

@@ -13,7 +13,8 @@ pub(crate) enum Index {
 
 impl Index {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (client, tenant_id) = (ctx.client()?, ctx.tenant());
+        let client = ctx.client()?;
+        let tenant_id = ctx.tenant();
         match self {
             Self::Status => {
                 let answer = client.audit().get_audit_index(v1::GetAuditIndexRequest { tenant_id }).await?;

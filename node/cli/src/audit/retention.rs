@@ -91,7 +91,8 @@ fn rule(text: &str) -> Result<v1::RetentionRule, String> {
 
 impl Retention {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (mut retention, tenant_id) = (ctx.client()?.retention(), ctx.tenant());
+        let mut retention = ctx.client()?.retention();
+        let tenant_id = ctx.tenant();
         match self {
             Self::Show { version } => {
                 let request = v1::GetRetentionPolicyRequest { tenant_id, version };
@@ -143,7 +144,8 @@ pub(crate) enum Hold {
 
 impl Hold {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (mut retention, tenant_id) = (ctx.client()?.retention(), ctx.tenant());
+        let mut retention = ctx.client()?.retention();
+        let tenant_id = ctx.tenant();
         match self {
             Self::Place { principal, subject, from, to, reason } => {
                 let request = v1::PlaceLegalHoldRequest {
@@ -214,7 +216,8 @@ pub(crate) enum Archive {
 
 impl Archive {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (mut retention, tenant_id) = (ctx.client()?.retention(), ctx.tenant());
+        let mut retention = ctx.client()?.retention();
+        let tenant_id = ctx.tenant();
         match self {
             Self::Status => {
                 let request = v1::GetAuditArchiveRequest { tenant_id };

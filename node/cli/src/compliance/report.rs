@@ -70,7 +70,8 @@ impl Report {
             }
             (None, None) => String::new(),
         };
-        let (start_ms, end_ms) = (self.since.unwrap_or_default(), self.until.unwrap_or_default());
+        let start_ms = self.since.unwrap_or_default();
+        let end_ms = self.until.unwrap_or_default();
         let is_bundle = format == "bundle";
         let request = v1::GetComplianceReportRequest {
             tenant_id: ctx.tenant(),
@@ -118,7 +119,8 @@ impl Report {
 }
 
 fn show(ctx: &Context, report: &v1::ComplianceReport) -> Result<(), Failure> {
-    let (shown, console) = (render::to_json("ComplianceReport", report)?, ctx.console);
+    let shown = render::to_json("ComplianceReport", report)?;
+    let console = ctx.console;
     if console.format == Format::Json {
         return console.value(&shown);
     }
@@ -164,13 +166,15 @@ impl Verify {
             .get(KEYS_FILE)
             .and_then(|bytes| render::from_json("GetLogKeysResponse", str::from_utf8(bytes).ok()?).ok());
         let listed = keys.and_then(|keys| Listed::read(&keys).ok()).unwrap_or_default();
-        let (log_keys, trusted) = (listed.log_keys(self.trusted.keys()), !self.trusted.keys().is_empty());
+        let log_keys = listed.log_keys(self.trusted.keys());
+        let trusted = !self.trusted.keys().is_empty();
         let verified = aesp_compliance::verify(&files, &listed.certified(&log_keys), &log_keys).map_err(|why| {
             Failure::local(why, "a bundle is valid only byte for byte, also in its line ends: use the original, and the key of its Host")
         })?;
         let mut shown = json!(verified);
-        (shown["verified"], shown["trusted"], shown["files"]) =
-            (true.into(), trusted.into(), files.len().into());
+        shown["verified"] = true.into();
+        shown["trusted"] = trusted.into();
+        shown["files"] = files.len().into();
         ctx.console.value(&shown)?;
         if !trusted {
             ctx.console.note(

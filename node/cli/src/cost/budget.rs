@@ -40,7 +40,8 @@ pub(crate) enum Budget {
 
 impl Budget {
     pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (client, tenant_id) = (ctx.client()?, ctx.tenant());
+        let client = ctx.client()?;
+        let tenant_id = ctx.tenant();
         let mut listing = v1::ListBudgetsRequest { tenant_id: ctx.tenant(), ..Default::default() };
         match self {
             Self::Set { name, terms } => {
@@ -54,13 +55,15 @@ impl Budget {
                         .and_then(|status| status.budget)
                         .filter(|budget| budget.name == name),
                 };
-                let (replace, locale) = (before.is_some(), Locale::of(&client, ctx.tenant()).await?);
+                let replace = before.is_some();
+                let locale = Locale::of(&client, ctx.tenant()).await?;
                 let budget = Some(terms.over(&name, before, &locale)?);
                 client.costs().create_budget(v1::CreateBudgetRequest { tenant_id, budget, replace }).await?;
             }
             Self::List { name, target, page } => {
-                (listing.name, listing.target, listing.page) =
-                    (name.unwrap_or_default(), target.unwrap_or_default(), page.into());
+                listing.name = name.unwrap_or_default();
+                listing.target = target.unwrap_or_default();
+                listing.page = page.into();
             }
             Self::Delete { name } => {
                 client
@@ -76,8 +79,8 @@ impl Budget {
         }
         let row = |status: &v1::BudgetStatus| {
             let budget = status.budget.clone().unwrap_or_default();
-            let (terms, spent) =
-                (Terms::of(&budget), (!status.state.is_empty()).then(|| decimal(status.spent_micros.into())));
+            let terms = Terms::of(&budget);
+            let spent = (!status.state.is_empty()).then(|| decimal(status.spent_micros.into()));
             let scope =
                 terms.scope.filter(|_| budget.scope() != BudgetScope::Principal || budget.target.is_empty());
             json!({

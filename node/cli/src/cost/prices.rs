@@ -43,7 +43,8 @@ pub(crate) enum Card {
 
 impl Card {
     pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (client, tenant_id) = (ctx.client()?, ctx.tenant());
+        let client = ctx.client()?;
+        let tenant_id = ctx.tenant();
         let list = async |version| {
             client
                 .costs()
@@ -112,8 +113,10 @@ impl Record {
             let read = sheet::usage(text, &locale.currency, |text| locale.time(text, when::absolute));
             read.map_err(|why| Failure::usage(why, "correct the file; nothing was recorded"))
         })?;
-        let (bar, mut recorded, mut replayed, mut cost) =
-            (progress::items("recording", usage.len()), 0, 0, 0);
+        let bar = progress::items("recording", usage.len());
+        let mut recorded = 0;
+        let mut replayed = 0;
+        let mut cost = 0;
         let record = async |(key, event): (String, _)| {
             let request = v1::RecordUsageRequest {
                 tenant_id: ctx.tenant(),

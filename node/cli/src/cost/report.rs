@@ -52,7 +52,8 @@ pub(crate) struct Report {
 
 impl Report {
     pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (client, tenant_id) = (ctx.client()?, ctx.tenant());
+        let client = ctx.client()?;
+        let tenant_id = ctx.tenant();
         let (start_ms, end_ms) = self.range.read(&Locale::of(&client, ctx.tenant()).await?)?;
         let by = Vec::from_iter(self.by.iter().map(|name| dimension(name)));
         let (mut value, items, columns) = if self.chargeback {
@@ -138,8 +139,10 @@ enum Kind {
 
 impl Export {
     pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (client, mut out) = (ctx.client()?, Vec::new());
-        let (mut costs, locale) = (client.costs(), Locale::of(&client, ctx.tenant()).await?);
+        let client = ctx.client()?;
+        let mut out = Vec::new();
+        let mut costs = client.costs();
+        let locale = Locale::of(&client, ctx.tenant()).await?;
         let (start_ms, end_ms) = self.range.read(&locale)?;
         let mut request = v1::GetUsageReportRequest {
             tenant_id: ctx.tenant(),
@@ -168,12 +171,14 @@ impl Export {
             zone: locale.zone,
             closed,
         };
-        let (bar, mut rows) = (progress::items("exporting", days.rows.len()), Vec::new());
+        let bar = progress::items("exporting", days.rows.len());
+        let mut rows = Vec::new();
         request.group_by = export::GROUP_BY.map(str::to_owned).into();
         // A day at a time, so that no answer has too many rows.
         for day in days.rows.iter().filter_map(|row| account.zone.day(&row.time)) {
             let day = account.zone.period(Period::Day, day);
-            (request.start_ms, request.end_ms) = (day.start.0.max(days.start_ms), day.end.0.min(days.end_ms));
+            request.start_ms = day.start.0.max(days.start_ms);
+            request.end_ms = day.end.0.min(days.end_ms);
             rows.extend(costs.get_usage_report(request.clone()).await?.into_inner().rows);
             bar.inc(1);
         }

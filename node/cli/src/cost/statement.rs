@@ -52,10 +52,8 @@ fn write(ctx: &Context, output: Output, invoice: v1::Invoice) -> Result<(), Fail
 
 impl Close {
     pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (output, request) = (
-            Output::create(self.file.as_deref())?,
-            v1::GenerateInvoiceRequest { tenant_id: ctx.tenant(), period: self.month },
-        );
+        let output = Output::create(self.file.as_deref())?;
+        let request = v1::GenerateInvoiceRequest { tenant_id: ctx.tenant(), period: self.month };
         write(ctx, output, ctx.client()?.costs().generate_invoice(request).await?.into_inner())
     }
 }
@@ -107,7 +105,8 @@ impl Verify {
                 "use an export of this tenant from the start of the month until after it was closed",
             )
         })?;
-        let (trusted, aesp_cost::Verified { period, total, charges }) = (!self.keys.is_empty(), verified);
+        let trusted = !self.keys.is_empty();
+        let aesp_cost::Verified { period, total, charges } = verified;
         ctx.console.value(&json!({ "verified": true, "trusted": trusted, "period": period, "total": total, "charges": charges }))?;
         if !trusted {
             ctx.console

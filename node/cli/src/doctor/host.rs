@@ -53,7 +53,8 @@ pub(super) async fn ask<T>(
 async fn connect(ctx: &Context) -> (Check, Option<Client>) {
     let profile = &ctx.profile;
     if profile.token.is_none() && profile.login.is_none() && profile.client_cert.is_none() {
-        let (finding, remedy) = ("not checked: there are no credentials", "set AESP_API_KEY, or: aesp login");
+        let finding = "not checked: there are no credentials";
+        let remedy = "set AESP_API_KEY, or: aesp login";
         return (Check::new(CONNECTION, Status::Skipped, finding, remedy), None);
     }
     let connected = async {
@@ -155,7 +156,8 @@ async fn sinks(client: &Client) -> Vec<Check> {
 }
 
 fn sink(sink: &v1::AuditSink) -> Check {
-    let (name, lag) = (format!("audit sink {}", sink.name), Duration::from_millis(sink.lag_ms));
+    let name = format!("audit sink {}", sink.name);
+    let lag = Duration::from_millis(sink.lag_ms);
     let row = |status, finding: String, command: &str| {
         Check::new(&name, status, finding, &format!("{command} {}", sink.name))
     };

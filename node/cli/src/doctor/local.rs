@@ -23,8 +23,8 @@ const FULL_PERCENT: u64 = 80;
 
 pub(super) async fn checks(ctx: &Context) -> Vec<Check> {
     let Some(file) = config::file(ctx) else {
-        let (finding, remedy) =
-            ("not checked: there is no node configuration here", "on a node, run: aesp doctor --config FILE");
+        let finding = "not checked: there is no node configuration here";
+        let remedy = "on a node, run: aesp doctor --config FILE";
         let names = [CONFIGURATION, MASTER_KEY, STORE, CERTIFICATES];
         return names.map(|name| Check::new(name, Status::Skipped, finding, remedy)).into();
     };
@@ -137,7 +137,8 @@ mod tests {
     fn doctor_judges_a_certificate_by_the_time_left() {
         let day = |day| rcgen::date_time_ymd(2030, 1, day);
         let mut params = rcgen::CertificateParams::default();
-        (params.not_before, params.not_after) = (day(2), day(30));
+        params.not_before = day(2);
+        params.not_after = day(30);
         let file = tempfile::NamedTempFile::new().unwrap();
         fs::write(&file, params.self_signed(&rcgen::KeyPair::generate().unwrap()).unwrap().pem()).unwrap();
         let on = |date| validity(file.path(), Timestamp(day(date).unix_timestamp() * 1_000)).status;

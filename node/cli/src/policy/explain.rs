@@ -44,7 +44,8 @@ fn pair(text: &str) -> Result<(String, String), String> {
 
 impl Explain {
     pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (tenant_id, client) = (ctx.tenant(), ctx.client()?);
+        let tenant_id = ctx.tenant();
+        let client = ctx.client()?;
         if let Some(decision) = self.decision {
             let filter = v1::AuditFilter { decision_ids: vec![decision], ..Default::default() };
             let request = v1::QueryEventsRequest { tenant_id, filter: Some(filter), ..Default::default() };

@@ -93,7 +93,8 @@ impl Give {
 
 impl Consent {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (mut privacy, tenant_id) = (ctx.client()?.privacy(), ctx.tenant());
+        let mut privacy = ctx.client()?.privacy();
+        let tenant_id = ctx.tenant();
         let answer = match self {
             Self::Give(give) => give.run(ctx).await?,
             Self::Withdraw { subject, purpose } => {
@@ -112,8 +113,8 @@ impl Consent {
                 let consents = file::parse(&file, |text| {
                     read(text).map_err(|why| Failure::usage(why, "correct the file; nothing was imported"))
                 })?;
-                let (bar, mut total) =
-                    (progress::items("importing", consents.len()), v1::PutConsentsResponse::default());
+                let bar = progress::items("importing", consents.len());
+                let mut total = v1::PutConsentsResponse::default();
                 for some in consents.chunks(MAX_CONSENTS) {
                     let request = v1::PutConsentsRequest {
                         tenant_id: tenant_id.clone(),

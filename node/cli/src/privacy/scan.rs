@@ -57,7 +57,8 @@ impl Scan {
         let model = self.names.map(|address| NameModel::new(&address, None)).transpose();
         let model = model
             .map_err(|why| Failure::usage(why, "give --names an https address, or http on this machine"))?;
-        let (mut out, mut failed) = (BufWriter::new(io::stdout()), None);
+        let mut out = BufWriter::new(io::stdout());
+        let mut failed = None;
         for (number, line) in (1_u64..).zip(lines()?) {
             let line = line?;
             let json = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&line).trim_ascii();

@@ -90,14 +90,16 @@ pub(crate) struct Verify {
 
 impl Request {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (mut privacy, tenant_id) = (ctx.client()?.privacy(), ctx.tenant());
+        let mut privacy = ctx.client()?.privacy();
+        let tenant_id = ctx.tenant();
         let answer = match self {
             Self::Open { kind, subject, received, due } => {
                 let kind = match kind {
                     Kind::Export => SubjectRequestKind::Export,
                     Kind::Erase => SubjectRequestKind::Erase,
                 };
-                let (received_at_ms, due_at_ms) = (received.unwrap_or_default(), due.unwrap_or_default());
+                let received_at_ms = received.unwrap_or_default();
+                let due_at_ms = due.unwrap_or_default();
                 privacy
                     .open_subject_request(v1::OpenSubjectRequestRequest {
                         tenant_id,
@@ -126,8 +128,10 @@ impl Request {
 
 impl Export {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let (mut privacy, output) = (ctx.client()?.privacy(), Output::create(self.file.as_deref())?);
-        let (bar, mut all) = (progress::bytes("exporting", None), v1::ExportDataSubjectResponse::default());
+        let mut privacy = ctx.client()?.privacy();
+        let output = Output::create(self.file.as_deref())?;
+        let bar = progress::bytes("exporting", None);
+        let mut all = v1::ExportDataSubjectResponse::default();
         loop {
             let request = v1::ExportDataSubjectRequest {
                 tenant_id: ctx.tenant(),
@@ -202,7 +206,8 @@ impl Verify {
                 "give the identifier that was erased",
             ));
         }
-        let (trusted, key) = (!self.keys.is_empty(), HEXLOWER.encode(&signer.0));
+        let trusted = !self.keys.is_empty();
+        let key = HEXLOWER.encode(&signer.0);
         ctx.console.value(
             &json!({ "verified": true, "trusted": trusted, "key": key, "statement": certificate.statement }),
         )?;

@@ -100,7 +100,8 @@ mod tests {
     #[test]
     fn a_request_goes_to_the_owner_and_waits_while_there_is_none() {
         let entropy = Entropy::from_seed(1);
-        let (id, dispatch) = (SessionId::from_bytes([9; 16]), DispatchId::from_bytes([8; 16]));
+        let id = SessionId::from_bytes([9; 16]);
+        let dispatch = DispatchId::from_bytes([8; 16]);
         let session = About::Session(id);
         let within = |dispatch| About::Within(id, dispatch);
         let routed = |ownership: &Ownership, about| {

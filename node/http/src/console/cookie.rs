@@ -49,7 +49,8 @@ impl Login {
 
 /// Returns the headers that set the cookie to a text, and remove the parts that it doesn't need.
 pub(super) fn headers(text: &str) -> HeaderMap {
-    let (mut headers, mut parts) = (HeaderMap::new(), text.as_bytes().chunks(PART_BYTES));
+    let mut headers = HeaderMap::new();
+    let mut parts = text.as_bytes().chunks(PART_BYTES);
     for part in 0..MAX_PARTS {
         match parts.next() {
             Some(value) => set(&mut headers, &name(part), &String::from_utf8_lossy(value), "Strict"),

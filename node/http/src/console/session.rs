@@ -169,7 +169,8 @@ pub(super) async fn renew(
     body: Bytes,
 ) -> Result<Response, Refusal> {
     let Renewal { idle_ms } = read(&body)?;
-    let (seal, now) = (front.seal().await?, front.handles.clock.now());
+    let seal = front.seal().await?;
+    let now = front.handles.clock.now();
     let mut renewed = Login::read(&headers, &seal).ok_or_else(logged_out)?;
     let mut authentication = Authentication::new(front.inside.as_client(&headers, &peer));
     if now >= renewed.ends_at() {

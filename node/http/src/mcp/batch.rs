@@ -47,7 +47,9 @@ impl Endpoint {
         }
         let post = Arc::new(Post { batched: true, ..post });
         let serve = |(place, message): (usize, Bytes)| {
-            let (door, post, visitor) = (Arc::clone(self), Arc::clone(&post), visitor.clone());
+            let door = Arc::clone(self);
+            let post = Arc::clone(&post);
+            let visitor = visitor.clone();
             async move { (place, Box::pin(door.message(&post, visitor, &message)).await) }
         };
         let mut running: FuturesUnordered<_> = all.into_iter().enumerate().map(serve).collect();

@@ -189,7 +189,8 @@ impl Endpoint {
 
     /// Puts a call as the Host's services take it.
     fn request(&self, call: &Call, meta: &Meta) -> InvokeRequest {
-        let (inputs, handles) = (call.inputs(), &self.front.handles);
+        let inputs = call.inputs();
+        let handles = &self.front.handles;
         let drawn = || TimedInvocationId::timed(handles.clock.now(), &handles.entropy).to_string();
         let named =
             |key: &String| if inputs.is_empty() { key.clone() } else { answering(key, inputs.as_bytes()) };

@@ -53,7 +53,8 @@ impl Flow {
         request: InvokeRequest,
         call: Cancellable,
     ) -> Self {
-        let (progress, waiting) = (Progress::new(visit.revision, None, None), VecDeque::new());
+        let progress = Progress::new(visit.revision, None, None);
+        let waiting = VecDeque::new();
         Self {
             door,
             visit,

@@ -233,7 +233,8 @@ impl Listener {
             return Ok(());
         }
         let door = Arc::clone(&self.door);
-        let (handles, caller) = (&door.front.handles, &self.visitor.caller);
+        let handles = &door.front.handles;
+        let caller = &self.visitor.caller;
         let view = handles.views.get(caller.tenant()).await?;
         let changes = self.view.take().and_then(|before| handles.calls.list_changes(caller, &before, &view));
         for (number, of) in LISTS.into_iter().enumerate() {

@@ -135,7 +135,8 @@ impl Endpoint {
                 Ok(Terms { revision, abilities }) => {
                     // A session that was not begun by `initialize`, or by an earlier release, has none.
                     let usual = headers.version.map_or(Revision::Handshake, |_| asked.revision);
-                    (visit.revision, visit.abilities) = (revision.unwrap_or(usual), abilities);
+                    visit.revision = revision.unwrap_or(usual);
+                    visit.abilities = abilities;
                 }
                 Err(error) => return visit.failed(&error),
             }

@@ -137,7 +137,8 @@ impl Updates {
         // Seldom, and what is told twice harms nobody.
         self.tasks = JoinSet::new();
         for uri in wanted.iter().take(MOST).cloned() {
-            let (door, visitor) = (Arc::clone(&self.door), self.visitor.clone());
+            let door = Arc::clone(&self.door);
+            let visitor = self.visitor.clone();
             self.tasks.spawn(listen(door, visitor, self.session.clone(), uri, self.told.clone()));
         }
         self.listening.clone_from(wanted);

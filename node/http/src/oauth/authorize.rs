@@ -86,7 +86,8 @@ pub(crate) async fn leave_for_provider(
     (tenant, provider): (&str, &str),
     request: Option<AuthorizationRequest>,
 ) -> Result<(String, HeaderMap), Error> {
-    let (tenant, code_verifier) = (tenant.trim().to_owned(), code_verifier(&front.handles.entropy));
+    let tenant = tenant.trim().to_owned();
+    let code_verifier = code_verifier(&front.handles.entropy);
     let begin = BeginLoginRequest {
         tenant_id: tenant.clone(),
         provider: provider.trim().to_owned(),

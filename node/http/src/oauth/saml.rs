@@ -79,7 +79,8 @@ async fn log_in(
     let Some([saml_response, relay_state]) = once(&body, ["SAMLResponse", "RelayState"]) else {
         return page::problem("the identity provider's form can't be read");
     };
-    let (tenant, name) = (tenant_id.clone(), provider.clone());
+    let tenant = tenant_id.clone();
+    let name = provider.clone();
     let request = TakeSamlAnswerRequest { tenant_id, provider, saml_response, relay_state };
     let services = door.front.inside.as_client(&headers, &peer);
     let mut saml = SamlServiceClient::new(services).max_encoding_message_size(SAML_BYTES);

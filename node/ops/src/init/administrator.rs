@@ -43,11 +43,14 @@ async fn create_first(
     store: &Store,
     identity: Option<CertificateIdentity>,
 ) -> anyhow::Result<Option<String>> {
-    let (entropy, platform) = (Entropy::from_system(), TenantId::PLATFORM);
+    let entropy = Entropy::from_system();
+    let platform = TenantId::PLATFORM;
     let created = store.run(move |tx| {
-        let (entropy, identity) = (entropy.clone(), identity.clone());
+        let entropy = entropy.clone();
+        let identity = identity.clone();
         Box::pin(async move {
-            let (name, now) = ("admin".parse()?, SystemClock.now());
+            let name = "admin".parse()?;
+            let now = SystemClock.now();
             let (admin, key) = match aesp_identity::create_first_administrator(tx, &name, &entropy, now).await
             {
                 Err(aesp_identity::Error::AlreadyInitialised) => return Ok(None),
@@ -71,9 +74,11 @@ async fn create_first(
 /// If the name is taken or not valid, or the master key is not the store's.
 pub async fn add_administrator(store: &Store, name: &str) -> Result<String, aesp_proto::Error> {
     let name: PrincipalName = name.parse()?;
-    let (entropy, platform) = (Entropy::from_system(), TenantId::PLATFORM);
+    let entropy = Entropy::from_system();
+    let platform = TenantId::PLATFORM;
     let created = store.run(move |tx| {
-        let (entropy, name) = (entropy.clone(), name.clone());
+        let entropy = entropy.clone();
+        let name = name.clone();
         Box::pin(async move {
             let now = SystemClock.now();
             let admin =

@@ -146,7 +146,8 @@ impl Draft {
         config.store.fdb.prefix.clone_from(&settings.store_prefix);
         config.keys = keys(settings)?;
         // One certificate for clients and for the links to other nodes.
-        let (certificate, key) = ("pki/node.pem".into(), "pki/node.key".into());
+        let certificate = "pki/node.pem".into();
+        let key = "pki/node.key".into();
         config.tls = config::Tls { certificate, key, client_ca, crls, ..config::Tls::default() };
         config.listen.grpc = wanted.grpc.unwrap_or(config.listen.grpc);
         config.listen.https = wanted.https.unwrap_or(config.listen.https);
@@ -300,7 +301,8 @@ mod tests {
     #[test]
     fn what_is_here_is_used_where_it_is_and_the_rest_is_copied_for_its_owner_only() {
         let folder = tempfile::tempdir().unwrap();
-        let (there, place) = (folder.path().join("there"), folder.path().join("here"));
+        let there = folder.path().join("there");
+        let place = folder.path().join("here");
         fs::create_dir(&there).unwrap();
         let key = NodeKey::generate().unwrap();
         let answer = answer(&there, &key, "n4");
@@ -327,7 +329,8 @@ mod tests {
     #[test]
     fn a_certificate_for_somebody_else_leaves_nothing_behind() {
         let folder = tempfile::tempdir().unwrap();
-        let (there, place) = (folder.path().join("there"), folder.path().join("here"));
+        let there = folder.path().join("there");
+        let place = folder.path().join("here");
         fs::create_dir(&there).unwrap();
         let key = NodeKey::generate().unwrap();
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);

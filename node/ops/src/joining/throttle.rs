@@ -59,7 +59,8 @@ mod tests {
 
     #[test]
     fn a_network_has_a_burst_and_then_one_attempt_a_second() {
-        let (throttle, now) = (Throttle::default(), Instant::now());
+        let throttle = Throttle::default();
+        let now = Instant::now();
         let through = (0..100_u8).filter(|last| throttle.admit(at([10, 0, 0, *last]), now).is_ok()).count();
         assert_eq!(through, BURST as usize + 1);
         let wait = throttle.admit(at([10, 0, 0, 9]), now).unwrap_err();
@@ -70,7 +71,8 @@ mod tests {
 
     #[test]
     fn memory_is_bounded_and_what_is_too_many_shares_one_allowance() {
-        let (throttle, now) = (Throttle::default(), Instant::now());
+        let throttle = Throttle::default();
+        let now = Instant::now();
         let mut through = 0;
         for number in 0..5_000_u32 {
             let [_, a, b, c] = number.to_be_bytes();

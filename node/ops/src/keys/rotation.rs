@@ -56,7 +56,8 @@ impl Rotation {
         clock: Arc<dyn Clock>,
         watch: &Watch,
     ) {
-        let (wake, watch) = (Arc::clone(&self.wake), watch.clone());
+        let wake = Arc::clone(&self.wake);
+        let watch = watch.clone();
         let work = Work { store, ownership, clock, metrics: watch.metrics.clone(), watch, wake };
         jobs.start(Schedule::new("key-rotation", LOOK), move || work.clone());
     }
@@ -96,7 +97,8 @@ impl Work {
         loop {
             let Ok(fence) = self.ownership.fence(PLATFORM.as_bytes()) else { return Ok(()) };
             let began = Instant::now();
-            let (version, now) = (current.clone(), self.clock.now());
+            let version = current.clone();
+            let now = self.clock.now();
             let step = self.store.run(move |tx| {
                 let version = version.clone();
                 Box::pin(async move {

@@ -64,7 +64,8 @@ impl Issuer for Development {
     }
 
     async fn issue(&self, order: &Order) -> Result<String, Failure> {
-        let (authority, order) = (self.clone(), order.clone());
+        let authority = self.clone();
+        let order = order.clone();
         let signed = tokio::task::spawn_blocking(move || authority.sign(&order)).await;
         signed.unwrap_or_else(|error| Err(Failure::new(Cause::Refused, error.to_string())))
     }
@@ -80,7 +81,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_node_issues_its_own_certificate_from_a_trusted_authority() {
-        let (folder, entropy) = (tempfile::tempdir().unwrap(), Entropy::from_system());
+        let folder = tempfile::tempdir().unwrap();
+        let entropy = Entropy::from_system();
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         for name in ["trusted", "other"] {
             std::fs::create_dir(folder.path().join(name)).unwrap();

@@ -144,9 +144,11 @@ impl Work {
             let same = NodeCertificates { seen_at_ms: before.seen_at_ms, ..report.clone() } == *before;
             same && now.since(Timestamp(before.seen_at_ms)) < SAY_AGAIN
         });
-        let (node, telling) = (report.node.clone(), (!known).then(|| report.clone()));
+        let node = report.node.clone();
+        let telling = (!known).then(|| report.clone());
         let asked = self.wiring.store.run(move |tx| {
-            let (node, telling) = (node.clone(), telling.clone());
+            let node = node.clone();
+            let telling = telling.clone();
             Box::pin(async move {
                 if let Some(report) = telling {
                     aesp_pki::tell(tx, report, now).await?;

@@ -16,7 +16,8 @@ async fn damage_that_a_proof_finds_is_on_record_once() {
     let world = World::new().await;
     let tenant_id = world.tenant().await;
     let tenant: TenantId = tenant_id.parse().unwrap();
-    let (store, audit) = (&world.node.base.store, world.node.audit_service());
+    let store = &world.node.base.store;
+    let audit = world.node.audit_service();
     let proven = async || {
         let request = GetInclusionProofRequest { tenant_id: tenant_id.clone(), ..Default::default() };
         let request = world.request("EnterpriseAuditService/GetInclusionProof", request);

@@ -24,7 +24,8 @@ fn emergency(number: u8) -> Emergency {
 #[tokio::test]
 async fn the_node_ends_an_override_in_time_and_tells_of_a_late_review() {
     let world = World::new().await;
-    let (node, tenant) = (&world.node, world.tenant().await.parse::<TenantId>().unwrap());
+    let node = &world.node;
+    let tenant = world.tenant().await.parse::<TenantId>().unwrap();
     let now = node.base.clock.now();
     let begun = node.base.store.run(move |tx| {
         Box::pin(async move {

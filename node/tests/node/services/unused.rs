@@ -20,8 +20,10 @@ async fn an_account_that_nobody_uses_is_disabled_in_time_and_let_in_again() {
         let made = world.account(&tenant_id, name, "agent").await;
         (made.principal.unwrap().principal_id.parse().unwrap(), made.api_key)
     };
-    let ((idle, api_key), (yearly, _)) = (account("idle").await, account("yearly").await);
-    let (node, tenant) = (&world.node, tenant_id.parse::<TenantId>().unwrap());
+    let (idle, api_key) = account("idle").await;
+    let (yearly, _) = account("yearly").await;
+    let node = &world.node;
+    let tenant = tenant_id.parse::<TenantId>().unwrap();
     let lifecycle = node.lifecycle_service();
     let fence = node.node.cluster.ownership().fence(tenant.as_bytes()).unwrap();
     let after = async |days: u32| {

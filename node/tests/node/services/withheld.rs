@@ -149,7 +149,8 @@ impl Library {
 
     /// Takes the reader's right, as another node does, and applies that here.
     async fn revoke(&self, reader: &Reader) {
-        let (tenant, principal) = (reader.tenant, reader.principal);
+        let tenant = reader.tenant;
+        let principal = reader.principal;
         let revoked = self.world.other.run(move |tx| {
             Box::pin(async move { aesp_policy::revoke_role(tx, tenant, principal, ROLE).await })
         });

@@ -63,7 +63,8 @@ impl Authority {
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         params.serial_number = Some(serial(entropy));
-        (params.not_before, params.not_after) = (moment(now), moment(now.plus(LIFE)));
+        params.not_before = moment(now);
+        params.not_after = moment(now.plus(LIFE));
         let certificate = params.self_signed(&key)?;
         let wrong = |source| Error::Files { folder: folder.into(), source };
         files::private(&folder.join("ca.key"), key.serialize_pem()).map_err(wrong)?;

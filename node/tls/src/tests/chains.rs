@@ -23,7 +23,8 @@ fn refused(name: &str, spoil: impl FnOnce(&mut CertificateParams)) -> Option<&'s
 
 fn refused_as(own: CertificateParams, spoil: impl FnOnce(&mut CertificateParams)) -> Option<&'static str> {
     let [root_key, middle_key, key] = [(); 3].map(|()| KeyPair::generate().unwrap());
-    let (root, mut middle) = (authority("root"), authority("middle"));
+    let root = authority("root");
+    let mut middle = authority("middle");
     spoil(&mut middle);
     let trusted = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&trusted, root.self_signed(&root_key).unwrap().pem()).unwrap();
@@ -53,7 +54,8 @@ fn a_key_serves_only_for_what_its_certificate_says() {
     use KeyUsagePurpose::{CrlSign, DigitalSignature, KeyCertSign, KeyEncipherment};
     let client = |key_usages: &[KeyUsagePurpose], extended: &[ExtendedKeyUsagePurpose]| {
         let mut own = CertificateParams::new(["a.lab.example".to_owned()]).unwrap();
-        (own.key_usages, own.extended_key_usages) = (key_usages.to_vec(), extended.to_vec());
+        own.key_usages = key_usages.to_vec();
+        own.extended_key_usages = extended.to_vec();
         refused_as(own, |_| {})
     };
     assert_eq!(client(&[DigitalSignature, KeyEncipherment], &[ExtendedKeyUsagePurpose::ClientAuth]), None);

@@ -14,7 +14,8 @@ use super::{
 #[tokio::test]
 async fn a_revoked_certificate_loses_its_open_connection_and_gets_no_new_one() {
     let mut host = Fixture::start().await;
-    let (revoked, kept) = (host.client("revoked", DAY), host.client("kept", DAY));
+    let revoked = host.client("revoked", DAY);
+    let kept = host.client("kept", DAY);
     let mut first = host.connect(Some(&revoked)).await.unwrap();
     host.accepted().await;
     let _second = host.connect(Some(&kept)).await.unwrap();
@@ -50,7 +51,8 @@ async fn a_renewed_certificate_is_shown_without_a_restart() {
     issue_server(&host.authority, host.folder.path(), "next");
     // Between the two the pair does not fit: the old one stays in force.
     swap(&host.folder.path().join("next.key"), &host.folder.path().join("server.key"));
-    let (metrics, reloads) = (host.metrics.clone(), |outcome| [outcome]);
+    let metrics = host.metrics.clone();
+    let reloads = |outcome| [outcome];
     wait_until(|| metrics.reloads.with_label_values(&reloads("failed")).get() > 0).await;
     assert_eq!(shown(&host.connect(None).await.unwrap()), shown(&open));
     swap(&host.folder.path().join("next.pem"), &host.folder.path().join("server.pem"));
@@ -89,7 +91,8 @@ fn the_last_word_of_an_ended_list_holds_only_where_that_is_chosen() {
     let place = |name: &str| folder.path().join(name);
     let authority = authority(folder.path(), 1);
     let issue = |name| client(&authority, folder.path(), name, START, 30 * DAY);
-    let (revoked, kept) = (issue("revoked"), issue("kept"));
+    let revoked = issue("revoked");
+    let kept = issue("kept");
     // Its lists hold for ten years: this one is so old that it ends tomorrow.
     let published = START.since(Timestamp(0)) + DAY - 3_650 * DAY;
     assert!(authority.revoke(&revoked.serial, Timestamp(0).plus(published)).unwrap());

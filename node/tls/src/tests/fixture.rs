@@ -79,7 +79,8 @@ impl Fixture {
         let connections = Connections::new(metrics.clone());
         let refusals: Arc<Mutex<Vec<&'static str>>> = Arc::default();
         let sources: Arc<Mutex<Vec<IpAddr>>> = Arc::default();
-        let (seen, from) = (refusals.clone(), sources.clone());
+        let seen = refusals.clone();
+        let from = sources.clone();
         let acceptor = Acceptor {
             protocol: Protocol::Grpc,
             live: live.clone(),

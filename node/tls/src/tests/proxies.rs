@@ -26,7 +26,8 @@ fn local() -> Vec<u8> {
 }
 
 fn trusting(proxy_protocol: &str, forwarded_for: &str) -> Proxies {
-    let (proxy_protocol_from, forwarded_for_from) = (vec![proxy_protocol.into()], vec![forwarded_for.into()]);
+    let proxy_protocol_from = vec![proxy_protocol.into()];
+    let forwarded_for_from = vec![forwarded_for.into()];
     Proxies::new(&Listen { proxy_protocol_from, forwarded_for_from, ..Listen::default() })
 }
 
@@ -115,7 +116,8 @@ async fn a_header_from_anyone_else_is_not_tls() {
 
 #[tokio::test]
 async fn health_checks_are_not_reported() {
-    let (direct, proxied) = (Fixture::start().await, behind_a_proxy(100, LONG).await);
+    let direct = Fixture::start().await;
+    let proxied = behind_a_proxy(100, LONG).await;
     drop(send(&direct, b"").await);
     for check in [b"".as_slice(), V1, &local()] {
         drop(send(&proxied, check).await);

@@ -110,7 +110,8 @@ impl Http {
 
     /// Posts a message, and delivers what the server sends until the request is answered.
     pub(super) async fn exchange(&self, inbox: &Inbox, message: Outgoing) -> Result<(), Fault> {
-        let (id, revision) = (message.id, message.revision.clone());
+        let id = message.id;
+        let revision = message.revision.clone();
         let mut response = self.post(message).await?;
         // After 202 the answer comes on the server's own stream.
         let Some(id) = id.filter(|_| response.status() != StatusCode::ACCEPTED) else { return Ok(()) };
@@ -159,7 +160,8 @@ impl Http {
         &self,
         inbox: Arc<Inbox>,
     ) -> Result<(Self, impl Future<Output = ()> + use<>), Fault> {
-        let (mut response, mut events) = (self.get("", None).await?, EventStream::new(MESSAGE_BYTES));
+        let mut response = self.get("", None).await?;
+        let mut events = EventStream::new(MESSAGE_BYTES);
         let named = loop {
             let bytes = response.chunk().await.map_err(broken)?;
             let bytes = bytes.ok_or_else(|| Fault::Broken("its SSE stream names no endpoint".to_owned()))?;
@@ -208,7 +210,8 @@ async fn succeeded(request: RequestBuilder, id: Option<u64>, redactor: &Redactor
     if status.is_success() {
         return Ok(response);
     }
-    let (mut body, mut read) = (Frame::new(ERROR_BYTES), 0);
+    let mut body = Frame::new(ERROR_BYTES);
+    let mut read = 0;
     while read < ERROR_BYTES
         && let Ok(Some(bytes)) = response.chunk().await
     {

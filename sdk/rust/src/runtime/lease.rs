@@ -225,7 +225,8 @@ mod tests {
         let late = start + LEASE * 2;
         lease.beat(late, asked, Some(LEASE));
         assert!(lease.in_doubt(), "it may have been frozen with the answer in its hands");
-        let (prompt, at) = (lease.ask(late), late + Duration::from_secs(1));
+        let prompt = lease.ask(late);
+        let at = late + Duration::from_secs(1);
         lease.beat(at, prompt, Some(LEASE));
         assert!(!lease.in_doubt());
         assert!(lease.hear(at + LEASE, Some(LEASE)), "a second of it was over when the answer came");

@@ -125,7 +125,8 @@ impl Link {
             }
             let reoffer = self.reoffer_at;
             let leaving = self.leaving.is_some();
-            let (leave_by, held_until) = (self.leave_by(), self.held.until());
+            let leave_by = self.leave_by();
+            let held_until = self.held.until();
             tokio::select! {
                 frame = self.incoming.try_next() => match frame {
                     Ok(Some(frame)) => {
@@ -213,7 +214,8 @@ impl Link {
                     let until = (go.grace_ms > 0).then(|| Instant::now() + grace);
                     self.asked = Some(Asked { reason: go.reason.clone(), until });
                 }
-                let (generation, leave) = (self.generation, self.leave.clone());
+                let generation = self.generation;
+                let leave = self.leave.clone();
                 drop(events.send(AskedToLeave { generation, reason: go.reason, leave }));
             }
             host_frame::Frame::Fulfilled(answer) => self.fulfilled(answer),
@@ -231,7 +233,8 @@ impl Link {
         if !self.lease.in_doubt() {
             return serve::accept(&self.shared, self.generation, call, None);
         }
-        let (now, patience) = (Instant::now(), self.lease.length().clamp(HOLD, HOLD_LONGEST));
+        let now = Instant::now();
+        let patience = self.lease.length().clamp(HOLD, HOLD_LONGEST);
         // One that says itself that its lease is over needs no question.
         let refused = match left {
             Some(Duration::ZERO) => Some(call),

@@ -88,7 +88,8 @@ impl Tool {
     /// (JSON), with which the Host says what differs when it refuses the tool.
     #[must_use]
     pub fn with_shape(mut self, shape: impl Into<String>, definition: impl Into<String>) -> Self {
-        (self.shape, self.definition) = (Some(shape.into()), Some(definition.into()));
+        self.shape = Some(shape.into());
+        self.definition = Some(definition.into());
         self
     }
 

@@ -327,7 +327,8 @@ async fn a_refused_runtime_ends_with_the_reason() {
 
 #[tokio::test]
 async fn a_runtime_with_a_certificate_of_another_authority_gives_up() {
-    let (pki, other) = (Pki::new(), Pki::new());
+    let pki = Pki::new();
+    let other = Pki::new();
     let stubs = [Stub::start(&pki).await, Stub::start(&pki).await];
     let builder = Runtime::builder("worker-1", pki.tls_with_identity_of(&other))
         .reconnect(Duration::from_millis(5), Duration::from_millis(50))

@@ -134,7 +134,9 @@ async fn accept(
             () = alive.cancelled() => return,
         };
         socket.set_nodelay(true).unwrap();
-        let (acceptor, connected, alive) = (acceptor.clone(), connected.clone(), alive.clone());
+        let acceptor = acceptor.clone();
+        let connected = connected.clone();
+        let alive = alive.clone();
         tokio::spawn(async move {
             if let Ok(stream) = acceptor.accept(socket).await {
                 let io = Io { stream, killed: Box::pin(alive.cancelled_owned()) };

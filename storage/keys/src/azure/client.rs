@@ -28,7 +28,8 @@ impl Client {
         let config = config.with_workload_identity(|name| std::env::var(name).ok())?;
         let client = |address: &str| {
             let mut endpoint = http::endpoint(address);
-            (endpoint.ca, endpoint.tls12) = (config.ca.clone(), config.tls12);
+            endpoint.ca = config.ca.clone();
+            endpoint.tls12 = config.tls12;
             http::client(&endpoint)
         };
         let http = client(&config.address)?;

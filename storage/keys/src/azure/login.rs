@@ -64,7 +64,8 @@ impl Client {
             encoded(proof.expose()),
             encoded(&scope),
         ));
-        let (authority, directory) = (config.authority.trim_end_matches('/'), encoded(&config.directory_id));
+        let authority = config.authority.trim_end_matches('/');
+        let directory = encoded(&config.directory_id);
         let request = self.logins.post(format!("{authority}/{directory}/oauth2/v2.0/token"));
         read(request.header(CONTENT_TYPE, "application/x-www-form-urlencoded").body(form.to_string())).await
     }

@@ -55,7 +55,8 @@ impl Pkcs11 {
             || Error::KeyProviderAway(format!("no answer of the token within {} s", WITHIN.as_secs()).into());
         let answered = timeout(WITHIN, async {
             let turn = Arc::clone(&self.turn).acquire_owned().await.map_err(|_| late())?;
-            let (open, config) = (Arc::clone(&self.open), self.config.clone());
+            let open = Arc::clone(&self.open);
+            let config = self.config.clone();
             let asked = tokio::task::spawn_blocking(move || {
                 let _turn = turn;
                 let mut open = open.lock().unwrap_or_else(PoisonError::into_inner);
@@ -87,14 +88,16 @@ fn parts(wrapped: &[u8]) -> Result<(u64, &[u8]), Error> {
 #[async_trait]
 impl KeyProvider for Pkcs11 {
     async fn wrap(&self, key: &[u8], aad: &[u8]) -> Result<Vec<u8>, Error> {
-        let (key, aad) = (Zeroizing::new(key.to_vec()), aad.to_vec());
+        let key = Zeroizing::new(key.to_vec());
+        let aad = aad.to_vec();
         let (version, sealed) = self.ask(move |token| token.wrap(&key, &aad)).await?;
         Ok([MARK, &version.to_be_bytes(), &sealed].concat())
     }
 
     async fn unwrap(&self, wrapped: &[u8], aad: &[u8]) -> Result<Vec<u8>, Error> {
         let (version, sealed) = parts(wrapped)?;
-        let (sealed, aad) = (sealed.to_vec(), aad.to_vec());
+        let sealed = sealed.to_vec();
+        let aad = aad.to_vec();
         self.ask(move |token| token.unwrap(version, &sealed, &aad)).await
     }
 
@@ -117,8 +120,9 @@ impl KeyProvider for Pkcs11 {
 
     async fn sign(&self, public: &[u8; 32], text: &[u8]) -> Result<Vec<u8>, Error> {
         let unnamed = || Error::KeyProvider("keys.pkcs11.log_key does not name the log key".into());
-        let (label, public, text) =
-            (self.config.log_key.clone().ok_or_else(unnamed)?, *public, text.to_vec());
+        let label = self.config.log_key.clone().ok_or_else(unnamed)?;
+        let public = *public;
+        let text = text.to_vec();
         self.ask(move |token| token.sign(&label, &public, &text)).await
     }
 

@@ -58,7 +58,8 @@ impl Client {
 
     fn connect(config: &VaultConfig) -> Result<reqwest::Client, Error> {
         let mut endpoint = http::endpoint(&config.address);
-        (endpoint.ca, endpoint.tls12) = (config.ca.clone(), config.tls12);
+        endpoint.ca = config.ca.clone();
+        endpoint.tls12 = config.tls12;
         if config.login == Login::Certificate {
             endpoint.certificate = config.certificate.clone();
             endpoint.certificate_key = config.certificate_key.clone();

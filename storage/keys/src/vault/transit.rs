@@ -144,7 +144,8 @@ impl KeyProvider for Vault {
         let config = &self.client.config;
         let namespace = config.namespace.trim_matches('/');
         let namespace = if namespace.is_empty() { String::new() } else { format!("{namespace}/") };
-        let (mount, key) = (config.mount.trim_matches('/'), &config.key);
+        let mount = config.mount.trim_matches('/');
+        let key = &config.key;
         format!(
             "vault:{namespace}{mount}/{key} at {}",
             aesp_proto::redact_url(config.address.trim_end_matches('/'))

@@ -50,7 +50,8 @@ async fn a_node_logs_in_with_its_certificate_over_tls() {
         return skip(&error.to_string());
     }
     let folder = tempfile::tempdir().unwrap();
-    let (authority, stranger) = (Authority::new(), Authority::new());
+    let authority = Authority::new();
+    let stranger = Authority::new();
     let ca = folder.path().join("ca.pem");
     fs::write(&ca, &authority.pem).unwrap();
     let server = authority.sign(folder.path(), "server", ExtendedKeyUsagePurpose::ServerAuth);
@@ -114,7 +115,8 @@ async fn a_node_logs_in_as_its_service_account() {
     let bao = Bao::start().await.unwrap();
     bao.policy().await.unwrap();
     let key = KeyPair::generate().unwrap();
-    let (public, jwt_file) = (bao.folder().join("public.pem"), bao.folder().join("jwt"));
+    let public = bao.folder().join("public.pem");
+    let jwt_file = bao.folder().join("jwt");
     fs::write(&public, key.public_key_pem()).unwrap();
     bao.run(&["auth", "enable", "-path=kubernetes", "jwt"]).await.unwrap();
     let keys = format!("jwt_validation_pubkeys=@{}", public.display());

@@ -125,7 +125,8 @@ fn lock_headers(until: OffsetDateTime) -> Result<HeaderMap, Error> {
 impl Target {
     fn clients(&self, credentials: Credentials) -> Result<Arc<Clients>, Error> {
         let (reader, bucket) = self.build(&credentials, HeaderMap::new())?;
-        let (bucket, keeps_versions) = (bucket.map(Arc::new), OnceCell::new());
+        let bucket = bucket.map(Arc::new);
+        let keeps_versions = OnceCell::new();
         Ok(Arc::new(Clients { credentials, reader, locking: Mutex::default(), bucket, keeps_versions }))
     }
 

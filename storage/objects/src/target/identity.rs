@@ -81,7 +81,8 @@ mod tests {
     /// Nothing is sent: these addresses exist only in the cloud.
     #[test]
     fn the_addresses_of_ecs_and_eks_are_taken_and_plain_http_elsewhere_is_not() {
-        let (task, key) = ("/v2/credentials/1", Aws::ContainerCredentialsRelativeUri);
+        let task = "/v2/credentials/1";
+        let key = Aws::ContainerCredentialsRelativeUri;
         assert_eq!(configured("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", task, key).unwrap().unwrap(), task);
         let agent = |address| {
             configured("AWS_CONTAINER_CREDENTIALS_FULL_URI", address, Aws::ContainerCredentialsFullUri)

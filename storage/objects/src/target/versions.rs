@@ -139,7 +139,8 @@ impl Bucket {
 
     /// Locks a version in compliance mode until then at least.
     pub(crate) async fn lock(&self, version: &ObjectVersion, until: OffsetDateTime) -> Result<(), Error> {
-        let (key, query) = (&version.key, [("retention", ""), ("versionId", &version.version_id)]);
+        let key = &version.key;
+        let query = [("retention", ""), ("versionId", &version.version_id)];
         let date = until.format(&Rfc3339).map_err(|error| Error::Target(error.to_string()))?;
         let body = format!(
             "<Retention xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\"><Mode>COMPLIANCE</Mode><RetainUntilDate>{date}</RetainUntilDate></Retention>"
@@ -164,7 +165,8 @@ impl Bucket {
         body: &str,
     ) -> Result<Answer, Error> {
         let pairs = query.iter().map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, QUERY)));
-        let (slash, query) = (if key.is_empty() { "" } else { "/" }, pairs.collect::<Vec<_>>().join("&"));
+        let slash = if key.is_empty() { "" } else { "/" };
+        let query = pairs.collect::<Vec<_>>().join("&");
         let address = format!("{}{slash}{}?{query}", self.address, utf8_percent_encode(key, PATH));
         for pause in BACKOFF {
             match self.attempt(&method, &address, body).await {

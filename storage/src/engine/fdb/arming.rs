@@ -92,7 +92,8 @@ mod tests {
     async fn readers_wait_for_watches_that_are_on_their_way() {
         let arming = Arming::new();
         arming.settled().await;
-        let (one, two) = (arming.begin(), arming.begin());
+        let one = arming.begin();
+        let two = arming.begin();
         let waiting = {
             let arming = arming.clone();
             tokio::spawn(async move { arming.settled().await })

@@ -62,7 +62,8 @@ mod tests {
 
     #[test]
     fn order_is_kept_and_spaces_do_not_meet() {
-        let (one, two) = (Space::new("aesp").unwrap(), Space::new("aesp2").unwrap());
+        let one = Space::new("aesp").unwrap();
+        let two = Space::new("aesp2").unwrap();
         assert!(one.key(b"a") < one.key(b"a\0") && one.key(b"a\0") < one.key(b"b"));
         assert!(one.key(&[u8::MAX; 600]) < two.key(b""));
     }

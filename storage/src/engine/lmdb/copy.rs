@@ -134,7 +134,10 @@ fn copy_chunk(environment: &Environment, from: &[u8], most_bytes: usize) -> Resu
     let last = journal.map(|journal| state::last_time(environment, &txn, &journal)).transpose();
     let time = SystemClock.now().max(last.map_err(explain)?.unwrap_or_default());
     let mut changes = record::Changes::with_capacity(most_bytes + most_bytes / 8);
-    let (mut rows, mut bytes, mut tenants, mut next) = (0, 0, Vec::new(), None);
+    let mut rows = 0;
+    let mut bytes = 0;
+    let mut tenants = Vec::new();
+    let mut next = None;
     let start = if from.is_empty() { Bound::Unbounded } else { Bound::Included(from) };
     for row in environment.rows.range(&txn, &(start, Bound::Unbounded)).map_err(explain)? {
         let (key, value) = row.map_err(explain)?;
@@ -158,7 +161,8 @@ fn keys_of(key: &[u8]) -> Option<TenantId> {
 
 fn inventory(environment: &Environment) -> Result<Inventory, Error> {
     let txn = environment.env.read_txn().map_err(explain)?;
-    let (mut out, mut hash) = (Inventory::default(), Sha256::new());
+    let mut out = Inventory::default();
+    let mut hash = Sha256::new();
     for row in environment.rows.iter(&txn).map_err(explain)? {
         let (key, value) = row.map_err(explain)?;
         for part in [key, value] {

@@ -240,7 +240,8 @@ mod tests {
 
     #[test]
     fn wherever_the_file_is_cut_it_is_damaged_or_has_every_row() {
-        let (folder, options) = (tempfile::tempdir().unwrap(), LmdbOptions::default());
+        let folder = tempfile::tempdir().unwrap();
+        let options = LmdbOptions::default();
         let opened = Environment::open(folder.path(), &options).unwrap();
         // Written again and again, so that the roots and the first leaves come to lie before the other leaves.
         for rows in [200_u32, 200, 1, 1, 1] {

@@ -170,7 +170,8 @@ impl Journal {
                     && last.version != record.version
                 {
                     part.more = true;
-                    (part.up_to, part.time) = (last.version, last.time()?);
+                    part.up_to = last.version;
+                    part.time = last.time()?;
                     break;
                 }
                 bytes += record.bytes.len();
@@ -213,7 +214,8 @@ impl Journal {
 fn read(place: &[u8], value: &[u8]) -> Result<JournalRecord, Error> {
     let (version, place) = place.split_first_chunk::<8>().ok_or_else(misplaced)?;
     let place = place.try_into().map_err(|_| misplaced())?;
-    let (version, place) = (u64::from_be_bytes(*version), u16::from_be_bytes(place));
+    let version = u64::from_be_bytes(*version);
+    let place = u16::from_be_bytes(place);
     Ok(JournalRecord { version, place, bytes: Bytes::copy_from_slice(value) })
 }
 

@@ -97,7 +97,8 @@ impl WatchState {
 impl Watcher {
     pub(super) fn start(environment: Arc<Environment>) -> Result<Self, Error> {
         let state = Arc::new(WatchState::default());
-        let (seen, shared) = (Arc::clone(&environment), Arc::clone(&state));
+        let seen = Arc::clone(&environment);
+        let shared = Arc::clone(&state);
         let thread = thread::Builder::new()
             .name("store-watcher".into())
             .spawn(move || watch_all(&seen, &shared))

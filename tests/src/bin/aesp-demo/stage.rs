@@ -50,7 +50,8 @@ impl Stage {
     pub(crate) async fn set(report: &mut Report) -> anyhow::Result<Self> {
         let begun = Instant::now();
         let site = Site::cluster(Vec::new()).await?;
-        let (host, owner) = (site.node("n1").await?, site.node("n2").await?);
+        let host = site.node("n1").await?;
+        let owner = site.node("n2").await?;
         let third = site.node("n3").await?;
         say(&format!("Host   three nodes on one store, in {}", site.folder().display()));
         for node in [&host, &owner, &third] {
@@ -113,7 +114,8 @@ impl Stage {
         let api_key = acme.account("acme-admin", &["tenant-admin", "reader"]).await?.api_key;
         let login = AuthenticateServiceAccountRequest { api_key };
         let login = self.host.administrator()?.authentication().authenticate_service_account(login).await?;
-        let (port, token) = (self.host.https().port(), login.into_inner().refresh_token);
+        let port = self.host.https().port();
+        let token = login.into_inner().refresh_token;
         Ok(format!("https://localhost:{port}/console/#/login?token={token}"))
     }
 

@@ -161,7 +161,8 @@ async fn killed(stage: &mut Stage) -> Shown {
 
 /// The agent calls on and on while the node that owns its session is killed.
 async fn node_killed(stage: &mut Stage) -> Shown {
-    let (session, enough) = (stage.session.clone(), CancellationToken::new());
+    let session = stage.session.clone();
+    let enough = CancellationToken::new();
     let (answered, mut count) = watch::channel(0_u32);
     let stop = enough.clone();
     let work = tokio::spawn(async move {

@@ -7,7 +7,8 @@ use futures::future::join_all;
 use super::*;
 
 async fn write_to(by: &Client, tenant: &Tenant, account: &str) -> Result<v1::Contact, Error> {
-    let (tenant_id, email) = (tenant.id().into(), format!("{account}@example.com"));
+    let tenant_id = tenant.id().into();
+    let email = format!("{account}@example.com");
     let request = v1::SetContactRequest { tenant_id, principal_id: account.into(), email };
     told(by.approval_links().set_contact(request).await)
 }
@@ -18,7 +19,9 @@ async fn approver(world: &World, name: &str) {
 }
 
 async fn make_owner(by: &Client, tenant: &Tenant, account: &str, owner: &str) {
-    let (tenant_id, principal_id, owner) = (tenant.id().into(), account.into(), owner.into());
+    let tenant_id = tenant.id().into();
+    let principal_id = account.into();
+    let owner = owner.into();
     let request = v1::UpdateServiceAccountRequest { tenant_id, principal_id, owner, expires_at_ms: None };
     ok(by.identity().update_service_account(request).await);
 }

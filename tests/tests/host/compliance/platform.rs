@@ -33,7 +33,8 @@ async fn each_check_of_the_platform_fails_and_passes_after_its_remedy() {
     operator.renews("certificate-age", &["pki renew"]).await;
     let mended = operator.mended;
 
-    let (folder, administrator) = (site.folder().display(), node.administrator().unwrap());
+    let folder = site.folder().display();
+    let administrator = node.administrator().unwrap();
     let log = until("there is a platform log", async || {
         let log = platform_log(&administrator).await?;
         ensure!(

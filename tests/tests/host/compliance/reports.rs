@@ -73,7 +73,8 @@ async fn an_auditor_s_bundle_holds_one_tenant_verifies_offline_and_shows_any_cha
     let world = World::new().await.unwrap();
     let globex = platform::create_tenant(&world.administrator, "globex").await.unwrap();
     let stranger = globex.account("canary", &["tenant-admin"]).await.unwrap();
-    let (other, operator) = (Operator::of(&world.host, "globex"), Operator::of(&world.host, "acme"));
+    let other = Operator::of(&world.host, "globex");
+    let operator = Operator::of(&world.host, "acme");
     other.write("own.toml", OWN);
     other.run("compliance framework add own.toml").await;
     other.run("compliance exception add admin-mfa --owner canary --reason canary --for 1d").await;
@@ -100,7 +101,8 @@ async fn an_auditor_s_bundle_holds_one_tenant_verifies_offline_and_shows_any_cha
     assert!(fails(verify(&"11".repeat(32))).await.contains("not signed by"));
     for file in fs::read_dir(world.host.folder().join("bundle")).unwrap() {
         let path = file.unwrap().path();
-        let (text, name) = (fs::read_to_string(&path).unwrap(), path.file_name().unwrap().to_str().unwrap());
+        let text = fs::read_to_string(&path).unwrap();
+        let name = path.file_name().unwrap().to_str().unwrap();
         for foreign in ["canary", "globex", globex.id(), &stranger.principal.principal_id] {
             assert!(!text.contains(foreign), "{foreign} is in {name}");
         }
@@ -121,7 +123,8 @@ async fn trestle_validates_the_oscal() {
         Err(error) => return peers::skip(&error.to_string()),
     };
     let world = World::new().await.unwrap();
-    let (operator, workspace) = (Operator::of(&world.host, "acme"), tempfile::tempdir().unwrap());
+    let operator = Operator::of(&world.host, "acme");
+    let workspace = tempfile::tempdir().unwrap();
     let run = async |arguments: &[&str]| {
         let output =
             Command::new(&trestle).args(arguments).current_dir(workspace.path()).output().await.unwrap();

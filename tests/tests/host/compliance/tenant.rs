@@ -95,8 +95,8 @@ async fn personal_data(world: &World, operator: &Operator<'_>) {
         operator.mends(id, &format!("privacy enable --preset {preset}")).await;
     }
     let mut contract = operator.run("tool show patients").await;
-    (contract["contract_version"], contract["compliance_tags"]) =
-        (json!("1.1.0"), json!(["data-purpose:care", "data-subject:/id"]));
+    contract["contract_version"] = json!("1.1.0");
+    contract["compliance_tags"] = json!(["data-purpose:care", "data-subject:/id"]);
     operator.write("patients.json", &contract.to_string());
     operator.fails("tool-purposes", "tool create").await;
     operator.run("tool create --file patients.json").await;
@@ -121,7 +121,8 @@ async fn each_check_of_a_tenant_fails_and_passes_after_its_remedy() {
     let operator = Operator::of(&world.host, "acme");
     let ann = world.acme.account("ann", &["tenant-admin", "emergency"]).await.unwrap();
     let bob = world.acme.account("bob", &["tenant-admin", "caller"]).await.unwrap();
-    let (ann, bob) = (operator.with_key(&ann.api_key), operator.with_key(&bob.api_key));
+    let ann = operator.with_key(&ann.api_key);
+    let bob = operator.with_key(&bob.api_key);
 
     operator.run("tenant config set emergency.second_person NOT_REQUIRED").await;
     let emergency =
@@ -212,7 +213,8 @@ async fn a_profile_sets_what_it_shows_and_then_weakening_it_needs_an_approval() 
     let operator = Operator::of(&world.host, "acme");
     let ann = world.acme.account("ann", &["tenant-admin"]).await.unwrap();
     let approver = world.acme.account("approver", &["approver"]).await.unwrap();
-    let (ann, approver) = (operator.with_key(&ann.api_key), operator.with_key(&approver.api_key));
+    let ann = operator.with_key(&ann.api_key);
+    let approver = operator.with_key(&approver.api_key);
     ann.run("audit retention set --standard-days 30").await;
 
     let shown = ann.run("compliance profile apply pci --dry-run").await;

@@ -73,7 +73,8 @@ impl Witness {
             if changes == book.changes {
                 book.reached = book.running.max(book.reached);
                 if book.running > book.most {
-                    let (running, most) = (book.running, book.most);
+                    let running = book.running;
+                    let most = book.most;
                     book.broken.push(format!("{running} ran of {most} after change {changes}"));
                 }
             }
@@ -95,7 +96,8 @@ impl Loaded {
     async fn new(held_ms: u64, flags: &[&str]) -> Self {
         let trio = Trio::new().await.unwrap();
         trio.offer(Contract::new("work").timeout_ms(10_000)).await.unwrap();
-        let (witness, origin) = (Witness::default(), Instant::now());
+        let witness = Witness::default();
+        let origin = Instant::now();
         let workers = trio.workers(|runtime| {
             let witness = witness.clone();
             runtime.tool("work", move |_, args: Value| {
@@ -126,7 +128,8 @@ impl Loaded {
         }
         for number in 0..CALLERS {
             let session = sessions[number % sessions.len()].clone();
-            let (witness, stop) = (loaded.witness.clone(), Arc::clone(&loaded.stop));
+            let witness = loaded.witness.clone();
+            let stop = Arc::clone(&loaded.stop);
             loaded.callers.spawn(async move {
                 while !stop.load(SeqCst) {
                     let sent_us = u64::try_from(origin.elapsed().as_micros()).unwrap();

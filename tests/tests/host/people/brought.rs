@@ -7,7 +7,8 @@ use data_encoding::BASE64URL_NOPAD;
 use super::*;
 
 async fn trusting() -> (World, OidcProvider) {
-    let (world, idp) = (World::new().await.unwrap(), OidcProvider::start().await.unwrap());
+    let world = World::new().await.unwrap();
+    let idp = OidcProvider::start().await.unwrap();
     trust(&world.administrator, &world.acme, &world.host, &idp).await.unwrap();
     (world, idp)
 }
@@ -115,7 +116,8 @@ async fn a_token_that_is_bound_to_a_certificate_buys_only_such_tokens() {
         return;
     }
     let (world, idp) = trusting().await;
-    let (own, other) = (world.host.issue("own").await.unwrap(), world.host.issue("other").await.unwrap());
+    let own = world.host.issue("own").await.unwrap();
+    let other = world.host.issue("other").await.unwrap();
     let over = |certificate: Option<&aesp_tests::Certificate>, credentials: Credentials| {
         let builder = Client::builder(world.host.tls(certificate).unwrap());
         builder.endpoint(world.host.endpoint()).credentials(credentials).build().unwrap()

@@ -77,7 +77,8 @@ async fn who_is_told_to_step_up_does_so_with_a_one_time_code() {
 async fn no_call_fails_while_the_signing_key_is_rotated() {
     let trio = Trio::new().await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
-    let (old, done) = (trio.session(0).await.unwrap(), AtomicBool::new(false));
+    let old = trio.session(0).await.unwrap();
+    let done = AtomicBool::new(false);
     // Tokens that one node has just signed, at another.
     let calls = async |from: usize, to: usize| {
         let mut authentication = trio.nodes[from].client(Credentials::Anonymous).unwrap().authentication();

@@ -28,7 +28,8 @@ async fn under_its_preset_a_users_id_token_and_access_token_are_one_user() {
     if !there() {
         return;
     }
-    let (world, idp) = (World::new().await.unwrap(), OidcProvider::start().await.unwrap());
+    let world = World::new().await.unwrap();
+    let idp = OidcProvider::start().await.unwrap();
     let cases = [
         (
             "entra",
@@ -63,8 +64,9 @@ async fn under_its_preset_a_users_id_token_and_access_token_are_one_user() {
     ];
     for (preset, name, mut id_token, access_token) in cases {
         add(&world, &idp.issuer(), &format!("--replace --client-id app --preset {preset}")).await;
-        (id_token["aud"], id_token["preferred_username"], id_token["email"]) =
-            (json!("app"), json!(name), json!(name));
+        id_token["aud"] = json!("app");
+        id_token["preferred_username"] = json!(name);
+        id_token["email"] = json!(name);
         let first = principal(&world, &idp, id_token).await;
         let second = principal(&world, &idp, access_token).await;
         assert_eq!((&first.principal_id, &first.name), (&second.principal_id, &second.name), "{preset}");
@@ -79,7 +81,8 @@ async fn public_issuers_need_a_condition_and_programs_are_service_accounts() {
     if !there() {
         return;
     }
-    let (world, idp) = (World::new().await.unwrap(), OidcProvider::start().await.unwrap());
+    let world = World::new().await.unwrap();
+    let idp = OidcProvider::start().await.unwrap();
     for (preset, expected) in [
         ("google", "--require hd="),
         ("github-actions", "--require repository_owner_id="),
@@ -137,7 +140,8 @@ async fn who_was_known_by_sub_stays_that_user_under_another_subject_claim() {
     if !there() {
         return;
     }
-    let (world, idp) = (World::new().await.unwrap(), OidcProvider::start().await.unwrap());
+    let world = World::new().await.unwrap();
+    let idp = OidcProvider::start().await.unwrap();
     let ann = json!({ "aud": "app", "sub": "pairwise", "oid": "e1", "preferred_username": "ann" });
     add(&world, &idp.issuer(), "--client-id app").await;
     let before = principal(&world, &idp, ann.clone()).await;
@@ -152,7 +156,8 @@ async fn a_refused_token_is_explained_and_its_cause_is_in_the_tenants_log() {
     if !there() {
         return;
     }
-    let (world, idp) = (World::new().await.unwrap(), OidcProvider::start().await.unwrap());
+    let world = World::new().await.unwrap();
+    let idp = OidcProvider::start().await.unwrap();
     add(&world, &idp.issuer(), "--client-id app --require hd=acme.example").await;
     let explain = async |token: &str| {
         let output = provider(&world, &["test", "idp", "--token", token]).output().await.unwrap();

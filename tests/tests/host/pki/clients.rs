@@ -54,7 +54,8 @@ impl Governed {
     }
 
     async fn holder(&self, name: &str, identity: &str, config: &str) -> Holder {
-        let (host, agent) = (&self.world.host, &self.world.agent.principal.principal_id);
+        let host = &self.world.host;
+        let agent = &self.world.agent.principal.principal_id;
         self.administer(&["runtime", "register", name, "--identity", identity, "--serves", "acme"]).await;
         self.administer(&["--tenant", "acme", "account", "bind-certificate", agent, "--identity", identity])
             .await;

@@ -19,7 +19,8 @@ impl Governed {
         let upn = format!("other_sans=1.3.6.1.4.1.311.20.2.3;UTF8:{name}@example.com");
         let issued = self.bao.run(&["write", "pki/issue/people", &upn, "ttl=1h"]).await.unwrap();
         let text = |field: &str| issued["data"][field].as_str().unwrap().to_owned();
-        let (certificate, key) = (self.folder(&format!("{name}.pem")), self.folder(&format!("{name}.key")));
+        let certificate = self.folder(&format!("{name}.pem"));
+        let key = self.folder(&format!("{name}.key"));
         fs::write(&certificate, text("certificate")).unwrap();
         fs::write(&key, text("private_key")).unwrap();
         Certificate {
@@ -41,8 +42,9 @@ async fn somebody_is_known_by_the_name_in_the_directory_until_a_responder_disown
     let responder = format!("ocsp_servers={}/v1/pki/ocsp", governed.bao.address());
     governed.bao.run(&["write", "pki/config/urls", &responder]).await.unwrap();
 
-    let (ada, eve, host) =
-        (governed.certify("ada").await, governed.certify("eve").await, &governed.world.host);
+    let ada = governed.certify("ada").await;
+    let eve = governed.certify("eve").await;
+    let host = &governed.world.host;
     refused(connects(host, &ada).await, &[ErrorCode::CertificateInvalid]);
     let agent = &governed.world.agent.principal.principal_id;
     governed

@@ -31,7 +31,8 @@ async fn who_has_no_right_to_a_certificate_gets_none_and_uses_up_nobodys_token()
     let Some(governed) = Governed::new(&[]).await else { return };
     let host = &governed.world.host;
     let token = |invitation: &serde_json::Value| invitation["join_token"].as_str().unwrap().to_owned();
-    let (own, other) = (governed.invite("git-1").await, governed.invite("git-2").await);
+    let own = governed.invite("git-1").await;
+    let other = governed.invite("git-2").await;
     let own = token(&own);
     let stranger = host.client(Credentials::Anonymous).unwrap();
 
@@ -86,7 +87,8 @@ async fn who_has_no_right_to_a_certificate_gets_none_and_uses_up_nobodys_token()
 #[tokio::test]
 async fn nobody_becomes_an_account_by_enrolling_a_runtime() {
     let Some(governed) = Governed::new(&[]).await else { return };
-    let (host, agent) = (&governed.world.host, &governed.world.agent.principal.principal_id);
+    let host = &governed.world.host;
+    let agent = &governed.world.agent.principal.principal_id;
     let stranger = host.client(Credentials::Anonymous).unwrap();
     let invitation = governed.invite("git-1").await;
     let token = invitation["join_token"].as_str().unwrap();

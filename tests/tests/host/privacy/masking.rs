@@ -207,7 +207,8 @@ async fn errors_questions_resources_binary_content_and_streams_are_covered() {
             }
         });
     let _worker = Worker::start(runtime).await.unwrap();
-    let (officer, session) = (Officer::of(&world.host, &world.acme).await, world.session().await.unwrap());
+    let officer = Officer::of(&world.host, &world.acme).await;
+    let session = world.session().await.unwrap();
     officer.run("privacy enable --preset hipaa").await;
 
     for tool in ["fails", "asks", "file:///a"] {
@@ -234,7 +235,8 @@ async fn errors_questions_resources_binary_content_and_streams_are_covered() {
         refused(call(&session, "content", json!({ "image": true })).await, &[ErrorCode::PolicyViolation]);
     assert!(binary.message().contains("BINARY"), "{binary}");
 
-    let (mut parts, mut texts) = (session.call_stream("tells", json!({})).await.unwrap(), Vec::new());
+    let mut parts = session.call_stream("tells", json!({})).await.unwrap();
+    let mut texts = Vec::new();
     while let Some(StreamPart::Chunk(chunk)) = parts.next().await.unwrap() {
         texts.push(chunk["text"].as_str().unwrap().to_owned());
     }
@@ -281,7 +283,8 @@ async fn a_model_finds_names_for_the_chosen_tools_and_without_it_their_calls_are
     world.acme.offer(Contract::new("notes")).await.unwrap();
     let runtime = world.runtime().unwrap().tool("echo", async |_, args| Ok(args));
     let _worker = Worker::start(runtime.tool("notes", async |_, args| Ok(args))).await.unwrap();
-    let (officer, session) = (Officer::of(&world.host, &world.acme).await, world.session().await.unwrap());
+    let officer = Officer::of(&world.host, &world.acme).await;
+    let session = world.session().await.unwrap();
     officer.write(
         "rules.json",
         r#"{"name_tools": ["notes"], "rules": [{"direction": "results", "action": "redact"}]}"#,

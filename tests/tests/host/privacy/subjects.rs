@@ -23,7 +23,8 @@ const MARKETING: [&str; 2] = ["data-purpose:marketing", "data-subject:/to"];
 #[tokio::test]
 async fn a_call_without_a_basis_is_refused_and_a_withdrawal_holds_on_every_node_when_it_returns() {
     let trio = Trio::new().await.unwrap();
-    let (shop, gate) = (Shop::open(&trio.acme, &MARKETING).await, Gate::new());
+    let shop = Shop::open(&trio.acme, &MARKETING).await;
+    let gate = Gate::new();
     let mut slow = Contract::new("slow");
     slow.0.tags = MARKETING.map(str::to_owned).into();
     trio.offer(slow).await.unwrap();
@@ -86,7 +87,8 @@ async fn a_subject_is_shown_everything_and_erased_and_the_log_still_verifies() {
     let trio = Trio::new().await.unwrap();
     let shop = Shop::open(&trio.acme, &MARKETING).await;
     let _workers = trio.workers(|runtime| shop.serve(runtime)).await.unwrap();
-    let (officer, session) = (Officer::of(&trio.nodes[0], &trio.acme).await, trio.session(1).await.unwrap());
+    let officer = Officer::of(&trio.nodes[0], &trio.acme).await;
+    let session = trio.session(1).await.unwrap();
     officer.run("privacy enable --preset gdpr").await;
     officer.run(r#"tenant config set audit.capture {"*":"CONTENT"}"#).await;
     for subject in ["ada", "charles"] {
@@ -179,7 +181,8 @@ async fn a_subject_is_shown_everything_and_erased_and_the_log_still_verifies() {
 async fn no_planted_value_is_in_the_store_logs_metrics_traces_or_sinks() {
     let received = Arc::<Mutex<Vec<u8>>>::default();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let (address, inside) = (listener.local_addr().unwrap(), Arc::clone(&received));
+    let address = listener.local_addr().unwrap();
+    let inside = Arc::clone(&received);
     let take = post(move |body: Bytes| {
         inside.lock().unwrap().extend(body);
         std::future::ready(())
@@ -217,7 +220,8 @@ async fn no_planted_value_is_in_the_store_logs_metrics_traces_or_sinks() {
         Err(aesp_sdk::ToolFailure::of_type(args["to"].as_str().unwrap_or_default(), args.to_string()))
     };
     let _worker = Worker::start(shop.serve(world.runtime().unwrap()).tool("visible", failure)).await.unwrap();
-    let (officer, session) = (Officer::of(&world.host, &world.acme).await, world.session().await.unwrap());
+    let officer = Officer::of(&world.host, &world.acme).await;
+    let session = world.session().await.unwrap();
     officer.run(r#"tenant config set audit.capture {"*":"CONTENT"}"#).await;
     officer.run("privacy consent give --subject ada@example.org --purpose marketing").await;
     officer.run("privacy request open export --subject ada@example.org").await;

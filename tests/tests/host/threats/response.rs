@@ -31,7 +31,8 @@ async fn a_playbook_contains_a_hijacked_agent_once_whichever_node_dies_and_its_i
     let _workers = trio.workers(serve).await.unwrap();
     let home = trio.home().await.unwrap();
     trio.nodes.swap(0, home);
-    let (session, beside) = (trio.session(1).await.unwrap(), trio.session(2).await.unwrap());
+    let session = trio.session(1).await.unwrap();
+    let beside = trio.session(2).await.unwrap();
     let acme = trio.acme.through(trio.nodes[1].administrator().unwrap());
     let (dying, living) = trio.nodes.split_at_mut(1);
     let officer = Officer::of(&living[0], &acme).await;
@@ -103,7 +104,8 @@ async fn each_action_holds_when_it_returns_and_ends_when_it_is_undone() {
     let world = World::new().await.unwrap();
     offer(&world.acme).await;
     let _worker = Worker::start(serve(world.runtime().unwrap())).await.unwrap();
-    let (officer, session) = (Officer::of(&world.host, &world.acme).await, world.session().await.unwrap());
+    let officer = Officer::of(&world.host, &world.acme).await;
+    let session = world.session().await.unwrap();
     let works = async || call(&session, "echo", json!({ "text": "kept" })).await;
     let undo = async |taken: Value| {
         officer.run(&format!("threat undo {}", taken["action_id"].as_str().unwrap())).await

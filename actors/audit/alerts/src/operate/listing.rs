@@ -134,7 +134,9 @@ where
     R: Row,
     R::Key: Copy,
 {
-    let (mut out, mut after, mut looked_at) = (Vec::new(), before, 0);
+    let mut out = Vec::new();
+    let mut after = before;
+    let mut looked_at = 0;
     loop {
         let scan = Scan { after: after.map(|key| encode(&key)), limit, reverse: true, ..Scan::default() };
         let page = tx.scan::<R>(tenant, scan).await?;

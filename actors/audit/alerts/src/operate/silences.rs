@@ -58,7 +58,8 @@ pub async fn acknowledge(
     }
     alert.acknowledged = Some(Acknowledged { by: said.by, at: said.at, note: said.note.clone() });
     if said.resolve {
-        (alert.ended, alert.ended_because) = (Some(said.at), BY_HAND.to_owned());
+        alert.ended = Some(said.at);
+        alert.ended_because = BY_HAND.to_owned();
     }
     tx.put(tenant, &id, &alert).await?;
     touch(tx, tenant, None).await?;

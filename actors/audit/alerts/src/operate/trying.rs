@@ -90,7 +90,8 @@ impl Alerts {
         (from, to): (Timestamp, Timestamp),
     ) -> Result<DryRun, Error> {
         let (rules, _) = compile(tenant, text)?;
-        let (mut play, mut run) = (Play::new(tenant, rules, from), DryRun::default());
+        let mut play = Play::new(tenant, rules, from);
+        let mut run = DryRun::default();
         let mut at = ReadFrom::About(from);
         let spans = self.inner.homes.store.run(move |tx| {
             Box::pin(aesp_audit::timeline::spans(
@@ -175,7 +176,8 @@ impl Alerts {
             if let Err(failure) = transport.deliver(&message).await {
                 return Ok(ReceiverTest { trouble: Some((failure.cause, failure.why)) });
             }
-            (alert.ended, alert.ended_because) = (Some(now), BY_HAND.to_owned());
+            alert.ended = Some(now);
+            alert.ended_because = BY_HAND.to_owned();
         }
         Ok(ReceiverTest { trouble: None })
     }

@@ -96,7 +96,8 @@ fn item(item: &DetectionItem) -> Result<Match, String> {
     let has = |modifier| item.field.has_modifier(modifier);
     let mut modifiers = item.field.modifiers.clone();
     modifiers.retain(|modifier| !matches!(modifier, Modifier::All | Modifier::Neq));
-    let (mut parts, mut regexes) = (Vec::new(), Vec::new());
+    let mut parts = Vec::new();
+    let mut regexes = Vec::new();
     for value in filled(&item.values, "a list of values is empty")? {
         match (&modifiers[..], value) {
             ([Modifier::Exists], SigmaValue::Bool(true)) => parts.push(found(String::new())),
@@ -140,7 +141,9 @@ fn expression(flags: &[Modifier], text: &str) -> Result<String, String> {
 
 /// Returns the regular expression of a value with wildcards.
 fn wildcards(modifiers: &[Modifier], value: &SigmaValue) -> Result<String, String> {
-    let (mut flags, mut start, mut end) = ("is", "^", "$");
+    let mut flags = "is";
+    let mut start = "^";
+    let mut end = "$";
     for modifier in modifiers {
         match modifier {
             Modifier::Cased => flags = "s",

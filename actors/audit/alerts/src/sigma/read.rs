@@ -29,7 +29,8 @@ pub(super) fn documents(yaml: &str) -> Result<(Vec<SigmaRule>, Vec<CorrelationRu
     if let Some(name) = marked(&yaml, '&').intersection(&marked(&yaml, '*')).next() {
         return Err(format!("the YAML alias `*{name}` is not supported: write its value out"));
     }
-    let (mut rules, mut correlations) = (Vec::new(), Vec::new());
+    let mut rules = Vec::new();
+    let mut correlations = Vec::new();
     for document in yaml_serde::Deserializer::from_str(&yaml) {
         let value = Value::deserialize(document).map_err(|error| format!("invalid YAML: {error}"))?;
         if value.is_null() {

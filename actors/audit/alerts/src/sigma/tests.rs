@@ -82,7 +82,8 @@ fn pysigma_agrees_on_what_the_rules_mean() {
     if !python.with_file_name("idna").exists() {
         return aesp_counterpart::skip("pySigma is not installed: run scripts/install-peers");
     }
-    let (events, file) = (events(), tempfile::NamedTempFile::new().unwrap());
+    let events = events();
+    let file = tempfile::NamedTempFile::new().unwrap();
     fs::write(&file, json!({ "yaml": EXAMPLES, "events": events }).to_string()).unwrap();
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/peers/sigma_oracle.py");
     let output = Command::new(python).arg(script).arg(file.path()).output().unwrap();

@@ -41,7 +41,8 @@ type Told = Vec<(i64, String, bool)>;
 fn play(rule: &Arc<Rule>, moves: &[Move]) -> Told {
     let mut ids = |_: Timestamp| AlertId::from_bytes([1; 16]);
     let mut out = Out::new(&mut ids);
-    let (mut now, mut rows) = (1_000, BTreeMap::<Key, String>::new());
+    let mut now = 1_000;
+    let mut rows = BTreeMap::<Key, String>::new();
     let mut tracker = Tracker::new(Arc::clone(rule), Timestamp(now));
     for one in moves {
         now += one.pause;
@@ -83,7 +84,9 @@ fn play(rule: &Arc<Rule>, moves: &[Move]) -> Told {
 fn model(moves: &[Move], holds: impl Fn(&[&Move]) -> bool) -> Told {
     let mut told = Vec::new();
     for group in 0..2 {
-        let (mut now, mut log, mut firing) = (1_000, Vec::<(i64, &Move)>::new(), false);
+        let mut now = 1_000;
+        let mut log = Vec::<(i64, &Move)>::new();
+        let mut firing = false;
         let mut look = |log: &[(i64, &Move)], t: i64| {
             let within: Vec<_> = log.iter().filter(|(at, _)| *at > t - WINDOW).map(|(_, one)| *one).collect();
             if holds(&within) != firing {

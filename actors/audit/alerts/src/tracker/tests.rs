@@ -34,7 +34,8 @@ type Told = Vec<(i64, String, bool)>;
 /// Plays events, each so long after the one before and so late, and lets time pass to the end.
 fn play(rule: &Arc<Rule>, events: &[(i64, i64, &'static str, u8)], tail: i64) -> Told {
     let mut tracker = Tracker::new(Arc::clone(rule), Timestamp(1_000));
-    let (mut now, mut told) = (1_000, Vec::new());
+    let mut now = 1_000;
+    let mut told = Vec::new();
     let mut next = 0_u128;
     let mut ids = |_: Timestamp| {
         next += 1;
@@ -83,14 +84,17 @@ impl Model {
         if naive.firing {
             naive.gone = if holds { None } else { naive.gone.or(Some(t)) };
             if naive.gone.is_some_and(|gone| t >= gone + self.keep) {
-                (naive.firing, naive.gone, naive.pending) = (false, None, None);
+                naive.firing = false;
+                naive.gone = None;
+                naive.pending = None;
                 return Some(false);
             }
             return None;
         }
         naive.pending = if holds { naive.pending.or(Some(t)) } else { None };
         if naive.pending.is_some_and(|since| t >= since + self.hold) {
-            (naive.firing, naive.pending) = (true, None);
+            naive.firing = true;
+            naive.pending = None;
             return Some(true);
         }
         None
@@ -98,7 +102,8 @@ impl Model {
 
     fn play(&self, events: &[(i64, i64, &'static str, u8)], tail: i64) -> Told {
         let mut groups = BTreeMap::<u8, Naive>::new();
-        let (mut now, mut told) = (1_000, Vec::new());
+        let mut now = 1_000;
+        let mut told = Vec::new();
         let pass = |groups: &mut BTreeMap<u8, Naive>, from: i64, to: i64, told: &mut Told| {
             for t in from + 1..=to {
                 for (group, naive) in groups.iter_mut() {

@@ -220,7 +220,8 @@ impl Email {
         credentials: Option<Credentials>,
     ) -> Result<AsyncSmtpConnection, SmtpError> {
         let MailServer { host, port, at_once } = &self.server;
-        let (name, wrapper) = (ClientId::Domain("aesp.invalid".to_owned()), at_once.then(|| tls.clone()));
+        let name = ClientId::Domain("aesp.invalid".to_owned());
+        let wrapper = at_once.then(|| tls.clone());
         let mut connection =
             AsyncSmtpConnection::connect_tokio1((host.as_str(), *port), None, &name, wrapper, None).await?;
         if !at_once {
@@ -237,7 +238,8 @@ impl Email {
 ///
 /// Source: RFC 5321 §3.3, RFC 6531 §3.4.
 async fn transfer(connection: &mut AsyncSmtpConnection, mail: &Mail) -> Result<Option<Failure>, SmtpError> {
-    let (envelope, content) = (mail.envelope(), mail.formatted());
+    let envelope = mail.envelope();
+    let content = mail.formatted();
     let mut parameters = Vec::new();
     if !envelope.to().iter().chain(envelope.from()).all(|address| address.to_string().is_ascii()) {
         parameters.push(MailParameter::SmtpUtfEight);

@@ -14,7 +14,8 @@ async fn alertmanager_takes_an_alert_and_its_end_and_tells_its_own_receivers() {
     else {
         return;
     };
-    let (world, (target, inside)) = (World::new().await, receiver().await);
+    let world = World::new().await;
+    let (target, inside) = receiver().await;
     let folder = world.folder.path();
     let text = format!(
         "route:\n  receiver: hook\n  group_by: [alertname, source_ip]\n  group_wait: 0s\n  group_interval: 1s\n\

@@ -18,7 +18,8 @@ fn rule(more: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nobody_is_told_of_what_is_silenced_until_the_silence_ends() {
-    let (world, (target, inside)) = (World::new().await, receiver().await);
+    let world = World::new().await;
+    let (target, inside) = receiver().await;
     let running =
         world.start(1, &config(vec![crate::webhook::webhook("a", &target, &world.secret("s"))])).await;
     world.apply(&running, &rule("")).await;
@@ -55,7 +56,8 @@ async fn nobody_is_told_of_what_is_silenced_until_the_silence_ends() {
 #[tokio::test(flavor = "multi_thread")]
 async fn whom_nobody_acknowledges_is_told_to_others_and_whom_somebody_does_is_not() {
     let world = World::new().await;
-    let ((first, inside), (second, outside)) = (receiver().await, receiver().await);
+    let (first, inside) = receiver().await;
+    let (second, outside) = receiver().await;
     let secret = world.secret("s");
     let hooks = vec![
         crate::webhook::webhook("first", &first, &secret),

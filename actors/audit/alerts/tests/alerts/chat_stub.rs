@@ -124,7 +124,8 @@ async fn a_large_group_fits_the_limits_and_is_resent_when_the_rate_limit_allows(
         stub.request(0).await;
         *stub.answer.lock().unwrap() = good;
         until("it is delivered", async || !world.deliveries(Outcome::Delivered).await.is_empty()).await;
-        let ((refused, _), (resent, message)) = (stub.request(0).await, stub.request(1).await);
+        let (refused, _) = stub.request(0).await;
+        let (resent, message) = stub.request(1).await;
         assert!(resent - refused >= Duration::from_secs(3));
         let lines = lines(kind, &message);
         assert_eq!(lines[lines.len() - 2], "and 52 more");

@@ -33,7 +33,8 @@ async fn each_new_owner_continues_a_correlation_and_the_last_records_it() {
         world.log(action, address, 1).await;
         running.look().await;
     }
-    let (listed, fired) = (world.alerts(Status::Firing).await, world.events("alert.fired").await);
+    let listed = world.alerts(Status::Firing).await;
+    let fired = world.events("alert.fired").await;
     assert_eq!((listed.len(), fired.len()), (2, 2), "{listed:?}");
     let alert = &listed.iter().find(|one| one.alert.rule == "forced").unwrap().alert;
     let fields = &fired.iter().find(|event| event.metadata["alertname"] == "forced").unwrap().metadata;

@@ -171,7 +171,8 @@ impl Running {
 /// Receivers that are told quickly, and told by default.
 pub(crate) fn config(receivers: Vec<Receiver>) -> Config {
     let quick = |mut receiver: Receiver| {
-        (receiver.group_wait_seconds, receiver.group_interval_seconds) = (0, 1);
+        receiver.group_wait_seconds = 0;
+        receiver.group_interval_seconds = 1;
         receiver.timeout_ms = 2_000;
         receiver
     };

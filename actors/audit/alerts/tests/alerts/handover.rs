@@ -12,7 +12,8 @@ const RULE: &str = "[[rules]]\nname = \"tries\"\ncount = 5\nwindow = \"1h\"\ngro
 /// Each event is counted once, whichever home counts it, and each alert has one key.
 #[tokio::test(flavor = "multi_thread")]
 async fn another_home_goes_on_without_losing_or_doubling_an_alert() {
-    let (world, (target, inside)) = (World::new().await, receiver().await);
+    let world = World::new().await;
+    let (target, inside) = receiver().await;
     let config = config(vec![crate::webhook::webhook("a", &target, &world.secret("s"))]);
     let mut running = world.start(1, &config).await;
     world.apply(&running, RULE).await;

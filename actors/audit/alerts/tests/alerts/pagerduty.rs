@@ -7,7 +7,8 @@ use crate::fixture::{TENANT, World, config, receiver, until};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn one_incident_is_triggered_acknowledged_and_resolved() {
-    let (world, (target, stub)) = (World::new().await, receiver().await);
+    let world = World::new().await;
+    let (target, stub) = receiver().await;
     stub.answer(202);
     let duty = Receiver {
         name: "duty".into(),

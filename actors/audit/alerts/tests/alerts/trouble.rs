@@ -8,7 +8,8 @@ const LONG: &str = "[[rules]]\nname = \"tries\"\ncount = 1\nwindow = \"1h\"\ngro
 #[tokio::test(flavor = "multi_thread")]
 async fn a_receiver_that_fails_delays_itself_alone_and_is_told_when_it_can_be() {
     let world = World::new().await;
-    let ((blocked, inside), (other, outside)) = (receiver().await, receiver().await);
+    let (blocked, inside) = receiver().await;
+    let (other, outside) = receiver().await;
     inside.answer(503);
     let secret = world.secret("s");
     let hooks =
@@ -29,7 +30,8 @@ async fn a_receiver_that_fails_delays_itself_alone_and_is_told_when_it_can_be() 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_a_receiver_does_not_understand_is_a_dead_letter_and_what_follows_goes_on() {
-    let (world, (target, inside)) = (World::new().await, receiver().await);
+    let world = World::new().await;
+    let (target, inside) = receiver().await;
     inside.answer(400);
     let running =
         world.start(1, &config(vec![crate::webhook::webhook("a", &target, &world.secret("s"))])).await;

@@ -18,7 +18,8 @@ pub(crate) const KNOCKS: &str = "[[rules]]\nname = \"tries\"\nseverity = \"high\
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_alert_and_its_end_are_told_signed_and_recorded() {
-    let (world, (target, inside)) = (World::new().await, receiver().await);
+    let world = World::new().await;
+    let (target, inside) = receiver().await;
     let running =
         world.start(1, &config(vec![webhook("soc", &target, &world.secret("canary-of-the-hook"))])).await;
     world.apply(&running, KNOCKS).await;
@@ -63,7 +64,8 @@ async fn an_alert_and_its_end_are_told_signed_and_recorded() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_receiver_is_tried_with_a_made_up_alert() {
-    let (world, (target, inside)) = (World::new().await, receiver().await);
+    let world = World::new().await;
+    let (target, inside) = receiver().await;
     let running = world.start(1, &config(vec![webhook("soc", &target, &world.secret("s"))])).await;
     let by = aesp_proto::PrincipalId::from_bytes([7; 16]);
     let told = running.alerts.try_receiver("soc", by).await.unwrap();

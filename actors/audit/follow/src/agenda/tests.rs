@@ -10,7 +10,8 @@ fn tenant(number: u8) -> TenantId {
 
 #[tokio::test(start_paused = true)]
 async fn news_during_a_step_gives_another_turn() {
-    let (mut agenda, now) = (Agenda::default(), Instant::now());
+    let mut agenda = Agenda::default();
+    let now = Instant::now();
     agenda.news(tenant(1), Timestamp(1), now);
     agenda.news(tenant(1), Timestamp(2), now);
     assert_eq!(agenda.next(now), Some(tenant(1)));
@@ -26,7 +27,8 @@ async fn news_during_a_step_gives_another_turn() {
 
 #[tokio::test(start_paused = true)]
 async fn who_has_more_waits_behind_the_others_and_who_fails_ever_longer() {
-    let (mut agenda, now) = (Agenda::default(), Instant::now());
+    let mut agenda = Agenda::default();
+    let now = Instant::now();
     agenda.news(tenant(1), Timestamp(1), now);
     agenda.news(tenant(2), Timestamp(1), now);
     assert_eq!(agenda.next(now), Some(tenant(1)));

@@ -48,7 +48,8 @@ pub async fn pack(
     let shelved = end(tx, tenant).await?;
     let batches = Range::prefix(&rows::batches(tenant)).limit(COMMITS).snapshot(true);
     let batches = tx.range_raw(batches).await?;
-    let (mut start, mut reads) = (rows::events(tenant), Vec::new());
+    let mut start = rows::events(tenant);
+    let mut reads = Vec::new();
     for batch in batches {
         let commit = rows::commit(&batch.0).ok_or(Error::Damaged("a batch has a bad key"))?;
         let stop = past_commit(rows::events(tenant), &commit);
@@ -58,8 +59,12 @@ pub async fn pack(
         start = stop;
     }
     let mut reads = stream::iter(reads).buffered(AT_ONCE).boxed();
-    let (mut events, mut kept, mut bytes, mut last) = (Vec::new(), Vec::new(), 0, None);
-    let (mut first_at, mut last_at) = (None::<Timestamp>, None::<Timestamp>);
+    let mut events = Vec::new();
+    let mut kept = Vec::new();
+    let mut bytes = 0;
+    let mut last = None;
+    let mut first_at = None::<Timestamp>;
+    let mut last_at = None::<Timestamp>;
     while let Some((batch, commit, leaves)) = reads.next().await {
         let leaves = leaves?;
         let mut times = Vec::with_capacity(leaves.len());

@@ -21,7 +21,8 @@ pub type Bundles = Vec<([u8; COMMIT_BYTES], Bundle)>;
 /// # Errors
 /// The store's.
 pub async fn bundles(tx: &Transaction, tenant: TenantId) -> Result<Bundles, StoreError> {
-    let (mut out, mut after) = (Bundles::new(), None);
+    let mut out = Bundles::new();
+    let mut after = None;
     loop {
         let scan = Scan { after: after.take(), limit: 1_000, ..Scan::default() };
         let page = tx.scan::<Bundle>(tenant, scan).await?;
@@ -46,7 +47,8 @@ pub(crate) async fn end(tx: &Transaction, tenant: TenantId) -> Result<Option<Com
 /// The store's; [`Error::ColdArchive`] or [`Error::ColdArchiveDamaged`] if what is on the shelf can't be had.
 pub(crate) async fn range(tx: &Transaction, tenant: TenantId, range: Range) -> Result<Vec<Row>, Error> {
     let (live, end) = join(blocks::range(tx, range.clone()), end(tx, tenant)).await;
-    let (live, end) = (live?, end?);
+    let live = live?;
+    let end = end?;
     let Some(old) = end.and_then(|end| on_shelf(&range, &end)) else { return Ok(live) };
     if range.reverse {
         let mut rows = live;
@@ -84,7 +86,8 @@ fn on_shelf(range: &Range, end: &Commit) -> Option<Range> {
 }
 
 async fn forwards(tx: &Transaction, tenant: TenantId, range: Range) -> Result<Vec<Row>, Error> {
-    let (mut rows, mut next) = (Vec::new(), place(&range.start));
+    let mut rows = Vec::new();
+    let mut next = place(&range.start);
     loop {
         let page = from(tx, tenant, &next, PAGE).await?;
         let full = page.len() == PAGE;

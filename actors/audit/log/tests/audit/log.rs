@@ -252,7 +252,8 @@ async fn a_full_queue_refuses_at_once() {
     let mut refused = 0;
     for number in 0..10 {
         let mut append = Box::pin({
-            let (recorder, event) = (recorder.clone(), world.event(tenant, &number.to_string()));
+            let recorder = recorder.clone();
+            let event = world.event(tenant, &number.to_string());
             async move { recorder.append(vec![event]).await }
         });
         match futures::poll!(&mut append) {
@@ -325,7 +326,8 @@ async fn queries_filter_page_and_seek() {
         recorder.append(vec![event]).await.unwrap();
     }
     let times = async |query: Query| {
-        let (mut query, mut out) = (query, Vec::new());
+        let mut query = query;
+        let mut out = Vec::new();
         loop {
             let page = aesp_audit::query(&world.store, &query).await.unwrap();
             out.extend(page.events.iter().map(|event| event.timestamp_ms / 10_000));
@@ -382,7 +384,8 @@ async fn time_never_goes_backwards_within_a_writer() {
 #[tokio::test]
 async fn a_restored_store_goes_on_in_a_new_origin_that_verifies_with_the_old() {
     let world = World::new();
-    let (tenant, gone) = (world.tenant().await, world.tenant().await);
+    let tenant = world.tenant().await;
+    let gone = world.tenant().await;
     let (recorder, duty) = world.recorder().await;
     recorder.append(vec![world.event(tenant, "before")]).await.unwrap();
     recorder.append(vec![world.event(gone, "before")]).await.unwrap();
@@ -449,7 +452,8 @@ async fn nothing_piles_up_while_the_store_stalls_for_a_minute() {
     let payload: Arc<[u8]> = Arc::from(*b"{}");
     let mut callers = tokio::task::JoinSet::new();
     for _ in 0..6_000 {
-        let (recorder, mut event) = (recorder.clone(), world.event(tenant, "during"));
+        let recorder = recorder.clone();
+        let mut event = world.event(tenant, "during");
         event.details.arguments = Some(bytes::Bytes::from_owner(Arc::clone(&payload)));
         callers.spawn(async move { recorder.append(vec![event]).await });
         tokio::time::sleep(Duration::from_millis(10)).await;
@@ -467,7 +471,8 @@ async fn nothing_piles_up_while_the_store_stalls_for_a_minute() {
 #[tokio::test]
 async fn an_export_that_broke_off_goes_on_as_the_same() {
     let world = World::new();
-    let (tenant, other) = (world.tenant().await, world.tenant().await);
+    let tenant = world.tenant().await;
+    let other = world.tenant().await;
     let (recorder, _duty) = world.recorder().await;
     for _ in 0..260 {
         recorder.append(vec![world.event(tenant, "a"), world.event(other, "a")]).await.unwrap();

@@ -24,7 +24,8 @@ struct World {
 
 impl World {
     async fn new(seed: u64) -> Self {
-        let (store, entropy) = (Store::for_tests(), Entropy::from_seed(seed));
+        let store = Store::for_tests();
+        let entropy = Entropy::from_seed(seed);
         let clock = Arc::new(ManualClock::new(Timestamp(1_700_000_000_000)));
         let options = Options { writers: 1, ..Options::default() };
         let started =

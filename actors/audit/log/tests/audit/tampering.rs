@@ -26,7 +26,8 @@ fn sample() -> &'static Sample {
 }
 
 async fn make(seed: u64) -> Sample {
-    let (store, entropy) = (Store::for_tests(), Entropy::from_seed(seed));
+    let store = Store::for_tests();
+    let entropy = Entropy::from_seed(seed);
     let clock = Arc::new(ManualClock::new(Timestamp(1_700_000_000_000)));
     let tenants = [TenantId::random(&entropy), TenantId::random(&entropy)];
     for tenant in tenants {

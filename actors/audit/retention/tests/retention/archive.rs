@@ -71,8 +71,9 @@ async fn what_was_moved_is_read_proven_searched_and_erased_as_before() {
     assert_eq!(moved(&world, &archive).await.unwrap(), Moved::default(), "nothing is old enough");
     world.clock.advance(DAY * 25);
     world.build().await;
-    let (before, log, events) =
-        (everything(&world).await, world.verified().await, world.events(Filter::default()).await);
+    let before = everything(&world).await;
+    let log = world.verified().await;
+    let events = world.events(Filter::default()).await;
     let in_store = rows(&world, Kind::AUDIT_EVENT).await;
 
     let first = moved(&world, &archive).await.unwrap();
@@ -99,7 +100,8 @@ async fn what_was_moved_is_read_proven_searched_and_erased_as_before() {
     assert!(world.verified().await.trusted);
 
     // Erased is erased, wherever it lies, and the sweep finds it there.
-    let (who, now) = (world.people[0], world.clock.now());
+    let who = world.people[0];
+    let now = world.clock.now();
     let erased =
         world.run(move |tx| Box::pin(async move { erase(tx, tenant, who, "asked", (BOSS, now)).await }));
     erased.await.unwrap();
@@ -155,7 +157,8 @@ async fn who_dies_between_the_object_and_the_rows_loses_nothing_and_two_do_not_m
     world.record(4).await;
     world.clock.advance(DAY * 60);
     // One packs and writes its object, and is gone before the rows are taken out.
-    let (tenant, now) = (world.tenant, world.clock.now());
+    let tenant = world.tenant;
+    let now = world.clock.now();
     let packed = world
         .run(move |tx| {
             Box::pin(async move { Ok(aesp_audit::cold::pack(tx, tenant, now, now).await?.unwrap()) })
@@ -182,7 +185,8 @@ async fn who_dies_between_the_object_and_the_rows_loses_nothing_and_two_do_not_m
 async fn a_block_of_which_only_a_part_is_old_is_split() {
     let world = World::new().await;
     let folder = tempfile::tempdir().unwrap();
-    let (archive, tenant) = (archive(folder.path()), world.tenant);
+    let archive = archive(folder.path());
+    let tenant = world.tenant;
     world.store.attach(Arc::new(cold_archive(&archive)));
     for _ in 0..2 {
         world.record(150).await;
@@ -190,7 +194,8 @@ async fn a_block_of_which_only_a_part_is_old_is_split() {
     }
     let query = Query { limit: 1_000, ..Query::new(tenant) };
     let first_page = async || aesp_audit::query(&world.store, &query).await.unwrap().events;
-    let (before, events) = (first_page().await, world.verified().await.events);
+    let before = first_page().await;
+    let events = world.verified().await.events;
     world
         .run(move |tx| {
             Box::pin(async move { Ok(aesp_audit::blocks::pack(tx, tenant, [u8::MAX; 16]).await?) })

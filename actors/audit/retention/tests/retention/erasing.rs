@@ -14,7 +14,9 @@ use crate::world::{BOSS, DAY, World, is_erased};
 const HOLD: HoldId = HoldId::from_bytes([7; 16]);
 
 async fn erased(world: &World, who: usize) -> Result<usize, Error> {
-    let (tenant, who, now) = (world.tenant, world.people[who], world.clock.now());
+    let tenant = world.tenant;
+    let who = world.people[who];
+    let now = world.clock.now();
     world
         .run(move |tx| {
             Box::pin(async move { Ok(erase(tx, tenant, who, "asked for it", (BOSS, now)).await?.keys.len()) })
@@ -78,7 +80,8 @@ async fn a_hold_beats_an_erasure_until_it_is_released() {
     assert!(matches!(erased(&world, 0).await, Err(Error::Held(hold)) if hold == HOLD));
     assert_eq!(erased(&world, 1).await.unwrap(), 1, "it holds nobody else");
     let release = |of_platform| {
-        let (tenant, at) = (world.tenant, world.clock.now());
+        let tenant = world.tenant;
+        let at = world.clock.now();
         world.run(move |tx| {
             let released = Released { at, by: BOSS, reason: "over".into() };
             Box::pin(async move { release_hold(tx, tenant, HOLD, released, of_platform).await })
@@ -135,12 +138,14 @@ async fn the_duty_destroys_what_is_due_and_nothing_that_is_held() {
     // The second day's calls are due, but a hold covers one who made some of them.
     world.hold(HOLD, HoldScope { principal: Some(world.people[1]), ..HoldScope::default() }).await.unwrap();
     world.clock.advance(DAY * 3);
-    let (tenant, now) = (world.tenant, world.clock.now());
+    let tenant = world.tenant;
+    let now = world.clock.now();
     let look = world.run(move |tx| Box::pin(async move { due(tx, tenant, &Limits::default(), now).await }));
     let (waits, held) = look.await.unwrap();
     assert!(waits.is_empty() && held.contains(&HOLD));
     duty.wake();
-    let (tenant, at) = (world.tenant, world.clock.now());
+    let tenant = world.tenant;
+    let at = world.clock.now();
     let released = world.run(move |tx| {
         let released = Released { at, by: BOSS, reason: "over".into() };
         Box::pin(async move { release_hold(tx, tenant, HOLD, released, false).await })
@@ -159,7 +164,8 @@ async fn without_rules_everything_is_kept_unless_the_platform_says_otherwise() {
     let world = World::new().await;
     world.record(1).await;
     world.clock.advance(DAY * 4_000);
-    let (tenant, now) = (world.tenant, world.clock.now());
+    let tenant = world.tenant;
+    let now = world.clock.now();
     let look =
         |limits: Limits| world.run(move |tx| Box::pin(async move { due(tx, tenant, &limits, now).await }));
     assert!(look(Limits::default()).await.unwrap().0.is_empty());

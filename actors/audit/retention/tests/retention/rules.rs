@@ -18,7 +18,8 @@ async fn new_events_follow_new_rules_at_once_and_old_classes_the_days_of_now() {
     world.record(1).await;
     // The class is gone from the rules and comes back with another length.
     assert_eq!(world.set(vec![rule("calls", 20)], None).await.unwrap(), 3);
-    let (tenant, now) = (world.tenant, world.clock.now());
+    let tenant = world.tenant;
+    let now = world.clock.now();
     let found = world
         .run(move |tx| {
             Box::pin(async move {
@@ -34,7 +35,8 @@ async fn new_events_follow_new_rules_at_once_and_old_classes_the_days_of_now() {
     let seen: Vec<_> = partitions
         .iter()
         .map(|one| {
-            let (period, until) = (one.partition.period, one.until.unwrap());
+            let period = one.partition.period;
+            let until = one.until.unwrap();
             (one.class.as_str(), period.days, days(until.0 - period.end().0))
         })
         .collect();
@@ -71,7 +73,8 @@ async fn rules_that_can_not_be_are_refused() {
     limits.check().unwrap_err();
     let limits = Limits { default_days: 365, ..limits };
     limits.check().unwrap();
-    let (tenant, now) = (world.tenant, world.clock.now());
+    let tenant = world.tenant;
+    let now = world.clock.now();
     let set = |days: u32, expected: u64| {
         world.run(move |tx| {
             let new = NewPolicy { rules: vec![rule("calls", days)], standard_days: None };

@@ -87,7 +87,8 @@ impl World {
     }
 
     pub(crate) async fn set(&self, rules: Vec<NewRule>, standard_days: Option<u32>) -> Result<u64, Error> {
-        let (tenant, now) = (self.tenant, self.clock.now());
+        let tenant = self.tenant;
+        let now = self.clock.now();
         let new = NewPolicy { rules, standard_days };
         self.run(move |tx| {
             let new = new.clone();
@@ -99,7 +100,8 @@ impl World {
     }
 
     pub(crate) async fn hold(&self, id: HoldId, scope: HoldScope) -> Result<Hold, Error> {
-        let (tenant, at) = (self.tenant, self.clock.now());
+        let tenant = self.tenant;
+        let at = self.clock.now();
         self.run(move |tx| {
             let new = NewHold { scope, reason: "case 7".into(), at, by: BOSS, of_platform: false };
             Box::pin(async move { place_hold(tx, tenant, id, new).await })
@@ -109,7 +111,8 @@ impl World {
 
     /// Goes through the log until nothing is asked for; returns how many events were found.
     pub(crate) async fn sweep(&self) -> u64 {
-        let (tenant, mut found) = (self.tenant, 0);
+        let tenant = self.tenant;
+        let mut found = 0;
         let now = self.clock.now();
         while let Progress::More(more) =
             self.run(move |tx| Box::pin(async move { sweep(tx, tenant, now).await })).await.unwrap()

@@ -122,7 +122,8 @@ async fn clocks_that_step_hide_no_event() {
             for (start, end, newest_first) in
                 [(10, 50, false), (10, 50, true), (35, 45, false), (8_000, 9_010, true)]
             {
-                let (start, end) = (minute(start), minute(end));
+                let start = minute(start);
+                let end = minute(end);
                 let query = Query { filter: filter.clone(), newest_first, limit: 40, ..world.query() };
                 let mut expected = world.in_log(&query).await;
                 expected.retain(|event| (start.0..end.0).contains(&event.timestamp_ms));

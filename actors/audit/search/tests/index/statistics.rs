@@ -35,7 +35,8 @@ fn counted(events: &[AuditEvent], by: &[GroupBy]) -> BTreeMap<String, Tally> {
 }
 
 async fn asked(world: &World, question: &Question) -> BTreeMap<String, Tally> {
-    let (mut question, mut out) = (question.clone(), BTreeMap::<String, Tally>::new());
+    let mut question = question.clone();
+    let mut out = BTreeMap::<String, Tally>::new();
     loop {
         let answer = world.index.statistics(&question).await.unwrap();
         for line in answer.groups {
@@ -74,7 +75,8 @@ async fn counts_are_those_of_the_log_with_any_index() {
         for filter in world.filters() {
             for by in groups {
                 for (start, end) in times {
-                    let (start, end) = (start.map(Timestamp), end.map(Timestamp));
+                    let start = start.map(Timestamp);
+                    let end = end.map(Timestamp);
                     let query = Query { start, end, filter: filter.clone(), limit: 1_000, ..world.query() };
                     let question = Question {
                         tenant: world.tenant,

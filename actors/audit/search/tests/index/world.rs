@@ -102,7 +102,8 @@ impl World {
 
     /// Returns all events that the log itself says fit.
     pub(crate) async fn in_log(&self, query: &Query) -> Vec<AuditEvent> {
-        let (mut query, mut out) = (query.clone(), Vec::new());
+        let mut query = query.clone();
+        let mut out = Vec::new();
         loop {
             let page = aesp_audit::query(&self.store, &query).await.unwrap();
             out.extend(page.events);
@@ -115,7 +116,8 @@ impl World {
 
     /// Returns all events that a search finds, page by page.
     pub(crate) async fn found(&self, query: &Query) -> Vec<AuditEvent> {
-        let (mut query, mut out) = (query.clone(), Vec::new());
+        let mut query = query.clone();
+        let mut out = Vec::new();
         loop {
             let page = self.index.search(&query).await.unwrap().page;
             assert!(page.events.len() <= query.page_events());

@@ -345,7 +345,9 @@ fn a_sink_that_fails_is_left_alone_and_its_return_is_told() {
 fn a_sink_that_refuses_everything_does_not_empty_the_log_into_dead_letters() {
     let now = Instant::now();
     let (mut state, mut effects) = with_events(8, now);
-    let (mut dead, mut at, mut next) = (0, now, 9);
+    let mut dead = 0;
+    let mut at = now;
+    let mut next = 9;
     let own = fence(tenant(1), 1);
     // For ten minutes it says of everything that it is bad.
     while at < now + 600 * SECOND {

@@ -101,7 +101,8 @@ impl Transport for ObjectFiles {
         let files = self.open().await?;
         let mut receipt = Receipt::default();
         for run in parcels.chunk_by(|a, b| a.tenant == b.tenant) {
-            let (first, last) = (&run[0], &run[run.len() - 1]);
+            let first = &run[0];
+            let last = &run[run.len() - 1];
             let written = async {
                 let content =
                     compressed(run).map_err(|error| Failure::new(Cause::Content, error.to_string()))?;

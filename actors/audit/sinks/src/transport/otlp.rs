@@ -101,7 +101,8 @@ impl Transport for Otlp {
         match answer.partial_success {
             // The specification forbids sending it again, and the answer does not say which are missing: all become dead letters.
             Some(partial) if partial.rejected_log_records > 0 => {
-                let (rejected, sent) = (partial.rejected_log_records, parcels.len());
+                let rejected = partial.rejected_log_records;
+                let sent = parcels.len();
                 let why = cut(format!(
                     "{rejected} of {sent} records in its batch were rejected: {}",
                     partial.error_message

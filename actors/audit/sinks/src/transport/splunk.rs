@@ -61,7 +61,11 @@ struct Acknowledged {
 impl Splunk {
     pub(super) fn new(config: &Config, means: Means) -> Result<Self, String> {
         let hex = HEXLOWER.encode(&means.entropy.bytes());
-        let (a, b, c, d, e) = (&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]);
+        let a = &hex[..8];
+        let b = &hex[8..12];
+        let c = &hex[12..16];
+        let d = &hex[16..20];
+        let e = &hex[20..];
         let channel = HeaderValue::from_str(&format!("{a}-{b}-{c}-{d}-{e}"));
         let channel = channel.map_err(|error| error.to_string())?;
         Ok(Self {

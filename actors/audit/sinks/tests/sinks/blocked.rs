@@ -26,7 +26,8 @@ async fn good() -> Raw {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sink_that_is_blocked_delays_itself_alone_and_holds_little() {
     let world = World::new().await;
-    let (open, blocked) = (good().await, Raw::start(Vec::new(), Deed::Hang).await);
+    let open = good().await;
+    let blocked = Raw::start(Vec::new(), Deed::Hang).await;
     let mut stuck = hook(&world, "stuck", &blocked);
     stuck.batch_events = 10;
     let running = world.start(&[stuck, hook(&world, "open", &open)], &[TENANT]).await;
@@ -45,7 +46,8 @@ async fn a_sink_that_is_blocked_delays_itself_alone_and_holds_little() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn lag_is_measured_and_put_on_record() {
-    let (mut world, registry) = (World::new().await, prometheus::Registry::new());
+    let mut world = World::new().await;
+    let registry = prometheus::Registry::new();
     world.metrics = Metrics::register(&registry).unwrap();
     // An event that has waited for two minutes.
     let clock = Arc::new(ManualClock::new(Timestamp(SystemClock.now().0 - 120_000)));
@@ -75,7 +77,8 @@ async fn lag_is_measured_and_put_on_record() {
 #[tokio::test(flavor = "multi_thread")]
 async fn filters_let_through_what_they_name() {
     let world = World::new().await;
-    let (grave, one) = (good().await, good().await);
+    let grave = good().await;
+    let one = good().await;
     let other = world.tenant().await;
     let mut severe = hook(&world, "severe", &grave);
     severe.min_severity = Severity::Medium;

@@ -187,7 +187,8 @@ async fn a_tenants_own_keys_add_no_fields_to_the_mapping() {
     let _running = world.start(&[stub.config(&world)], &[TENANT]).await;
     until("both are there", async || stub.has(&sent)).await;
     let documents = &stub.inside.lock().unwrap().documents;
-    let (external, own) = (&documents[&sent[0]], &documents[&sent[1]]);
+    let external = &documents[&sent[0]];
+    let own = &documents[&sent[1]];
     assert_eq!(
         (external.get("metadata"), &external["external_metadata"]),
         (None, &json!(["a=b", "order.7=2026-01-01"]))

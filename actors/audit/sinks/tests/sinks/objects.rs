@@ -50,7 +50,8 @@ async fn each_tenants_events_lie_in_files_of_its_own_in_their_order() {
     let mut config = sink(Kind::Objects, format!("file://{}", folder.display()));
     config.batch_events = 10;
     let running = world.start(&[config], &[TENANT, other]).await;
-    let (first, second) = (world.grow(&running, TENANT, 25).await, world.grow(&running, other, 15).await);
+    let first = world.grow(&running, TENANT, 25).await;
+    let second = world.grow(&running, other, 15).await;
     until("all are written", async || running.sinks.own_report("soc").unwrap().taken == 40).await;
     assert_eq!(ids(&folder.join(TENANT.to_string())), first);
     assert_eq!(ids(&folder.join(other.to_string())), second);
@@ -136,8 +137,8 @@ async fn anchor(world: &World, Config { target, user, secret, .. }: Config) -> S
     );
     sealer.await.unwrap().advance(TENANT, world.shards.fence(TENANT.as_bytes()).unwrap()).await.unwrap();
     let anchor = Anchor { target, user, secret, object_lock_days: 3, ..Anchor::default() };
-    let (witnessing, closing) =
-        (Witnessing::new(Vec::new(), 0, Some(anchor), wiring), CancellationToken::new());
+    let witnessing = Witnessing::new(Vec::new(), 0, Some(anchor), wiring);
+    let closing = CancellationToken::new();
     witnessing.start(&Jobs::standalone(closing.clone()).await.unwrap());
     until("it is anchored", async || witnessing.known().await.unwrap().1.is_some()).await;
     closing.cancel();

@@ -46,7 +46,8 @@ async fn a_partial_success_is_never_sent_again() {
     // More than are ever put aside in a row without a pause.
     let sent = world.log(TENANT, &["tool.a"; 30]).await;
     let mut config = sink(Kind::Otlp, format!("http://127.0.0.1:{}/otel", raw.port));
-    (config.batch_events, config.batch_ms) = (30, 1_000);
+    config.batch_events = 30;
+    config.batch_ms = 1_000;
     let running = world.start(&[config], &[TENANT]).await;
     until("they are put aside", async || running.sinks.own_report("soc").unwrap().refused == 30).await;
     world.grow(&running, TENANT, 1).await;

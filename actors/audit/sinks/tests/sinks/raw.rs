@@ -62,7 +62,8 @@ impl Raw {
         let port = listener.local_addr().unwrap().port();
         let deeds = Arc::new(Mutex::new((VecDeque::from(deeds), last)));
         let asked = Arc::<Mutex<Vec<Asked>>>::default();
-        let (next, seen) = (Arc::clone(&deeds), Arc::clone(&asked));
+        let next = Arc::clone(&deeds);
+        let seen = Arc::clone(&asked);
         let serving = tokio::spawn(async move {
             loop {
                 let (stream, _) = listener.accept().await.unwrap();

@@ -77,7 +77,9 @@ impl Rsyslog {
     async fn start(&self) -> Process {
         let file = |name: &str| self.pki.path(name).display().to_string();
         let folder = self.folder.display();
-        let (ca, certificate, key) = (file("ca.crt"), file("srv.crt"), file("srv.key"));
+        let ca = file("ca.crt");
+        let certificate = file("srv.crt");
+        let key = file("srv.key");
         let field = |name: &str, property: &str| {
             format!(r#" property(outname="{name}" name="{property}" format="jsonf")"#)
         };
@@ -173,7 +175,8 @@ async fn without_a_certificate_or_with_another_authority_nothing_is_sent() {
     until("it listens", async || tokio::net::TcpStream::connect(("127.0.0.1", rsyslog.port)).await.is_ok())
         .await;
     let mut config = rsyslog.config();
-    (config.certificate, config.certificate_key) = (None, None);
+    config.certificate = None;
+    config.certificate_key = None;
     let running = world.start(&[config], &[TENANT]).await;
     world.grow(&running, TENANT, 3).await;
     until_cause(&running, "unreachable").await;
@@ -209,7 +212,8 @@ async fn a_receiver_that_is_restarted_again_and_again_loses_nothing() {
 /// A receiver that reads only so much of its first connection and then drops it, and everything of the others.
 async fn forgetful(pki: &Pki, first: usize) -> (u16, Arc<Mutex<Vec<u8>>>) {
     let pem = |name: &str| fs::read(pki.path(name)).unwrap();
-    let (chain, key) = (pem("srv.crt"), pem("srv.key"));
+    let chain = pem("srv.crt");
+    let key = pem("srv.key");
     let chain: Vec<_> = CertificateDer::pem_slice_iter(&chain).collect::<Result<_, _>>().unwrap();
     let config = ServerConfig::builder_with_protocol_versions(&[&rustls::version::TLS13])
         .with_no_client_auth()

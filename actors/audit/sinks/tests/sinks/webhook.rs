@@ -27,7 +27,8 @@ pub(crate) fn all_ids(raw: &Raw) -> Vec<String> {
 }
 
 fn is_signed(asked: &Asked, secret: &str) -> bool {
-    let (id, at) = (asked.header("webhook-id").unwrap(), asked.header("webhook-timestamp").unwrap());
+    let id = asked.header("webhook-id").unwrap();
+    let at = asked.header("webhook-timestamp").unwrap();
     assert!((seconds() - at.parse::<i64>().unwrap()).abs() < 60, "{at}");
     let mut context = hmac::Context::with_key(&hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes()));
     context.update(format!("{id}.{at}.").as_bytes());

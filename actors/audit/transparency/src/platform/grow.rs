@@ -66,7 +66,8 @@ impl Grower {
     /// # Errors
     /// [`Error::Damaged`] if what is stored is not what was signed; [`Error::Key`]; the store's.
     pub async fn step(&self, fence: Fence) -> Result<Growth, Error> {
-        let (now, options) = (self.clock.now(), self.options);
+        let now = self.clock.now();
+        let options = self.options;
         let new_log = HEXLOWER.encode(&self.entropy.bytes());
         self.store
             .run(move |tx| {
@@ -150,7 +151,8 @@ async fn grow(
     let note = LogKeys::note(tx, &head).await?;
     let quorate = size_of(Cosigned::of(tx, log_epoch).await?.quorate.as_ref());
     if quorate != state.quorate || state.size == 0 {
-        (state.quorate, state.quorate_since) = (quorate, now);
+        state.quorate = quorate;
+        state.quorate_since = now;
     }
     state = State { size: head.size, signed_at: now, behind: more, checkpoint: note, ..state };
     tx.put(PLATFORM, &log_epoch, &state).await?;

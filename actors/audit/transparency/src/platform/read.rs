@@ -84,7 +84,8 @@ impl Read {
         if state.size == 0 {
             return Err(Error::Empty);
         }
-        let (tree, origin) = (Tree::of_heads(log_epoch), rows::origin(&state.log_id));
+        let tree = Tree::of_heads(log_epoch);
+        let origin = rows::origin(&state.log_id);
         let sealed = Sealed::open(tx, tree, &origin, state.checkpoint.clone()).await?;
         Ok(Self { log_epoch, cosigned: Cosigned::of(tx, log_epoch).await?, state, sealed })
     }
@@ -198,7 +199,8 @@ impl PlatformLog {
 
 async fn status(tx: &Transaction) -> Result<Status, Error> {
     let read = Read::newest(tx).await?;
-    let (note, quorate_since) = (read.newest_note().to_owned(), read.quorate_since());
+    let note = read.newest_note().to_owned();
+    let quorate_since = read.quorate_since();
     let Read { state, cosigned, sealed, .. } = read;
     Ok(Status {
         head: sealed.head,

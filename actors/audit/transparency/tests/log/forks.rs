@@ -80,7 +80,8 @@ async fn run(seed: u64, steps: Vec<Step>) {
     }
     let mut fences = [world.take(1, tenant).await; 3];
     let mut running: Vec<Vec<tokio::task::JoinHandle<()>>> = (0..3).map(|_| Vec::new()).collect();
-    let (seen, mut incarnation) = (Seen::default(), 1);
+    let seen = Seen::default();
+    let mut incarnation = 1;
     for step in steps {
         match step {
             Step::Record(events) => world.record(tenant, events.into()).await,
@@ -89,8 +90,10 @@ async fn run(seed: u64, steps: Vec<Step>) {
                 fences[usize::from(node)] = world.take(incarnation, tenant).await;
             }
             Step::Seal(node) => {
-                let (sealer, fence) = (Arc::clone(&sealers[usize::from(node)]), fences[usize::from(node)]);
-                let (world, seen) = (Arc::clone(&world), Arc::clone(&seen));
+                let sealer = Arc::clone(&sealers[usize::from(node)]);
+                let fence = fences[usize::from(node)];
+                let world = Arc::clone(&world);
+                let seen = Arc::clone(&seen);
                 running[usize::from(node)].push(tokio::spawn(async move {
                     // A fence that is over is refused; only what is signed counts here.
                     drop(sealer.advance(tenant, fence).await);

@@ -84,7 +84,8 @@ async fn rotate(world: &World) -> Result<LogKey, aesp_transparency::Error> {
 async fn a_key_of_the_store_hands_over_to_the_key_provider_and_each_version_to_the_next() {
     let (world, holder) = world().await;
     let tenant = world.tenant().await;
-    let (sealer, fence) = (world.sealer(Options::default()).await, world.take(1, tenant).await);
+    let sealer = world.sealer(Options::default()).await;
+    let fence = world.take(1, tenant).await;
     let mut signing = world.log_keys().await[0].public.0;
     for _ in 0..3 {
         // A new version signs nothing before the hand-over.
@@ -105,7 +106,8 @@ async fn a_key_provider_that_refuses_or_signs_wrongly_only_delays_the_seal() {
     let (world, holder) = world().await;
     let public = holder.new_version();
     let tenant = world.tenant().await;
-    let (sealer, fence) = (world.sealer(Options::default()).await, world.take(1, tenant).await);
+    let sealer = world.sealer(Options::default()).await;
+    let fence = world.take(1, tenant).await;
     assert_eq!(world.log_keys().await[0].public.0, public);
     holder.new_version();
     for answer in [Err(Error::KeyProviderDenied("no".into())), Ok(vec![7; 64])] {

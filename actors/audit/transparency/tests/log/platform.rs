@@ -127,7 +127,8 @@ async fn a_log_that_grows_all_the_time_waits_for_its_witnesses_no_longer_than_on
     let pair = Ed25519KeyPair::from_seed_unchecked(&[7; 32]).unwrap();
     let witness = Cosigner::new("w", pair.public_key().as_ref().try_into().unwrap()).unwrap();
     let (first, fence) = second().await;
-    let (store, note) = (&world.store, log(&world).status().await.unwrap().note);
+    let store = &world.store;
+    let note = log(&world).status().await.unwrap().note;
     let line = witness.cosign(&Checkpoint::glance(&note).unwrap().text(), 5, &pair);
     let cosigned =
         store.run_borrowing(|tx| Box::pin(platform::cosign(tx, fence, &note, &line, &|_: &str| true)));
@@ -240,7 +241,8 @@ async fn run(seed: u64, steps: Vec<Step>) {
     }));
     let mut fences = [world.take(1, TenantId::PLATFORM).await; 3];
     let mut running: Vec<Vec<tokio::task::JoinHandle<()>>> = (0..3).map(|_| Vec::new()).collect();
-    let (seen, mut incarnation) = (Seen::default(), 1);
+    let seen = Seen::default();
+    let mut incarnation = 1;
     for step in steps {
         match step {
             Step::Seal(tenant, events) => {
@@ -258,8 +260,10 @@ async fn run(seed: u64, steps: Vec<Step>) {
                 fences[usize::from(node)] = world.take(incarnation, TenantId::PLATFORM).await;
             }
             Step::Grow(node) => {
-                let (fence, store) = (fences[usize::from(node)], store.clone());
-                let (world, seen) = (Arc::clone(&world), Arc::clone(&seen));
+                let fence = fences[usize::from(node)];
+                let store = store.clone();
+                let world = Arc::clone(&world);
+                let seen = Arc::clone(&seen);
                 running[usize::from(node)].push(tokio::spawn(async move {
                     // A fence that is over is refused; only what is signed counts here.
                     drop(grower(&world, &store).step(fence).await);

@@ -24,7 +24,8 @@ const EVENTS: usize = 60;
 async fn sealed(seed: u64) -> Sealed {
     let world = World::new(seed).await;
     let tenant = world.tenant().await;
-    let (sealer, fence) = (world.sealer(Options::default()).await, world.take(1, tenant).await);
+    let sealer = world.sealer(Options::default()).await;
+    let fence = world.take(1, tenant).await;
     let began = world.clock.now();
     for _ in 0..20 {
         world.record(tenant, 3).await;
@@ -176,7 +177,8 @@ async fn a_clock_that_was_ahead_hides_nothing_of_a_range() {
 
 #[tokio::test]
 async fn parts_that_overlap_are_compared() {
-    let (one, other) = (sealed(7).await, sealed(7).await);
+    let one = sealed(7).await;
+    let other = sealed(7).await;
     // The same log for ten minutes, and then two.
     other.world.clock.advance(Duration::from_secs(1));
     for log in [&one, &other] {

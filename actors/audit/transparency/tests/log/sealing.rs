@@ -23,7 +23,8 @@ const SMALL: Options = Options {
 /// Seals a log of several tiles in many steps and checks every proof that it gives.
 async fn every_event_is_proven(world: &World) {
     let tenant = world.tenant().await;
-    let (sealer, fence) = (world.sealer(SMALL).await, world.take(1, tenant).await);
+    let sealer = world.sealer(SMALL).await;
+    let fence = world.take(1, tenant).await;
     for (round, events) in [1, 3, 40, 200, 7, 1, 90, 260].into_iter().enumerate() {
         world.record(tenant, events).await;
         if round != 2 {
@@ -31,7 +32,8 @@ async fn every_event_is_proven(world: &World) {
         }
     }
     let leaves = world.leaves(tenant).await;
-    let (size, log) = (leaves.len() as u64, world.log(tenant));
+    let size = leaves.len() as u64;
+    let log = world.log(tenant);
     let head = world.head(tenant).await.unwrap();
     assert_eq!((head.size, head.root), (size, Tree::new(leaves.clone()).root()));
     assert!(world.checkpoints_are_right(tenant).await > 10);
@@ -100,7 +102,8 @@ async fn every_event_is_proven_on_lmdb() {
 async fn what_does_not_exist_has_no_proof() {
     let world = World::new(3).await;
     let tenant = world.tenant().await;
-    let (sealer, fence) = (world.sealer(SMALL).await, world.take(1, tenant).await);
+    let sealer = world.sealer(SMALL).await;
+    let fence = world.take(1, tenant).await;
     let log = world.log(tenant);
     assert!(matches!(log.checkpoint().await, Err(Error::Empty)));
     assert!(matches!(log.inclusion(Entry::Leaf(0), 0).await, Err(Error::Empty)));
@@ -128,7 +131,8 @@ async fn what_does_not_exist_has_no_proof() {
 async fn a_log_is_sealed_once_a_second_while_there_is_something_to_seal() {
     let world = World::new(4).await;
     let tenant = world.tenant().await;
-    let (sealer, fence) = (world.sealer(SMALL).await, world.take(1, tenant).await);
+    let sealer = world.sealer(SMALL).await;
+    let fence = world.take(1, tenant).await;
     world.record(tenant, 3).await;
     assert_eq!(sealer.advance(tenant, fence).await.unwrap(), Advance::AtEnd);
     let first = world.log(tenant).checkpoint().await.unwrap();
@@ -154,7 +158,8 @@ async fn of_each_minute_the_last_checkpoint_is_kept() {
     let world = World::new(5).await;
     let tenant = world.tenant().await;
     let options = Options { keep_each: Duration::from_secs(60), ..SMALL };
-    let (sealer, fence) = (world.sealer(options).await, world.take(1, tenant).await);
+    let sealer = world.sealer(options).await;
+    let fence = world.take(1, tenant).await;
     for _ in 0..10 {
         world.record(tenant, 1).await;
         world.seal(&sealer, tenant, fence).await;
@@ -169,7 +174,8 @@ async fn of_each_minute_the_last_checkpoint_is_kept() {
 async fn a_key_that_follows_another_is_trusted_through_the_first() {
     let world = World::new(6).await;
     let tenant = world.tenant().await;
-    let (sealer, fence) = (world.sealer(SMALL).await, world.take(1, tenant).await);
+    let sealer = world.sealer(SMALL).await;
+    let fence = world.take(1, tenant).await;
     for _ in 0..3 {
         world.record(tenant, 4).await;
         world.seal(&sealer, tenant, fence).await;
@@ -193,7 +199,8 @@ async fn a_key_that_follows_another_is_trusted_through_the_first() {
 async fn two_exports_of_one_log_fit_together_and_of_a_changed_one_do_not() {
     let world = World::new(7).await;
     let tenant = world.tenant().await;
-    let (sealer, fence) = (world.sealer(SMALL).await, world.take(1, tenant).await);
+    let sealer = world.sealer(SMALL).await;
+    let fence = world.take(1, tenant).await;
     world.record(tenant, 30).await;
     world.seal(&sealer, tenant, fence).await;
     let early = world.verify(&world.export(tenant).await).await.unwrap();
@@ -212,7 +219,8 @@ async fn two_exports_of_one_log_fit_together_and_of_a_changed_one_do_not() {
     let same = other.tenant().await;
     assert_eq!(same, tenant);
     other.clock.advance(Duration::from_secs(10));
-    let (sealer, fence) = (other.sealer(SMALL).await, other.take(1, tenant).await);
+    let sealer = other.sealer(SMALL).await;
+    let fence = other.take(1, tenant).await;
     other.record(tenant, 70).await;
     other.seal(&sealer, tenant, fence).await;
     let forged = other.export(tenant).await;
@@ -224,14 +232,16 @@ async fn two_exports_of_one_log_fit_together_and_of_a_changed_one_do_not() {
 async fn a_restored_store_begins_another_log_that_names_the_old_ones_end() {
     let world = World::new(8).await;
     let tenant = world.tenant().await;
-    let (sealer, fence) = (world.sealer(SMALL).await, world.take(1, tenant).await);
+    let sealer = world.sealer(SMALL).await;
+    let fence = world.take(1, tenant).await;
     world.record(tenant, 20).await;
     world.seal(&sealer, tenant, fence).await;
     let old = world.head(tenant).await.unwrap();
     // What was not sealed when the store was saved is sealed under the old origin all the same.
     world.record(tenant, 3).await;
     let log_epoch = world.store.run(|tx| Box::pin(async move { tx.raise_log_epoch(2).await })).await.unwrap();
-    let (clock, origin) = (Arc::clone(&world.clock), Origin { log_epoch, told: Vec::new() });
+    let clock = Arc::clone(&world.clock);
+    let origin = Origin { log_epoch, told: Vec::new() };
     open_origins(&world.store, clock, &world.entropy, &origin).await.unwrap();
     world.clock.advance(Duration::from_secs(2));
     world.seal(&sealer, tenant, fence).await;
@@ -255,7 +265,8 @@ async fn packed_events_are_proven_and_exported_as_before() {
     let world = World::new(9).await;
     let tenant = world.tenant().await;
     let sealer = world.sealer(Options { events: 700, packs: true, ..SMALL }).await;
-    let (fence, mut leaves) = (world.take(1, tenant).await, Vec::new());
+    let fence = world.take(1, tenant).await;
+    let mut leaves = Vec::new();
     for events in [1, 900, 30, 1_500] {
         world.record(tenant, events).await;
         leaves = world.leaves(tenant).await;
@@ -264,7 +275,8 @@ async fn packed_events_are_proven_and_exported_as_before() {
     }
     let rows = world.rows(tenant, aesp_storage::Kind::AUDIT_EVENT).await;
     assert!(rows.len() < leaves.len() / 3, "{} rows", rows.len());
-    let (size, root) = (leaves.len() as u64, Tree::new(leaves).root());
+    let size = leaves.len() as u64;
+    let root = Tree::new(leaves).root();
     for index in (0..size).step_by(97) {
         let proof = world.log(tenant).inclusion(Entry::Leaf(index), 0).await.unwrap();
         assert_eq!(root_of_path(leaf_hash(&proof.leaf), index, size, &proof.path), Some(root));

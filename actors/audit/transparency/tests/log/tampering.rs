@@ -22,7 +22,8 @@ struct Sealed {
 async fn sealed(seed: u64) -> Sealed {
     let world = World::new(seed).await;
     let tenant = world.tenant().await;
-    let (sealer, fence) = (world.sealer(Options::default()).await, world.take(1, tenant).await);
+    let sealer = world.sealer(Options::default()).await;
+    let fence = world.take(1, tenant).await;
     for _ in 0..10 {
         world.record(tenant, 30).await;
         world.seal(&sealer, tenant, fence).await;
@@ -49,7 +50,8 @@ impl Sealed {
 #[tokio::test]
 async fn a_changed_event_is_named() {
     let sealed = sealed(1).await;
-    let (world, log) = (&sealed.world, sealed.world.log(sealed.tenant));
+    let world = &sealed.world;
+    let log = sealed.world.log(sealed.tenant);
     let (key, mut leaf) = world.rows(sealed.tenant, Kind::AUDIT_EVENT).await.swap_remove(123);
     let last = leaf.len() - 1;
     leaf[last] ^= 1;
@@ -114,7 +116,8 @@ async fn what_is_changed_before_it_is_sealed_is_not_sealed() {
 #[tokio::test]
 async fn a_changed_tile_is_found_before_anything_is_signed_over_it() {
     let sealed = sealed(2).await;
-    let (world, log) = (&sealed.world, sealed.world.log(sealed.tenant));
+    let world = &sealed.world;
+    let log = sealed.world.log(sealed.tenant);
     let before = log.checkpoint().await.unwrap();
     let tiles = world.rows(sealed.tenant, Kind::LOG_TILE).await;
     // The partial tile of level 0: 44 hashes.
@@ -141,7 +144,8 @@ async fn a_changed_tile_is_found_before_anything_is_signed_over_it() {
 #[tokio::test]
 async fn a_checkpoint_that_no_log_key_signed_is_not_built_on() {
     let sealed = sealed(3).await;
-    let (world, log) = (&sealed.world, sealed.world.log(sealed.tenant));
+    let world = &sealed.world;
+    let log = sealed.world.log(sealed.tenant);
     let (key, state) = world.rows(sealed.tenant, Kind::LOG_STATE).await.remove(0);
     let text = String::from_utf8(state.clone()).unwrap();
     let forged = text.replace("\\n300\\n", "\\n299\\n");

@@ -127,7 +127,8 @@ impl World {
     pub(crate) async fn export_of(&self, tenant: TenantId, range: Option<TimeRange>) -> Vec<u8> {
         let seals = self.store.run(|tx| Box::pin(LogKeys::seals(tx))).await.unwrap().unwrap();
         let export = Export::open(&self.store, self.clock.as_ref(), tenant).await.unwrap();
-        let (mut export, mut out) = (export.with_seals(&seals).unwrap(), Vec::new());
+        let mut export = export.with_seals(&seals).unwrap();
+        let mut out = Vec::new();
         if let Some(range) = range {
             export = export.of_section(self.log(tenant).section(range).await.unwrap());
         }
@@ -159,7 +160,8 @@ impl World {
     /// Does what somebody does who can write to the store.
     pub(crate) async fn overwrite(&self, key: Vec<u8>, value: Option<Vec<u8>>) {
         let write = self.store.run(move |tx| {
-            let (key, value) = (key.clone(), value.clone());
+            let key = key.clone();
+            let value = value.clone();
             Box::pin(async move {
                 match value {
                     Some(value) => tx.set_raw(&key, &value),

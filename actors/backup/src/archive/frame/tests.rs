@@ -63,7 +63,8 @@ const FIRST: &str = "4145535042414b0a0001020000000300000005000263310000000722636
 
 #[tokio::test]
 async fn what_the_first_release_wrote_opens() {
-    let (cluster, key) = (ClusterId("c1".into()), key(7).await);
+    let cluster = ClusterId("c1".into());
+    let key = key(7).await;
     let object = HEXLOWER.decode(FIRST.as_bytes()).unwrap();
     let place = place(&cluster, "a/b");
     let found = header(place, &object).unwrap();
@@ -74,7 +75,8 @@ async fn what_the_first_release_wrote_opens() {
 
 #[tokio::test]
 async fn an_object_opens_only_where_it_belongs() {
-    let (cluster, key_7) = (ClusterId("c1".into()), key(7).await);
+    let cluster = ClusterId("c1".into());
+    let key_7 = key(7).await;
     let there = place(&cluster, "a/b");
     let object = encode(there, (3, &key_7), &1, b"body").unwrap();
     let open = |place: FrameContext<'_>, key: &Arc<BackupKey>, object: &[u8]| {

@@ -17,7 +17,8 @@ pub(super) struct Census {
 
 impl Census {
     pub(super) async fn of(store: &Store) -> Result<Self, Error> {
-        let (mut census, mut next) = (Self::default(), Some(Vec::new()));
+        let mut census = Self::default();
+        let mut next = Some(Vec::new());
         while let Some(start) = next {
             (census, next) = store.run(move |tx| Box::pin(census.with_page(tx, start.clone()))).await?;
         }

@@ -116,7 +116,8 @@ mod tests {
         let secret = LateSecret::new(Secrets::new(Vec::new()), Some(SecretRef::File(source.path().into())));
         let credentials = Credentials::referenced(secret).unwrap();
         let path = credentials.path();
-        let (one, two) = (r#"{"accounts":{"a@h":{"secret":"the first"}}}"#, r#"{"accounts":{}}"#);
+        let one = r#"{"accounts":{"a@h":{"secret":"the first"}}}"#;
+        let two = r#"{"accounts":{}}"#;
         for (written, read) in [(one, one), (r#""canary""#, one), (two, two)] {
             fs::write(source.path(), written).unwrap();
             tokio::time::sleep(Duration::from_secs(130)).await;

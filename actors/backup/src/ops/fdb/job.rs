@@ -114,9 +114,12 @@ impl BackupJob {
 
     /// Begins a backup, and returns how it does.
     async fn begin(&self) -> Result<Status, Error> {
-        let (place, section) = (&self.live.place, &self.live.watched.section);
-        let (url, tag) = (place.begin_at(self.leader.wiring.clock.now()), place.tag());
-        let (every, keys) = (section.snapshot().as_secs().to_string(), place.keys());
+        let place = &self.live.place;
+        let section = &self.live.watched.section;
+        let url = place.begin_at(self.leader.wiring.clock.now());
+        let tag = place.tag();
+        let every = section.snapshot().as_secs().to_string();
+        let keys = place.keys();
         let begun = place.tools.backup([
             OsStr::new("start"),
             OsStr::new("-C"),
@@ -194,7 +197,8 @@ impl BackupJob {
     }
 
     async fn modify(&self, what: &str, value: &str) -> Result<(), Error> {
-        let (place, tag) = (&self.live.place, self.live.place.tag());
+        let place = &self.live.place;
+        let tag = self.live.place.tag();
         let arguments: [&OsStr; 7] = [
             "modify".as_ref(),
             "-C".as_ref(),
@@ -209,7 +213,8 @@ impl BackupJob {
 
     /// Removes what is not needed to go back for as long as is wanted.
     async fn expire(&self, container: &Container) -> Result<(), Error> {
-        let (place, days) = (&self.live.place, self.live.watched.section.keep_days.to_string());
+        let place = &self.live.place;
+        let days = self.live.watched.section.keep_days.to_string();
         let arguments: [&OsStr; 7] = [
             "expire".as_ref(),
             "-C".as_ref(),
@@ -229,7 +234,8 @@ impl BackupJob {
 
     /// Writes down which version the cluster is at.
     async fn mark(&self) -> Result<(), Error> {
-        let (clock, section) = (&self.leader.wiring.clock, &self.live.watched.section);
+        let clock = &self.leader.wiring.clock;
+        let section = &self.live.watched.section;
         let version = self.live.version().await?;
         // After the read version was given out: whatever is in it was committed before now.
         let now = clock.now();
@@ -243,9 +249,11 @@ impl BackupJob {
     async fn drills(self) -> Error {
         let ready = || self.live.watched.seen.borrow().restorable_to.is_some();
         let make = || {
-            let (live, wiring) = (Arc::clone(&self.live), self.leader.wiring.clone());
+            let live = Arc::clone(&self.live);
+            let wiring = self.leader.wiring.clone();
             async move {
-                let (clock, provider) = (Arc::clone(&wiring.clock), Arc::clone(&live.provider));
+                let clock = Arc::clone(&wiring.clock);
+                let provider = Arc::clone(&live.provider);
                 drill(&live.settings, provider, clock, &wiring.entropy, &mut |_| {}).await
             }
             .boxed()

@@ -109,7 +109,8 @@ impl FdbLive {
     /// # Errors
     /// [`Error::NoBackup`], or those of FoundationDB's programs.
     pub async fn verify(&self, named: &str, now: Timestamp) -> Result<Verified, Error> {
-        let (place, none) = (&self.place, || Error::NoBackup(self.place.target.clone()));
+        let place = &self.place;
+        let none = || Error::NoBackup(self.place.target.clone());
         let name = named.split('/').next().unwrap_or_default();
         let mut found = place.containers().await?.into_iter();
         let container =

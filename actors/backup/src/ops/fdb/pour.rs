@@ -50,7 +50,8 @@ pub(super) async fn pour(
     }
     if to.prefix != place.prefix {
         // Without the zero behind them: so both ends of a range begin with it.
-        let (old, new) = (argument(place.prefix.as_bytes()), argument(to.prefix.as_bytes()));
+        let old = argument(place.prefix.as_bytes());
+        let new = argument(to.prefix.as_bytes());
         start.extend(["--remove-prefix", &old, "--add-prefix", &new].map(OsString::from));
     }
     let poured = tokio::select! {
@@ -71,7 +72,8 @@ pub(super) async fn abort(place: &FdbLocation, to: &Destination) {
 }
 
 fn arguments(verb: &str, to: &Destination) -> Vec<OsString> {
-    let (cluster, tag) = (to.cluster_file.clone().into_os_string(), format!("aesp-{}", to.prefix));
+    let cluster = to.cluster_file.clone().into_os_string();
+    let tag = format!("aesp-{}", to.prefix);
     vec![verb.into(), "--dest-cluster-file".into(), cluster, "-t".into(), tag.into()]
 }
 
@@ -107,7 +109,8 @@ impl Seen {
             }
             error.clone_into(&mut self.error);
             if progress != self.progress {
-                (self.progress, self.since) = (progress.to_owned(), now);
+                self.progress = progress.to_owned();
+                self.since = now;
             }
         }
         let stalled = now.duration_since(self.since) >= STALLED_AFTER;

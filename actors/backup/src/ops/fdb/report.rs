@@ -77,7 +77,8 @@ impl Status {
 impl Described {
     /// Returns the versions that can be restored, the first and the last.
     pub(super) fn range(&self) -> Option<(u64, u64)> {
-        let (from, to) = (self.min_restorable_point?, self.max_restorable_point?);
+        let from = self.min_restorable_point?;
+        let to = self.max_restorable_point?;
         self.restorable.then_some((from.version, to.version))
     }
 }

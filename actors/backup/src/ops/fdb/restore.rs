@@ -110,7 +110,8 @@ async fn make(
     let count = settings.backup.as_ref().map_or(0, |section| section.fdb.agents).max(LEAST_AGENTS);
     let _agents = Agents::start(&place.tools, &to.cluster_file, count)?;
     let (point, ends) = find(place, fdb, at, to, (provider, clock, entropy)).await?;
-    let (mut shredded, mut unread_after) = (Shredded::default(), None);
+    let mut shredded = Shredded::default();
+    let mut unread_after = None;
     for end in ends {
         // A store of its own, so that none of its keys is remembered.
         let later = open(fdb, to, Arc::clone(provider), clock, entropy).await?;
@@ -127,7 +128,8 @@ async fn make(
     }
     load(place, &point, scope, to, opened).await?;
 
-    let ((container, version), Opened { engine, store }) = (point, opened);
+    let (container, version) = point;
+    let Opened { engine, store } = opened;
     let destroyed = shredded.remove_from(store).await?;
     let cluster = store.run(|tx| Box::pin(aesp_cluster::stored_id(tx))).await?.unwrap_or_default();
     let time = times::load(store).await?.time_of(version).unwrap_or(Timestamp(0));
@@ -170,7 +172,8 @@ pub async fn drill(
     entropy: &Entropy,
     told: &mut (dyn FnMut(Step) + Send),
 ) -> Drilled {
-    let (at, started) = (clock.now(), Instant::now());
+    let at = clock.now();
+    let started = Instant::now();
     let mut reached = Reached::default();
     let outcome = attempt(settings, provider, clock, entropy, told).await.map(|outcome| {
         reached = Reached { end: Some(at.since(outcome.time)), version: outcome.version };

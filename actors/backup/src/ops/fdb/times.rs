@@ -74,7 +74,8 @@ pub(super) async fn mark(tx: &Transaction, mark: Mark, oldest: Timestamp) -> Res
     let mut slot: Slot = tx.get(TenantId::PLATFORM, &name).await?.unwrap_or_default();
     slot.marks.push(mark);
     tx.put(TenantId::PLATFORM, &name, &slot).await?;
-    let (first, end) = (key(NAME), key(&self::name(oldest)));
+    let first = key(NAME);
+    let end = key(&self::name(oldest));
     if first < end { tx.clear_range_raw(&first, &end) } else { Ok(()) }
 }
 
@@ -94,7 +95,8 @@ fn key(name: &str) -> Vec<u8> {
 /// The store's.
 pub(super) async fn load(store: &Store) -> Result<Times, Error> {
     const PAGE: usize = 500;
-    let (mut marks, mut after) = (Vec::new(), None);
+    let mut marks = Vec::new();
+    let mut after = None;
     loop {
         let scan = Scan { prefix: NAME.into(), after: after.take(), limit: PAGE, reverse: false };
         let scan = &scan;

@@ -22,7 +22,8 @@ async fn always_panics(runs: Count) -> Result<(), JobError> {
 
 #[tokio::test(start_paused = true)]
 async fn failures_and_lag_show_until_a_run_succeeds() {
-    let (jobs, runs) = (jobs().await, Count::default());
+    let jobs = jobs().await;
+    let runs = Count::default();
     jobs.every(EVERY_SECOND, Arc::clone(&runs), |runs| async move {
         if runs.fetch_add(1, Ordering::SeqCst) < 4 { Err("no store") } else { Ok(()) }
     });
@@ -45,7 +46,8 @@ async fn failures_and_lag_show_until_a_run_succeeds() {
 
 #[tokio::test(start_paused = true)]
 async fn a_job_that_keeps_crashing_escalates_unless_it_is_optional() {
-    let (jobs, runs) = (jobs().await, Count::default());
+    let jobs = jobs().await;
+    let runs = Count::default();
     jobs.every(Schedule::new("optional", SECOND).optional(), Arc::clone(&runs), always_panics);
     assert!(timeout(SECOND * 100, jobs.supervisor.escalated()).await.is_err());
     let runs = runs.load(Ordering::SeqCst);
@@ -58,7 +60,8 @@ async fn a_job_that_keeps_crashing_escalates_unless_it_is_optional() {
 
 #[tokio::test(start_paused = true)]
 async fn a_worker_keeps_its_state_across_periods_and_starts_again_after_a_panic() {
-    let (jobs, starts) = (jobs().await, Count::default());
+    let jobs = jobs().await;
+    let starts = Count::default();
     jobs.worker(EVERY_SECOND, Arc::clone(&starts), |starts| async move {
         let earlier = starts.fetch_add(1, Ordering::SeqCst);
         sleep(SECOND * 10).await;
@@ -90,8 +93,10 @@ impl TenantJob for Poisoned {
 
 #[tokio::test(start_paused = true)]
 async fn a_panic_for_one_tenant_stops_neither_the_others_nor_the_node() {
-    let (jobs, runs) = (jobs().await, Count::default());
-    let (counted, ownership) = (Arc::clone(&runs), Ownership::all(Incarnation(1), &[Epoch(1); 256]));
+    let jobs = jobs().await;
+    let runs = Count::default();
+    let counted = Arc::clone(&runs);
+    let ownership = Ownership::all(Incarnation(1), &[Epoch(1); 256]);
     jobs.per_tenant(EVERY_SECOND, &ownership, move || Poisoned(Arc::clone(&counted)));
     assert!(timeout(SECOND * 39 / 2, jobs.supervisor.escalated()).await.is_err());
     assert_eq!((runs.load(Ordering::SeqCst), jobs.status()[0].failures), (40, 20));

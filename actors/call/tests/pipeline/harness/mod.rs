@@ -94,7 +94,8 @@ impl Pipeline {
         clock: Arc<dyn Clock>,
         options: aesp_audit::Options,
     ) -> Self {
-        let (entropy, now) = (Entropy::from_system(), clock.now());
+        let entropy = Entropy::from_system();
+        let now = clock.now();
         store.initialise().await.unwrap();
         let token = {
             let entropy = entropy.clone();
@@ -138,7 +139,8 @@ impl Pipeline {
         // Nothing is swept while a test counts.
         let options = aesp_session::Options { sweep_every: Duration::from_secs(3600), ..Default::default() };
         let sessions = Sessions::start(context, options).await.unwrap();
-        let (late, ahead) = (Arc::new(Late::default()), Arc::new(AtomicU64::new(0)));
+        let late = Arc::new(Late::default());
+        let ahead = Arc::new(AtomicU64::new(0));
         let runtimes = Runtimes::start(Wiring {
             directory: Arc::new(Everything(views.clone(), Arc::clone(&ahead))),
             admission: Arc::new(Everybody),
@@ -340,14 +342,16 @@ impl Pipeline {
 
     /// Returns what is known of a call.
     pub(crate) async fn status(&self, invocation: &str) -> InvocationStatus {
-        let (kind, outcome) = (aesp_proto::v1::EventType::DataAccess, aesp_proto::v1::Outcome::Success);
+        let kind = aesp_proto::v1::EventType::DataAccess;
+        let outcome = aesp_proto::v1::Outcome::Success;
         let mut read = aesp_audit::Event::new(&Entropy::from_seed(1), TENANT, kind, "tool.outcome", outcome);
         self.calls.outcome(&self.reader, self.session, invocation, &mut read).await.unwrap().status()
     }
 
     /// Puts a policy in force.
     pub(crate) async fn enforce(&self, text: &'static str) {
-        let (author, now) = (self.agent, self.clock.now());
+        let author = self.agent;
+        let now = self.clock.now();
         let enforced = self.store.run(move |tx| {
             Box::pin(async move {
                 let id = aesp_proto::TokenId::from_bytes([7; 16]);
@@ -386,7 +390,8 @@ impl Pipeline {
 async fn populate(tx: &Transaction, entropy: &Entropy, now: Timestamp) -> Result<aesp_identity::Principal> {
     aesp_tenant::create_platform(tx, now).await?;
     aesp_identity::ensure_signing_key(tx, entropy, now).await?;
-    let (name, display_name) = ("acme".into(), String::new());
+    let name = "acme".into();
+    let display_name = String::new();
     let quotas = aesp_tenant::Quotas::default();
     let new = NewTenant { id: TENANT, name, display_name, quotas, metadata: BTreeMap::new() };
     aesp_tenant::create(tx, new, now).await?;
@@ -484,7 +489,8 @@ async fn connect(
                 let args = call.call.as_ref().map(|call| call.args_json.clone()).unwrap_or_default();
                 if call.streaming {
                     for chunk_id in 0..3 {
-                        let (dispatch_id, payload) = (call.dispatch_id.clone(), b"0".to_vec());
+                        let dispatch_id = call.dispatch_id.clone();
+                        let payload = b"0".to_vec();
                         let chunk = StreamChunk { chunk_id, payload, dispatch_id, ..StreamChunk::default() };
                         sender.send(Ok(say(Frame::Chunk(chunk)))).await.unwrap();
                     }

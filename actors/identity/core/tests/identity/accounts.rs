@@ -91,7 +91,8 @@ async fn page(
     cursor: &str,
     limit: usize,
 ) -> Result<Page, Error> {
-    let (tenant, cursor) = (world.acme, cursor.to_owned());
+    let tenant = world.acme;
+    let cursor = cursor.to_owned();
     world
         .in_tx(move |tx, _| {
             let cursor = cursor.clone();
@@ -118,7 +119,8 @@ async fn pages_show_each_principal_once() {
         (Some(v1::PrincipalType::SystemAccount), 0),
     ] {
         for limit in [1, 4, 25, 1_000] {
-            let (mut seen, mut cursor) = (Vec::new(), String::new());
+            let mut seen = Vec::new();
+            let mut cursor = String::new();
             loop {
                 let page = page(&world, kind, &cursor, limit).await.unwrap();
                 assert!(page.principals.len() <= limit);

@@ -18,7 +18,8 @@ fn the_text_is_fixed_for_ever() {
 #[test]
 fn kinds_are_not_mistaken_for_each_other() {
     let entropy = Entropy::from_seed(1);
-    let (tenant, id) = (TenantId::random(&entropy), TokenId::random(&entropy));
+    let tenant = TenantId::random(&entropy);
+    let id = TokenId::random(&entropy);
     let secret = Secret::generate().unwrap();
     let api_key = ApiKey::new(tenant, id, secret.clone()).reveal();
     let token = RefreshToken::new(tenant, id, secret).reveal();

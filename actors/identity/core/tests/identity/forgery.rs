@@ -28,7 +28,8 @@ impl Forger {
         let parts: Vec<_> = access.reveal().split('.').collect();
         let part =
             |text: &str| serde_json::from_slice(&BASE64URL_NOPAD.decode(text.as_bytes()).unwrap()).unwrap();
-        let (header, claims) = (part(parts[0]), part(parts[1]));
+        let header = part(parts[0]);
+        let claims = part(parts[1]);
         Self { header, claims, access, tokens, own_key: Ed25519KeyPair::generate().unwrap() }
     }
 

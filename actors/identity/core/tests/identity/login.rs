@@ -128,7 +128,8 @@ async fn without_a_grace_period_one_of_two_that_refresh_at_once_wins() {
     let (_, key) = world.account(world.acme, "agent").await.unwrap();
     let grant = world.login(&key).await.unwrap();
     let racers = (0..2).map(|_| {
-        let (world, token) = (world.clone(), grant.refresh_token.clone());
+        let world = world.clone();
+        let token = grant.refresh_token.clone();
         tokio::spawn(async move { world.refresh(&token).await })
     });
     let outcomes: Vec<_> =

@@ -23,13 +23,15 @@ impl App {
 
 impl World {
     async fn enroll(&self, principal: &Principal) -> Result<App, Error> {
-        let (tenant, id) = (principal.tenant, principal.id);
+        let tenant = principal.tenant;
+        let id = principal.id;
         let secret = self.in_tx(move |tx, _| Box::pin(aesp_identity::enroll_codes(tx, tenant, id))).await?;
         Ok(App(BASE32_NOPAD.decode(secret.as_bytes()).unwrap()))
     }
 
     async fn confirm(&self, principal: &Principal, code: String) -> Result<(), Error> {
-        let (tenant, id) = (principal.tenant, principal.id);
+        let tenant = principal.tenant;
+        let id = principal.id;
         self.in_tx(move |tx, world| {
             let code = code.clone();
             Box::pin(async move { aesp_identity::confirm_codes(tx, tenant, id, &code, world.now()).await })
@@ -38,9 +40,11 @@ impl World {
     }
 
     async fn login_with(&self, key: &ApiKey, code: &str) -> Result<CodeLogin, Error> {
-        let (key, code) = (key.clone(), code.to_owned());
+        let key = key.clone();
+        let code = code.to_owned();
         self.in_tx(move |tx, world| {
-            let (key, code) = (key.clone(), code.clone());
+            let key = key.clone();
+            let code = code.clone();
             Box::pin(async move {
                 aesp_identity::login_with_code(tx, &key, &code, &world.entropy, world.now(), lifetime()).await
             })
@@ -79,7 +83,8 @@ async fn a_key_alone_is_not_enough_once_codes_count() {
     assert_eq!(grant.proof.unwrap().amr, ["mfa", "otp"]);
     let _ = pause(world.login_with(&key, &code).await.unwrap());
 
-    let (tenant, id) = (ann.tenant, ann.id);
+    let tenant = ann.tenant;
+    let id = ann.id;
     world.in_tx(move |tx, _| Box::pin(aesp_identity::reset_codes(tx, tenant, id))).await.unwrap();
     world.login(&key).await.unwrap();
 }

@@ -75,7 +75,8 @@ async fn a_person_becomes_one_user_and_stays_it() {
     assert_eq!(namesake.change(), Change::Created);
     assert_eq!(world.find(world.acme, "Ann@Example.com").await.unwrap().id, namesake.principal().id);
 
-    let (acme, okta) = (world.acme, ann.source.clone());
+    let acme = world.acme;
+    let okta = ann.source.clone();
     let found = async |tenant: TenantId| {
         let okta = okta.clone();
         let found = world.in_tx(move |tx, _| {
@@ -124,7 +125,8 @@ async fn a_disabled_person_loses_everything_and_may_come_back() {
 #[tokio::test]
 async fn what_a_taken_name_means_is_the_administrators_choice() {
     let world = World::new().await;
-    let (okta, corp) = (person("okta", "00u1", &["eng"]), person("corp", "guid-1", &["staff"]));
+    let okta = person("okta", "00u1", &["eng"]);
+    let corp = person("corp", "guid-1", &["staff"]);
     let first = world.provision(world.acme, &okta, OnTakenName::Refuse).await.unwrap();
     let refused = world.provision(world.acme, &corp, OnTakenName::Refuse).await;
     assert!(matches!(refused, Err(Error::NameOfAnother)));

@@ -34,7 +34,9 @@ async fn an_account_ends_when_it_was_to_end() {
     let world = World::new().await;
     let tokens = world.tokens().await;
     let (agent, key) = world.account(world.acme, "agent").await.unwrap();
-    let (tenant, id, owner) = (world.acme, agent.id, PrincipalId::from_bytes([5; 16]));
+    let tenant = world.acme;
+    let id = agent.id;
+    let owner = PrincipalId::from_bytes([5; 16]);
     let ends = START.plus(Duration::from_secs(60));
     let limited =
         world.in_tx(move |tx, _| Box::pin(aesp_identity::set_terms(tx, tenant, id, Some(owner), Some(ends))));
@@ -53,7 +55,8 @@ async fn an_account_ends_when_it_was_to_end() {
 async fn the_last_use_of_a_key_is_known_to_the_hour() {
     let world = World::new().await;
     let (agent, key) = world.account(world.acme, "agent").await.unwrap();
-    let (tenant, id) = (world.acme, agent.id);
+    let tenant = world.acme;
+    let id = agent.id;
     let last =
         async || world.in_tx(move |tx, _| Box::pin(aesp_identity::last_use(tx, tenant, id))).await.unwrap();
     assert_eq!(last().await, None);

@@ -36,7 +36,8 @@ impl World {
             globex: TenantId::random(&entropy),
             entropy,
         };
-        let (acme, globex) = (world.acme, world.globex);
+        let acme = world.acme;
+        let globex = world.globex;
         world
             .store
             .run::<_, Error, _>(move |tx| {
@@ -101,7 +102,8 @@ impl World {
         principal: &Principal,
         overlap: Duration,
     ) -> Result<(Principal, ApiKey), Error> {
-        let (tenant, id) = (principal.tenant, principal.id);
+        let tenant = principal.tenant;
+        let id = principal.id;
         self.in_tx(move |tx, world| {
             Box::pin(async move {
                 aesp_identity::rotate_api_key(tx, tenant, id, overlap, &world.entropy, world.now()).await
@@ -115,7 +117,8 @@ impl World {
     }
 
     pub(crate) async fn revoke_all(&self, principal: &Principal) -> Result<Principal, Error> {
-        let (tenant, id) = (principal.tenant, principal.id);
+        let tenant = principal.tenant;
+        let id = principal.id;
         self.in_tx(move |tx, _| Box::pin(aesp_identity::revoke_all(tx, tenant, id))).await
     }
 
@@ -158,7 +161,8 @@ impl World {
         self.in_tx(move |tx, world| {
             let person = person.clone();
             Box::pin(async move {
-                let (entropy, now) = (&world.entropy, world.now());
+                let entropy = &world.entropy;
+                let now = world.now();
                 aesp_identity::provision(tx, tenant, &person, on_taken, entropy, now).await
             })
         })
@@ -174,9 +178,11 @@ impl World {
     ) -> Result<Grant, Error> {
         let person = person.clone();
         self.in_tx(move |tx, world| {
-            let (person, proof) = (person.clone(), proof.clone());
+            let person = person.clone();
+            let proof = proof.clone();
             Box::pin(async move {
-                let (entropy, now) = (&world.entropy, world.now());
+                let entropy = &world.entropy;
+                let now = world.now();
                 let on_taken = OnTakenName::Refuse;
                 let person = aesp_identity::provision(tx, tenant, &person, on_taken, entropy, now).await?;
                 aesp_identity::login_person(tx, &person, (proof, None), entropy, now, lifetime()).await
@@ -186,7 +192,8 @@ impl World {
     }
 
     pub(crate) async fn bind(&self, principal: &Principal, identity: &str) -> Result<Principal, Error> {
-        let (tenant, id) = (principal.tenant, principal.id);
+        let tenant = principal.tenant;
+        let id = principal.id;
         let identity: CertificateIdentity = identity.parse()?;
         self.in_tx(move |tx, _| {
             let identity = identity.clone();
@@ -196,7 +203,8 @@ impl World {
     }
 
     pub(crate) async fn unbind(&self, principal: &Principal, identity: &str) -> Result<Principal, Error> {
-        let (tenant, id) = (principal.tenant, principal.id);
+        let tenant = principal.tenant;
+        let id = principal.id;
         let identity: CertificateIdentity = identity.parse()?;
         self.in_tx(move |tx, _| {
             let identity = identity.clone();

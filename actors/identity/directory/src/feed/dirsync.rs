@@ -46,8 +46,8 @@ pub(super) async fn follow(
     // Changes are told of whole domains only.
     let domain = server.text("defaultNamingContext").ok_or_else(garbled)?;
     let changed = Notify::new();
-    let (notified, told) =
-        (notified(ldap, domain, &changed), changes(connection, settings, domain, cookie, &changed, news));
+    let notified = notified(ldap, domain, &changed);
+    let told = changes(connection, settings, domain, cookie, &changed, news);
     let (never, _) = try_join!(told, notified)?;
     Ok(never)
 }
@@ -89,7 +89,8 @@ async fn changes(
     }
     tell(news, News::Mode("dirsync")).await?;
     loop {
-        let (due, began) = (schedule.due(Instant::now()), Instant::now());
+        let due = schedule.due(Instant::now());
+        let began = Instant::now();
         // What has changed since a cookie comes first.
         if !std::mem::take(&mut is_known) && !due.is_empty() {
             listing::of(&due, connection, settings, news).await?;
@@ -122,7 +123,8 @@ impl Asked<'_> {
         connection: &mut Connection,
         mut cookie: Vec<u8>,
     ) -> Result<(BTreeMap<Vec<u8>, bool>, Vec<u8>), Failure> {
-        let (mut changed, mut reading) = (BTreeMap::new(), Reading::default());
+        let mut changed = BTreeMap::new();
+        let mut reading = Reading::default();
         loop {
             let search = Search {
                 base: self.domain,

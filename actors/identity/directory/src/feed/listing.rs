@@ -32,7 +32,8 @@ pub(super) async fn of(
     news: &mpsc::Sender<News>,
 ) -> Result<(), Failure> {
     for &sort in sorts {
-        let (mut named, mut cookie) = (HashSet::new(), Vec::new());
+        let mut named = HashSet::new();
+        let mut cookie = Vec::new();
         let mut reading = Reading::default();
         loop {
             let mut controls = vec![ber::page(PAGE, &cookie)];

@@ -52,7 +52,8 @@ mod tests {
     fn everything_is_read_each_period_and_on_request_but_not_without_rest() {
         let start = Instant::now();
         let at = |seconds| start + Duration::from_secs(seconds);
-        let (mut schedule, both) = (Schedule::new(start), [Sort::Users, Sort::Groups]);
+        let mut schedule = Schedule::new(start);
+        let both = [Sort::Users, Sort::Groups];
         assert_eq!(schedule.due(start), both);
         schedule.done(&both, start, at(10));
         schedule.request(Sort::Users, at(11));

@@ -38,7 +38,8 @@ pub(super) async fn follow(
     tell(news, News::Mode("syncrepl")).await?;
     let refreshed = AtomicUsize::new(0);
     let telling = |sort: Sort, cookie: Vec<u8>| {
-        let (ldap, refreshed) = (ldap.clone(), &refreshed);
+        let ldap = ldap.clone();
+        let refreshed = &refreshed;
         let whole = cookie.is_empty();
         let telling = Telling {
             settings,
@@ -52,7 +53,8 @@ pub(super) async fn follow(
         };
         telling.run(ldap, cookie)
     };
-    let (users, groups) = (telling(Sort::Users, from.users), telling(Sort::Groups, from.groups));
+    let users = telling(Sort::Users, from.users);
+    let groups = telling(Sort::Groups, from.groups);
     let (never, _, _) = try_join!(users, groups, alive(connection, &refreshed, news))?;
     Ok(never)
 }
@@ -92,7 +94,8 @@ impl Telling<'_> {
         let cookie = (!cookie.is_empty()).then_some(cookie);
         let request = SyncRequest { mode: RefreshMode::RefreshAndPersist, cookie, reload_hint: false };
         ldap.with_controls(vec![request.critical().into()]);
-        let (base, filter) = (self.settings.base(self.sort), self.settings.filter(self.sort));
+        let base = self.settings.base(self.sort);
+        let filter = self.settings.filter(self.sort);
         let attributes = self.settings.wanted(self.sort);
         let begun = ldap.streaming_search(base, Scope::Subtree, filter, attributes).await;
         let mut messages = begun.map_err(failure)?;

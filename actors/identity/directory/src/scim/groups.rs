@@ -60,7 +60,8 @@ impl Change<'_> {
 
     /// Has the transaction remember a member's rows: thousands of round trips in turn would outlast it.
     async fn read_ahead(&self, member: ScimId) {
-        let (source, id) = (source(), member.to_string());
+        let source = source();
+        let id = member.to_string();
         let person = aesp_identity::find_person(self.tx, self.tenant, &source, &id);
         // What fails here is reported when it is read again.
         drop(join(self.user(member), person).await);

@@ -33,8 +33,10 @@ pub(super) async fn find(
             .map(|number| usize::try_from(number).unwrap_or(0))
             .map_err(|_| Refusal::Value(format!("{name} is a number"))),
     };
-    let (start, count) = (number("startIndex", 1)?.max(1), number("count", USUAL)?.min(MOST));
-    let (mut total, mut page) = (0, Vec::new());
+    let start = number("startIndex", 1)?.max(1);
+    let count = number("count", USUAL)?.min(MOST);
+    let mut total = 0;
+    let mut page = Vec::new();
     let mut take = |resource: Value| {
         if filter.as_ref().is_none_or(|filter| filter.matches(&resource)) {
             total += 1;

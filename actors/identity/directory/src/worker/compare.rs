@@ -62,7 +62,8 @@ impl Worker {
             changes.extend(self.joining(now));
         }
         let accepted = self.directory.accepted_at > self.state.accepted_at;
-        let (losses, people) = (&mut self.compared.losses, self.people.known.len());
+        let losses = &mut self.compared.losses;
+        let people = self.people.known.len();
         if accepted || self.brake.lets(losses.len(), people, now) {
             changes.extend(std::mem::take(losses).into_values());
         }
@@ -91,7 +92,8 @@ impl Worker {
         self.people.unmatched |= due.iter().any(|id| !self.people.known.contains_key(id));
         due.extend(written.into_iter().chain(self.compared.put_off.drain()));
         if away != self.compared.away || now >= self.compared.good_until {
-            (self.compared.away, self.compared.good_until) = (away, now.plus(EVERYBODY));
+            self.compared.away = away;
+            self.compared.good_until = now.plus(EVERYBODY);
             due.extend(self.people.known.keys().cloned());
         }
         Ok(due)
@@ -141,14 +143,19 @@ impl Worker {
 
     /// Has principals become what their directory says, with the events that say so, and makes that hold.
     async fn provide(&self, people: Vec<Person>) -> Result<(), Error> {
-        let (tenant, fence, now) = (self.tenant, self.fence, self.now());
-        let (entropy, people) = (self.work.wiring.entropy.clone(), Arc::new(people));
+        let tenant = self.tenant;
+        let fence = self.fence;
+        let now = self.now();
+        let entropy = self.work.wiring.entropy.clone();
+        let people = Arc::new(people);
         let on_taken: OnTakenName = self.directory.settings.taken_name.into();
         let provided = self.work.wiring.recorder.record_for(tenant, move |tx| {
-            let (entropy, people) = (entropy.clone(), Arc::clone(&people));
+            let entropy = entropy.clone();
+            let people = Arc::clone(&people);
             Box::pin(async move {
                 fence.check(tx).await?;
-                let (mut turned_away, mut events) = (Vec::new(), Vec::new());
+                let mut turned_away = Vec::new();
+                let mut events = Vec::new();
                 for person in people.iter() {
                     let Some((change, event)) =
                         provide_one(tx, tenant, person, on_taken, &entropy, now).await?

@@ -304,9 +304,11 @@ async fn what_dirsync_does_not_report_shuts_people_out_too() {
         Ok(ldap) => ldap,
         Err(error) => return skip(&error.to_string()),
     };
-    let (staff, team) = ("OU=Staff,DC=ad,DC=test", "OU=Team,OU=Staff,DC=ad,DC=test");
+    let staff = "OU=Staff,DC=ad,DC=test";
+    let team = "OU=Team,OU=Staff,DC=ad,DC=test";
     let unit = |dn: &str| format!("dn: {dn}\nobjectClass: organizationalUnit\n\n");
-    let (alice, group) = (format!("CN=alice,{team}"), format!("CN=agents,{USERS}"));
+    let alice = format!("CN=alice,{team}");
+    let group = format!("CN=agents,{USERS}");
     let entries = [
         unit(staff),
         unit(team),
@@ -330,7 +332,8 @@ async fn what_dirsync_does_not_report_shuts_people_out_too() {
     let moved = |dn: &str, to: &str| {
         format!("dn: {dn}\nchangetype: modrdn\nnewrdn: OU=Team\ndeleteoldrdn: 1\nnewsuperior: {to}\n")
     };
-    let (out, back) = (moved(team, "DC=ad,DC=test"), moved("OU=Team,DC=ad,DC=test", staff));
+    let out = moved(team, "DC=ad,DC=test");
+    let back = moved("OU=Team,DC=ad,DC=test", staff);
     shuts_alice_out(&ldap, &format!("user_base = '{staff}'"), &out, &back).await;
 }
 
@@ -341,7 +344,8 @@ async fn a_filter_on_member_of_is_followed_at_openldap() {
         Err(error) => return skip(&error.to_string()),
     };
     ldap.change(&group("agents", &["uid=alice", "uid=bob"])).await.unwrap();
-    let (agents, alice) = (format!("cn=agents,{GROUPS}"), format!("uid=alice,{PEOPLE}"));
+    let agents = format!("cn=agents,{GROUPS}");
+    let alice = format!("uid=alice,{PEOPLE}");
     let by_group = format!("user_filter = '(memberOf={agents})'");
     shuts_alice_out(&ldap, &by_group, &member(&agents, "delete", &alice), &member(&agents, "add", &alice))
         .await;

@@ -89,7 +89,8 @@ async fn openldap_says_who_somebody_is_and_in_which_groups() {
     // Nor do many who guess, at a node that has never seen the owner.
     let at = |machine: u8| Some(std::net::IpAddr::from([10, 0, 0, machine]));
     world.provide_from(world.vouch("alice", PASSWORD).await.unwrap(), at(1)).await;
-    let (node, tenant) = (world.another_node(), world.tenant());
+    let node = world.another_node();
+    let tenant = world.tenant();
     for machine in 10..19 {
         assert!(node.log_in(tenant, "alice", "wrong", at(machine)).await.is_err());
     }

@@ -52,7 +52,8 @@ impl World {
     pub(crate) async fn new() -> Self {
         // Whichever test comes first.
         rustls::crypto::aws_lc_rs::default_provider().install_default().ok();
-        let (store, entropy) = (Store::for_tests(), Entropy::from_system());
+        let store = Store::for_tests();
+        let entropy = Entropy::from_system();
         let tenant = TenantId::random(&entropy);
         store.run(move |tx| Box::pin(async move { tx.create_tenant_keys(tenant).await })).await.unwrap();
         let epochs = store.run(|tx| Box::pin(async move { tx.claim_shards(1).await })).await.unwrap();
@@ -97,10 +98,12 @@ impl World {
 
     pub(crate) async fn apply(&self, name: &str, ldap: &Ldap, settings: &str) {
         let settings = Settings::parse(settings, &fs::read_to_string(ldap.ca()).unwrap()).unwrap();
-        let (name, tenant): (SourceName, _) = (name.parse().unwrap(), self.tenant);
+        let name: SourceName = name.parse().unwrap();
+        let tenant = self.tenant;
         let by = (PrincipalId::from_bytes([9; 16]), SystemClock.now());
         let applied = self.run(move |tx| {
-            let (name, settings) = (name.clone(), settings.clone());
+            let name = name.clone();
+            let settings = settings.clone();
             Box::pin(async move { aesp_directory::apply(tx, tenant, &name, &settings, by).await })
         });
         applied.await.unwrap();
@@ -137,9 +140,11 @@ impl World {
     }
 
     pub(crate) async fn provide_from(&self, vouched: Vouched, from: Option<IpAddr>) -> BTreeSet<String> {
-        let (tenant, entropy) = (self.tenant, self.entropy.clone());
+        let tenant = self.tenant;
+        let entropy = self.entropy.clone();
         let provided = self.run(move |tx| {
-            let (vouched, entropy) = (vouched.clone(), entropy.clone());
+            let vouched = vouched.clone();
+            let entropy = entropy.clone();
             Box::pin(async move {
                 let now = SystemClock.now();
                 let provided =
@@ -180,7 +185,8 @@ impl World {
     }
 
     pub(crate) async fn state(&self, name: &str) -> State {
-        let (name, tenant): (SourceName, _) = (name.parse().unwrap(), self.tenant);
+        let name: SourceName = name.parse().unwrap();
+        let tenant = self.tenant;
         let read = self.run(move |tx| {
             let name = name.clone();
             Box::pin(async move { aesp_directory::state(tx, tenant, &name).await })
@@ -206,7 +212,8 @@ impl World {
     }
 
     pub(crate) async fn ask(&self, accept: bool) {
-        let (name, tenant): (SourceName, _) = ("corp".parse().unwrap(), self.tenant);
+        let name: SourceName = "corp".parse().unwrap();
+        let tenant = self.tenant;
         let asked = self.run(move |tx| {
             let name = name.clone();
             Box::pin(async move { aesp_directory::ask(tx, tenant, &name, accept, SystemClock.now()).await })

@@ -94,7 +94,8 @@ impl Federation {
         if client.party.is_some() {
             return self.finish_saml(tenant, &client, &keys, answered).await;
         }
-        let (provider, now) = (&client.provider, self.0.wiring.clock.now());
+        let provider = &client.provider;
+        let now = self.0.wiring.clock.now();
         let attempt = Attempt::resume(
             &keys,
             provider,

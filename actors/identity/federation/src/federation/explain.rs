@@ -25,7 +25,8 @@ impl Federation {
         token: &str,
     ) -> Result<(Vec<TokenStep>, Option<Arrival>), Error> {
         let (client, _) = self.choose(tenant, Some(named)).await?;
-        let (provider, known) = (&client.provider, client.known().await?);
+        let provider = &client.provider;
+        let known = client.known().await?;
         let (mut steps, claims) = match unverified(token) {
             Ok(claims) => {
                 let known = client.newer(Some(&known)).await?;

@@ -54,7 +54,8 @@ impl Federation {
             Err(_) => self.introspected(&client, token, shown).await,
         };
         self.counted(claims.and_then(|claims| {
-            let (provider, now) = (&client.provider, self.now());
+            let provider = &client.provider;
+            let now = self.now();
             let mut arrival = self.arrival(
                 provider,
                 &claims,

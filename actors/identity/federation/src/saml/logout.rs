@@ -117,17 +117,23 @@ impl Federation {
             return Err(Error::NotOffered("single logout where an attribute identifies users"));
         }
         self.check_sent(at, (&logout).into())?;
-        let (provider, now, tenant) = (&at.client.provider, self.now(), at.tenant);
-        let (name, id, issued) = (provider.name.clone(), logout.id.clone(), Timestamp(logout.issued_at));
+        let provider = &at.client.provider;
+        let now = self.now();
+        let tenant = at.tenant;
+        let name = provider.name.clone();
+        let id = logout.id.clone();
+        let issued = Timestamp(logout.issued_at);
         let looked = self.store().run::<_, Error, _>(move |tx| {
-            let (name, id) = (name.clone(), id.clone());
+            let name = name.clone();
+            let id = id.clone();
             Box::pin(async move { unused(tx, tenant, (&name, &id), issued).await })
         });
         looked.await?;
         let answered = match &known.logged_out {
             Some(endpoint) => {
                 let id = format!("_{}", Id::<kind::Request>::random(self.entropy()));
-                let (request, issuer) = (logout.id.as_str(), provider.client_id.as_str());
+                let request = logout.id.as_str();
+                let issuer = provider.client_id.as_str();
                 let destination = endpoint.address.as_str();
                 let xml = LogoutAnswer { id: &id, request, at: now, issuer, destination }.to_xml();
                 let message = (Purpose::LoggedOut, id.as_str(), xml.as_str());

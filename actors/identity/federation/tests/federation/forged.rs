@@ -136,8 +136,8 @@ impl Forged {
         let good = self.good();
         let xml = self.response(&good, &self.assertion(&good, "_a", Some(SHA256)));
         let transform = |algorithm: &str| format!("<ds:Transform Algorithm=\"{algorithm}\"/>");
-        let (exclusive, inclusive) =
-            (transform(CANONICAL), transform("http://www.w3.org/TR/2001/REC-xml-c14n-20010315"));
+        let exclusive = transform(CANONICAL);
+        let inclusive = transform("http://www.w3.org/TR/2001/REC-xml-c14n-20010315");
         let not_before = format!("NotBefore=\"{}\" Recipient=", self.at(-1));
         let persistent = "<saml:Issuer Format=\"urn:oasis:names:tc:SAML:2.0:nameid-format:persistent\">";
         let mut all = Vec::new();
@@ -194,7 +194,8 @@ impl Forged {
         all.extend(self.against_the_profiles().await);
         let good = self.good();
         let victim = Says { name: "id-of-root".into(), ..good.clone() };
-        let (signed, forged) = (self.signed_xml(&good).await, self.assertion(&victim, "_f", None));
+        let signed = self.signed_xml(&good).await;
+        let forged = self.assertion(&victim, "_f", None);
         let assertion = signed.split_once("</samlp:Status>").unwrap().1.trim_end_matches("</samlp:Response>");
         let signature =
             &assertion[assertion.find("<ds:Signature").unwrap()..assertion.find("<saml:Subject>").unwrap()];

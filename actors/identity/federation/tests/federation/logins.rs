@@ -52,7 +52,8 @@ async fn a_person_logs_in_with_a_browser() {
 #[tokio::test]
 async fn an_answer_ends_the_login_that_it_belongs_to_and_no_other() {
     let Some(world) = World::new().await else { return };
-    let (mine, other) = (world.begin().await, world.begin().await);
+    let mine = world.begin().await;
+    let other = world.begin().await;
     let (state, code, issuer) = world.answer(&mine, "ann").await;
     let crossed = (other.state.clone(), code.clone(), issuer.clone());
     assert!(

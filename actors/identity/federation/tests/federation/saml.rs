@@ -97,7 +97,9 @@ impl World {
             let found = address.query_pairs().find(|(key, _)| key == name);
             found.map(|pair| pair.1.into_owned()).unwrap_or_default()
         };
-        let (state, code, issuer) = (told("state"), told("code"), told("iss"));
+        let state = told("state");
+        let code = told("code");
+        let issuer = told("iss");
         let redirect_uri = if state.is_empty() { "" } else { BACK };
         let answered =
             Answered { redirect_uri, state: &state, code: &code, issuer: &issuer, code_verifier: secret };

@@ -67,7 +67,8 @@ impl Stub {
     /// Signs a token that names its key as AD FS does.
     fn token(&self, mut claims: Value) -> String {
         let now = SystemClock.now().0 / 1_000;
-        (claims["iat"], claims["exp"]) = (json!(now), json!(now + 300));
+        claims["iat"] = json!(now);
+        claims["exp"] = json!(now + 300);
         let part = |json: Value| BASE64URL_NOPAD.encode(json.to_string().as_bytes());
         let message = format!("{}.{}", part(json!({ "alg": "EdDSA", "x5t": "thumbprint" })), part(claims));
         format!("{message}.{}", BASE64URL_NOPAD.encode(self.key.sign(message.as_bytes()).as_ref()))

@@ -37,7 +37,8 @@ fn order(names: &[&str], request: Request) -> Order {
 #[tokio::test]
 async fn a_certificate_has_the_key_and_the_names_that_were_asked_for_or_there_is_none() {
     let Some((bao, _)) = openbao().await else { return };
-    let (issuer, now) = (issuer(&bao).await, SystemClock.now());
+    let issuer = issuer(&bao).await;
+    let now = SystemClock.now();
     let runtime = "spiffe://aesp.local/runtime/git-1";
     let issued = obtain(&*issuer, &order(&[runtime], request(&[])), now).await.unwrap();
     assert_eq!(issued.certificate.names, [Name::Uri(runtime.into())]);
@@ -71,12 +72,14 @@ async fn the_nodes_certificate_is_renewed_in_its_file_and_outlives_an_issuer_tha
     let file = folder.path().join("node.pem");
     let names = ["spiffe://aesp.local/node/n1", "localhost"].map(Name::identity).to_vec();
     let wanted = Wanted { purpose: Purpose::Node, names, life: Some(Duration::from_secs(600)) };
-    let (now, entropy) = (SystemClock.now(), Entropy::from_seed(7));
+    let now = SystemClock.now();
+    let entropy = Entropy::from_seed(7);
     let open = async |now| {
         OwnCertificate::open(Arc::clone(&issuer), wanted.clone(), &file, entropy.clone(), now).await
     };
     let mut own = open(now).await.unwrap();
-    let (first, pem) = (own.certificate().serial.clone(), std::fs::read_to_string(&file).unwrap());
+    let first = own.certificate().serial.clone();
+    let pem = std::fs::read_to_string(&file).unwrap();
     assert!(pem.contains("PRIVATE KEY") && own.step(now, Timestamp(0)).await.is_none());
     assert_eq!(open(now).await.unwrap().certificate().serial, first, "the file is taken up");
 
@@ -107,7 +110,8 @@ async fn a_given_token_is_kept_alive_between_two_certificates() {
     let Some((bao, _)) = openbao().await else { return };
     let token = bao.token("token", &["-period=8s"]).await.unwrap();
     let folder = tempfile::tempdir().unwrap();
-    let (file, now) = (folder.path().join("node.pem"), SystemClock.now());
+    let file = folder.path().join("node.pem");
+    let now = SystemClock.now();
     let names = ["spiffe://aesp.local/node/n1", "localhost"].map(Name::identity).to_vec();
     let wanted = Wanted { purpose: Purpose::Node, names, life: Some(Duration::from_secs(600)) };
     let issuer = with_token(&bao, &token);

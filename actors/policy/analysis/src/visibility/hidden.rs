@@ -81,7 +81,8 @@ pub(super) fn of(
 }
 
 fn explain(spot: &BlindSpot, declared: Declared, contract: &Contract, view: &TenantView) -> (String, String) {
-    let (name, version) = (contract.name(), contract.version());
+    let name = contract.name();
+    let version = contract.version();
     let invisible = format!(", which the contract {name}@{version} doesn't make visible to policies");
     let read_as = spot.read_as.iter().map(|one| one.as_str()).collect::<Vec<_>>().join(" or ");
     let narrow = "or leave the tool out with a condition on resource.name or resource.version";

@@ -108,7 +108,8 @@ pub(super) fn normalise(root: &Value) -> Result<Normal, String> {
         patterns: Patterns::default(),
         names_backtrack: false,
     };
-    let (named, numbers) = (HashMap::new(), HashMap::new());
+    let named = HashMap::new();
+    let numbers = HashMap::new();
     let mut rewriter =
         Rewriter { root, outermost: outermost.clone(), named, numbers, target_nodes: Vec::new(), normal };
     let mut schema = rewriter.rewrite(root, "", &outermost, 0)?;
@@ -280,7 +281,8 @@ impl Rewriter<'_> {
                 return Err(format!("references lead to more than {MAX_TARGETS} schemas"));
             }
             None => {
-                let (target, number) = (self.add(node, true)?, self.numbers.len());
+                let target = self.add(node, true)?;
+                let number = self.numbers.len();
                 self.target_nodes.push(target);
                 self.normal.targets.push(at.clone());
                 self.numbers.insert(at, number);

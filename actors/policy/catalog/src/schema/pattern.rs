@@ -166,7 +166,8 @@ pub(super) fn keywords(
 /// Writes a pattern of ECMA-262, with its Annex B, in the syntax of the two engines. What servers in Python, Go and Rust add to it keeps their
 /// meaning: `(?i)`, `\A`, `\Z`, `\z`, `\U0001F600` and `[[:alpha:]]`.
 pub(super) fn translated(pattern: &str) -> String {
-    let (mut out, mut rest) = (String::new(), pattern);
+    let mut out = String::new();
+    let mut rest = pattern;
     // Within a class: whether a hyphen here would make a range.
     let mut class: Option<bool> = None;
     while let Some(first) = rest.chars().next() {
@@ -184,7 +185,8 @@ pub(super) fn translated(pattern: &str) -> String {
             ('[', None) => {
                 let negated = rest.strip_prefix('^');
                 out.push_str(if negated.is_some() { "[^" } else { "[" });
-                (rest, class) = (negated.unwrap_or(rest), Some(false));
+                rest = negated.unwrap_or(rest);
+                class = Some(false);
             }
             ('{', None) if !is_quantifier(rest) => out.push_str(r"\{"),
             (']', Some(_)) | (_, None) => {
@@ -193,7 +195,8 @@ pub(super) fn translated(pattern: &str) -> String {
             }
             ('[', Some(_)) if let Some((name, after)) = posix_class(rest) => {
                 out.push_str(&format!("[:{name}:]"));
-                (rest, class) = (after, Some(false));
+                rest = after;
+                class = Some(false);
             }
             ('-', Some(true)) if !rest.starts_with(']') && !is_set(rest) => {
                 out.push('-');

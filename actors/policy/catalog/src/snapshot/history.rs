@@ -57,7 +57,8 @@ mod tests {
         let mut history = History::new();
         let start = history.position();
         history.note("a");
-        let (mut fork, middle) = (history.clone(), history.position());
+        let mut fork = history.clone();
+        let middle = history.position();
         fork.note("x");
         history.note("b");
         assert_eq!(history.since(start), Some(["a", "b"].into()));

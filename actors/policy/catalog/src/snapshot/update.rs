@@ -40,10 +40,11 @@ impl Update {
     /// # Errors
     /// [`Error::Store`].
     pub async fn read(tx: &Transaction, last: &Snapshot) -> Result<Option<Self>, Error> {
-        let (mut owners, mut revisions) = (Vec::new(), 0);
+        let mut owners = Vec::new();
+        let mut revisions = 0;
         for changes in last.changes(tx).await? {
-            let (contracts, defaults) =
-                (changes.keys::<StoredContract>()?, changes.keys::<DefaultVersion>()?);
+            let contracts = changes.keys::<StoredContract>()?;
+            let defaults = changes.keys::<DefaultVersion>()?;
             let (Some(contracts), Some(defaults)) = (contracts, defaults) else { return Ok(None) };
             if contracts.len() > PAGE_ROWS {
                 return Ok(None);
@@ -88,7 +89,8 @@ impl Snapshot {
             let owner = changes.tenant();
             let mut pages = Pages::<StoredContract>::new(store, &changes)?;
             while let Some(rows) = pages.next().await? {
-                let (known, compiler) = (self.clone(), Arc::clone(compiler));
+                let known = self.clone();
+                let compiler = Arc::clone(compiler);
                 // Off the threads that renew the lease and serve calls.
                 let compiled = tokio::task::spawn_blocking(move || {
                     next.take_contracts(owner, &rows, &known, &compiler);
@@ -124,7 +126,8 @@ impl Snapshot {
         compiler: &Compiler,
     ) {
         for row in rows {
-            let (name, version) = (row.name(), row.content.version.to_string());
+            let name = row.name();
+            let version = row.content.version.to_string();
             let visible = owner == self.tenant || row.content.offered_to.contains(&self.tenant);
             if !visible || row.status == Status::Draft {
                 continue;

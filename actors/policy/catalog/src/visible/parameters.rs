@@ -52,7 +52,8 @@ impl<'a> Parameters<'a> {
 
     /// Returns the pointers and types of the scalars and lists of strings, the outermost first. A recursive schema is entered once.
     pub(super) fn showable(self) -> Vec<(String, CedarType)> {
-        let (mut found, mut steps) = (Vec::new(), 0);
+        let mut found = Vec::new();
+        let mut steps = 0;
         let mut open = VecDeque::from([(String::new(), vec![self.0], Vec::<&Value>::new())]);
         while let Some((pointer, schemas, mut around)) = open.pop_front().filter(|_| steps < MAX_STEPS) {
             let mut schemas = self.expand(schemas);
@@ -84,7 +85,8 @@ impl<'a> Parameters<'a> {
 
     /// Returns the schemas with all that they refer to or combine, each once.
     fn expand(self, mut open: Vec<&'a Value>) -> Vec<&'a Value> {
-        let (mut found, mut seen) = (Vec::new(), HashSet::new());
+        let mut found = Vec::new();
+        let mut seen = HashSet::new();
         while let Some(schema) = open.pop() {
             if !seen.insert(ptr::from_ref(schema)) {
                 continue;

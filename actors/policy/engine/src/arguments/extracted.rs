@@ -62,7 +62,8 @@ impl Extracted {
 
     /// Gives a value to a policy's engine; tells whether that could be done.
     fn give(&mut self, request: &Request<'_>, entry: &Entry, visible: &Visible, value: &Value) -> bool {
-        let (path, converted) = (visible.path.clone(), visible.cedar_type.convert(value));
+        let path = visible.path.clone();
+        let converted = visible.cedar_type.convert(value);
         if entry.engine.is_none() {
             let Some(converted) = converted else { return false };
             let recorded = || request.context.arguments.cloned().unwrap_or_default();

@@ -91,7 +91,8 @@ impl Cel {
 
 impl Engine for Cel {
     fn holds(&self, _: &Entry, case: &Case<'_>) -> Result<bool, String> {
-        let (deadline, facts) = (case.deadline(), case.facts()?);
+        let deadline = case.deadline();
+        let facts = case.facts()?;
         let mut context = Context::with_env(Arc::clone(&STANDARD));
         context.set_variable_resolver(&deadline);
         for name in &self.variables {

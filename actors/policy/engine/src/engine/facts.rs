@@ -28,7 +28,8 @@ pub(super) const MEMBERS: [(&str, &str); 5] = [
 
 /// Returns the variables. What is not known is absent.
 pub(super) fn of(case: &Case<'_>) -> Result<Value, String> {
-    let (request, given) = (case.request, &case.request.context);
+    let request = case.request;
+    let given = &case.request.context;
     let arguments =
         given.arguments.into_iter().flatten().map(|(path, value)| (path.clone(), value.to_json()));
     let redacted = case.extracted.into_iter().flat_map(|extracted| extracted.json.clone());

@@ -102,7 +102,8 @@ impl Engine for DecisionPoint {
 
 /// Returns the question. Nothing in it depends on the time, so that it is the same one when it is decided again.
 fn evaluation(facts: &Value, listed: Option<&BTreeSet<String>>) -> Value {
-    let (principal, mut resource) = (&facts["principal"], facts["resource"].clone());
+    let principal = &facts["principal"];
+    let mut resource = facts["resource"].clone();
     let mut context = facts["context"].as_object().cloned().unwrap_or_default();
     context.retain(|name, _| !["now", "hour", "weekday"].contains(&name.as_str()));
     let mut arguments = context.remove("arguments").unwrap_or_default();

@@ -202,7 +202,8 @@ impl Snapshot {
     }
 
     fn set_roles(&mut self, rows: Vec<(Blind, Option<Role>)>) -> Result<(), Error> {
-        let (mut put, mut gone) = (Vec::new(), Vec::new());
+        let mut put = Vec::new();
+        let mut gone = Vec::new();
         for (key, role) in rows {
             if let Some(role) = role {
                 self.role_names.insert_mut(key, role.name.clone());

@@ -104,7 +104,8 @@ fn a_hidden_argument_refuses_the_call_unless_the_policy_is_of_an_earlier_release
         let new = policy(1, &forbid("", condition));
         let mut row = json!(new);
         row.as_object_mut().unwrap().remove("strict");
-        let (new, old) = (with(vec![new]), with(vec![serde_json::from_value(row).unwrap()]));
+        let new = with(vec![new]);
+        let old = with(vec![serde_json::from_value(row).unwrap()]);
         let arguments = json!({"hidden": "x", "n": 1});
         assert_eq!((outcome(&new, &arguments), outcome(&old, &arguments)), (FAILED, "PERMIT"));
         assert_eq!(outcome(&new, &json!({})), "PERMIT");
@@ -185,7 +186,8 @@ fn tests_of_a_tool_in_service_are_decided_by_its_contract() {
 #[test]
 fn the_manual_opens_with_a_policy_whose_tests_hold() {
     let blocks: Vec<_> = include_str!("../../../../../docs/guides/policies.md").split("```").collect();
-    let (text, tests) = (blocks[1], blocks[3].trim_start_matches("toml"));
+    let text = blocks[1];
+    let tests = blocks[3].trim_start_matches("toml");
     assert!(tests.contains("arguments"));
     assert_eq!(crate::run_tests(text, tests).unwrap(), [""; 0]);
     assert!(with(vec![policy(1, text)]).reads_arguments());

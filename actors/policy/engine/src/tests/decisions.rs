@@ -237,7 +237,8 @@ fn annotations_oblige_step_up_and_wait() {
     let approved = |depth, name, demand| {
         let mut asked = request(1, "tool.invoke", tool(name, &[], &[]));
         let approved = [demand];
-        (asked.context.depth, asked.context.approved) = (depth, &approved);
+        asked.context.depth = depth;
+        asked.context.approved = &approved;
         ask(&snapshot, &asked)
     };
     assert!(matches!(approved(2, "a", pending.demands[0]), Decision::Permit(_)));
@@ -283,7 +284,8 @@ fn what_two_parties_need_approved_is_asked_for_at_once() {
         let mut actor = request(actor, "tool.invoke", tool("git_log", &[], &[]));
         let mut origin = request(2, "tool.invoke", tool("git_log", &[], &[]));
         actor.on_behalf_of = Some(principal(2));
-        (actor.context.approved, origin.context.approved) = (approved, approved);
+        actor.context.approved = approved;
+        origin.context.approved = approved;
         authorize_both(&Entropy::from_seed(1), (&snapshot, &actor), (&snapshot, &origin))
     };
     let Decision::Pending(pending) = both(1, &[]) else { panic!("not pending") };
@@ -309,7 +311,8 @@ fn an_override_ends_at_guard_rails_and_at_its_tenant() {
     for (own, other) in [(tenant(), TenantId::PLATFORM), (TenantId::PLATFORM, tenant())] {
         for (target, refusal) in [(own, None), (other, Some(ErrorCode::TenantAccessDenied))] {
             let mut asked = request(1, "policy.delete", Resource::Tenant(target));
-            (asked.tenant, asked.context.emergency) = (own, emergency);
+            asked.tenant = own;
+            asked.context.emergency = emergency;
             assert_eq!(code(ask(&Snapshot::empty(own), &asked)), refusal, "{own} in {target}");
         }
     }
@@ -364,7 +367,9 @@ fn what_a_decision_sees_is_what_the_published_schema_says() {
         let said = cedar_policy::Request::from(slice.request);
         let part = |uid: Option<&cedar_policy::EntityUid>| uid.expect("concrete").clone();
         let context = said.context().expect("concrete").clone();
-        let (who, what, which) = (said.principal(), said.action(), said.resource());
+        let who = said.principal();
+        let what = said.action();
+        let which = said.resource();
         cedar_policy::Request::new(part(who), part(what), part(which), context, Some(schema))
             .expect("request conforms");
     }

@@ -22,7 +22,8 @@ const TEXTS: [&str; 6] = [
 type Step = (u8, u8, u8);
 
 async fn take(tx: &Transaction, (what, which, how): Step) -> Result<(), Error> {
-    let (name, who) = (format!("r{which}"), principal(how % 3));
+    let name = format!("r{which}");
+    let who = principal(how % 3);
     let change = Change { by: principal(9), at: NOW, seen: None };
     match what {
         0 | 1 => {

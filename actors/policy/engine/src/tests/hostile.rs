@@ -90,7 +90,8 @@ fn deep_or_long_expressions_do_not_exhaust_the_stack() {
 
 #[test]
 fn nothing_hides_from_the_bounds_behind_a_carriage_return() {
-    let (open, close) = ("(".repeat(15_000), ")".repeat(15_000));
+    let open = "(".repeat(15_000);
+    let close = ")".repeat(15_000);
     refused(&format!("//\rpermit(principal, action, resource) when {{ {open}true{close} }};"), "nest deeper");
 }
 

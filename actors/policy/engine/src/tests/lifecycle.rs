@@ -31,8 +31,8 @@ async fn propose(
     proposal: Proposal,
     seen: Option<u32>,
 ) -> Result<(Policy, PolicyVersion), Error> {
-    let (at, id) =
-        (if proposal.guard_rail { TenantId::PLATFORM } else { tenant() }, TokenId::from_bytes([5; 16]));
+    let at = if proposal.guard_rail { TenantId::PLATFORM } else { tenant() };
+    let id = TokenId::from_bytes([5; 16]);
     let tested = Tested::run(&proposal.text, &proposal.tests)?;
     in_tx!(store, [proposal, tested], |tx| propose_policy(tx, at, id, &proposal, &tested, change(seen)).await)
 }

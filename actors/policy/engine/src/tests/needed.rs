@@ -53,7 +53,8 @@ fn a_condition_alone_finds_whatever_it_reads() {
         ("/d".into(), PolicyValue::Decimal(-5)),
         ("/t".into(), PolicyValue::Set([].into())),
     ]);
-    let (tags, history) = (["x".to_owned()], History::default());
+    let tags = ["x".to_owned()];
+    let history = History::default();
     let mut call = request(1, "tool.invoke", tool("t", &tags, &[]));
     call.on_behalf_of = Some(principal(2));
     call.context.source_ip = Some([127, 0, 0, 1].into());

@@ -21,7 +21,8 @@ fn callable(role: &Role) -> Vec<&'static str> {
 /// Edits the role `r` as a client does: by way of the wire.
 async fn edit(store: &Store, resources: &[&str]) -> Result<Role, Error> {
     let stored = load(store).await.role("r").cloned().expect("is stored");
-    let (before, after) = (stored.to_wire(tenant()).into(), granting(resources).to_wire(tenant()).into());
+    let before = stored.to_wire(tenant()).into();
+    let after = granting(resources).to_wire(tenant()).into();
     let edit = RoleEdit { before, after }.keeping_inert(&stored);
     in_tx!(store, [edit], |tx| edit.apply(tx, tenant()).await)?;
     Ok(load(store).await.role("r").cloned().expect("is stored"))
@@ -66,7 +67,8 @@ async fn a_resource_that_can_never_match_is_refused() {
 async fn a_pattern_that_was_stored_when_it_matched_nothing_still_matches_nothing() {
     let row = r#"{"name":"r","description":"","inherits":[],
         "grants":[{"actions":["tool.invoke"],"resources":["tool:s_*","tool:*_log"]}]}"#;
-    let (store, old) = (store().await, serde_json::from_str::<Role>(row).unwrap());
+    let store = store().await;
+    let old = serde_json::from_str::<Role>(row).unwrap();
     assert_eq!((callable(&old), old.permissions()), (vec![], vec![]));
     assert_eq!(old.to_wire(tenant()).inert_resources, ["tool:*_log", "tool:s_*"]);
     in_tx!(store, [old], |tx| Ok(tx.put(tenant(), &key_of(tx, tenant(), "r").await?, &old).await?)).unwrap();

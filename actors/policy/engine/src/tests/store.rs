@@ -38,7 +38,8 @@ fn proposal(name: &str, text: &str) -> Proposal {
 }
 
 async fn create(store: &Store, number: u8, text: &str) -> Result<Policy, Error> {
-    let (id, proposal) = (TokenId::from_bytes([number; 16]), proposal(&format!("p{number}"), text));
+    let id = TokenId::from_bytes([number; 16]);
+    let proposal = proposal(&format!("p{number}"), text);
     let tested = crate::Tested::run(text, "")?;
     in_tx!(store, [proposal, tested], |tx| {
         create_policy(tx, tenant(), id, &proposal, &tested, principal(9), NOW).await
@@ -240,7 +241,8 @@ async fn ten_thousand_roles_load_and_one_more_is_soon_there() {
         let filled = store.run(move |tx| {
             Box::pin(async move {
                 for number in part * 500..(part + 1) * 500 {
-                    let (name, tool) = (format!("r{number}"), format!("tool:t{number}"));
+                    let name = format!("r{number}");
+                    let tool = format!("tool:t{number}");
                     let inherits =
                         if number % 10 == 0 { "agent".to_owned() } else { format!("r{}", number - 1) };
                     let made = role(&name, &[inherits.as_str()], &[(&["tool.invoke"], &[tool.as_str()])]);

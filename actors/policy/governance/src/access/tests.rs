@@ -263,7 +263,8 @@ async fn the_next_stage_is_told_though_the_first_decides_while_its_letters_go_ou
     let first = waiting().await.unwrap();
     let decided = run(&store, |tx| {
         Box::pin(async move {
-            let (by, later) = (approver(2, &["role:finance"]), NOW.plus(Duration::from_secs(1)));
+            let by = approver(2, &["role:finance"]);
+            let later = NOW.plus(Duration::from_secs(1));
             Ok(decide(tx, ACME, id(1), &by, (Verdict::Approve, "", &[][..]), later).await?)
         })
     });

@@ -46,7 +46,8 @@ fn stage(role: &str, quorum: u32) -> Stage {
 }
 
 fn asked(requester: u8, stages: Vec<Stage>) -> Approval {
-    let (id, from) = (ApprovalId::from_bytes([9; 16]), Timestamp(0));
+    let id = ApprovalId::from_bytes([9; 16]);
+    let from = Timestamp(0);
     Approval::new(id, artifact(), person(requester), ("w".into(), stages), from, Timestamp(LIFE))
 }
 

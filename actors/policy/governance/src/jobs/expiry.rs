@@ -63,7 +63,8 @@ async fn expire(wiring: &Wiring, view: &TenantView, thoroughly: bool) -> Result<
 
 /// Ends overrides whose time is over: what only they permitted is cancelled on every node.
 async fn overrides(wiring: &Wiring, tenant: TenantId) -> Result<(), Error> {
-    let (now, entropy) = (wiring.clock.now(), wiring.entropy.clone());
+    let now = wiring.clock.now();
+    let entropy = wiring.entropy.clone();
     let due = wiring.store.run(move |tx| {
         Box::pin(async move { Ok::<_, Error>(crate::are_overrides_due(tx, tenant, now).await?) })
     });
@@ -100,13 +101,16 @@ async fn contracts(wiring: &Wiring, tenant: TenantId, due: Vec<(String, String)>
 }
 
 async fn retire(wiring: &Wiring, tenant: TenantId, due: Vec<(String, String)>) -> Result<(), Error> {
-    let (now, entropy) = (wiring.clock.now(), wiring.entropy.clone());
+    let now = wiring.clock.now();
+    let entropy = wiring.entropy.clone();
     let retired = wiring.recorder.record_for(tenant, move |tx| {
-        let (entropy, due) = (entropy.clone(), due.clone());
+        let entropy = entropy.clone();
+        let due = due.clone();
         Box::pin(async move {
             let retired = aesp_catalog::retire_due(tx, tenant, &due, now).await?;
             let events = retired.iter().map(|row| {
-                let (kind, contract) = (EventType::ConfigurationChange, row.contract());
+                let kind = EventType::ConfigurationChange;
+                let contract = row.contract();
                 let mut event =
                     Event::new(&entropy, tenant, kind, actions::CONTRACT_RETIRE, Outcome::Success);
                 event.details.resource = format!("contract:{}@{}", contract.name(), contract.version());
@@ -122,7 +126,8 @@ async fn retire(wiring: &Wiring, tenant: TenantId, due: Vec<(String, String)>) -
 
 /// Notes which requests for approval nobody decided on in time.
 async fn approvals(wiring: &Wiring, tenant: TenantId) -> Result<(), Error> {
-    let (now, entropy) = (wiring.clock.now(), wiring.entropy.clone());
+    let now = wiring.clock.now();
+    let entropy = wiring.entropy.clone();
     let due = wiring
         .store
         .run(move |tx| Box::pin(async move { Ok::<_, Error>(crate::is_due(tx, tenant, now).await?) }));

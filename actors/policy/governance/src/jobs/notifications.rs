@@ -173,7 +173,8 @@ fn letter(
     [approve, reject]: &[String; 2],
 ) -> DirectMessage {
     let tenant = &view.name;
-    let (sort, thing) = (approval.artifact.sort, &approval.artifact.id);
+    let sort = approval.artifact.sort;
+    let thing = &approval.artifact.id;
     let requester =
         view.identity.principal(approval.requester).map(|one| one.name.to_string()).unwrap_or_default();
     let until = aesp_audit_formats::rfc3339(approval.expires_at.0);

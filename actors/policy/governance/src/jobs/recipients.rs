@@ -19,7 +19,8 @@ pub(crate) async fn recipients<'a>(
     now: Timestamp,
 ) -> Result<Vec<(&'a Principal, String)>, Error> {
     people.retain(|one| may(wiring, view, one, action, now));
-    let (tenant, ids) = (view.id, people.iter().map(|one| one.id).collect::<Vec<PrincipalId>>());
+    let tenant = view.id;
+    let ids = people.iter().map(|one| one.id).collect::<Vec<PrincipalId>>();
     let own = wiring.store.run(move |tx| {
         let ids = ids.clone();
         Box::pin(async move {

@@ -75,9 +75,12 @@ impl TenantJob for Reviews {
 async fn lapse(wiring: &Wiring, view: &TenantView, fence: Fence) -> Result<(), Error> {
     let tenant = view.id;
     loop {
-        let (now, entropy, view) = (wiring.clock.now(), wiring.entropy.clone(), view.clone());
+        let now = wiring.clock.now();
+        let entropy = wiring.entropy.clone();
+        let view = view.clone();
         let step = wiring.recorder.record_for(tenant, move |tx| {
-            let (entropy, view) = (entropy.clone(), view.clone());
+            let entropy = entropy.clone();
+            let view = view.clone();
             Box::pin(async move {
                 fence.check(tx).await?;
                 let alive = |who: PrincipalId| view.identity.active(who).is_some();
@@ -100,7 +103,8 @@ async fn lapse(wiring: &Wiring, view: &TenantView, fence: Fence) -> Result<(), E
 
 /// Has the reviewers told who are waited for, on record, so that rules for alerts can tell others.
 async fn remind(wiring: &Wiring, view: &TenantView, fence: Fence) -> Result<(), Error> {
-    let (tenant, now) = (view.id, wiring.clock.now());
+    let tenant = view.id;
+    let now = wiring.clock.now();
     let waiting = wiring
         .store
         .run(move |tx| Box::pin(async move { Ok::<_, Error>(crate::reminders(tx, tenant, now).await?) }));
@@ -144,7 +148,8 @@ async fn tell(
     };
     let people = view.identity.principals().map(|one| &**one).filter(reviews).collect();
     let people = recipients(wiring, view, &actions::REVIEW_DECIDE, people, now).await?;
-    let (mut told, mut refused) = (0, false);
+    let mut told = 0;
+    let mut refused = false;
     for (person, address) in people {
         match wiring.alerts.write(&wiring.receiver, &letter(view, review, address)).await {
             Ok(()) => told += 1,
@@ -162,8 +167,10 @@ async fn tell(
 }
 
 fn letter(view: &TenantView, review: &AccessReview, to: String) -> DirectMessage {
-    let (tenant, what) = (&view.name, &review.plan.entitlement);
-    let (id, open) = (review.id, review.counts.open);
+    let tenant = &view.name;
+    let what = &review.plan.entitlement;
+    let id = review.id;
+    let open = review.counts.open;
     let until = aesp_audit_formats::rfc3339(review.due_at().0);
     let then = match review.plan.unconfirmed {
         Unconfirmed::Revoke => "is taken back then",

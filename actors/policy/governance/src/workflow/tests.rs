@@ -34,7 +34,8 @@ async fn only_those_stages_are_asked_whose_conditions_hold() {
         let call = Artifact::call(&contract("1.0.0"), SessionId::from_bytes([4; 16]), "one", [number; 32]);
         let artifact = Artifact { risk, classification, cost_micros, ..call };
         let asked = run(&store, move |tx| {
-            let (artifact, wish) = (artifact.clone(), Wish::default());
+            let artifact = artifact.clone();
+            let wish = Wish::default();
             Box::pin(async move {
                 Ok(request_demanded(tx, ACME, id(number), (&artifact, &Value::Null), (person(1), &wish), NOW)
                     .await?)

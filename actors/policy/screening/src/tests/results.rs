@@ -188,7 +188,8 @@ fn a_screenshot_is_not_withheld_by_chance() {
 /// Collects the files below a folder whose path `wanted` accepts. Links are not followed.
 fn collect(folder: &Path, wanted: &dyn Fn(&Path) -> bool, found: &mut Vec<PathBuf>) {
     for entry in fs::read_dir(folder).into_iter().flatten().map(Result::unwrap) {
-        let (kind, path) = (entry.file_type().unwrap(), entry.path());
+        let kind = entry.file_type().unwrap();
+        let path = entry.path();
         if kind.is_dir() {
             collect(&path, wanted, found);
         } else if kind.is_file() && wanted(&path) {

@@ -29,7 +29,8 @@ fn a_chunk_is_held_until_its_sentence_ends() {
     let shown: Vec<_> = chunks.iter().map(|chunk| masked(&chunk.json, &chunk.findings)).collect();
     let last = r#"{"stdout":" today. ","z":"[EMAIL_ADDRESS]"}"#;
     assert_eq!(shown, [r#"{"stdout":"Write to [EMAIL_ADDRESS]"}"#, r#"{"stderr":"warning\n"}"#, last]);
-    let (first, rest) = (&chunks[0].findings[0], &chunks[2].findings[0]);
+    let first = &chunks[0].findings[0];
+    let rest = &chunks[2].findings[0];
     assert_eq!(
         (&*first.value, &*first.pointer, first.start..first.end),
         ("ada@example.org", "/stdout", 9..16)

@@ -8,7 +8,8 @@ use crate::{Detector, Hints, finding::is_type_name, tables};
 #[test]
 fn each_example_is_found_and_no_counter_example() {
     let detector = Detector::builtin();
-    let (mut wrong, random) = (Vec::new(), regex::Regex::new(r"\{[alhB]\d+\}").unwrap());
+    let mut wrong = Vec::new();
+    let random = regex::Regex::new(r"\{[alhB]\d+\}").unwrap();
     for row in tables::rows().filter(|row| row.kind.1 >= crate::Classification::Confidential) {
         assert!(row.examples.iter().any(|example| example.contains('«')), "{} has no example", row.name);
         let mut examples: Vec<_> = row.examples.iter().map(|example| drawn(example)).collect();
@@ -46,7 +47,8 @@ fn there_are_enough_types_with_names_of_their_own() {
 fn the_reference_lists_the_types() {
     let mut table = String::new();
     for one in Detector::builtin().types() {
-        let (labels, identifies) = (one.labels.join(", "), if one.identifies { "yes" } else { "no" });
+        let labels = one.labels.join(", ");
+        let identifies = if one.identifies { "yes" } else { "no" };
         writeln!(
             table,
             "| `{}` | {} | {labels} | {} | {identifies} |",

@@ -169,8 +169,11 @@ impl Node {
     pub(crate) async fn with(options: Options, limit: usize) -> Self {
         let registry = prometheus::Registry::new();
         let supervision = aesp_supervision::Metrics::new(&registry).unwrap();
-        let (directory, ledger) = (Arc::new(Snapshots::default()), Arc::new(Ledger::default()));
-        let (slots, entropy, store) = (Arc::default(), Entropy::from_seed(7), Store::for_tests());
+        let directory = Arc::new(Snapshots::default());
+        let ledger = Arc::new(Ledger::default());
+        let slots = Arc::default();
+        let entropy = Entropy::from_seed(7);
+        let store = Store::for_tests();
         let recorder = Recorder::start(
             store.clone(),
             Arc::new(SystemClock),

@@ -58,12 +58,15 @@ async fn take_over(store: &Store, tenant: TenantId, node: u64) -> Fence {
 impl World {
     /// Principal 1 has called from Berlin on twelve days, and the follower has read none of it.
     async fn new() -> Self {
-        let (store, entropy) = (Store::for_tests(), Entropy::from_seed(7));
-        let (tenant, clock) = (TenantId::random(&entropy), Arc::new(ManualClock::new(Timestamp(1 << 40))));
+        let store = Store::for_tests();
+        let entropy = Entropy::from_seed(7);
+        let tenant = TenantId::random(&entropy);
+        let clock = Arc::new(ManualClock::new(Timestamp(1 << 40)));
         store.run(|tx| Box::pin(async move { tx.create_tenant_keys(tenant).await })).await.unwrap();
         let started = Recorder::start(store.clone(), clock.clone(), entropy.clone(), Default::default());
         let (recorder, _writers) = started.await.unwrap();
-        let (fence, switch) = (take_over(&store, tenant, 1).await, Arc::new(Switch(true.into())));
+        let fence = take_over(&store, tenant, 1).await;
+        let switch = Arc::new(Switch(true.into()));
         let world = Self { store, recorder, _writers, clock, entropy, tenant, fence, switch };
         world.catch_up(&world.follower()).await;
         for _ in 0..12 {
@@ -102,7 +105,8 @@ impl World {
             ("destinations", "a.example"),
         ];
         let mut event = self.event(EventType::ToolInvocation, "tool.invoke", from, &fields);
-        (event.principal, event.details.resource) = (Some(principal(who)), "tool:read@1.0.0".into());
+        event.principal = Some(principal(who));
+        event.details.resource = "tool:read@1.0.0".into();
         event.details.arguments = Some(self.entropy.bytes().to_vec().into());
         event
     }
@@ -166,7 +170,8 @@ impl World {
 async fn findings_are_recorded_once_however_the_log_is_cut_and_the_node_restarts() {
     let mut first = None;
     for seed in 0..5 {
-        let (mut world, choices) = (World::new().await, Entropy::from_seed(seed));
+        let mut world = World::new().await;
+        let choices = Entropy::from_seed(seed);
         let mut follower = world.follower();
         for part in world.attack() {
             world.append(part).await;
@@ -242,7 +247,8 @@ async fn a_former_owner_records_nothing() {
 #[tokio::test]
 async fn a_forgotten_baseline_is_not_stored_again_from_memory() {
     let world = World::new().await;
-    let (follower, key) = (world.follower(), *principal(1).as_bytes());
+    let follower = world.follower();
+    let key = *principal(1).as_bytes();
     world.catch_up(&follower).await;
     follower.store_older(Duration::ZERO).await.unwrap();
     assert!(world.stored().await.contains(&key));
@@ -274,7 +280,8 @@ async fn switching_off_deletes_baselines_and_the_past_is_not_read_afterwards() {
 async fn scratch_cost() {
     let world = World::new().await;
     let follower = world.follower();
-    let (mut a, mut b) = (Duration::ZERO, Duration::ZERO);
+    let mut a = Duration::ZERO;
+    let mut b = Duration::ZERO;
     for _ in 0..20 {
         let events = Vec::from_iter((0..1000).map(|n| world.call(2 + n % 50, BERLIN)));
         let t = tokio::time::Instant::now();

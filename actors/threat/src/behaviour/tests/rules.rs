@@ -102,7 +102,8 @@ fn a_baseline_stays_small_whatever_it_sees() {
         let random = n.wrapping_mul(0x9e37_79b1);
         let destinations = vec![random, !random];
         let call = Some(Call { tool: random, session: n / 3, result_bytes: 1, destinations });
-        let (source, credential) = (Some(source(random, CITIES[n as usize % 6])), Some(n / 9));
+        let source = Some(source(random, CITIES[n as usize % 6]));
+        let credential = Some(n / 9);
         let who = self::call(1, DAY_MS + i64::from(n) * 60_000, 0);
         state.observe(&Activity { call, source, credential, runtime: Some([9; 16]), ..who }, ROLE);
     }

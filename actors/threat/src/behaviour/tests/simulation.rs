@@ -27,7 +27,8 @@ fn plant(traffic: &mut Traffic, finding: Finding) -> (Key, i64) {
         Finding::Rate => 7,
         Finding::RuntimeNetwork | Finding::AnswerSize => JOBS.start + 1,
     };
-    let (victim, fresh) = (Some(principal(who)), traffic.below(u32::MAX / 2));
+    let victim = Some(principal(who));
+    let fresh = traffic.below(u32::MAX / 2);
     let day = if finding == Finding::Dormant { 42 } else { 15 + i64::from(traffic.below(10)) };
     let later = traffic.log.iter().find(|a| a.principal == victim && a.at_ms > at(day, 0) && !a.is_denied);
     let usual = later.unwrap().clone();
@@ -79,7 +80,8 @@ fn planted_behaviour_is_found_among_ordinary_traffic_with_few_false_findings() {
     let attacks = Vec::from_iter(planted.values().copied());
     traffic.log.sort_by_key(|activity| activity.at_ms);
 
-    let (mut state, mut wrong) = (State::default(), Vec::new());
+    let mut state = State::default();
+    let mut wrong = Vec::new();
     for activity in &traffic.log {
         let who = activity.principal.map(|id| *id.as_bytes()).or(activity.runtime).unwrap();
         let role = [100 + role(u128::from_be_bytes(who) as u32) as u8; 16];
@@ -94,7 +96,8 @@ fn planted_behaviour_is_found_among_ordinary_traffic_with_few_false_findings() {
             }
         }
     }
-    let (events, missed) = (traffic.log.len(), Vec::from_iter(planted.keys()));
+    let events = traffic.log.len();
+    let missed = Vec::from_iter(planted.keys());
     println!(
         "AESP_SEED={seed}: {events} events, {} false findings, missed {missed:?}\n{}",
         wrong.len(),

@@ -90,7 +90,8 @@ impl Traffic {
     }
 
     pub(super) fn connect(&mut self, runtime: u8, at_ms: i64, network: u32) {
-        let (runtime, source) = (Some([runtime + 1; 16]), Some(source(network, CITIES[3])));
+        let runtime = Some([runtime + 1; 16]);
+        let source = Some(source(network, CITIES[3]));
         self.log.push(Activity { at_ms, runtime, source, ..Activity::default() });
     }
 
@@ -119,7 +120,8 @@ impl Traffic {
 
     /// Follows one of the role's twelve workflows, with detours. Each role gets three new tools on day 22, and three on day 33.
     fn task(&mut self, mut session: Session, day: i64, detours: f64) {
-        let (first, workflow) = (role(session.who) * 100, self.below(12).min(self.below(12)));
+        let first = role(session.who) * 100;
+        let workflow = self.below(12).min(self.below(12));
         let tools = 24 + 3 * (u32::from(day >= 22) + u32::from(day >= 33));
         for step in 0..self.around(5.0, 0.6) as u32 + 1 {
             let tool = if self.chance(detours) { self.below(tools) } else { (workflow * 2 + step * 5) % 24 };
@@ -132,7 +134,9 @@ impl Traffic {
 
     /// Waits for a job, retries a denied call, or reads around on the web.
     fn oddity(&mut self, mut session: Session) {
-        let (sort, request, first) = (self.below(3), self.below(u32::MAX), role(session.who) * 100);
+        let sort = self.below(3);
+        let request = self.below(u32::MAX);
+        let first = role(session.who) * 100;
         for _ in 0..self.around([20.0, 6.0, 3.0][sort as usize], 0.7) as u32 {
             let host = self.below(u32::MAX);
             let call = self.call(&mut session, first + 8, 3_000);
@@ -146,12 +150,15 @@ impl Traffic {
 
     /// Of every eight, one has a desktop, four also work at home, and three have a laptop that goes anywhere. The last six are new.
     fn person(&mut self, who: u32) {
-        let (office, habit, has_vpn) = (who % 3, who / 8, self.chance(0.25));
+        let office = who % 3;
+        let habit = who / 8;
+        let has_vpn = self.chance(0.25);
         let joins = if who >= STAFF.end - 6 { 15 + i64::from(self.below(25)) } else { 0 };
         let leave = i64::from(self.below(120));
         let leave = leave..leave + 5 + i64::from(self.below(16));
-        let (home, tasks, mut trip) =
-            (1_000 + office * 100 + self.below(40), self.around(6.0, 0.7), (0, 0, 0));
+        let home = 1_000 + office * 100 + self.below(40);
+        let tasks = self.around(6.0, 0.7);
+        let mut trip = (0, 0, 0);
         for day in (joins..DAYS).filter(|day| !leave.contains(day) || who < 8) {
             if (day % 7 >= 5 || HOLIDAYS.contains(&day)) && !self.chance(0.05) {
                 continue;
@@ -183,7 +190,9 @@ impl Traffic {
 
     /// Runs nightly, on weekdays or weekly; grows, is three times as large at a month's end, and is sometimes run again by day.
     fn job(&mut self, who: u32) {
-        let (hour, calls, first) = (self.below(6), self.around(120.0, 0.7), 400 + self.below(20));
+        let hour = self.below(6);
+        let calls = self.around(120.0, 0.7);
+        let first = 400 + self.below(20);
         for day in (0..DAYS).filter(|day| day % 7 < [7, 7, 5, 1][who as usize % 4]) {
             let size = calls * (1.0 + day as f64 / 100.0) * if MONTH_ENDS.contains(&day) { 3.0 } else { 1.0 };
             let again = self.chance(0.05).then(|| 9 + self.below(8));
@@ -198,7 +207,9 @@ impl Traffic {
 
     /// Follows the load of the day with spikes. Replicas are in up to four networks, and those of some agents share a token.
     fn agent(&mut self, who: u32) {
-        let (tasks, mut networks, shares) = (self.around(1.0, 0.8), 1 + self.below(3), self.chance(0.3));
+        let tasks = self.around(1.0, 0.8);
+        let mut networks = 1 + self.below(3);
+        let shares = self.chance(0.3);
         for day in 0..DAYS {
             networks += u32::from(self.chance(0.004));
             let today = self.around(if day % 7 >= 5 || HOLIDAYS.contains(&day) { 0.3 } else { 1.0 }, 0.3);

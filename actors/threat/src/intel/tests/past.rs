@@ -42,7 +42,8 @@ impl World {
             "tool.invoke",
             Outcome::Success,
         );
-        (event.principal, event.details.source_ip) = (Some(AGENT), source.to_owned());
+        event.principal = Some(AGENT);
+        event.details.source_ip = source.to_owned();
         event.details.fields.push((crate::DESTINATIONS.to_owned(), destinations.to_owned()));
         event
     }
@@ -94,7 +95,8 @@ async fn a_new_indicator_is_matched_against_the_past_once_also_across_failover()
         assert_eq!(event.principal_id, AGENT.to_string());
     }
 
-    let (list, new_fence) = ("evil.example\n192.0.2.0/24\n192.0.0.0/16", world.take_over(2).await);
+    let list = "evil.example\n192.0.2.0/24\n192.0.0.0/16";
+    let new_fence = world.take_over(2).await;
     assert!(world.past(list).await.run(TENANT, fence).await.is_err());
     world.follow(new_fence, vec![world.call("192.0.2.9", "a.evil.example")]).await;
     world.past(list).await.run(TENANT, new_fence).await.unwrap();

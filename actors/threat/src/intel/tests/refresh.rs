@@ -12,7 +12,8 @@ use super::*;
 async fn serve(listener: &TcpListener, answers: &[(&str, String)]) -> Vec<String> {
     let mut requests = Vec::new();
     for (head, body) in answers {
-        let (mut stream, mut request) = (BufReader::new(listener.accept().await.unwrap().0), String::new());
+        let mut stream = BufReader::new(listener.accept().await.unwrap().0);
+        let mut request = String::new();
         while stream.read_line(&mut request).await.unwrap() > 2 {}
         let answer =
             format!("HTTP/1.1 {head}\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}", body.len());
@@ -30,7 +31,8 @@ async fn listen(kind: FeedKind) -> (TcpListener, FeedConfig) {
 
 #[tokio::test]
 async fn a_failing_feed_keeps_its_last_good_set_and_is_recorded_once() {
-    let (world, (listener, config)) = (World::new().await, listen(FeedKind::List).await);
+    let world = World::new().await;
+    let (listener, config) = listen(FeedKind::List).await;
     let config = FeedConfig { secret: world.secret("token"), ..config };
     let mut node = world.node(&config).await;
     for (head, body, error, listed) in [
@@ -71,7 +73,8 @@ async fn the_last_good_set_outlives_a_restart_but_not_a_change_of_source() {
 
 #[tokio::test]
 async fn a_taxii_server_without_next_is_paged_by_time() {
-    let (world, (listener, config)) = (World::new().await, listen(FeedKind::Taxii).await);
+    let world = World::new().await;
+    let (listener, config) = listen(FeedKind::Taxii).await;
     let mut node = world.node(&config).await;
     let page = |number, name, more| {
         json!({ "more": more, "objects": [domain(number, name, json!({}))] }).to_string()

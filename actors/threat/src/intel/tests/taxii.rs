@@ -27,7 +27,8 @@ async fn send(method: &str, url: &str, body: Value) {
 #[tokio::test]
 async fn a_collection_is_paged_followed_and_kept_while_its_server_is_down() {
     let Some(medallion) = program("AESP_TAXII_BIN", "taxii", "medallion") else { return };
-    let (world, port) = (World::new().await, reserve_port().unwrap());
+    let world = World::new().await;
+    let port = reserve_port().unwrap();
     let place = |name: &str| world.folder.path().join(name);
     let data = json!({ "intel": {
         "information": { "title": "Intel", "versions": [MEDIA], "max_content_length": 1_000_000 },
@@ -50,7 +51,8 @@ async fn a_collection_is_paged_followed_and_kept_while_its_server_is_down() {
 
     let url = format!("http://127.0.0.1:{port}/intel/collections/{COLLECTION}/");
     let objects = format!("{url}objects/");
-    let (user, secret) = ("aesp".to_owned(), world.secret("wrong"));
+    let user = "aesp".to_owned();
+    let secret = world.secret("wrong");
     let config = FeedConfig { kind: FeedKind::Taxii, url: Some(url), user, secret, ..FeedConfig::default() };
     assert!(refresh(&mut world.node(&config).await).await.unwrap_err().contains("401"));
     let config = FeedConfig { secret: world.secret("right"), ..config };

@@ -183,7 +183,9 @@ fn read_cursor(text: &str) -> Result<(String, u64, u64), Error> {
     let malformed = || Error::invalid("the cursor does not belong to this export");
     let mut parts = text.splitn(3, '.');
     let mut next = || parts.next().ok_or_else(malformed);
-    let (cursor, offset, events) = (next()?, next()?, next()?);
+    let cursor = next()?;
+    let offset = next()?;
+    let events = next()?;
     let number = |text: &str| text.parse().map_err(|_| malformed());
     if cursor.is_empty() {
         return Err(malformed());

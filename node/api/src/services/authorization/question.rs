@@ -38,7 +38,8 @@ impl Authorization {
         quotes: bool,
     ) -> Result<(Decision, Vec<String>), Error> {
         let tenant = principal.tenant;
-        let (action, resource) = (asked.action.as_str(), asked.resource.as_str());
+        let action = asked.action.as_str();
+        let resource = asked.resource.as_str();
         let tool = resource.strip_prefix("tool:").map(|named| named.split_once('@').unwrap_or((named, "")));
         let contract = tool
             .and_then(|(name, version)| view.catalog.find(name, (!version.is_empty()).then_some(version)));
@@ -110,7 +111,8 @@ impl Authorization {
         asked: &AuthorizeActionRequest,
     ) -> Result<AuthorizeActionResponse, Error> {
         let (principal, view) = self.base.principal(granted, &asked.principal_id).await?;
-        let (caller, tenant) = (granted.caller(), granted.tenant());
+        let caller = granted.caller();
+        let tenant = granted.tenant();
         let quotes = self
             .base
             .access

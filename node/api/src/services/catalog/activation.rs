@@ -30,7 +30,9 @@ impl Catalog {
         wanted: ContractToActivate,
         share_percent: u32,
     ) -> Result<StoredContract, Error> {
-        let (owner, by, now) = (granted.tenant(), granted.caller().principal_id(), self.base.clock.now());
+        let owner = granted.tenant();
+        let by = granted.caller().principal_id();
+        let now = self.base.clock.now();
         let resource = format!("contract:{}@{}", wanted.name, wanted.version);
         let visible = self.analyser.check_activation(owner, (&wanted.name, &wanted.version)).boxed().await;
         self.base.checked(granted, &resource, visible).await?;
@@ -119,7 +121,8 @@ fn check(wanted: &[ContractToActivate]) -> Result<(), Error> {
 }
 
 fn result(wanted: &ContractToActivate, outcome: Result<StoredContract, Error>) -> ContractActivation {
-    let (name, version) = (wanted.name.clone(), wanted.version.clone());
+    let name = wanted.name.clone();
+    let version = wanted.version.clone();
     let mut result = ContractActivation { name, version, ..ContractActivation::default() };
     match outcome.map(|stored| stored.activated) {
         Ok(Some((by, at))) => (result.approved_by, result.approved_at) = (by.to_string(), at.0),

@@ -10,7 +10,9 @@ const MAX_BYTES: usize = 1 << 20;
 /// Splits changes into batches, in order. Each comes with its contract's name and the bytes that it writes. A name occurs once in a batch,
 /// because the order of its versions matters.
 pub(super) fn batches<T>(changes: impl IntoIterator<Item = (String, usize, T)>) -> Vec<Vec<T>> {
-    let (mut batches, mut names, mut total) = (Vec::<Vec<T>>::new(), HashSet::new(), 0);
+    let mut batches = Vec::<Vec<T>>::new();
+    let mut names = HashSet::new();
+    let mut total = 0;
     for (name, bytes, change) in changes {
         total += bytes;
         match batches.last_mut() {

@@ -30,7 +30,8 @@ impl Catalog {
     ) -> Result<ImportResponse, Error> {
         let owner = granted.tenant();
         let offered = self.offered(&granted, offered_to).await?;
-        let (mut drafts, mut refused) = (Vec::new(), imported.refused);
+        let mut drafts = Vec::new();
+        let mut refused = imported.refused;
         let how = (origin, imported.timeout_given);
         let sized = imported.drafts.into_iter().map(|draft| (draft.name.clone(), draft.encoded_len(), draft));
         for batch in batches(sized) {
@@ -112,7 +113,8 @@ fn answer(mut drafts: Vec<EnterpriseToolContract>, mut refused: Vec<ImportRefusa
         }
         let short = brief(draft);
         bytes -= draft.encoded_len() - short.encoded_len();
-        (*draft, abridged) = (short, true);
+        *draft = short;
+        abridged = true;
     }
     let mut bytes = 0;
     let too_many = |refusal: &ImportRefusal| {
@@ -125,7 +127,8 @@ fn answer(mut drafts: Vec<EnterpriseToolContract>, mut refused: Vec<ImportRefusa
             refused.len() - first
         );
         refused.truncate(first + 1);
-        (refused[first].reason, abridged) = (reason, true);
+        refused[first].reason = reason;
+        abridged = true;
     }
     ImportResponse { drafts, refused, abridged }
 }

@@ -21,7 +21,8 @@ impl Policies {
             })
             .await;
         }
-        let (author, at) = (granted.caller().principal_id(), self.base.clock.now());
+        let author = granted.caller().principal_id();
+        let at = self.base.clock.now();
         lock_out::check(&self.base, granted, Change::PolicyText, move |now| {
             Ok(now.with_policy(&StoredPolicy::new(id, "", text, author, at)?))
         })

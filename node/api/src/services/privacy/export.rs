@@ -30,10 +30,12 @@ impl Privacy {
         granted: &Granted,
         asked: &ExportDataSubjectRequest,
     ) -> Result<Page, Error> {
-        let (base, tenant) = (&self.base, granted.tenant());
+        let base = &self.base;
+        let tenant = granted.tenant();
         let subject = base.data_subject(tenant, &asked.subject).await;
         let subject = base.settled(granted, EventType::DataAccess, "subject:unknown", subject).await?;
-        let (resource, now) = (format!("subject:{subject}"), base.clock.now());
+        let resource = format!("subject:{subject}");
+        let now = base.clock.now();
         let page = self.page(tenant, subject, &asked.cursor).await;
         base.was_read(granted, resource.clone(), page.as_ref().err().map(Error::code)).await?;
         let page = page?;
@@ -54,7 +56,8 @@ impl Privacy {
 
     /// A cursor is `PART:REST`. For tokens and outcomes, the rest is `SESSION:KEY`.
     async fn page(&self, tenant: TenantId, subject: PrincipalId, cursor: &str) -> Result<Page, Error> {
-        let (store, now) = (&self.base.store, self.base.clock.now());
+        let store = &self.base.store;
+        let now = self.base.clock.now();
         let view = self.base.views.get(tenant).await?;
         let mut page = Page { subject_id: subject.to_string(), ..Page::default() };
         let (part, rest) = cursor.split_once(':').unwrap_or((cursor, ""));
@@ -145,7 +148,8 @@ impl Privacy {
         mut after: Option<Blind>,
         page: &mut Page,
     ) -> Result<Option<Blind>, Error> {
-        let (store, view) = (&self.base.store, self.base.views.get(tenant).await?);
+        let store = &self.base.store;
+        let view = self.base.views.get(tenant).await?;
         let keys = store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
         let detector = std::sync::Arc::clone(view.tenant.config().privacy().rules()?.detector());
         for _ in 0..OUTCOMES {
@@ -155,8 +159,9 @@ impl Privacy {
                 return Ok(None);
             };
             after = Some(key);
-            let (tool, recorded_at_ms, is_theirs) =
-                (row.tool.clone(), row.written_at.0, row.subjects == [subject]);
+            let tool = row.tool.clone();
+            let recorded_at_ms = row.written_at.0;
+            let is_theirs = row.subjects == [subject];
             let contract = view.catalog.find(&row.tool, Some(&row.version));
             let Some(result) = self.calls.unmasked(tenant, session, row).await? else { continue };
             let session_id = session.to_string();

@@ -71,7 +71,8 @@ mod tests {
 
     #[test]
     fn held_calls_are_bounded_and_lose_the_time_that_they_were_held() {
-        let (now, patience) = (Instant::now(), Duration::from_millis(400));
+        let now = Instant::now();
+        let patience = Duration::from_millis(400);
         let mut held = HeldCalls::new(2);
         assert_eq!(held.hold(now, patience, call(1)), None);
         let later = now + Duration::from_millis(300);

@@ -51,7 +51,8 @@ impl Token {
     /// Returns the versions of which both halves are there, the newest first.
     fn pairs(&self, label: &str) -> Result<Vec<Pair>, Error> {
         let halves = |class| self.versions_of(class, KeyType::EC_EDWARDS, label);
-        let (privates, mut pairs) = (halves(ObjectClass::PRIVATE_KEY)?, Vec::new());
+        let privates = halves(ObjectClass::PRIVATE_KEY)?;
+        let mut pairs = Vec::new();
         for (version, handle) in halves(ObjectClass::PUBLIC_KEY)? {
             let attributes = self.session.get_attributes(handle, &[AttributeType::EcPoint]);
             let attributes = attributes.map_err(|error| told(error, "a key can't be read"))?;

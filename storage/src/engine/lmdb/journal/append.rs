@@ -86,7 +86,8 @@ pub(in crate::engine::lmdb) fn admit(
     growth_bytes: usize,
     use_reserve: bool,
 ) -> heed::Result<bool> {
-    let (used, taken) = (environment.used_bytes(txn)?, environment.journal_bytes(txn)?);
+    let used = environment.used_bytes(txn)?;
+    let taken = environment.journal_bytes(txn)?;
     let record = growth_bytes + OVERHEAD_BYTES;
     let mut fits = use_reserve || environment.has_room(used + growth_bytes);
     let Some(active) = journal else {

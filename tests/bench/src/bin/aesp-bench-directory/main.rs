@@ -120,9 +120,11 @@ async fn loads(
 
 /// Logs in so many people, each in its turn.
 fn login(stage: &Arc<Stage>, domain: &'static str, people: usize) -> Call {
-    let (stage, next) = (Arc::clone(stage), AtomicUsize::new(0));
+    let stage = Arc::clone(stage);
+    let next = AtomicUsize::new(0);
     Arc::new(move || {
-        let (stage, name) = (Arc::clone(&stage), format!("{domain}u{}", next.fetch_add(1, Relaxed) % people));
+        let stage = Arc::clone(&stage);
+        let name = format!("{domain}u{}", next.fetch_add(1, Relaxed) % people);
         Box::pin(async move { stage.log_in(name).await.map(drop) })
     })
 }

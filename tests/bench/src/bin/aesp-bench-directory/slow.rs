@@ -44,7 +44,8 @@ impl Slow {
 }
 
 async fn relay(mut client: TcpStream, mut server: TcpStream, is_slow: &AtomicBool) -> io::Result<()> {
-    let ((mut asked, mut told), (mut answers, mut requests)) = (client.split(), server.split());
+    let (mut asked, mut told) = client.split();
+    let (mut answers, mut requests) = server.split();
     let asking = async {
         let mut bytes = vec![0; 65_536];
         while asked.peek(&mut bytes).await? > 0 {

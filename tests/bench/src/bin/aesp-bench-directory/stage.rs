@@ -40,7 +40,8 @@ impl Stage {
         let ldap = Ldap::open(&sizes.entries()?).await?;
         let mut world = World::new().await?;
         for group in CALLERS {
-            let (tenant_id, group) = (world.acme.id().into(), format!("corp:{group}"));
+            let tenant_id = world.acme.id().into();
+            let group = format!("corp:{group}");
             let request =
                 v1::AssignGroupRoleRequest { tenant_id, group, role: "caller".into(), ..Default::default() };
             world.administrator.authorization().assign_group_role(request).await?;

@@ -19,7 +19,9 @@ pub(crate) async fn compare(
     report: &mut Report,
 ) -> anyhow::Result<()> {
     let calls = || measure(call, std::slice::from_ref(&pid), CALLS_AT_ONCE, window);
-    let (mut alone, mut beside, mut admitted) = (vec![calls().await?], Vec::new(), Vec::new());
+    let mut alone = vec![calls().await?];
+    let mut beside = Vec::new();
+    let mut admitted = Vec::new();
     for _ in 0..STORMS {
         let (figures, logins) = during_storm(calls(), login).await?;
         beside.push(figures);
@@ -43,7 +45,9 @@ async fn during_storm(
     calls: impl Future<Output = anyhow::Result<Figures>>,
     login: &Call,
 ) -> anyhow::Result<(Figures, f64)> {
-    let (begun, over, ended) = (Instant::now(), &Cell::new(false), &Cell::new(0_u32));
+    let begun = Instant::now();
+    let over = &Cell::new(false);
+    let ended = &Cell::new(0_u32);
     let measured = async {
         let figures = calls.await?;
         over.set(true);

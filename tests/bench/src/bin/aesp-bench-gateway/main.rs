@@ -77,7 +77,8 @@ async fn growth(side: &Side, store: &Path) -> anyhow::Result<Value> {
         anyhow::Ok([store.metadata()?.len(), procfs::written_bytes(side.pids[0])?])
     };
     // The first calls also make the free pages that later commits use again.
-    let (before, after) = (after_calls().await?, after_calls().await?);
+    let before = after_calls().await?;
+    let after = after_calls().await?;
     let [grown, written] = [0, 1].map(|at| (after[at] - before[at]) / u64::from(64 * CALLS_EACH));
     say(&format!("for a call of 64 clients the store grows by {grown} bytes, and {written} are written\n"));
     Ok(json!({ "grown_bytes": grown, "written_bytes": written }))
@@ -101,9 +102,12 @@ async fn compare(
     }
     let row = |(side, rounds): (&Side, &Vec<load::Figures>)| {
         let of = |figure: fn(&load::Figures) -> f64| spread(rounds.iter().map(figure))[1];
-        let (rate, p50, cpu) = (of(|one| one.per_second), of(|one| one.p50), of(|one| one.cpu_us as f64));
+        let rate = of(|one| one.per_second);
+        let p50 = of(|one| one.p50);
+        let cpu = of(|one| one.cpu_us as f64);
         let ratios = rounds.iter().zip(&seen[0]).map(|(own, peer)| own.per_second / peer.per_second);
-        let ([least, ratio, most], name) = (spread(ratios), side.name);
+        let [least, ratio, most] = spread(ratios);
+        let name = side.name;
         say(&format!(
             "{clients:7} {bytes:7}  {name:18} {rate:9.0} {ratio:10.2} ({least:.2}–{most:.2}) {p50:8.2} {cpu:14.0}"
         ));

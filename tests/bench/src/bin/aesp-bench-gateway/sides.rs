@@ -71,7 +71,8 @@ impl Sides {
             ..Default::default()
         };
         world.administrator.runtimes().register_runtime(registration).await?;
-        let (mut bridge, own) = (world.host.command(), &world.certificate);
+        let mut bridge = world.host.command();
+        let own = &world.certificate;
         bridge.env("AESP_CLIENT_CERT", &own.certificate).env("AESP_CLIENT_KEY", &own.key);
         bridge.args(["runtime", "mcp", "--runtime-id", "worker", "--url", upstream, "--prefix", "by_"]);
         let bridge = Process::start(bridge, &world.host.folder().join("bridge.log"))?;
@@ -79,14 +80,16 @@ impl Sides {
         let login = AuthenticateServiceAccountRequest { api_key: world.agent.api_key.clone() };
         let mut logins = world.host.client(Credentials::Anonymous)?.authentication();
         let token = logins.authenticate_service_account(login).await?.into_inner().access_token;
-        let (port, tls) = (reserve_port()?, trusting(&world.host.ca())?);
+        let port = reserve_port()?;
+        let tls = trusting(&world.host.ca())?;
         let peer = start_peer(peer, &world, port, upstream, &token).await?;
         let side = |name, port, tool, pids| Side {
             name,
             target: Target { port, tool, token: token.clone(), tls: tls.clone() },
             pids,
         };
-        let (node, https) = (world.host.process().id(), world.host.https().port());
+        let node = world.host.process().id();
+        let https = world.host.https().port();
         let all = [
             side("peer", port, "echo", Vec::from_iter(peer.id())),
             side("bridge in the node", https, "in_echo", vec![node]),
@@ -111,7 +114,8 @@ async fn start_peer(
     upstream: &str,
     token: &str,
 ) -> anyhow::Result<Child> {
-    let (folder, client) = (world.host.folder(), McpClient::new(&world.host, None, None)?);
+    let folder = world.host.folder();
+    let client = McpClient::new(&world.host, None, None)?;
     let jwks = client.request(hyper::Method::GET, &client.url().replace("/mcp", "/.well-known/jwks.json"));
     let [config, keys, log] = ["peer.yaml", "jwks.json", "peer.log"].map(|name| folder.join(name));
     fs::write(&config, PEER_CONFIG)?;
@@ -119,7 +123,8 @@ async fn start_peer(
     let claims = token.split('.').nth(1).context("the token is no JWT")?;
     let claims: Value = serde_json::from_slice(&BASE64URL_NOPAD.decode(claims.as_bytes())?)?;
     let issuer = claims["iss"].as_str().context("the token has no issuer")?;
-    let (log, pki) = (File::create(log)?, folder.join("data/pki"));
+    let log = File::create(log)?;
+    let pki = folder.join("data/pki");
     let mut command = Command::new(program);
     command.arg("-f").arg(config).env("BENCH_PORT", port.to_string()).env("BENCH_UPSTREAM", upstream);
     command.env("BENCH_CERTIFICATE", pki.join("server.pem")).env("BENCH_KEY", pki.join("server.key"));

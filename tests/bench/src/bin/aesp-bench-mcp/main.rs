@@ -36,7 +36,8 @@ async fn main() -> anyhow::Result<()> {
     let arguments = Arguments::parse();
     let sides = Box::pin(Sides::start()).await?;
     let duration = Duration::from_secs(arguments.seconds);
-    let (mut rows, mut best) = (Vec::new(), BTreeMap::new());
+    let mut rows = Vec::new();
+    let mut best = BTreeMap::new();
     say("side                  in flight   calls/s    p50 ms    p99 ms    CPU µs");
     for in_flight in IN_FLIGHT.into_iter().chain([PYTHON_CREDITS]) {
         let measured = |side: &&Side| in_flight != PYTHON_CREDITS || side.name == PYTHON;

@@ -69,7 +69,8 @@ impl Sides {
         })
         .await?;
         let program = peers::proxy().context("run scripts/install-mcp-proxy")?;
-        let (mut proxy, behind) = (Command::new(program), peers::everything()?);
+        let mut proxy = Command::new(program);
+        let behind = peers::everything()?;
         let (proxy, proxied) = listening(&world, "proxy", |port| {
             proxy.envs(behind.env).args(["--pass-environment", "--log-level", "WARNING"]);
             proxy.args(["--port", &port.to_string(), "--", &behind.program]);
@@ -86,7 +87,8 @@ impl Sides {
         let python = python(&world).await?;
 
         let door = McpClient::new(&world.host, Some(&world.agent.api_key), None)?;
-        let (session, host) = (world.session().await?, world.host.process().id());
+        let session = world.session().await?;
+        let host = world.host.process().id();
         let mut all = vec![
             Side { name: "upstream alone", call: over_mcp(direct, "echo"), pid: server.id() },
             Side { name: "mcp-proxy", call: over_mcp(proxied, "echo"), pid: proxy.id() },
@@ -146,9 +148,11 @@ async fn python(world: &World) -> anyhow::Result<Process> {
 }
 
 fn over_mcp(client: McpClient, tool: &'static str) -> Call {
-    let (client, next) = (Arc::new(client), AtomicI64::new(1));
+    let client = Arc::new(client);
+    let next = AtomicI64::new(1);
     Arc::new(move || {
-        let (client, id) = (Arc::clone(&client), next.fetch_add(1, Ordering::Relaxed));
+        let client = Arc::clone(&client);
+        let id = next.fetch_add(1, Ordering::Relaxed);
         Box::pin(async move {
             let result = client.call_as(id, tool, arguments(), json!({})).await?;
             ensure!(result["isError"] != true, "{result}");

@@ -80,9 +80,12 @@ async fn p95_us<T>(
     pace: Duration,
     end: impl Future<Output = anyhow::Result<T>>,
 ) -> anyhow::Result<u64> {
-    let (mut end, mut ticks, mut calls) = (Box::pin(end), interval(pace), JoinSet::new());
+    let mut end = Box::pin(end);
+    let mut ticks = interval(pace);
+    let mut calls = JoinSet::new();
     loop {
-        let (session, sent) = (session.clone(), Instant::now());
+        let session = session.clone();
+        let sent = Instant::now();
         calls.spawn(async move {
             session.call("echo", text(245)).await?.into_content()?;
             anyhow::Ok(u64::try_from(sent.elapsed().as_micros())?)
@@ -146,7 +149,9 @@ impl Stage {
     }
 
     async fn round(&mut self) -> anyhow::Result<[u64; 3]> {
-        let (session, pace, watch) = (&self.session, self.pace, &mut self.watch);
+        let session = &self.session;
+        let pace = self.pace;
+        let watch = &mut self.watch;
         let control = p95_us(session, pace, watch.during(WINDOW)).await?;
         let without = p95_us(session, pace, watch.during(WINDOW)).await?;
         let last = status(&watch.administrator).await?.last_snapshot;

@@ -39,7 +39,8 @@ impl Catalog {
         node: u32,
         work: impl Future<Output = anyhow::Result<T>>,
     ) -> anyhow::Result<T> {
-        let (begun, cpu_before) = (Instant::now(), procfs::cpu_us(node)?);
+        let begun = Instant::now();
+        let cpu_before = procfs::cpu_us(node)?;
         let value = work.await?;
         let wall_ms = begun.elapsed().as_secs_f64() * 1e3 / times as f64;
         let cpu_ms = (procfs::cpu_us(node)? - cpu_before) as f64 / 1e3 / times as f64;
@@ -71,7 +72,8 @@ pub(crate) async fn measure(tools: usize) -> anyhow::Result<Catalog> {
     say(&format!("{tools} tools"));
     let mut world = World::new().await?;
     let node = world.host.process().id();
-    let (client, tenant_id) = (world.administrator.clone(), world.acme.id().to_owned());
+    let client = world.administrator.clone();
+    let tenant_id = world.acme.id().to_owned();
     let mut figures = Catalog { tools, steps: Vec::new(), node_mib: 0 };
     let session = world.session().await?;
 
@@ -150,7 +152,8 @@ async fn retire(
     contracts: &[v1::ContractToActivate],
 ) -> anyhow::Result<()> {
     for contract in contracts {
-        let (name, version) = (contract.name.clone(), contract.version.clone());
+        let name = contract.name.clone();
+        let version = contract.version.clone();
         let request = v1::RetireContractRequest {
             tenant_id: tenant_id.into(),
             name,
@@ -164,7 +167,8 @@ async fn retire(
 
 /// Reads every page, and returns the number of contracts.
 async fn list(client: &Client, tenant_id: &str) -> anyhow::Result<usize> {
-    let (mut listed, mut cursor) = (0, String::new());
+    let mut listed = 0;
+    let mut cursor = String::new();
     loop {
         let page = Some(v1::Page { limit: 100, cursor });
         let request = v1::ListContractsRequest { tenant_id: tenant_id.into(), page, ..Default::default() };

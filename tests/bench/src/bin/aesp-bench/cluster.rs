@@ -119,7 +119,8 @@ async fn revoke(trio: &Trio, times: usize) -> anyhow::Result<Histogram<u64>> {
     trio.acme.role("passing", &["tool:echo"]).await?;
     let someone = trio.acme.account("someone", &[]).await?.principal.principal_id;
     let mut took = Histogram::new_with_bounds(1, 60_000_000, 3)?;
-    let (tenant_id, role) = (trio.acme.id().to_owned(), "passing".to_owned());
+    let tenant_id = trio.acme.id().to_owned();
+    let role = "passing".to_owned();
     for _ in 0..times {
         let mut authorization = trio.administrator.authorization();
         let request = AssignRoleRequest {

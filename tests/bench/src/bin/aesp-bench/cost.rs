@@ -22,7 +22,8 @@ pub(crate) async fn measure(length: Duration, rounds: usize) -> anyhow::Result<V
     let administrator = host.administrator()?;
     let plain = platform::create_tenant(&administrator, "plain").await?;
     let priced = platform::create_tenant(&administrator, "priced").await?;
-    let (mut costs, tenant_id) = (administrator.costs(), priced.id().to_owned());
+    let mut costs = administrator.costs();
+    let tenant_id = priced.id().to_owned();
     charge(&administrator, &tenant_id).await?;
 
     let mut sessions = Vec::new();

@@ -34,7 +34,8 @@ pub(crate) async fn run(
 }
 
 pub(crate) fn over_grpc(session: &Session, tool: &'static str, args: &Value) -> Call {
-    let (session, args) = (session.clone(), args.clone());
+    let session = session.clone();
+    let args = args.clone();
     Arc::new(move || {
         let call = session.call(tool, args.clone());
         Box::pin(async move {
@@ -61,7 +62,8 @@ pub(crate) async fn run_spread(
         callers.spawn(async move {
             tokio::time::sleep_until(first).await;
             let mut seen = Vec::new();
-            let (mut failed, mut why) = (0_u64, None);
+            let mut failed = 0_u64;
+            let mut why = None;
             while Instant::now() < end {
                 let sent = Instant::now();
                 match call().await {
@@ -99,10 +101,13 @@ pub(crate) async fn compare(
     what: &str,
 ) -> anyhow::Result<(u64, Value)> {
     const IN_FLIGHT: usize = 64;
-    let (mut calls, mut rates, mut ratios) = ([0_u64; 2], Vec::new(), Vec::new());
+    let mut calls = [0_u64; 2];
+    let mut rates = Vec::new();
+    let mut ratios = Vec::new();
     // Round 0 warms up. The sides take turns to go first, because the store grows.
     for round in 0..=rounds {
-        let (length, mut rate) = (if round == 0 { length / 5 } else { length }, [0.0_f64; 2]);
+        let length = if round == 0 { length / 5 } else { length };
+        let mut rate = [0.0_f64; 2];
         for side in [round % 2, 1 - round % 2] {
             let seen = run(&sessions[side..=side], "echo", args, IN_FLIGHT, length).await?;
             anyhow::ensure!(round == 0 || seen.failed == 0, "{} calls failed: {:?}", seen.failed, seen.why);

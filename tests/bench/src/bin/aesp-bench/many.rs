@@ -176,7 +176,8 @@ pub(crate) async fn sessions(sessions: usize, passivation: bool) -> anyhow::Resu
     calls.buffer_unordered(256).map_ok(drop).try_collect::<()>().await?;
     // The Host counts them once a second.
     tokio::time::sleep(Duration::from_secs(2)).await;
-    let (idle_in_memory, idle_host_mib) = (scrape(&host, IN_MEMORY).await?, mib()?);
+    let idle_in_memory = scrape(&host, IN_MEMORY).await?;
+    let idle_host_mib = mib()?;
     let mut passivated_host_mib = None;
     if passivation {
         tokio::time::sleep(IDLE).await;

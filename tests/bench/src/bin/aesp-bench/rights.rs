@@ -48,7 +48,8 @@ pub(crate) async fn measure(size: usize) -> anyhow::Result<Rights> {
     for node in 0..trio.nodes.len() {
         trio.session(node).await?;
     }
-    let (acme, begun) = (&trio.acme.through(trio.nodes[0].administrator()?), Instant::now());
+    let acme = &trio.acme.through(trio.nodes[0].administrator()?);
+    let begun = Instant::now();
     // One role and one principal are there.
     each("roles", 1..size, |n| async move { acme.role(&format!("r{n}"), &[&format!("tool:t{n}")]).await })
         .await?;
@@ -62,7 +63,8 @@ pub(crate) async fn measure(size: usize) -> anyhow::Result<Rights> {
     let mut took = Histogram::<u64>::new(3)?;
     for most in 1..=CHANGES {
         let number = most % size;
-        let (tenant_id, name) = (acme.id().to_owned(), format!("p{number}"));
+        let tenant_id = acme.id().to_owned();
+        let name = format!("p{number}");
         let activate = ActivatePolicyRequest {
             tenant_id: tenant_id.clone(),
             policy_id: name.clone(),
@@ -91,7 +93,8 @@ pub(crate) async fn measure(size: usize) -> anyhow::Result<Rights> {
         loaded_ms.push(begun.elapsed().as_millis());
         balanced(&trio.nodes[node].administrator()?, trio.nodes.len()).await?;
     }
-    let (change_p50_us, change_p99_us) = (took.value_at_quantile(0.5), took.value_at_quantile(0.99));
+    let change_p50_us = took.value_at_quantile(0.5);
+    let change_p99_us = took.value_at_quantile(0.99);
     Ok(Rights { size, filled_ms, change_p50_us, change_p99_us, loaded_ms })
 }
 

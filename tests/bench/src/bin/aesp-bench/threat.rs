@@ -49,7 +49,9 @@ async fn start(
         cost::charge(&administrator, tenant.id()).await?;
     }
     for (key, value) in chosen {
-        let (tenant_id, key, value) = (tenant.id().into(), key.into(), value.into());
+        let tenant_id = tenant.id().into();
+        let key = key.into();
+        let value = value.into();
         administrator
             .configuration()
             .set_config_value(SetConfigValueRequest { tenant_id, key, value, ..Default::default() })
