@@ -30,7 +30,7 @@ SEEDS ?= 300
 .PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-console bench-large bench-directory bench-mcp bench-privacy fuzz coverage chaos chaos-short simulate advisories clean sdks console compatible test-mcp-servers test-all test-rest rustdoc
 
 help: ## Lists the commands.
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
+	@scripts/make-help $(MAKEFILE_LIST)
 
 setup:
 	@scripts/setup build
@@ -205,7 +205,7 @@ chaos: ## Breaks real nodes and Runtimes and checks the invariants. DURATION=540
 	$(MAKE) debug
 	$(CARGO_TARGET_DIR)/debug/aesp-chaos run --nodes $(NODES) --within $(DURATION) --out $(OUT)
 
-chaos-short: debug ## The same in three minutes: part of `make test`.
+chaos-short: debug ## Three minutes of `make chaos`.
 	$(CARGO_TARGET_DIR)/debug/aesp-chaos run --short --nodes $(NODES) --within 150 --out $(OUT)
 ifeq ($(AESP_TEST_FDB_CLUSTER),)
 	@[ -n "$${AESP_TEST_STORE:-}" ] || echo "SKIPPED: chaos on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/operations/foundationdb.md)"
@@ -237,6 +237,7 @@ coverage: ## Runs every test and reports which lines of the decision code they r
 	scripts/coverage $(OUT)
 
 advisories: ## Known vulnerabilities in dependencies; needs the network.
+	@scripts/setup test
 	cargo deny check advisories
 
 clean: ## Removes the figures; the target directory stays.
