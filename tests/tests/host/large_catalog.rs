@@ -122,7 +122,7 @@ async fn every_node_follows_thousands_of_tools_and_loads_them_after_a_restart() 
         let request =
             v1::ListContractsRequest { tenant_id: trio.acme.id().into(), page, ..Default::default() };
         let page = catalog.list_contracts(request).await.unwrap().into_inner();
-        listed = listed + page.contracts.len();
+        listed += page.contracts.len();
         cursor = page.next_cursor;
     }
     assert_eq!(listed, TOOLS + 1);
