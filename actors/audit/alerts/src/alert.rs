@@ -19,7 +19,7 @@ pub struct Alert {
     pub rule: String,
     /// As the rule has it.
     pub severity: Severity,
-    /// What tells it from others: `alertname`, `severity`, `tenant`, the values of its group, the rule's own.
+    /// What identifies it: `alertname`, `severity`, `tenant`, the values of its group, the rule's own.
     pub labels: BTreeMap<String, String>,
     /// For people.
     pub annotations: BTreeMap<String, String>,
@@ -39,14 +39,14 @@ pub struct Alert {
     pub ended_because: String,
     /// Who takes care of it.
     pub acknowledged: Option<Acknowledged>,
-    /// Who is told of it.
+    /// Who is notified of it.
     pub receivers: Vec<String>,
-    /// Who will be told, too.
+    /// Who will be notified, too.
     pub(crate) escalate: Vec<Escalation>,
     /// How many steps of that were taken.
     pub(crate) escalated: usize,
     pub(crate) repeat_ms: Option<i64>,
-    /// The same for every alert of the rule and group, at whatever home: receivers tell by it that they have one already.
+    /// The same for every alert of the rule and group, on any owner node: receivers use it to deduplicate.
     pub dedup_key: String,
 }
 
@@ -67,7 +67,9 @@ impl Alert {
         tenant: TenantId,
         rule: &Rule,
         group: &Group,
-        (id, began, value): (AlertId, Timestamp, &str),
+        id: AlertId,
+        began: Timestamp,
+        value: &str,
         receivers: &[String],
     ) -> Self {
         let mut labels = labels(tenant, rule, group);
@@ -105,7 +107,7 @@ impl Alert {
         self.escalated
     }
 
-    /// Tells whether it lasts.
+    /// Returns whether it lasts.
     #[must_use]
     pub fn is_firing(&self) -> bool {
         self.ended.is_none()

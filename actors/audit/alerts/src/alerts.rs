@@ -25,7 +25,7 @@ pub struct Wiring {
     pub store: Store,
     /// Where what becomes of alerts is recorded.
     pub recorder: Recorder,
-    /// Whose home this node is.
+    /// Which tenants this node owns.
     pub ownership: Ownership,
     /// The wall clock.
     pub clock: Arc<dyn Clock>,
@@ -35,7 +35,7 @@ pub struct Wiring {
     pub secrets: Secrets,
     /// What they count.
     pub metrics: Metrics,
-    /// This node's name, which receivers are told.
+    /// This node's name, which is sent to receivers.
     pub name: String,
     /// Bounds.
     pub options: Options,
@@ -43,18 +43,18 @@ pub struct Wiring {
     pub jobs: Jobs,
 }
 
-/// The alerts of the tenants whose home this node is, and what people do with alerts of any tenant. Cheap to clone.
+/// The alerts of the tenants that this node owns, and what people do with alerts of any tenant. Cheap to clone.
 #[derive(Clone)]
 pub struct Alerts {
     pub(crate) inner: Arc<Inner>,
 }
 
 pub(crate) struct Inner {
-    pub(crate) homes: Arc<OwnedTenants>,
+    pub(crate) owned: Arc<OwnedTenants>,
     pub(crate) receivers: Vec<(Receiver, Arc<dyn Transport>)>,
 }
 
-/// How often metrics are told.
+/// How often metrics are updated.
 const SHOW: Duration = Duration::from_secs(1);
 /// How often it is looked for what is too old to be kept.
 const TRIM: Duration = Duration::from_secs(600);
@@ -75,7 +75,7 @@ impl Alerts {
         for receiver in &config.receivers {
             receivers.push((receiver.clone(), transport::open(receiver, &means)?));
         }
-        let homes = Arc::new(OwnedTenants::new(
+        let owned = Arc::new(OwnedTenants::new(
             wiring.store,
             wiring.recorder,
             wiring.ownership,
@@ -87,7 +87,7 @@ impl Alerts {
         ));
         for (receiver, transport) in &receivers {
             let courier = Arc::new(Dispatcher {
-                homes: Arc::clone(&homes),
+                owned: Arc::clone(&owned),
                 receiver: receiver.clone(),
                 transport: Arc::clone(transport),
             });
@@ -95,39 +95,39 @@ impl Alerts {
             wiring.jobs.worker(schedule, courier, |courier| async move { courier.run().await });
         }
         let every = |name, period| Schedule::new(name, period).optional();
-        wiring.jobs.every(every("alert-timers", homes.options.tick), Arc::clone(&homes), run_timers);
-        wiring.jobs.every(every("alert-metrics", SHOW), Arc::clone(&homes), |homes| async move {
-            homes.drop_foreign();
-            homes.show(homes.clock.now());
+        wiring.jobs.every(every("alert-timers", owned.options.tick), Arc::clone(&owned), run_timers);
+        wiring.jobs.every(every("alert-metrics", SHOW), Arc::clone(&owned), |owned| async move {
+            owned.drop_foreign();
+            owned.show(owned.clock.now());
             Ok::<_, Infallible>(())
         });
-        wiring.jobs.every(every("alert-cleanup", TRIM), Arc::clone(&homes), |homes| async move {
-            trim::trim_all(&homes, homes.clock.now()).await;
+        wiring.jobs.every(every("alert-cleanup", TRIM), Arc::clone(&owned), |owned| async move {
+            trim::trim_all(&owned, owned.clock.now()).await;
             Ok::<_, Infallible>(())
         });
-        Ok(Self { inner: Arc::new(Inner { homes, receivers }) })
+        Ok(Self { inner: Arc::new(Inner { owned, receivers }) })
     }
 
-    /// Tells one person something, by the way to the receiver of this name.
+    /// Sends a direct message to one person through the named receiver's transport.
     ///
     /// # Errors
     /// Why it was not taken.
-    pub async fn write(&self, receiver: &str, letter: &DirectMessage) -> Result<(), Failure> {
+    pub async fn write(&self, receiver: &str, message: &DirectMessage) -> Result<(), Failure> {
         let found = self.inner.receivers.iter().find(|(known, _)| known.name == receiver);
         let (_, way) = found.ok_or_else(|| Failure::new(Cause::Refused, "there is no such receiver"))?;
-        way.write(letter).await
+        way.write(message).await
     }
 }
 
 /// Evaluates the alerts of the tenants that have a timer due.
-async fn run_timers(homes: Arc<OwnedTenants>) -> Result<(), aesp_follow::Error> {
+async fn run_timers(owned: Arc<OwnedTenants>) -> Result<(), aesp_follow::Error> {
     let mut done = Ok(());
-    for tenant in homes.due_looks(homes.clock.now()) {
-        let Ok(fence) = homes.ownership.fence(tenant.as_bytes()) else {
-            homes.drop_slot(tenant);
+    for tenant in owned.due_looks(owned.clock.now()) {
+        let Ok(fence) = owned.ownership.fence(tenant.as_bytes()) else {
+            owned.drop_slot(tenant);
             continue;
         };
-        if let Err(error) = homes.step(tenant, fence).await {
+        if let Err(error) = owned.step(tenant, fence).await {
             tracing::warn!(%tenant, %error, "failed to evaluate a tenant's alerts; will retry");
             done = Err(error);
         }
@@ -142,7 +142,7 @@ impl Follower for Alerts {
     }
 
     async fn advance(&self, tenant: TenantId, fence: Fence) -> Result<Advance, aesp_follow::Error> {
-        self.inner.homes.step(tenant, fence).await
+        self.inner.owned.step(tenant, fence).await
     }
 }
 

@@ -13,7 +13,7 @@ use crate::{
     tenant_alerts::{Book, Open},
 };
 
-/// Who is told of alerts. The same at every node.
+/// Who is notified of alerts. The same at every node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Config {
@@ -23,7 +23,7 @@ pub struct Config {
     pub receivers: Vec<Receiver>,
 }
 
-/// Who can be told. What is 0 takes the default of its kind.
+/// Who can be notified. What is 0 takes the default of its kind.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Receiver {
@@ -35,7 +35,7 @@ pub struct Receiver {
     /// its region. Webhook: the whole address. E-mail: `smtps://HOST:465` for TLS at once, or `smtp://HOST:587` for STARTTLS.
     /// Slack, Teams: empty, because the address is a secret.
     pub target: String,
-    /// The tenants that may name it in their rules: ids, or `*` for all. It is told by default of any tenant's alerts all the same.
+    /// The tenants that may name it in their rules: ids, or `*` for all. As a default receiver it gets every tenant's alerts regardless.
     pub tenants: Vec<String>,
     /// Only alerts of this severity or a higher one.
     pub min_severity: Severity,
@@ -67,9 +67,9 @@ pub struct Receiver {
     pub group_wait_seconds: u32,
     /// The shortest time between two messages of a group.
     pub group_interval_seconds: u32,
-    /// After how long the receiver is told again of an alert that lasts.
+    /// After how long the receiver is notified again of an alert that lasts.
     pub repeat_seconds: u32,
-    /// Whether it is told when an alert ends.
+    /// Whether it is notified when an alert ends.
     pub resolved: bool,
     /// How long it may take to answer.
     pub timeout_ms: u32,
@@ -139,9 +139,9 @@ impl Default for Receiver {
     }
 }
 
-/// Alertmanager forgets an alert that it is not told again; it is told so often, and believes it for so long.
+/// Alertmanager expires an alert that is not resent. These are the resend interval and how long each send stays valid.
 const REFRESH: Duration = Duration::from_secs(60);
-pub(crate) const BELIEVED: Duration = Duration::from_secs(5 * 60);
+pub(crate) const VALID_FOR: Duration = Duration::from_secs(5 * 60);
 /// Stands for all tenants.
 const ALL: &str = "*";
 
@@ -155,7 +155,7 @@ pub(crate) struct MailServer {
 }
 
 impl Config {
-    /// Tells whether nobody is told of anything.
+    /// Returns whether no receiver is configured.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.receivers.is_empty() && self.default.is_empty()
@@ -168,7 +168,7 @@ impl Config {
         self.default.iter().map(String::as_str).find(|name| !known.contains(name))
     }
 
-    /// Tells whether single people can be written to by the way to the receiver of this name.
+    /// Returns whether single people can be written to by the way to the receiver of this name.
     #[must_use]
     pub fn writes_to_people(&self, name: &str) -> bool {
         let writes = |receiver: &Receiver| matches!(receiver.kind, Kind::Email | Kind::Webhook);

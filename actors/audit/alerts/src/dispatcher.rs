@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep};
 use crate::{
     Alert,
     config::Receiver,
-    note::{NoteKey, Tell},
+    note::{NoteKey, Update},
     owned::{Held, OwnedTenants},
     rows::{Delivery, Outcome},
     store::{NotWritten, Writing},
@@ -22,9 +22,18 @@ use crate::{
     transport::{Message, Transport},
 };
 
-/// Tells one receiver.
+/// The result of an attempt to deliver a notification.
+struct Attempt<'a> {
+    outcome: Outcome,
+    /// Attempts so far, including this one.
+    attempts: u32,
+    failure: Option<&'a Failure>,
+    took: Duration,
+}
+
+/// Delivers notifications to one receiver.
 pub(crate) struct Dispatcher {
-    pub(crate) homes: Arc<OwnedTenants>,
+    pub(crate) owned: Arc<OwnedTenants>,
     pub(crate) receiver: Receiver,
     pub(crate) transport: Arc<dyn Transport>,
 }
@@ -33,7 +42,7 @@ pub(crate) struct Dispatcher {
 const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
 /// How often it is looked for messages when nobody says that there are any.
 const LOOK: Duration = Duration::from_secs(1);
-/// The pause when there was nothing to tell after all.
+/// The delay when there was nothing to send after all.
 const NOTHING: Duration = Duration::from_millis(50);
 const JITTER_STEPS: u64 = 1 << 20;
 
@@ -42,9 +51,9 @@ impl Dispatcher {
     pub(crate) async fn run(&self) {
         let mut backoff = Backoff::new(PAUSES.0, PAUSES.1);
         loop {
-            let wake = self.homes.wake.notified();
-            let now = self.homes.clock.now();
-            let (at, tenant, key) = match self.homes.first_note(&self.receiver.name) {
+            let wake = self.owned.wake.notified();
+            let now = self.owned.clock.now();
+            let (at, tenant, key) = match self.owned.first_note(&self.receiver.name) {
                 Some(first) if first.0 <= now => first,
                 first => {
                     let rest = first.map_or(LOOK, |(at, ..)| at.since(now)).min(LOOK);
@@ -55,10 +64,10 @@ impl Dispatcher {
                     continue;
                 }
             };
-            match self.tell(tenant, &key).await {
+            match self.notify(tenant, &key).await {
                 Ok(None) => backoff.reset(),
                 Ok(Some(failure)) => {
-                    let jitter = self.homes.entropy.below(JITTER_STEPS) as f64 / JITTER_STEPS as f64;
+                    let jitter = self.owned.entropy.below(JITTER_STEPS) as f64 / JITTER_STEPS as f64;
                     let pause = backoff.fail(jitter, failure.retry_after);
                     if let Err(error) = self.note_failure(tenant, &key, &failure, pause).await {
                         tracing::warn!(receiver = self.receiver.name, %tenant, %error, "failed to record alert delivery failure");
@@ -73,75 +82,76 @@ impl Dispatcher {
         }
     }
 
-    /// Tells the receiver what it is to be told of a group, and notes that it was; returns why it was not.
-    async fn tell(&self, tenant: TenantId, key: &NoteKey) -> Result<Option<Failure>, NotWritten> {
+    /// Sends a group's due notification and records the delivery; returns the failure if it must be retried.
+    async fn notify(&self, tenant: TenantId, key: &NoteKey) -> Result<Option<Failure>, NotWritten> {
         let message = self
-            .homes
-            .with(tenant, async |held, _| Ok(held.desk.message(key, self.homes.clock.now())))
+            .owned
+            .with(tenant, async |held, _| Ok(held.state.message(key, self.owned.clock.now())))
             .await?;
         let alerts = match message {
             Some(alerts) if !alerts.is_empty() => alerts,
             nothing => {
                 if nothing.is_none() {
-                    self.homes.drop_slot(tenant);
+                    self.owned.drop_slot(tenant);
                 }
-                // Whatever is to be told is looked for anew, and not in a hurry.
+                // Wait before looking for due notifications again, to avoid a busy loop.
                 sleep(NOTHING).await;
                 return Ok(None);
             }
         };
         let began = Instant::now();
         let message = Message { tenant, group: key.group.clone(), alerts };
-        let told = self.transport.deliver(&message).await;
+        let result = self.transport.deliver(&message).await;
         let took = began.elapsed();
-        self.homes.metrics.seconds.with_label_values(&[&self.receiver.name]).observe(took.as_secs_f64());
-        let (outcome, failure) = match told {
+        self.owned.metrics.seconds.with_label_values(&[&self.receiver.name]).observe(took.as_secs_f64());
+        let (outcome, failure) = match result {
             Ok(partly) => (Outcome::Delivered, partly),
             Err(failure) => (Outcome::Dead, Some(failure)),
         };
         if let Some(failure) = &failure {
             let labels = [self.receiver.name.as_str(), failure.cause.name()];
-            self.homes.metrics.failures.with_label_values(&labels).inc();
+            self.owned.metrics.failures.with_label_values(&labels).inc();
             // What it does not understand it will not understand later.
             if outcome == Outcome::Dead && failure.cause != Cause::Content {
                 return Ok(Some(failure.clone()));
             }
         }
         let noted = self
-            .homes
+            .owned
             .with(tenant, async |held, fence| {
-                self.settle(held, fence, key, &message.alerts, (outcome, failure.as_ref()), took).await
+                self.settle(held, fence, key, &message.alerts, outcome, failure.as_ref(), took).await
             })
             .await;
         noted.map(|_| None)
     }
 
-    /// Notes that the receiver was told, or will not be.
+    /// Notes that the receiver was notified, or will not be.
     async fn settle(
         &self,
         held: &mut Held,
         fence: Fence,
         key: &NoteKey,
-        told: &[(Alert, Tell)],
-        (outcome, failure): (Outcome, Option<&Failure>),
+        sent: &[(Alert, Update)],
+        outcome: Outcome,
+        failure: Option<&Failure>,
         took: Duration,
     ) -> Result<(), NotWritten> {
-        let now = self.homes.clock.now();
-        let Some(note) = held.desk.notes.get_mut(key) else { return Ok(()) };
+        let now = self.owned.clock.now();
+        let Some(note) = held.state.notes.get_mut(key) else { return Ok(()) };
         let attempts = note.trouble.as_ref().map_or(0, |trouble| trouble.attempts).saturating_add(1);
         let had_trouble = note.trouble.is_some();
-        let tells: Vec<_> = told.iter().map(|(alert, tell)| (alert.id, *tell)).collect();
-        note.told(&tells, now);
-        let routine = tells.iter().all(|(_, tell)| matches!(tell, Tell::Again | Tell::Still));
-        let forgets = held.desk.book.manners.get(&key.receiver).is_some_and(|manner| manner.forgets);
+        let updates: Vec<_> = sent.iter().map(|(alert, update)| (alert.id, *update)).collect();
+        note.mark_sent(&updates, now);
+        let routine = updates.iter().all(|(_, update)| matches!(update, Update::Again | Update::Still));
+        let forgets = held.state.book.manners.get(&key.receiver).is_some_and(|manner| manner.forgets);
         if outcome == Outcome::Delivered && routine && forgets && !had_trouble {
-            // It was only kept from forgetting: no news, and nothing that another home would have to know.
+            // This only refreshed the receiver's expiry, so a later owner node needs no record of it.
             return Ok(());
         }
-        self.write(held, fence, key, told, (outcome, attempts, failure, took)).await
+        self.write(held, fence, key, sent, Attempt { outcome, attempts, failure, took }).await
     }
 
-    /// Notes that the receiver could not be told, if that is news; gives up after a time.
+    /// Notes that the receiver could not be notified, if that is news; gives up after a time.
     async fn note_failure(
         &self,
         tenant: TenantId,
@@ -149,23 +159,33 @@ impl Dispatcher {
         failure: &Failure,
         pause: Duration,
     ) -> Result<(), NotWritten> {
-        let noted = self.homes.with(tenant, async |held, fence| {
-            let now = self.homes.clock.now();
-            let told = held.desk.message(key, now);
-            let Some(note) = held.desk.notes.get_mut(key) else { return Ok(()) };
+        let noted = self.owned.with(tenant, async |held, fence| {
+            let now = self.owned.clock.now();
+            let sent = held.state.message(key, now);
+            let Some(note) = held.state.notes.get_mut(key) else { return Ok(()) };
             let news = note.failed(failure.cause.name(), now, now.plus(pause));
             let trouble = note.trouble.clone().expect("it was just noted");
             if now.since(trouble.since) >= self.receiver.give_up() {
-                let tells: Vec<_> = told.iter().map(|(alert, tell)| (alert.id, *tell)).collect();
-                note.told(&tells, now);
-                let what = (Outcome::Dead, trouble.attempts, Some(failure), Duration::ZERO);
-                return self.write(held, fence, key, &told, what).await;
+                let updates: Vec<_> = sent.iter().map(|(alert, update)| (alert.id, *update)).collect();
+                note.mark_sent(&updates, now);
+                let attempt = Attempt {
+                    outcome: Outcome::Dead,
+                    attempts: trouble.attempts,
+                    failure: Some(failure),
+                    took: Duration::ZERO,
+                };
+                return self.write(held, fence, key, &sent, attempt).await;
             }
             if !news {
                 return Ok(());
             }
-            let what = (Outcome::Failed, trouble.attempts, Some(failure), Duration::ZERO);
-            self.write(held, fence, key, &told, what).await
+            let attempt = Attempt {
+                outcome: Outcome::Failed,
+                attempts: trouble.attempts,
+                failure: Some(failure),
+                took: Duration::ZERO,
+            };
+            self.write(held, fence, key, &sent, attempt).await
         });
         noted.await.map(|_| ())
     }
@@ -175,21 +195,22 @@ impl Dispatcher {
         held: &mut Held,
         fence: Fence,
         key: &NoteKey,
-        told: &[(Alert, Tell)],
-        (outcome, attempts, failure, took): (Outcome, u32, Option<&Failure>, Duration),
+        sent: &[(Alert, Update)],
+        attempt: Attempt<'_>,
     ) -> Result<(), NotWritten> {
-        let now = self.homes.clock.now();
+        let Attempt { outcome, attempts, failure, took } = attempt;
+        let now = self.owned.clock.now();
         let mut changes = Changes::default();
         changes.notes.insert(key.clone());
-        held.desk.tidy(&mut changes);
+        held.state.tidy(&mut changes);
         let delivery = Delivery {
-            id: DeliveryId::timed(now, &self.homes.entropy),
+            id: DeliveryId::timed(now, &self.owned.entropy),
             at: now,
             receiver: key.receiver.clone(),
             group: key.group.clone(),
-            alerts: told
+            alerts: sent
                 .iter()
-                .map(|(alert, tell)| (alert.id, tell.name().to_owned()))
+                .map(|(alert, update)| (alert.id, update.name().to_owned()))
                 .collect::<BTreeMap<_, _>>(),
             outcome,
             attempts,
@@ -197,15 +218,15 @@ impl Dispatcher {
             why: failure.map(|failure| failure.why.clone()).unwrap_or_default(),
             took_ms: u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
         };
-        self.homes.metrics.deliveries.with_label_values(&[&self.receiver.name, outcome.name()]).inc();
+        self.owned.metrics.deliveries.with_label_values(&[&self.receiver.name, outcome.name()]).inc();
         if let Some(failure) = failure {
-            tracing::warn!(receiver = self.receiver.name, tenant = %held.desk.tenant, %failure, outcome = outcome.name(), "failed to deliver alert notification");
+            tracing::warn!(receiver = self.receiver.name, tenant = %held.state.tenant, %failure, outcome = outcome.name(), "failed to deliver alert notification");
         }
-        let event = self.event(held.desk.tenant, &delivery);
-        let mut writing = Writing::of(&held.desk, &changes);
+        let event = self.event(held.state.tenant, &delivery);
+        let mut writing = Writing::of(&held.state, &changes);
         writing.delivery = Some(delivery);
         writing.events = vec![event];
-        self.homes.write(held, fence, writing).await
+        self.owned.write(held, fence, writing).await
     }
 
     fn event(&self, tenant: TenantId, delivery: &Delivery) -> Event {
@@ -213,7 +234,7 @@ impl Dispatcher {
             Outcome::Delivered => (actions::ALERT_DELIVERED, Ended::Success),
             Outcome::Failed | Outcome::Dead => (actions::ALERT_DELIVERY_FAILED, Ended::Failure),
         };
-        let mut event = Event::new(&self.homes.entropy, tenant, EventType::SystemEvent, action, ended);
+        let mut event = Event::new(&self.owned.entropy, tenant, EventType::SystemEvent, action, ended);
         event.details.resource = format!("alert-receiver:{}", delivery.receiver);
         if !delivery.cause.is_empty() {
             event.details.reason = format!("{}: {}", delivery.cause, delivery.why);
@@ -221,7 +242,7 @@ impl Dispatcher {
         let field = |name: &str, value: String| (name.to_owned(), value);
         // Enough to find the rest with: a message may be about a hundred.
         let alerts: Vec<String> =
-            delivery.alerts.iter().take(10).map(|(id, tell)| format!("{id} {tell}")).collect();
+            delivery.alerts.iter().take(10).map(|(id, update)| format!("{id} {update}")).collect();
         event.details.fields = vec![
             field("delivery", delivery.id.to_string()),
             field("group", delivery.group.clone()),

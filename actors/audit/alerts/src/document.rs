@@ -62,7 +62,7 @@ pub struct RuleForm {
     /// How far back events count; `absence`: how long there may be none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub window: Option<Wait>,
-    /// Tells events apart: each group has counts, and alerts, of its own. `first_seen`: what is new.
+    /// Groups events: each group has counts, and alerts, of its own. `first_seen`: what is new.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub group_by: Vec<String>,
     /// How long the condition must hold before it is an alert.
@@ -95,13 +95,13 @@ pub struct RuleForm {
     /// Texts for people, with `{…}` for values.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub annotations: BTreeMap<String, String>,
-    /// Who is told; those of the configuration's `default` if there are none.
+    /// Who is notified; those of the configuration's `default` if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub receivers: Vec<String>,
-    /// Who is told, too, when nobody has acknowledged.
+    /// Who is notified, too, when nobody has acknowledged.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub escalate: Vec<Escalation>,
-    /// How often who was told is told again; the receiver's own time if nothing is said.
+    /// How often the notification is repeated; defaults to the receiver's interval.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repeat: Option<Wait>,
 }
@@ -157,13 +157,13 @@ impl Armed {
     }
 }
 
-/// Who is told later.
+/// Who is notified later.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Escalation {
     /// If nobody has acknowledged so long after the alert began.
     pub after: Wait,
-    /// Who is told then.
+    /// Who is notified then.
     pub receivers: Vec<String>,
 }
 

@@ -9,7 +9,7 @@ use aesp_audit::tool;
 use aesp_outbound::cut;
 use aesp_proto::v1::AuditEvent;
 
-/// By what a rule tells events apart.
+/// A field that a rule groups events by.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Field {
     /// As it stands in the rule.
@@ -60,7 +60,7 @@ impl Field {
         value[..value.floor_char_boundary(VALUE_BYTES)].to_owned()
     }
 
-    /// Tells whether it is one of the event's further fields. Only those can be present and empty.
+    /// Returns whether it is one of the event's further fields. Only those can be present and empty.
     pub(crate) fn is_own(&self) -> bool {
         self.name.starts_with(OWN)
     }
@@ -85,7 +85,7 @@ impl Field {
     }
 }
 
-/// Tells whether a label may be called so.
+/// Returns whether a label may be called so.
 ///
 /// Source: Prometheus, "Data model": label names.
 pub(crate) fn is_label(name: &str) -> bool {

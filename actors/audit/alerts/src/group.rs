@@ -154,7 +154,7 @@ impl Group {
         }
     }
 
-    /// Tells whether authenticated principals made all the events that count for an alert that begins at `t`.
+    /// Returns whether authenticated principals made all the events that count for an alert that begins at `t`.
     pub(crate) fn is_authenticated(&self, rule: &Rule, t: Timestamp) -> bool {
         if self.overflow || matches!(rule.condition, Condition::Absence { .. }) {
             return false;
@@ -164,7 +164,7 @@ impl Group {
         unproven == NEVER || counts_ms.is_some_and(|ms| unproven.0.saturating_add(ms + rule.hold_ms) <= t.0)
     }
 
-    /// Tells whether the condition holds, and what was measured.
+    /// Returns whether the condition holds, and what was measured.
     fn holds(&mut self, rule: &Rule, t: Timestamp) -> (bool, String) {
         let hits = self.hits.sum();
         if self.overflow {

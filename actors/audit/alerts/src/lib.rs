@@ -54,7 +54,7 @@ pub use document::{Became, Document, Escalation, Kind, RuleForm, Step};
 pub use error::Error;
 pub use matching::Match;
 pub use metrics::Metrics;
-pub use note::{GroupBy, Tell};
+pub use note::{GroupBy, Update};
 pub use operate::{
     Acknowledgement, Applied, DryRun, ListedAlert, PendingAlert, ReceiverTest, Ruling, SilenceDraft, Status,
     acknowledge, applied, apply, deliveries, expire_silence, list_alerts, list_pending, list_silences,

@@ -162,7 +162,7 @@ impl Match {
 }
 
 impl Matcher {
-    /// Tells whether the event is one of those that are meant.
+    /// Returns whether the event is one of those that are meant.
     pub(crate) fn admits(&self, event: &AuditEvent) -> bool {
         let action = self.objects.is_empty() && self.actions.is_empty()
             || self.actions.contains(&event.action)
@@ -195,12 +195,12 @@ pub(crate) fn outcome(text: &str) -> Option<Outcome> {
     aesp_proto::choice::wire::<Outcome>("Outcome", text).filter(|outcome| *outcome != Outcome::Unspecified)
 }
 
-/// Tells whether the event is about alerts, and made by their own duties: rules never see those, or alerts about alerts would never end.
+/// Returns whether the event is about alerts, and made by their own background jobs: rules never see those, or alerts about alerts would never end.
 pub(crate) fn is_own(event: &AuditEvent) -> bool {
     OWN_ACTIONS.contains(&event.action.as_str())
 }
 
-/// Tells whether the event's principal had proved who it is. A failed login names an account that anybody can name, and a report from
+/// Returns whether the event's principal had proved who it is. A failed login names an account that anybody can name, and a report from
 /// outside says what its sender likes.
 pub(crate) fn is_authenticated(event: &AuditEvent) -> bool {
     let login =
@@ -208,7 +208,7 @@ pub(crate) fn is_authenticated(event: &AuditEvent) -> bool {
     !event.principal_id.is_empty() && !event.external && (!login || event.outcome() == Outcome::Success)
 }
 
-/// What the duties themselves put on record.
+/// What the background jobs themselves put on record.
 pub(crate) const OWN_ACTIONS: [&str; 6] = [
     "alert.fired",
     "alert.resolved",

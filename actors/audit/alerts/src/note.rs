@@ -15,7 +15,7 @@ pub(crate) struct NoteKey {
     pub(crate) group: String,
 }
 
-/// What a receiver is told of a group.
+/// A receiver's notification state for one group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Note {
     pub(crate) key: NoteKey,
@@ -23,13 +23,13 @@ pub(crate) struct Note {
     created: Timestamp,
     /// When the last message went out.
     sent: Option<Timestamp>,
-    pub(crate) members: BTreeMap<AlertId, Told>,
+    pub(crate) members: BTreeMap<AlertId, Notified>,
     pub(crate) trouble: Option<Trouble>,
 }
 
 /// What a receiver knows of an alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Told {
+pub(crate) enum Notified {
     Nothing,
     Firing { at: Timestamp },
     Acknowledged { at: Timestamp },
@@ -47,7 +47,7 @@ pub(crate) struct Trouble {
 
 /// What a message says of an alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Tell {
+pub enum Update {
     /// It began.
     Fired,
     /// It lasts, and it is time to say so again.
@@ -60,7 +60,7 @@ pub enum Tell {
     Resolved,
 }
 
-impl Tell {
+impl Update {
     /// Returns the alert's state as people are shown it.
     pub(crate) fn status(self) -> &'static str {
         match self {
@@ -83,19 +83,19 @@ impl Tell {
     }
 }
 
-/// How a receiver wants to be told.
+/// How a receiver wants to be notified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Manner {
     pub(crate) group_by: GroupBy,
     pub(crate) wait: Duration,
     pub(crate) interval: Duration,
     pub(crate) repeat: Duration,
-    /// It forgets what it is not told again, so this is no news.
+    /// It expires alerts that are not resent, so a repetition is routine.
     pub(crate) forgets: bool,
-    /// It is told who takes care of an alert.
+    /// It is notified of acknowledgements.
     pub(crate) acknowledges: bool,
     pub(crate) resolves: bool,
-    /// It is told of alerts of this severity or a higher one.
+    /// It is notified of alerts of this severity or a higher one.
     pub(crate) least: Severity,
 }
 
@@ -130,8 +130,8 @@ const MEMBERS: usize = 100;
 /// What is to be done about a member.
 enum Need {
     /// There is news of it.
-    News(Tell),
-    /// It is to be told again then.
+    News(Update),
+    /// It is to be notified again then.
     Later(Timestamp),
     /// Nothing until then.
     Quiet(Timestamp),
@@ -146,12 +146,12 @@ impl Note {
         Self { key, created, sent: None, members: BTreeMap::new(), trouble: None }
     }
 
-    /// Takes an alert in that the receiver is to be told of.
+    /// Takes an alert in that the receiver is to be notified of.
     pub(crate) fn add(&mut self, alert: AlertId) {
-        self.members.entry(alert).or_insert(Told::Nothing);
+        self.members.entry(alert).or_insert(Notified::Nothing);
     }
 
-    /// Forgets alerts of which nothing more is to be told. Tells whether there were any.
+    /// Forgets alerts that need no more notifications. Returns whether there were any.
     pub(crate) fn tidy(
         &mut self,
         alerts: &BTreeMap<AlertId, Alert>,
@@ -160,15 +160,15 @@ impl Note {
         now: Timestamp,
     ) -> bool {
         let before = self.members.len();
-        self.members.retain(|id, told| {
+        self.members.retain(|id, notified| {
             alerts
                 .get(id)
-                .is_some_and(|alert| !matches!(need(alert, *told, silences, manner, now), Need::Over))
+                .is_some_and(|alert| !matches!(need(alert, *notified, silences, manner, now), Need::Over))
         });
         self.members.len() < before
     }
 
-    /// Returns when the receiver is to be told something, if nothing happens before.
+    /// Returns when the receiver must next be notified, if nothing happens before.
     pub(crate) fn due(
         &self,
         alerts: &BTreeMap<AlertId, Alert>,
@@ -180,8 +180,8 @@ impl Note {
             Some(sent) => sent.plus(manner.interval),
             None => self.created.plus(manner.wait),
         };
-        let each = self.members.iter().filter_map(|(id, told)| {
-            match need(alerts.get(id)?, *told, silences, manner, now) {
+        let each = self.members.iter().filter_map(|(id, notified)| {
+            match need(alerts.get(id)?, *notified, silences, manner, now) {
                 Need::News(_) => Some(news),
                 Need::Later(at) | Need::Quiet(at) => Some(at),
                 Need::Nothing | Need::Over => None,
@@ -191,29 +191,29 @@ impl Note {
         Some(self.trouble.as_ref().map_or(due, |trouble| due.max(trouble.again)))
     }
 
-    /// Returns what the receiver is to be told at `now`; nothing if it is not time.
+    /// Returns the updates to send at `now`; empty if none is due.
     pub(crate) fn message(
         &self,
         alerts: &BTreeMap<AlertId, Alert>,
         silences: &[Silence],
         manner: Manner,
         now: Timestamp,
-    ) -> Vec<(AlertId, Tell)> {
+    ) -> Vec<(AlertId, Update)> {
         if self.due(alerts, silences, manner, now).is_none_or(|due| due > now) {
             return Vec::new();
         }
         let mut news = Vec::new();
         let mut rest = Vec::new();
-        for (id, told) in &self.members {
+        for (id, notified) in &self.members {
             let Some(alert) = alerts.get(id) else { continue };
-            match need(alert, *told, silences, manner, now) {
-                Need::News(tell) => news.push((*id, tell)),
-                Need::Later(at) if at <= now => news.push((*id, Tell::Again)),
-                Need::Later(_) => rest.push((*id, Tell::Still)),
+            match need(alert, *notified, silences, manner, now) {
+                Need::News(update) => news.push((*id, update)),
+                Need::Later(at) if at <= now => news.push((*id, Update::Again)),
+                Need::Later(_) => rest.push((*id, Update::Still)),
                 Need::Quiet(_) | Need::Nothing | Need::Over => {}
             }
         }
-        // A silence that has just ended, for example: the next look will tell.
+        // A silence that has just ended, for example: the next poll handles it.
         if !news.is_empty() {
             news.append(&mut rest);
             news.truncate(MEMBERS);
@@ -221,21 +221,21 @@ impl Note {
         news
     }
 
-    /// Notes that the receiver was told, or will never be.
-    pub(crate) fn told(&mut self, tells: &[(AlertId, Tell)], now: Timestamp) {
-        for (id, tell) in tells {
-            let Some(told) = self.members.get_mut(id) else { continue };
-            match tell {
-                Tell::Fired | Tell::Again | Tell::Still => *told = Told::Firing { at: now },
-                Tell::Acknowledged => *told = Told::Acknowledged { at: now },
-                Tell::Resolved => drop(self.members.remove(id)),
+    /// Notes that the receiver was notified, or will never be.
+    pub(crate) fn mark_sent(&mut self, updates: &[(AlertId, Update)], now: Timestamp) {
+        for (id, update) in updates {
+            let Some(notified) = self.members.get_mut(id) else { continue };
+            match update {
+                Update::Fired | Update::Again | Update::Still => *notified = Notified::Firing { at: now },
+                Update::Acknowledged => *notified = Notified::Acknowledged { at: now },
+                Update::Resolved => drop(self.members.remove(id)),
             }
         }
         self.sent = Some(now);
         self.trouble = None;
     }
 
-    /// Notes that the receiver could not be told; returns whether that is news.
+    /// Notes that the receiver could not be notified; returns whether that is news.
     pub(crate) fn failed(&mut self, cause: &str, now: Timestamp, again: Timestamp) -> bool {
         let news = self.trouble.as_ref().is_none_or(|trouble| trouble.cause != cause);
         let (since, attempts) =
@@ -246,32 +246,28 @@ impl Note {
     }
 }
 
-fn need(alert: &Alert, told: Told, silences: &[Silence], manner: Manner, now: Timestamp) -> Need {
+fn need(alert: &Alert, notified: Notified, silences: &[Silence], manner: Manner, now: Timestamp) -> Need {
     let silenced = silenced_until(silences, &alert.labels, now);
     let repeat = match alert.repeat_ms {
         Some(ms) if !manner.forgets => Duration::from_millis(ms.unsigned_abs()),
         _ => manner.repeat,
     };
-    match (told, silenced) {
-        (Told::Nothing, Some(_)) if !alert.is_firing() => Need::Over,
-        (Told::Nothing, Some(until)) => Need::Quiet(until),
-        (Told::Nothing, None) => Need::News(Tell::Fired),
-        (Told::Firing { .. } | Told::Acknowledged { .. }, _) if !alert.is_firing() => {
-            if manner.resolves {
-                Need::News(Tell::Resolved)
-            } else {
-                Need::Over
-            }
+    match (notified, silenced) {
+        (Notified::Nothing, Some(_)) if !alert.is_firing() => Need::Over,
+        (Notified::Nothing, Some(until)) => Need::Quiet(until),
+        (Notified::Nothing, None) => Need::News(Update::Fired),
+        (Notified::Firing { .. } | Notified::Acknowledged { .. }, _) if !alert.is_firing() => {
+            if manner.resolves { Need::News(Update::Resolved) } else { Need::Over }
         }
-        (Told::Firing { .. }, _) if alert.acknowledged.is_some() && manner.acknowledges => {
-            Need::News(Tell::Acknowledged)
+        (Notified::Firing { .. }, _) if alert.acknowledged.is_some() && manner.acknowledges => {
+            Need::News(Update::Acknowledged)
         }
-        (Told::Firing { .. }, Some(until)) => Need::Quiet(until),
-        (Told::Firing { at }, None) if manner.forgets || alert.acknowledged.is_none() => {
+        (Notified::Firing { .. }, Some(until)) => Need::Quiet(until),
+        (Notified::Firing { at }, None) if manner.forgets || alert.acknowledged.is_none() => {
             Need::Later(at.plus(repeat))
         }
-        (Told::Acknowledged { at }, None) if manner.forgets => Need::Later(at.plus(repeat)),
-        (Told::Firing { .. } | Told::Acknowledged { .. }, _) => Need::Nothing,
+        (Notified::Acknowledged { at }, None) if manner.forgets => Need::Later(at.plus(repeat)),
+        (Notified::Firing { .. } | Notified::Acknowledged { .. }, _) => Need::Nothing,
     }
 }
 
@@ -320,8 +316,8 @@ mod tests {
             Self { alerts, silences: Vec::new(), note, manner: MANNER }
         }
 
-        /// Returns when the next message is due, and what it says then, which the receiver is told.
-        fn next(&mut self, now: i64) -> Option<(i64, Vec<(AlertId, Tell)>)> {
+        /// Returns when the next message is due, and its updates, and marks them as sent.
+        fn next(&mut self, now: i64) -> Option<(i64, Vec<(AlertId, Update)>)> {
             self.note.tidy(&self.alerts, &self.silences, self.manner, Timestamp(now));
             let due = self.note.due(&self.alerts, &self.silences, self.manner, Timestamp(now))?;
             let at = due.max(Timestamp(now));
@@ -329,9 +325,9 @@ mod tests {
             if early.0 >= now {
                 assert!(self.note.message(&self.alerts, &self.silences, self.manner, early).is_empty());
             }
-            let told = self.note.message(&self.alerts, &self.silences, self.manner, at);
-            self.note.told(&told, at);
-            Some((at.0, told))
+            let message = self.note.message(&self.alerts, &self.silences, self.manner, at);
+            self.note.mark_sent(&message, at);
+            Some((at.0, message))
         }
 
         fn alert(&mut self, number: u8) -> &mut Alert {
@@ -342,31 +338,34 @@ mod tests {
     #[test]
     fn a_first_message_waits_for_more_and_later_ones_keep_their_distance() {
         let mut world = World::new(2);
-        assert_eq!(world.next(1_000), Some((6_000, vec![(id(1), Tell::Fired), (id(2), Tell::Fired)])));
+        assert_eq!(world.next(1_000), Some((6_000, vec![(id(1), Update::Fired), (id(2), Update::Fired)])));
         world.alert(1).ended = Some(Timestamp(10_000));
-        assert_eq!(world.next(10_000), Some((66_000, vec![(id(1), Tell::Resolved), (id(2), Tell::Still)])));
-        // Only what lasts is told again.
-        assert_eq!(world.next(66_000), Some((66_000 + 3_600_000, vec![(id(2), Tell::Again)])));
+        assert_eq!(
+            world.next(10_000),
+            Some((66_000, vec![(id(1), Update::Resolved), (id(2), Update::Still)]))
+        );
+        // Only alerts that still fire are repeated.
+        assert_eq!(world.next(66_000), Some((66_000 + 3_600_000, vec![(id(2), Update::Again)])));
         world.alert(2).ended = Some(Timestamp(4_000_000));
-        assert_eq!(world.next(4_000_000).unwrap().1, vec![(id(2), Tell::Resolved)]);
+        assert_eq!(world.next(4_000_000).unwrap().1, vec![(id(2), Update::Resolved)]);
         assert_eq!((world.next(5_000_000), world.note.members.len()), (None, 0));
     }
 
     #[test]
-    fn what_is_over_before_it_was_told_is_told_all_the_same() {
+    fn an_alert_that_ends_before_its_notification_is_still_sent() {
         let mut world = World::new(1);
         world.alert(1).ended = Some(Timestamp(2_000));
-        assert_eq!(world.next(2_000), Some((6_000, vec![(id(1), Tell::Fired)])));
-        assert_eq!(world.next(6_000), Some((66_000, vec![(id(1), Tell::Resolved)])));
+        assert_eq!(world.next(2_000), Some((6_000, vec![(id(1), Update::Fired)])));
+        assert_eq!(world.next(6_000), Some((66_000, vec![(id(1), Update::Resolved)])));
         let mut silent = World::new(1);
         silent.manner.resolves = false;
         silent.alert(1).ended = Some(Timestamp(2_000));
-        assert_eq!(silent.next(2_000).unwrap().1, vec![(id(1), Tell::Fired)]);
+        assert_eq!(silent.next(2_000).unwrap().1, vec![(id(1), Update::Fired)]);
         assert_eq!(silent.next(6_000), None);
     }
 
     #[test]
-    fn a_silence_holds_back_what_is_not_told_yet() {
+    fn a_silence_holds_back_unsent_notifications() {
         let mut world = World::new(2);
         world.silences.push(Silence {
             id: SilenceId::from_bytes([1; 16]),
@@ -376,8 +375,8 @@ mod tests {
             reason: String::new(),
             author: PrincipalId::from_bytes([1; 16]),
         });
-        assert_eq!(world.next(1_000), Some((6_000, vec![(id(2), Tell::Fired)])));
-        assert_eq!(world.next(6_000), Some((500_000, vec![(id(1), Tell::Fired), (id(2), Tell::Still)])));
+        assert_eq!(world.next(1_000), Some((6_000, vec![(id(2), Update::Fired)])));
+        assert_eq!(world.next(6_000), Some((500_000, vec![(id(1), Update::Fired), (id(2), Update::Still)])));
         // Nobody hears of what began and ended in silence.
         let mut over = World::new(1);
         over.silences = world.silences;
@@ -386,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_takes_care_is_told_and_ends_repetitions() {
+    fn an_acknowledgement_is_sent_and_ends_repetitions() {
         let taken = || Acknowledged {
             by: PrincipalId::from_bytes([1; 16]),
             at: Timestamp(7_000),
@@ -395,17 +394,17 @@ mod tests {
         let mut world = World::new(1);
         world.next(1_000);
         world.alert(1).acknowledged = Some(taken());
-        assert_eq!(world.next(7_000), Some((66_000, vec![(id(1), Tell::Acknowledged)])));
+        assert_eq!(world.next(7_000), Some((66_000, vec![(id(1), Update::Acknowledged)])));
         assert_eq!(world.next(70_000), None);
-        // One that forgets is told on and on.
+        // A receiver that expires alerts keeps getting repetitions.
         let mut forgets = World::new(1);
         forgets.manner =
             Manner { forgets: true, acknowledges: false, repeat: Duration::from_secs(60), ..MANNER };
         forgets.next(1_000);
         forgets.alert(1).acknowledged = Some(taken());
-        assert_eq!(forgets.next(7_000), Some((66_000, vec![(id(1), Tell::Again)])));
+        assert_eq!(forgets.next(7_000), Some((66_000, vec![(id(1), Update::Again)])));
         forgets.alert(1).ended = Some(Timestamp(70_000));
-        assert_eq!(forgets.next(70_000).unwrap().1, vec![(id(1), Tell::Resolved)]);
+        assert_eq!(forgets.next(70_000).unwrap().1, vec![(id(1), Update::Resolved)]);
     }
 
     #[test]
@@ -418,7 +417,7 @@ mod tests {
             world.note.trouble.as_ref().map(|one| (one.since, one.attempts)),
             Some((Timestamp(6_000), 3))
         );
-        assert_eq!(world.next(9_000), Some((20_000, vec![(id(1), Tell::Fired)])));
+        assert_eq!(world.next(9_000), Some((20_000, vec![(id(1), Update::Fired)])));
         assert_eq!(world.note.trouble, None);
     }
 
@@ -428,7 +427,7 @@ mod tests {
         let (at, first) = world.next(1_000).unwrap();
         let (later, rest) = world.next(at).unwrap();
         assert_eq!((first.len(), later), (MEMBERS, at + 60_000));
-        assert_eq!(rest.iter().filter(|(_, tell)| *tell == Tell::Fired).count(), 50);
+        assert_eq!(rest.iter().filter(|(_, update)| *update == Update::Fired).count(), 50);
         assert_eq!(rest.len(), MEMBERS);
     }
 }

@@ -27,7 +27,7 @@ use crate::{
     tenant_alerts::{Book, Changes, News, TenantAlerts},
 };
 
-/// Bounds of the duty. The default is right but for tests.
+/// Bounds of the background job. The default is right but for tests.
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
     /// The shortest time between two looks at a log whose end was reached.
@@ -57,7 +57,7 @@ impl Default for Options {
     }
 }
 
-/// What homes work with.
+/// The alert state of the tenants that this node owns.
 pub(crate) struct OwnedTenants {
     pub(crate) store: Store,
     pub(crate) recorder: Recorder,
@@ -68,7 +68,7 @@ pub(crate) struct OwnedTenants {
     pub(crate) book: Arc<Book>,
     pub(crate) options: Options,
     slots: Mutex<HashMap<TenantId, Arc<Slot>>>,
-    /// Wakes those who tell receivers.
+    /// Wakes the dispatchers.
     pub(crate) wake: Notify,
 }
 
@@ -79,7 +79,7 @@ pub(crate) struct Slot {
     due: Mutex<Due>,
 }
 
-/// When something is to be done for a tenant, for those who must not wait for its desk.
+/// When something is to be done for a tenant, readable without locking its alert state.
 #[derive(Clone, Debug, Default)]
 struct Due {
     look: Option<Timestamp>,
@@ -88,9 +88,9 @@ struct Due {
     rules: usize,
 }
 
-/// A desk, as it is in the store but for what its next step changes.
+/// A tenant's alert state as stored, plus the changes of its next step.
 pub(crate) struct Held {
-    pub(crate) desk: TenantAlerts,
+    pub(crate) state: TenantAlerts,
     fence: Fence,
     head: Head,
     cursor: Cursor,
@@ -101,7 +101,7 @@ pub(crate) struct Held {
     noted: Instant,
 }
 
-/// What taking the desk out has changed, until that is stored.
+/// What loading the alert state has changed, until that is stored.
 struct Pending {
     changes: Changes,
     orphans: Vec<aesp_storage::Blind>,
@@ -110,8 +110,8 @@ struct Pending {
 
 /// The most alerts that begin or end in one step, after which it takes no more events in.
 const STEP_NEWS: usize = 100;
-/// Desks that are kept though nothing is at work on them.
-const IDLE_DESKS: usize = 1_000;
+/// How many tenants' alert states stay cached while idle.
+const IDLE_TENANTS: usize = 1_000;
 
 impl OwnedTenants {
     pub(crate) fn new(
@@ -150,7 +150,7 @@ impl OwnedTenants {
     /// Takes in what is new in a tenant's log, and what time has changed.
     ///
     /// # Errors
-    /// Tried again later, unless the tenant has another home by then.
+    /// Tried again later, unless the tenant has another owner node by then.
     pub(crate) async fn step(&self, tenant: TenantId, fence: Fence) -> Result<Advance, aesp_follow::Error> {
         let slot = self.slot(tenant);
         let mut held = slot.held.lock().await;
@@ -159,12 +159,12 @@ impl OwnedTenants {
             *held = None;
         }
         self.publish(&slot, held.as_ref());
-        let idle = held.as_ref().is_none_or(|held| held.desk.is_idle() && held.read == held.cursor);
+        let idle = held.as_ref().is_none_or(|held| held.state.is_idle() && held.read == held.cursor);
         drop(held);
         self.forget_idle(tenant, idle);
         match result {
             Ok(advance) => Ok(advance),
-            // Nothing is left to look through, and nobody to tell.
+            // Nothing is left to look through, and nobody to notify.
             Err(NotWritten::Store(StoreError::KeyDestroyed { .. })) => Ok(Advance::AtEnd),
             Err(NotWritten::Stale) => Ok(Advance::More),
             Err(NotWritten::Store(error)) => Err(error.into()),
@@ -224,10 +224,10 @@ impl OwnedTenants {
             let book = Arc::clone(&book);
             Box::pin(async move { load(tx, tenant, fence, book, now).await })
         });
-        let Loaded { desk, head, cursor, changes, orphans, since } = loaded.await?;
+        let Loaded { state, head, cursor, changes, orphans, since } = loaded.await?;
         let pending = !changes.is_empty() || !orphans.is_empty() || !since.is_empty();
         Ok(Held {
-            desk,
+            state,
             fence,
             head,
             cursor,
@@ -238,7 +238,7 @@ impl OwnedTenants {
         })
     }
 
-    /// Takes events in, and the time if all were; tells whether there may be more events.
+    /// Takes events in, and the time if all were; returns whether there may be more events.
     fn take_in(&self, known: &mut Held, tail: Tail, now: Timestamp) -> bool {
         let mut loaded = known.loaded.take().unwrap_or_else(|| Pending {
             changes: Changes::default(),
@@ -255,17 +255,17 @@ impl OwnedTenants {
                 break;
             }
             match event {
-                Ok(event) => known.desk.observe(&event, &mut ids, changes),
+                Ok(event) => known.state.observe(&event, &mut ids, changes),
                 Err(error) => {
-                    tracing::warn!(tenant = %known.desk.tenant, %error, "failed to read an event; alert rules skip it");
+                    tracing::warn!(tenant = %known.state.tenant, %error, "failed to read an event; alert rules skip it");
                 }
             }
             known.read.position = Some(position);
         }
         if !more {
-            known.desk.advance(now, &mut ids, changes);
+            known.state.advance(now, &mut ids, changes);
         }
-        known.read.at = known.desk.now;
+        known.read.at = known.state.now;
         known.loaded = Some(loaded);
         more
     }
@@ -278,8 +278,8 @@ impl OwnedTenants {
         if !found && !due {
             return Ok(());
         }
-        let mut writing = Writing::of(&known.desk, &changes).with(orphans, since);
-        writing.events = changes.news.iter().map(|news| self.event(known.desk.tenant, news)).collect();
+        let mut writing = Writing::of(&known.state, &changes).with(orphans, since);
+        writing.events = changes.news.iter().map(|news| self.event(known.state.tenant, news)).collect();
         self.count(&changes);
         self.write(known, fence, writing).await?;
         known.noted = Instant::now();
@@ -289,28 +289,28 @@ impl OwnedTenants {
     /// Stores what was changed, together with what is to be on record of it.
     ///
     /// # Errors
-    /// The desk is not what is stored then: it must be taken out anew.
+    /// The alert state then differs from the store and must be reloaded.
     pub(crate) async fn write(
         &self,
         known: &mut Held,
         fence: Fence,
         writing: Writing,
     ) -> Result<(), NotWritten> {
-        let tenant = known.desk.tenant;
+        let tenant = known.state.tenant;
         let head = known.head;
         let before = known.cursor;
         let after = Cursor { step: before.step + 1, ..known.read };
         if writing.events.is_empty() {
             let written = self.store.run(move |tx| {
                 let writing = writing.clone();
-                Box::pin(async move { writing.write(tx, tenant, fence, (head, before, after)).await })
+                Box::pin(async move { writing.write(tx, tenant, fence, head, before, after).await })
             });
             written.await?;
         } else {
             let written = self.recorder.record_for(tenant, move |tx| {
                 let writing = writing.clone();
                 Box::pin(async move {
-                    writing.write(tx, tenant, fence, (head, before, after)).await?;
+                    writing.write(tx, tenant, fence, head, before, after).await?;
                     Ok::<_, NotWritten>(((), writing.events))
                 })
             });
@@ -385,16 +385,16 @@ impl OwnedTenants {
     /// Lets others see when something is to be done.
     fn publish(&self, slot: &Slot, held: Option<&Held>) {
         let due = held.map_or_else(Due::default, |held| Due {
-            look: held.desk.next_look(),
-            notes: held.desk.due(self.clock.now()),
+            look: held.state.next_look(),
+            notes: held.state.due(self.clock.now()),
             firing: held
-                .desk
+                .state
                 .alerts
                 .values()
                 .filter(|alert| alert.is_firing())
                 .map(|alert| alert.severity.name())
                 .collect(),
-            rules: held.desk.rules.len(),
+            rules: held.state.rules.len(),
         });
         let any = !due.notes.is_empty();
         *slot.due.lock().unwrap_or_else(PoisonError::into_inner) = due;
@@ -405,8 +405,8 @@ impl OwnedTenants {
 
     fn forget_idle(&self, tenant: TenantId, idle: bool) {
         let mut slots = self.slots();
-        if idle && slots.len() > IDLE_DESKS {
-            // Whoever holds it works on; the next step takes the desk out anew.
+        if idle && slots.len() > IDLE_TENANTS {
+            // Whoever holds it works on; the next step reloads the alert state.
             slots.remove(&tenant);
         }
     }
@@ -425,12 +425,12 @@ impl OwnedTenants {
         self.slots().keys().copied().collect()
     }
 
-    /// Forgets a tenant whose home is elsewhere.
+    /// Forgets a tenant that another node owns.
     pub(crate) fn drop_slot(&self, tenant: TenantId) {
         self.slots().remove(&tenant);
     }
 
-    /// Forgets all tenants whose homes are elsewhere: nobody here is to show or tell their alerts.
+    /// Forgets all tenants that other nodes own: this node must not show or send their alerts.
     pub(crate) fn drop_foreign(&self) {
         self.slots().retain(|tenant, _| self.ownership.running_fence(tenant.as_bytes()).is_ok());
     }
@@ -446,7 +446,7 @@ impl OwnedTenants {
         slots.values().filter_map(of).min_by_key(|(at, ..)| *at)
     }
 
-    /// Tells metrics how things stand at this node.
+    /// Updates this node's gauges.
     pub(crate) fn show(&self, now: Timestamp) {
         let mut firing = HashMap::<&str, i64>::new();
         let mut rules = 0;
@@ -473,7 +473,7 @@ impl OwnedTenants {
         }
     }
 
-    /// Has something done with a tenant's desk, if this node is its home; takes it out if it is not.
+    /// Runs a closure on a tenant's alert state if this node owns the tenant, loading the state if needed.
     ///
     /// # Errors
     /// What was done may not be stored then.

@@ -37,7 +37,7 @@ impl Row for RulesRow {
     type Key = u32;
 }
 
-/// What people changed about a tenant's alerts: the home compares it in each of its transactions.
+/// What people changed about a tenant's alerts: the owner node compares it in each of its transactions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Head {
     /// Which version of the rules holds; 0 before the first.
@@ -58,7 +58,7 @@ pub(crate) struct Cursor {
     pub(crate) position: Option<Position>,
     /// Up to when time has passed.
     pub(crate) at: Timestamp,
-    /// Grows with every step: two homes never take the same.
+    /// Grows with every step: two owner nodes never take the same.
     pub(crate) step: u64,
 }
 
@@ -180,7 +180,7 @@ pub(crate) fn note_key(keys: &TenantKeys, key: &NoteKey) -> Blind {
     keys.blind(Kind::ALERT_NOTE, &format!("{}\u{1f}{}", key.receiver, key.group))
 }
 
-/// Says that something was changed that the home must take in before it goes on.
+/// Says that something was changed that the owner node must take in before it goes on.
 pub(crate) async fn touch(tx: &Transaction, tenant: TenantId, version: Option<u32>) -> Result<(), Error> {
     let mut head = tx.get::<Head>(tenant, &()).await?.unwrap_or_default();
     head.touched += 1;

@@ -79,7 +79,7 @@ impl Condition {
         }
     }
 
-    /// Tells whether it matters since when the rule is there.
+    /// Returns whether it matters since when the rule is there.
     pub(crate) fn needs_since(&self) -> bool {
         match self {
             Self::Absence { at_once, .. } => *at_once,
@@ -108,7 +108,7 @@ pub(crate) const TIMES: u64 = 1_000;
 /// What the Host itself says of every alert.
 pub(crate) const BASE_LABELS: [&str; 4] = ["alertname", "severity", "tenant", "overflow"];
 
-/// Tells whether something may be called so.
+/// Returns whether something may be called so.
 pub(crate) fn is_name(name: &str) -> bool {
     let ordinary = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     !name.is_empty() && name.len() <= NAME_CHARS && name.chars().all(ordinary)

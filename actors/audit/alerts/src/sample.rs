@@ -13,6 +13,6 @@ pub(crate) fn alert(rule: &str) -> Alert {
         ..RuleForm::default()
     };
     let group = Group::new(Vec::new(), false, Timestamp(1_000));
-    let what = (AlertId::from_bytes([1; 16]), Timestamp(1_000), "1");
-    Alert::new(TenantId::PLATFORM, &form.compile().unwrap(), &group, what, &[])
+    let id = AlertId::from_bytes([1; 16]);
+    Alert::new(TenantId::PLATFORM, &form.compile().unwrap(), &group, id, Timestamp(1_000), "1", &[])
 }

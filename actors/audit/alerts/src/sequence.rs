@@ -37,12 +37,12 @@ impl Sequence {
         self.0.iter().flatten().map(|(_, count)| count).sum()
     }
 
-    /// Tells whether the event fits any step.
+    /// Returns whether the event fits any step.
     pub(crate) fn admits(&self, event: &AuditEvent) -> bool {
         self.0.iter().flatten().any(|(step, _)| step.admits(event))
     }
 
-    /// Tells whether the event can be the first of the sequence.
+    /// Returns whether the event can be the first of the sequence.
     pub(crate) fn begins_with(&self, event: &AuditEvent) -> bool {
         self.0.iter().filter_map(|chain| chain.first()).any(|(step, _)| step.admits(event))
     }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::field::is_label;
 
-/// A time in which nobody is told of some alerts.
+/// A time in which nobody is notified of some alerts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Silence {
     /// Names it.
@@ -60,7 +60,7 @@ impl std::fmt::Display for LabelMatcher {
 }
 
 impl Silence {
-    /// Tells whether it is about an alert with these labels.
+    /// Returns whether it is about an alert with these labels.
     #[must_use]
     pub fn fits(&self, labels: &BTreeMap<String, String>) -> bool {
         let fits = |matcher: &LabelMatcher| {
@@ -70,14 +70,14 @@ impl Silence {
         self.matchers.iter().all(fits)
     }
 
-    /// Tells whether it holds.
+    /// Returns whether it holds.
     #[must_use]
     pub fn holds(&self, now: Timestamp) -> bool {
         self.from <= now && now < self.until
     }
 }
 
-/// Returns until when nobody is told of an alert with these labels, if that is so now.
+/// Returns until when nobody is notified of an alert with these labels, if that is so now.
 pub(crate) fn silenced_until<'a>(
     silences: impl IntoIterator<Item = &'a Silence>,
     labels: &BTreeMap<String, String>,

@@ -23,9 +23,9 @@ pub(crate) const LOOK_BACK_MS: i64 = 3_600_000;
 /// Why alerts end whose rules do not hold any more.
 const OTHER_RULES: &str = "the rule was changed, switched off or removed";
 
-/// A desk with what it was taken out with.
+/// A tenant's alert state, with the rows that were loaded with it.
 pub(crate) struct Loaded {
-    pub(crate) desk: TenantAlerts,
+    pub(crate) state: TenantAlerts,
     pub(crate) head: Head,
     pub(crate) cursor: Cursor,
     /// What taking it out has changed already.
@@ -50,7 +50,7 @@ pub(crate) async fn rules(tx: &Transaction, tenant: TenantId, version: u32) -> R
     Rules::compile(tenant, &document).map_err(Error::Rules)
 }
 
-/// Takes a tenant's desk out of the store.
+/// Loads a tenant's alert state from the store.
 ///
 /// # Errors
 /// The store's.
@@ -74,26 +74,26 @@ pub(crate) async fn load(
             Rules::compile(tenant, &Document::default()).expect("the built-in rules are tested")
         }
     };
-    let mut desk = TenantAlerts::new(tenant, rules.into(), book, cursor.at);
-    let since = ages(tx, &mut desk, now).await?;
+    let mut state = TenantAlerts::new(tenant, rules.into(), book, cursor.at);
+    let since = ages(tx, &mut state, now).await?;
     let silences = tx.scan_all::<Silence>(tenant, Vec::new()).await?;
-    desk.silences =
+    state.silences =
         silences.into_iter().filter(|one| one.until > cursor.at).map(|one| (one.id, one)).collect();
     for note in tx.scan_all::<Note>(tenant, Vec::new()).await? {
-        desk.notes.insert(note.key.clone(), note);
+        state.notes.insert(note.key.clone(), note);
     }
     let keys = tx.tenant_keys(tenant).await?;
     let mut orphans = Vec::new();
     let mut lost = Vec::new();
     let mut wanted: Vec<AlertId> =
-        desk.notes.values().flat_map(|note| note.members.keys().copied()).collect();
+        state.notes.values().flat_map(|note| note.members.keys().copied()).collect();
     for row in tx.scan_all::<GroupRow>(tenant, Vec::new()).await? {
         let alert = match row.group.phase {
             Phase::Firing { alert, .. } => Some(alert),
             _ => None,
         };
         wanted.extend(alert);
-        let rule = desk
+        let rule = state
             .trackers
             .iter_mut()
             .find(|tracker| tracker.rule.name == row.rule && tracker.rule.fingerprint == row.fingerprint);
@@ -107,31 +107,31 @@ pub(crate) async fn load(
     }
     let reads: Vec<_> = wanted.iter().map(|id| tx.get::<Alert>(tenant, id)).collect();
     for alert in try_join_all(reads).await?.into_iter().flatten() {
-        desk.alerts.insert(alert.id, alert);
+        state.alerts.insert(alert.id, alert);
     }
     let mut changes = Changes::default();
     for id in lost {
-        desk.resolve(id, now, OTHER_RULES, &mut changes);
+        state.resolve(id, now, OTHER_RULES, &mut changes);
     }
-    desk.end_ended(&mut changes);
-    desk.drop_strangers(&mut changes);
-    Ok(Loaded { desk, head, cursor, changes, orphans, since })
+    state.end_ended(&mut changes);
+    state.drop_unknown_receivers(&mut changes);
+    Ok(Loaded { state, head, cursor, changes, orphans, since })
 }
 
 /// Gives rules for which it matters the time since when they are there; returns those that are new.
 async fn ages(
     tx: &Transaction,
-    desk: &mut TenantAlerts,
+    state: &mut TenantAlerts,
     now: Timestamp,
 ) -> Result<Vec<SinceRow>, StoreError> {
     let mut new = Vec::new();
     let mut known: BTreeMap<(String, String), Timestamp> = BTreeMap::new();
-    if desk.trackers.iter().any(|tracker| tracker.rule.condition.needs_since()) {
-        for row in tx.scan_all::<SinceRow>(desk.tenant, Vec::new()).await? {
+    if state.trackers.iter().any(|tracker| tracker.rule.condition.needs_since()) {
+        for row in tx.scan_all::<SinceRow>(state.tenant, Vec::new()).await? {
             known.insert((row.rule, row.fingerprint), row.since);
         }
     }
-    for tracker in desk.trackers.iter_mut().filter(|tracker| tracker.rule.condition.needs_since()) {
+    for tracker in state.trackers.iter_mut().filter(|tracker| tracker.rule.condition.needs_since()) {
         let rule = tracker.rule.name.clone();
         let fingerprint = tracker.rule.fingerprint.clone();
         let since = match known.get(&(rule.clone(), fingerprint.clone())) {
@@ -166,7 +166,7 @@ pub(crate) struct Writing {
 /// Why nothing was put back.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum NotWritten {
-    /// Somebody changed something meanwhile: take the desk out anew.
+    /// Somebody changed something meanwhile: reload the alert state.
     #[error("something was changed meanwhile")]
     Stale,
     #[error(transparent)]
@@ -186,9 +186,9 @@ impl From<aesp_audit::Error> for NotWritten {
 
 impl Writing {
     /// Copies what has changed.
-    pub(crate) fn of(desk: &TenantAlerts, changes: &Changes) -> Self {
+    pub(crate) fn of(state: &TenantAlerts, changes: &Changes) -> Self {
         let group = |(place, key): &(usize, Key)| {
-            let tracker = &desk.trackers[*place];
+            let tracker = &state.trackers[*place];
             let rule = tracker.rule.name.clone();
             let fingerprint = tracker.rule.fingerprint.clone();
             let row = tracker.group(key).map(|group| GroupRow {
@@ -200,8 +200,8 @@ impl Writing {
         };
         Self {
             groups: changes.groups.iter().map(group).collect(),
-            alerts: changes.alerts.iter().filter_map(|id| desk.alerts.get(id).cloned()).collect(),
-            notes: changes.notes.iter().map(|key| (key.clone(), desk.notes.get(key).cloned())).collect(),
+            alerts: changes.alerts.iter().filter_map(|id| state.alerts.get(id).cloned()).collect(),
+            notes: changes.notes.iter().map(|key| (key.clone(), state.notes.get(key).cloned())).collect(),
             ..Self::default()
         }
     }
@@ -221,7 +221,9 @@ impl Writing {
         tx: &Transaction,
         tenant: TenantId,
         fence: Fence,
-        (head, before, after): (Head, Cursor, Cursor),
+        head: Head,
+        before: Cursor,
+        after: Cursor,
     ) -> Result<(), NotWritten> {
         fence.check(tx).await?;
         if tx.get::<Head>(tenant, &()).await?.unwrap_or_default() != head

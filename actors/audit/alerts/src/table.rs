@@ -48,28 +48,28 @@ pub struct Failed {
 
 /// Plays events to fresh rules and collects what becomes of alerts.
 pub(crate) struct Play {
-    desk: TenantAlerts,
+    state: TenantAlerts,
     next: u128,
     pub(crate) happened: Vec<Happening>,
 }
 
 impl Play {
     pub(crate) fn new(tenant: TenantId, rules: Rules, begin: Timestamp) -> Self {
-        let desk = TenantAlerts::new(tenant, rules.into(), Book::default().into(), begin);
-        Self { desk, next: 0, happened: Vec::new() }
+        let state = TenantAlerts::new(tenant, rules.into(), Book::default().into(), begin);
+        Self { state, next: 0, happened: Vec::new() }
     }
 
     pub(crate) fn observe(&mut self, event: &AuditEvent) {
         let mut changes = Changes::default();
         let next = &mut self.next;
-        self.desk.observe(event, &mut |_| number(next), &mut changes);
+        self.state.observe(event, &mut |_| number(next), &mut changes);
         self.note(changes);
     }
 
     pub(crate) fn advance(&mut self, to: Timestamp) {
         let mut changes = Changes::default();
         let next = &mut self.next;
-        self.desk.advance(to, &mut |_| number(next), &mut changes);
+        self.state.advance(to, &mut |_| number(next), &mut changes);
         self.note(changes);
     }
 
@@ -82,7 +82,7 @@ impl Play {
                 }
                 News::Escalated(..) | News::Undeliverable(..) => continue,
             };
-            let rule = self.desk.rules.all().find(|rule| rule.name == alert.rule);
+            let rule = self.state.rules.all().find(|rule| rule.name == alert.rule);
             let own = |name: &String| rule.is_some_and(|rule| rule.labels.contains_key(name));
             let mut group = alert.labels;
             group.retain(|name, _| {
@@ -134,15 +134,15 @@ fn check(tenant: TenantId, rules: &Rules, test: &TestForm) -> Result<(), String>
         return Ok(());
     }
     let missing =
-        missing.iter().map(|one| format!("missing: {}", tell(&one.rule, one.state, one.at, &one.group)));
+        missing.iter().map(|one| format!("missing: {}", describe(&one.rule, one.state, one.at, &one.group)));
     let surplus = happened.iter().map(|one| {
         let at = Wait(one.at.since(BEGIN));
-        format!("not expected: {}", tell(&one.rule, one.became, Some(at), &one.group))
+        format!("not expected: {}", describe(&one.rule, one.became, Some(at), &one.group))
     });
     Err(missing.chain(surplus).collect::<Vec<_>>().join("; "))
 }
 
-fn tell(rule: &str, became: Became, at: Option<Wait>, group: &BTreeMap<String, String>) -> String {
+fn describe(rule: &str, became: Became, at: Option<Wait>, group: &BTreeMap<String, String>) -> String {
     let at = at.map(|at| format!(" at {at}")).unwrap_or_default();
     let group: Vec<String> = group.iter().map(|(name, value)| format!("{name}={value}")).collect();
     format!("{rule} {}{at} {{{}}}", became.name(), group.join(", "))
@@ -205,13 +205,13 @@ mod tests {
         "[[rules]]\nname = \"r\"\ncount = 2\nwindow = \"30s\"\nevents = { actions = [\"a.b\"] }\n";
 
     #[test]
-    fn what_is_missing_and_what_is_too_much_is_told() {
+    fn missing_and_unexpected_alerts_are_reported() {
         let good = "[[tests]]\nname = \"t\"\nevents = [{ at = \"0s\", action = \"a.b\", repeat = 2, every = \"5s\" }]\n\
                     expect = [{ rule = \"r\", at = \"5s\" }, { rule = \"r\", state = \"resolved\", at = \"30s\" }]";
         assert_eq!(failed(&format!("{RULE}{good}")), []);
         let wrong = good.replace("at = \"5s\" }", "at = \"9s\" }");
-        let told = failed(&format!("{RULE}{wrong}"));
-        let why = &told[0].why;
+        let failures = failed(&format!("{RULE}{wrong}"));
+        let why = &failures[0].why;
         assert!(
             why.contains("missing: r fired at 9s") && why.contains("not expected: r fired at 5s"),
             "{why}"
@@ -227,8 +227,8 @@ mod tests {
             ("{ at = \"0s\", action = \"a.b\", type = \"nothing\" }", "nothing"),
             ("{ at = \"0s\", action = \"a.b\", repeat = 1000000 }", "at most"),
         ] {
-            let told = failed(&format!("{RULE}[[tests]]\nname = \"t\"\nevents = [{event}]"));
-            assert!(told[0].why.contains(why), "{told:?}");
+            let failures = failed(&format!("{RULE}[[tests]]\nname = \"t\"\nevents = [{event}]"));
+            assert!(failures[0].why.contains(why), "{failures:?}");
         }
     }
 }

@@ -11,17 +11,17 @@ use crate::{
     Alert, Silence,
     group::{BY_HAND, Group, Phase, Turn},
     matching::is_own,
-    note::{Manner, Note, NoteKey, Tell},
+    note::{Manner, Note, NoteKey, Update},
     rules::Rules,
     silence::silenced_until,
     tracker::{Key, Out, Tracker},
 };
 
-/// Who can be told, and how, as far as the desk has to know.
+/// Who can be notified, and how, as far as the alert state needs to know.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Book {
     pub(crate) manners: BTreeMap<String, Manner>,
-    /// Who is told of the alerts of rules that name nobody.
+    /// Who is notified of the alerts of rules that name nobody.
     pub(crate) default: Vec<String>,
     /// The receivers that a tenant may name, beside the default ones.
     pub(crate) open: BTreeMap<String, Open>,
@@ -35,7 +35,7 @@ pub(crate) enum Open {
 }
 
 impl Book {
-    /// Tells why the tenant can't have the receiver told; nothing if it can.
+    /// Returns why the tenant may not use the receiver, or `None` if it may.
     pub(crate) fn refuses(&self, tenant: TenantId, receiver: &str) -> Option<&'static str> {
         if !self.manners.contains_key(receiver) {
             return Some("there is no such receiver");
@@ -58,7 +58,7 @@ pub(crate) struct TenantAlerts {
     pub(crate) rules: Arc<Rules>,
     pub(crate) book: Arc<Book>,
     pub(crate) trackers: Vec<Tracker>,
-    /// Those that last, and those of whose end somebody is to be told.
+    /// Firing alerts, and resolved ones whose notification is pending.
     pub(crate) alerts: BTreeMap<AlertId, Alert>,
     pub(crate) silences: BTreeMap<SilenceId, Silence>,
     pub(crate) notes: BTreeMap<NoteKey, Note>,
@@ -105,7 +105,7 @@ impl TenantAlerts {
         }
     }
 
-    /// Tells whether there is nothing at work that a fresh desk would not have.
+    /// Returns whether nothing is in progress, so that freshly loaded state would be the same.
     pub(crate) fn is_idle(&self) -> bool {
         self.alerts.is_empty() && self.notes.is_empty() && self.trackers.iter().all(Tracker::is_empty)
     }
@@ -161,7 +161,7 @@ impl TenantAlerts {
         }
     }
 
-    /// Returns when time alone may change something, or somebody is to be told.
+    /// Returns when time alone may change something, or somebody is to be notified.
     pub(crate) fn next_look(&self) -> Option<Timestamp> {
         let looks = self.trackers.iter().filter_map(Tracker::next_look);
         let steps = self.alerts.values().filter_map(|alert| self.escalates_at(alert));
@@ -178,17 +178,20 @@ impl TenantAlerts {
         self.notes.iter().filter_map(due).collect()
     }
 
-    /// Returns what a receiver is to be told at `now`.
-    pub(crate) fn message(&self, key: &NoteKey, now: Timestamp) -> Vec<(Alert, Tell)> {
-        let (Some(note), Some(manner)) = (self.notes.get(key), self.book.manners.get(&key.receiver)) else {
+    /// Returns the updates to send to a receiver at `now`.
+    pub(crate) fn message(&self, key: &NoteKey, now: Timestamp) -> Vec<(Alert, Update)> {
+        let Some(note) = self.notes.get(key) else {
+            return Vec::new();
+        };
+        let Some(manner) = self.book.manners.get(&key.receiver) else {
             return Vec::new();
         };
         let silences: Vec<Silence> = self.silences.values().cloned().collect();
         let message = note.message(&self.alerts, &silences, *manner, now);
-        message.into_iter().filter_map(|(id, tell)| Some((self.alerts.get(&id)?.clone(), tell))).collect()
+        message.into_iter().filter_map(|(id, update)| Some((self.alerts.get(&id)?.clone(), update))).collect()
     }
 
-    /// Forgets what nobody is to be told of any more.
+    /// Forgets alerts that need no more notifications.
     pub(crate) fn tidy(&mut self, changes: &mut Changes) {
         let silences: Vec<Silence> = self.silences.values().cloned().collect();
         for (key, note) in &mut self.notes {
@@ -210,12 +213,13 @@ impl TenantAlerts {
             self.notes.remove(&key);
             changes.notes.insert(key);
         }
-        let told: BTreeSet<AlertId> =
+        let to_notify: BTreeSet<AlertId> =
             self.notes.values().flat_map(|note| note.members.keys().copied()).collect();
-        self.alerts.retain(|id, alert| alert.is_firing() || told.contains(id) || changes.alerts.contains(id));
+        self.alerts
+            .retain(|id, alert| alert.is_firing() || to_notify.contains(id) || changes.alerts.contains(id));
     }
 
-    /// Has the groups of alerts that are over without their doing begin anew: somebody ended them.
+    /// Resets the groups whose alerts were resolved manually.
     pub(crate) fn end_ended(&mut self, changes: &mut Changes) {
         let now = self.now;
         for place in 0..self.trackers.len() {
@@ -236,8 +240,8 @@ impl TenantAlerts {
         }
     }
 
-    /// Gives up what receivers were to be told that there are no more.
-    pub(crate) fn drop_strangers(&mut self, changes: &mut Changes) {
+    /// Drops pending notifications for receivers that no longer exist.
+    pub(crate) fn drop_unknown_receivers(&mut self, changes: &mut Changes) {
         let gone = |key: &&NoteKey| !self.book.manners.contains_key(&key.receiver);
         let keys: Vec<NoteKey> = self.notes.keys().filter(gone).cloned().collect();
         for key in keys {
@@ -260,26 +264,34 @@ impl TenantAlerts {
         changes.groups.extend(touched.into_iter().map(|key| (place, key)));
         for (group, turn) in turns {
             match turn {
-                Turn::Fired { at, alert, value } => self.fire(place, &group, (alert, at, &value), changes),
+                Turn::Fired { at, alert, value } => self.fire(place, &group, alert, at, &value, changes),
                 Turn::Resolved { at, alert, why } => self.resolve(alert, at, why, changes),
             }
         }
     }
 
-    fn fire(&mut self, place: usize, group: &Group, what: (AlertId, Timestamp, &str), changes: &mut Changes) {
+    fn fire(
+        &mut self,
+        place: usize,
+        group: &Group,
+        id: AlertId,
+        began: Timestamp,
+        value: &str,
+        changes: &mut Changes,
+    ) {
         let rule = Arc::clone(&self.trackers[place].rule);
         let named = if rule.receivers.is_empty() { &self.book.default } else { &rule.receivers };
-        let alert = Alert::new(self.tenant, &rule, group, what, named);
+        let alert = Alert::new(self.tenant, &rule, group, id, began, value, named);
         changes.alerts.insert(alert.id);
         changes.news.push(News::Fired(alert.clone()));
         self.alerts.insert(alert.id, alert.clone());
         for receiver in &alert.receivers {
-            self.tell(&alert, receiver, false, changes);
+            self.notify(&alert, receiver, false, changes);
         }
     }
 
-    /// Has a receiver told of an alert; of an urgent one without waiting for others.
-    fn tell(&mut self, alert: &Alert, receiver: &str, urgent: bool, changes: &mut Changes) {
+    /// Queues a notification for a receiver; an urgent one does not wait for others of its group.
+    fn notify(&mut self, alert: &Alert, receiver: &str, urgent: bool, changes: &mut Changes) {
         if let Some(why) = self.book.refuses(self.tenant, receiver) {
             changes.news.push(News::Undeliverable(alert.clone(), receiver.to_owned(), why));
             return;
@@ -326,7 +338,7 @@ impl TenantAlerts {
             changes.alerts.insert(id);
             changes.news.push(News::Escalated(alert.clone(), new.clone()));
             for receiver in &new {
-                self.tell(&alert, receiver, true, changes);
+                self.notify(&alert, receiver, true, changes);
             }
         }
     }

@@ -12,7 +12,7 @@ use crate::{
     rule::{Condition, Rule},
 };
 
-/// The values that tell a group from others.
+/// The values that identify a group.
 pub(crate) type Key = Vec<String>;
 
 /// A rule with its groups.

@@ -18,18 +18,18 @@ use self::chat::{Chat, Service};
 use crate::{
     Alert, Error,
     config::{Kind, Receiver},
-    note::Tell,
+    note::Update,
 };
 
-/// What a receiver is told.
+/// A notification for a receiver.
 #[derive(Clone, Debug)]
 pub(crate) struct Message {
     pub(crate) tenant: TenantId,
     pub(crate) group: String,
-    pub(crate) alerts: Vec<(Alert, Tell)>,
+    pub(crate) alerts: Vec<(Alert, Update)>,
 }
 
-/// Something that one person is told, by the way to a receiver and instead of it.
+/// A message for one person, sent through a receiver's transport instead of to the receiver.
 #[derive(Clone, Debug)]
 pub struct DirectMessage {
     /// An address for e-mail.
@@ -45,13 +45,13 @@ pub struct DirectMessage {
 /// A way to a receiver.
 #[async_trait]
 pub(crate) trait Transport: Send + Sync + 'static {
-    /// Tells the receiver, and waits until it has confirmed that it knows. In bounded time.
+    /// Sends the message and waits for the receiver's confirmation. In bounded time.
     ///
     /// Where a receiver has several recipients and only some were refused, returns which and why.
     async fn deliver(&self, message: &Message) -> Result<Option<Failure>, Failure>;
 
-    /// Tells one person, and waits until that was taken. In bounded time. Not every way leads to people.
-    async fn write(&self, _letter: &DirectMessage) -> Result<(), Failure> {
+    /// Sends a direct message and waits until it is accepted. In bounded time. Not every transport supports this.
+    async fn write(&self, _direct: &DirectMessage) -> Result<(), Failure> {
         Err(Failure::new(Cause::Refused, "receivers of this kind can't send direct messages"))
     }
 }

@@ -8,13 +8,13 @@ use crate::{Alert, Silence, owned::OwnedTenants, rows::Delivery};
 /// Rows that one transaction looks at.
 const ROWS: usize = 200;
 
-/// Clears away what is too old of every tenant that has alerts at this node.
-pub(crate) async fn trim_all(homes: &OwnedTenants, now: Timestamp) {
-    let keep = i64::try_from(homes.options.keep.as_millis()).unwrap_or(i64::MAX);
+/// Deletes what is too old of every tenant that has alerts at this node.
+pub(crate) async fn trim_all(owned: &OwnedTenants, now: Timestamp) {
+    let keep = i64::try_from(owned.options.keep.as_millis()).unwrap_or(i64::MAX);
     let before = Timestamp(now.0.saturating_sub(keep));
-    for tenant in homes.tenants() {
-        let Ok(fence) = homes.ownership.fence(tenant.as_bytes()) else { continue };
-        let trimmed = homes.store.run(move |tx| {
+    for tenant in owned.tenants() {
+        let Ok(fence) = owned.ownership.fence(tenant.as_bytes()) else { continue };
+        let trimmed = owned.store.run(move |tx| {
             Box::pin(async move {
                 fence.check(tx).await?;
                 trim(tx, tenant, before).await

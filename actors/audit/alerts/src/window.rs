@@ -108,7 +108,9 @@ mod tests {
             events in prop::collection::vec((0_i64..30, 0_i64..20, 1_u64..5), 1..60),
         ) {
             let window = Window::new(Wait(Duration::from_millis(ms)));
-            let (mut counts, mut now, mut all) = (Counts::default(), 1_000, Vec::new());
+            let mut counts = Counts::default();
+            let mut now = 1_000;
+            let mut all = Vec::new();
             for (step, late, count) in events {
                 now += step;
                 let at = now - late;
@@ -119,7 +121,8 @@ mod tests {
                 let expected: u64 = all.iter().filter(|(at, _)| *at >= first).map(|(_, count)| count).sum();
                 prop_assert_eq!(counts.sum(), expected);
                 if let Some(over) = counts.next_over(window) {
-                    let (mut before, mut after) = (counts.clone(), counts.clone());
+                    let mut before = counts.clone();
+                    let mut after = counts.clone();
                     before.prune(window, Timestamp(over.0 - 1));
                     after.prune(window, over);
                     prop_assert!(over.0 > now && before == counts && after != counts);

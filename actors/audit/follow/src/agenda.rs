@@ -45,7 +45,7 @@ enum State {
 pub(crate) enum Ended {
     Advanced(Advance),
     Failed,
-    /// The tenant has another home.
+    /// The tenant has another owner node.
     Gone,
 }
 

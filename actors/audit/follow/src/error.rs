@@ -3,7 +3,7 @@ use aesp_storage::Error as StoreError;
 /// Why a follower did not get on with a tenant's log.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum Error {
-    /// The store failed. Fenced: the tenant has another home now, which goes on.
+    /// The store failed. Fenced: the tenant has another owner node now, which goes on.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The log could not be read.
@@ -24,7 +24,7 @@ impl From<aesp_proto::Error> for Error {
 }
 
 impl Error {
-    /// Tells whether the tenant has another home now.
+    /// Returns whether the tenant has another owner node now.
     #[must_use]
     pub fn is_fenced(&self) -> bool {
         matches!(self, Self::Store(StoreError::Fenced { .. }))

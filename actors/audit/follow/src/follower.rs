@@ -6,7 +6,7 @@ use async_trait::async_trait;
 
 use crate::Error;
 
-/// Something that is built behind each tenant's log, at the tenant's home.
+/// Something that is built behind each tenant's log, at the tenant's owner node.
 #[async_trait]
 pub trait Follower: Send + Sync + 'static {
     /// Returns its name, a label of metrics.
@@ -16,7 +16,7 @@ pub trait Follower: Send + Sync + 'static {
     /// It is never called twice at once for one tenant on one node; another node may still be at it until it meets the fence.
     ///
     /// # Errors
-    /// Tried again later, unless the tenant has another home by then.
+    /// Tried again later, unless the tenant has another owner node by then.
     async fn advance(&self, tenant: TenantId, fence: Fence) -> Result<Advance, Error>;
 }
 

@@ -19,7 +19,7 @@ use crate::{
     shards::Shards,
 };
 
-/// Bounds of the duty. The default is right but for tests.
+/// Bounds of the background job. The default is right but for tests.
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
     /// How often the feed is read when this process commits nothing.
@@ -32,7 +32,7 @@ pub struct Options {
     pub step: Duration,
     /// How long rows of the feed are kept.
     pub keep: Duration,
-    /// How often older ones are cleared, by the home of the platform.
+    /// How often older ones are cleared, by the owner node of the platform.
     pub trim: Duration,
 }
 
@@ -52,7 +52,7 @@ impl Default for Options {
 /// Commits of the feed that one transaction reads.
 const FEED_ROWS: usize = 500;
 
-/// The duty that has the followers look where there is news, until it is told to close.
+/// The background job that runs the followers for tenants with new events, until it is closed.
 pub struct Following {
     store: Store,
     ownership: Ownership,
@@ -65,7 +65,7 @@ pub struct Following {
     cursor: Option<Cursor>,
     steps: JoinSet<(usize, TenantId, Ended)>,
     trimmed: Option<Instant>,
-    /// Whether the last look failed: it is told once.
+    /// Whether the last poll failed, so that the failure is logged once.
     blind: bool,
 }
 
@@ -103,24 +103,25 @@ impl Following {
 
     async fn run(mut self, commits: &mut watch::Receiver<()>) {
         let mut looked: Option<Instant> = None;
-        let mut told = true;
+        let mut has_news = true;
         loop {
             let now = Instant::now();
-            if looked.is_none_or(|at| now >= at + self.options.look || told && now >= at + self.options.pause)
+            if looked
+                .is_none_or(|at| now >= at + self.options.look || has_news && now >= at + self.options.pause)
             {
                 commits.mark_unchanged();
-                told = false;
+                has_news = false;
                 self.look().await;
                 looked = Some(Instant::now());
             }
             self.begin_steps();
             let since = looked.unwrap_or(now);
-            let look = since + if told { self.options.pause } else { self.options.look };
+            let look = since + if has_news { self.options.pause } else { self.options.look };
             let wake = self.next_turn().map_or(look, |turn| turn.min(look));
             tokio::select! {
                 Some(ended) = self.steps.join_next() => self.ended(ended),
-                heard = commits.changed(), if !told => match heard {
-                    Ok(()) => told = true,
+                heard = commits.changed(), if !has_news => match heard {
+                    Ok(()) => has_news = true,
                     // The recorder is gone; other processes may still commit.
                     Err(_) => sleep_until(wake).await,
                 },
@@ -240,7 +241,7 @@ impl Following {
         free.filter_map(|(_, agenda, _)| agenda.next_at()).min()
     }
 
-    /// Clears what is old from the feed, at the home of the platform.
+    /// Clears what is old from the feed, at the owner node of the platform.
     async fn trim(&mut self) {
         let now = Instant::now();
         if self.trimmed.is_some_and(|at| now < at + self.options.trim) {

@@ -25,7 +25,7 @@ impl Shards {
         taken
     }
 
-    /// Tells whether news of this shard are this node's.
+    /// Returns whether news of this shard are this node's.
     pub(crate) fn contains(&self, shard: ShardId) -> bool {
         self.0.contains_key(&shard)
     }

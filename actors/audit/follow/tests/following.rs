@@ -1,4 +1,4 @@
-//! The duty as followers meet it: news of this process and of others, shards that come and go, steps that fail.
+//! The background job as followers meet it: news of this process and of others, shards that come and go, steps that fail.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking, also outside of its function")]
 
 use std::{
@@ -135,8 +135,8 @@ async fn what_any_process_commits_is_followed() {
     let world = World::new().await;
     let before = world.tenant().await;
     let during = world.tenant().await;
-    let (own, _duty) = world.recorder().await;
-    let (others, _duty) = world.recorder().await;
+    let (own, _writers) = world.recorder().await;
+    let (others, _writers) = world.recorder().await;
     world.record(&own, before).await;
     let follower = world.follow(&own, (before, 0));
     sees(&follower, before, 1).await;
@@ -151,7 +151,7 @@ async fn a_step_that_fails_or_panics_is_made_again() {
     let world = World::new().await;
     let bad = world.tenant().await;
     let good = world.tenant().await;
-    let (recorder, _duty) = world.recorder().await;
+    let (recorder, _writers) = world.recorder().await;
     let follower = world.follow(&recorder, (bad, 3));
     world.record(&recorder, bad).await;
     world.record(&recorder, good).await;
@@ -163,7 +163,7 @@ async fn a_step_that_fails_or_panics_is_made_again() {
 async fn a_shard_that_comes_later_is_looked_at_whole() {
     let world = World::new().await;
     let tenant = world.tenant().await;
-    let (recorder, _duty) = world.recorder().await;
+    let (recorder, _writers) = world.recorder().await;
     let shard = usize::from(shard_of(tenant.as_bytes()).0);
     let mine = world.ownership.shards();
     let mut others = world.ownership.shards().to_vec();
@@ -180,10 +180,10 @@ async fn a_shard_that_comes_later_is_looked_at_whole() {
 }
 
 #[tokio::test]
-async fn old_news_are_cleared_and_who_missed_them_is_told() {
+async fn old_news_are_cleared_and_followers_that_missed_them_are_notified() {
     let world = World::new().await;
     let tenant = world.tenant().await;
-    let (recorder, _duty) = world.recorder().await;
+    let (recorder, _writers) = world.recorder().await;
     world.record(&recorder, tenant).await;
     let since = |cursor| {
         let store = world.store.clone();

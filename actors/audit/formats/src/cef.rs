@@ -105,7 +105,7 @@ mod tests {
 
     use super::*;
 
-    /// Splits the header, and takes its escapes away.
+    /// Splits the header, and removes its escapes.
     fn read(line: &str) -> (Vec<String>, BTreeMap<String, String>) {
         let mut parts = Vec::new();
         let mut part = String::new();

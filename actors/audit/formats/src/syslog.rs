@@ -57,9 +57,9 @@ pub fn event(event: &AuditEvent, hostname: &str) -> String {
     }
     // The mark says that UTF-8 follows (§6.4).
     out.push_str("] \u{feff}");
-    let told = [event.action.as_str(), names::outcome(event), &event.resource, &event.reason];
-    let told = told.into_iter().filter(|text| !text.is_empty()).collect::<Vec<_>>().join(" ");
-    printable(&told, &mut |c| out.push(c));
+    let summary = [event.action.as_str(), names::outcome(event), &event.resource, &event.reason];
+    let summary = summary.into_iter().filter(|text| !text.is_empty()).collect::<Vec<_>>().join(" ");
+    printable(&summary, &mut |c| out.push(c));
     out
 }
 
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn priority_and_type_tell_what_it_is() {
+    fn priority_and_type_describe_the_event() {
         use aesp_proto::v1::{EventType, Outcome};
         let denied = AuditEvent {
             timestamp_ms: 1_700_000_000_000,

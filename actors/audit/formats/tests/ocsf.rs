@@ -62,7 +62,8 @@ impl Schema {
         let wrong = |what: &str| vec![format!("{path} is no {what}: {field}")];
         // The numbers of class and category come with the class, and are compared there.
         let fixed = path.ends_with("class_uid") || path.ends_with("category_uid");
-        if let Some(all) = about["enum"].as_array().filter(|_| !fixed)
+        if !fixed
+            && let Some(all) = about["enum"].as_array()
             && !all.contains(&json!(field.to_string()))
         {
             return wrong("value of the list");

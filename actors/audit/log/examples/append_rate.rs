@@ -54,7 +54,7 @@ async fn measure(engine: &str, store: &Store) -> Result<()> {
     for &tenant in &tenants {
         store.run(move |tx| Box::pin(tx.create_tenant_keys(tenant))).await?;
     }
-    let (recorder, duty) =
+    let (recorder, writers) =
         Recorder::start(store.clone(), Arc::new(SystemClock), entropy.clone(), Options::default()).await?;
     let appending = |tenants: &[TenantId], events: usize| {
         let recorder = recorder.clone();
@@ -93,7 +93,7 @@ async fn measure(engine: &str, store: &Store) -> Result<()> {
             units.cpu_us / UNIT_EVENTS as f64
         );
     }
-    duty.stop().await;
+    writers.stop().await;
     Ok(())
 }
 

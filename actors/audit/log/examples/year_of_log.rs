@@ -87,7 +87,7 @@ async fn append(
     tenant: TenantId,
 ) -> Result<f64, Box<dyn std::error::Error>> {
     let accounts: Vec<PrincipalId> = (0..ACCOUNTS).map(|_| PrincipalId::random(entropy)).collect();
-    let (recorder, duty) =
+    let (recorder, writers) =
         Recorder::start(store, Arc::new(SystemClock), entropy.clone(), Options::default()).await?;
     // The keys of the accounts are there before it is measured, as on any day but the first.
     for some in accounts.chunks(100) {
@@ -112,7 +112,7 @@ async fn append(
         events += caller.await??;
     }
     let seconds = start.elapsed().as_secs_f64();
-    duty.stop().await;
+    writers.stop().await;
     Ok(events as f64 / seconds)
 }
 

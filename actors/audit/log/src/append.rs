@@ -301,7 +301,7 @@ async fn keys(
     Ok((keys, rules))
 }
 
-/// Tells whether the error is the store's trouble rather than that of one tenant's keys.
+/// Returns whether the error is the store's trouble rather than that of one tenant's keys.
 fn concerns_all(error: &StoreError) -> bool {
     use StoreError as E;
     matches!(error, E::Conflict | E::CommitUnknown | E::Timeout | E::Unavailable(_) | E::Full)

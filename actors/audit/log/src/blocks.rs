@@ -113,7 +113,7 @@ pub(crate) async fn range(tx: &Transaction, range: Range) -> Result<Vec<Row>, Er
     while found.len() < range.limit {
         rest.limit = page.min(range.limit - found.len());
         let rows = tx.range_raw(rest.clone()).await?;
-        let last = rows.last().filter(|_| rows.len() == rest.limit).cloned();
+        let last = if rows.len() == rest.limit { rows.last().cloned() } else { None };
         for row in rows {
             if found.len() < range.limit {
                 add(&mut found, row)?;
@@ -170,7 +170,8 @@ fn size((key, value): &Row) -> usize {
 
 /// Replaces rows with their block.
 fn write(tx: &Transaction, rows: &[Row]) -> Result<(), Error> {
-    let (Some((first, _)), Some((last, _))) = (rows.first(), rows.last()) else { return Ok(()) };
+    let Some((first, _)) = rows.first() else { return Ok(()) };
+    let Some((last, _)) = rows.last() else { return Ok(()) };
     let frame = zstd::bulk::compress(&join(rows)?, COMPRESSION)
         .map_err(|_| Error::Damaged("a block can't be packed"))?;
     if first < last {

@@ -88,7 +88,7 @@ impl Weighter<String, Arc<Opened>> for Weight {
 }
 
 impl ColdArchive {
-    /// Opens the shelf.
+    /// Opens the cold archive.
     #[must_use]
     pub fn new(objects: Arc<dyn Objects>) -> Self {
         Self { objects, opened: Cache::with_weighter(CACHE_BUNDLES, CACHE_BYTES, Weight) }

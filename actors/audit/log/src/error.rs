@@ -64,7 +64,7 @@ pub enum Error {
         /// What is in the way.
         what: String,
     },
-    /// What lies on the object store is not the part of the log that was moved there. It is not believed.
+    /// What lies on the object store is not the part of the log that was moved there. It is not trusted.
     #[error("object {object} of the audit archive {what}")]
     ColdArchiveDamaged {
         /// The object's name.
@@ -103,7 +103,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same request may succeed later, unchanged.
+    /// Returns whether the same request may succeed later, unchanged.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         matches!(self.code(), ErrorCode::ResourceUnavailable | ErrorCode::ServiceUnavailable)

@@ -26,7 +26,7 @@ pub struct Event {
     pub session: Option<SessionId>,
     /// The decision that allowed or refused it.
     pub decision: Option<DecisionId>,
-    /// The revision of the tenant's rights that the decision was made at.
+    /// The revision of the tenant's permissions that the decision was made at.
     pub revision: Revision,
     /// The principal for whom a Runtime acted.
     pub on_behalf_of: Option<PrincipalId>,
@@ -108,7 +108,7 @@ impl Event {
 }
 
 impl Details {
-    /// Tells whether there is nothing to seal.
+    /// Returns whether there is nothing to seal.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self::default()

@@ -351,7 +351,8 @@ impl Export {
 
     /// Writes the checkpoints that were there when the export began and whose leaves did not come, for the verifier to find.
     async fn left_over(&mut self, out: &mut Vec<u8>) -> Result<(), Error> {
-        let (Some(state), Some(last)) = (&mut self.leaves, &self.sealed) else { return Ok(()) };
+        let Some(state) = &mut self.leaves else { return Ok(()) };
+        let Some(last) = &self.sealed else { return Ok(()) };
         while let Some(kept) = state.next(&self.store, self.tenant, last.head).await? {
             write(out, &Line::<View>::Checkpoint(CheckpointLine { note: kept.note }))?;
         }

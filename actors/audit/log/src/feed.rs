@@ -28,7 +28,7 @@ pub struct Cursor([u8; CURSOR_BYTES]);
 pub struct News {
     /// Whose.
     pub tenant: TenantId,
-    /// The time of the events, as their writer tells it.
+    /// The time of the events, by their writer's clock.
     pub at: Timestamp,
 }
 
@@ -84,7 +84,7 @@ pub async fn since(tx: &Transaction, after: Cursor, limit: usize) -> Result<Sinc
     Ok(Since::News { news, next, more: found.len() == limit })
 }
 
-/// Clears rows from before `before`, some at a time; tells whether there are more.
+/// Clears rows from before `before`, some at a time; returns whether there are more.
 ///
 /// # Errors
 /// The store's, or [`Error::Damaged`].

@@ -17,7 +17,7 @@ pub const STREAM_CONTENT: &str = "stream_content";
 /// Bytes of a field's value that are kept; one that was cut ends in "…".
 pub const VALUE_BYTES: usize = 4096;
 
-/// Tells whether the words of a field can be searched for: not of those that are asked for by themselves, nor of content, which
+/// Returns whether the words of a field can be searched for: not of those that are asked for by themselves, nor of content, which
 /// would crowd out all others.
 pub(crate) fn has_words(name: &str) -> bool {
     !matches!(
@@ -58,7 +58,7 @@ pub const CHARGE: &str = "charge";
 /// The total of that, in millionths of the tenant's currency.
 pub const COST: &str = "cost_micros";
 
-/// Tells whether the Host's events of this action can have a charge.
+/// Returns whether the Host's events of this action can have a charge.
 #[must_use]
 pub fn is_metered(action: &str) -> bool {
     matches!(
@@ -70,5 +70,6 @@ pub fn is_metered(action: &str) -> bool {
 /// Returns an event's [`CHARGE`]. An event that a client has reported has none, whatever its fields say.
 #[must_use]
 pub fn charge(event: &AuditEvent) -> Option<&str> {
-    event.metadata.get(CHARGE).filter(|_| !event.external && is_metered(&event.action)).map(String::as_str)
+    let charge = event.metadata.get(CHARGE)?;
+    (!event.external && is_metered(&event.action)).then_some(charge.as_str())
 }

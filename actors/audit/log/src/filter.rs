@@ -50,13 +50,13 @@ pub struct Filter {
 }
 
 impl Filter {
-    /// Tells whether everything passes.
+    /// Returns whether everything passes.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 
-    /// Tells whether something is asked that stands in the sealed part of an event.
+    /// Returns whether something is asked that stands in the sealed part of an event.
     #[must_use]
     pub fn looks_inside(&self) -> bool {
         let lists = [
@@ -71,7 +71,7 @@ impl Filter {
         lists.iter().any(|list| !list.is_empty()) || self.min_risk.is_some() || !self.words.is_empty()
     }
 
-    /// Tells whether the open part of an event fits.
+    /// Returns whether the open part of an event fits.
     #[must_use]
     pub fn admits_leaf(&self, leaf: &AuditLeaf) -> bool {
         let id = |wanted: &[u8; 16]| leaf.principal_id == wanted || leaf.on_behalf_of == wanted;
@@ -85,7 +85,7 @@ impl Filter {
             && self.external.is_none_or(|external| leaf.external == external)
     }
 
-    /// Tells whether a readable event fits.
+    /// Returns whether a readable event fits.
     #[must_use]
     pub fn admits(&self, event: &AuditEvent) -> bool {
         let id = |wanted: &PrincipalId, is: &str| is.parse::<PrincipalId>().is_ok_and(|is| is == *wanted);
@@ -102,7 +102,7 @@ impl Filter {
             && self.admits_inside(event)
     }
 
-    /// Tells whether the sealed part of an event, opened, fits. What can't be opened any more fits nothing that is asked of it.
+    /// Returns whether the sealed part of an event, opened, fits. What can't be opened any more fits nothing that is asked of it.
     #[must_use]
     pub fn admits_inside(&self, event: &AuditEvent) -> bool {
         let one_of = |wanted: &[String], is: &str| wanted.is_empty() || wanted.iter().any(|one| one == is);

@@ -54,7 +54,7 @@ impl Flusher {
         // A tenant without keys has no log to write to; the platform's takes its part.
         let keyless = matches!(error, Error::Store(_));
         for (refusal, count) in refusals {
-            let tenant = refusal.tenant.filter(|_| !keyless);
+            let tenant = if keyless { None } else { refusal.tenant };
             self.refusals.add(Refused { tenant, ..refusal.clone() }, *count);
         }
     }

@@ -13,7 +13,7 @@ const SAMPLE: &[u8] = include_bytes!("../../../../tests/fuzz/corpus/audit_export
 /// Verifies the bytes as an export, and reads them as a block of events, as a cursor, as a checkpoint and as the path of a tile.
 ///
 /// # Panics
-/// If anything but the sample itself verifies under the sample's key, a note is believed that nobody signed, or a path is read that
+/// If anything but the sample itself verifies under the sample's key, a note is accepted that nobody signed, or a path is read that
 /// is not written so.
 pub fn audit_export(bytes: &[u8]) {
     if verify(bytes, &[*key()]).is_ok() {

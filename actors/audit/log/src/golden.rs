@@ -135,7 +135,7 @@ fn batch_head_signature_and_proof() {
 }
 
 #[test]
-fn what_strangers_send_too_long_is_cut_at_a_character() {
+fn overlong_input_is_cut_at_a_character_boundary() {
     let details = Details { user_agent: "ä".repeat(5_000), ..Details::default() };
     let cut = AuditSealed::decode(&*leaf::plaintext(&details, |_| [])).unwrap().user_agent;
     assert!(cut.len() <= 1024 && cut.ends_with("ä…"));

@@ -15,7 +15,7 @@ use crate::{
 
 /// The format that this version writes.
 pub(crate) const FORMAT: u32 = 1;
-/// Bytes of a text that are kept; what a stranger sends longer is cut, for a record must not fail on it.
+/// Bytes of a text that are kept; longer client input is cut, for a record must not fail on it.
 const TEXT_BYTES: usize = 1024;
 /// Fields and policy violations that are kept.
 const ENTRIES: usize = 64;

@@ -18,7 +18,7 @@ pub(crate) const FORMAT: &str = "aesp-audit-export-v1";
 pub(crate) const SEALED_FORMAT: &str = "aesp-audit-export-v2";
 const SIGNED_PREFIX: &[u8] = b"aesp-audit-export-v1\n";
 
-/// Any line, told apart by `line`.
+/// Any line, distinguished by `line`.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(tag = "line", rename_all = "snake_case")]
 pub(crate) enum Line<V = IgnoredAny> {
@@ -36,7 +36,7 @@ pub(crate) struct Header {
     pub(crate) format: String,
     pub(crate) tenant: TenantId,
     pub(crate) exported_at_ms: Timestamp,
-    /// The public keys that signed; believed only as far as the reader trusts them.
+    /// The public keys that signed; each counts only if the reader trusts it.
     pub(crate) keys: Vec<Base64>,
     /// The keys that signed checkpoints, in the order of their numbers; in the second format only.
     #[serde(default, skip_serializing_if = "Option::is_none")]

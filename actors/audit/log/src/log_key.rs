@@ -58,23 +58,23 @@ pub fn certified<'c>(
         .collect()
 }
 
-/// Returns the keys that are believed: those that are trusted, and those that hand-overs connect with them. Without trusted ones all
+/// Returns the accepted keys: those that are trusted, and those that hand-overs connect with them. Without trusted ones all
 /// that hang together with the first.
 #[must_use]
 pub fn believed(listed: &[LogKey], trusted: &[PublicKey]) -> Vec<PublicKey> {
-    let mut believed: Vec<bool> = listed
+    let mut is_trusted: Vec<bool> = listed
         .iter()
         .enumerate()
         .map(|(index, key)| if trusted.is_empty() { index == 0 } else { trusted.contains(&key.public) })
         .collect();
     let linked: Vec<bool> = listed.windows(2).map(|pair| follows(&pair[0], &pair[1])).collect();
     for (index, linked) in linked.iter().enumerate() {
-        believed[index + 1] |= *linked && believed[index];
+        is_trusted[index + 1] |= *linked && is_trusted[index];
     }
     for (index, linked) in linked.iter().enumerate().rev() {
-        believed[index] |= *linked && believed[index + 1];
+        is_trusted[index] |= *linked && is_trusted[index + 1];
     }
-    listed.iter().zip(believed).filter(|(_, believed)| *believed).map(|(key, _)| key.public).collect()
+    listed.iter().zip(is_trusted).filter(|(_, is_trusted)| *is_trusted).map(|(key, _)| key.public).collect()
 }
 
 fn follows(previous: &LogKey, next: &LogKey) -> bool {

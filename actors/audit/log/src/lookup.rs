@@ -28,7 +28,7 @@ pub struct Lookup {
     pub found: BTreeMap<EventId, BTreeSet<Hash>>,
 }
 
-/// Looks for events. Only the header is verified: [`verify_with`](crate::verify_with) tells whether to believe the rest.
+/// Looks for events. Only the header is verified: [`verify_with`](crate::verify_with) verifies the rest.
 ///
 /// # Errors
 /// [`Broken`] if the header is not one of an export, or the keys are not trusted; or if the file can't be read.

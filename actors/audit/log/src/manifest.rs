@@ -77,7 +77,7 @@ impl Part {
         }
     }
 
-    /// Tells what the export is of.
+    /// Describes what the export covers.
     #[must_use]
     pub fn asked(&self) -> Asked {
         Asked {
@@ -153,7 +153,7 @@ impl ManifestSigner {
     }
 }
 
-/// Reads what a line of a manifest says, without believing it.
+/// Reads what a line of a manifest says, without verifying it.
 ///
 /// # Errors
 /// What is wrong with it.
@@ -377,7 +377,7 @@ mod tests {
             let lines = [vec![changed], lines[1..].to_vec()].concat();
             assert!(verified(&lines, &file, &[signer.0.public()]).is_err(), "byte {at}");
         }
-        let stranger = NodeKey::from_seed(&[8; 32]).unwrap().public();
-        assert!(verified(&lines, &file, &[stranger]).unwrap_err().contains("don't trust"));
+        let untrusted = NodeKey::from_seed(&[8; 32]).unwrap().public();
+        assert!(verified(&lines, &file, &[untrusted]).unwrap_err().contains("don't trust"));
     }
 }

@@ -18,7 +18,7 @@ pub struct Metrics {
     pub(crate) failed_units: IntCounter,
     /// By `reason`: `overloaded`, `parked`, `stopped`.
     pub(crate) refused_units: IntCounterVec,
-    pub(crate) refused_strangers: IntCounter,
+    pub(crate) refused_unauthenticated: IntCounter,
     pub(crate) writers: IntCounter,
 }
 
@@ -38,7 +38,7 @@ impl Metrics {
             Box::new(metrics.queue_depth.clone()),
             Box::new(metrics.failed_units.clone()),
             Box::new(metrics.refused_units.clone()),
-            Box::new(metrics.refused_strangers.clone()),
+            Box::new(metrics.refused_unauthenticated.clone()),
             Box::new(metrics.writers.clone()),
         ];
         for metric in all {
@@ -67,7 +67,7 @@ impl Metrics {
             queue_depth: IntGauge::new("aesp_audit_queue_units", "Units that wait for the audit writer.")?,
             failed_units: counter("aesp_audit_failed_units_total", "Units that failed individually.")?,
             refused_units: IntCounterVec::new(refused, &["reason"])?,
-            refused_strangers: counter(
+            refused_unauthenticated: counter(
                 "aesp_audit_refused_strangers_total",
                 "Refusals before authentication, which are written aggregated.",
             )?,

@@ -44,14 +44,14 @@ pub async fn open_origins(
     entropy: &Entropy,
     origin: &Origin,
 ) -> Result<u64, Error> {
-    let (recorder, duty) = start(store, clock, entropy).await?;
+    let (recorder, writers) = start(store, clock, entropy).await?;
     let opened = open_all(store, &recorder, entropy, origin).await;
     drop(recorder);
-    duty.stop().await;
+    writers.stop().await;
     opened
 }
 
-/// Does as [`open_origins`] for the log of one tenant; tells whether it was opened.
+/// Does as [`open_origins`] for the log of one tenant; returns whether it was opened.
 ///
 /// # Errors
 /// Those of [`open_origins`].
@@ -62,10 +62,10 @@ pub async fn open_origin(
     origin: &Origin,
     tenant: TenantId,
 ) -> Result<bool, Error> {
-    let (recorder, duty) = start(store, clock, entropy).await?;
+    let (recorder, writers) = start(store, clock, entropy).await?;
     let opened = open(store, &recorder, entropy, origin, tenant).await;
     drop(recorder);
-    duty.stop().await;
+    writers.stop().await;
     opened
 }
 
@@ -98,7 +98,7 @@ async fn open_all(
     }
 }
 
-/// Opens one log, unless it was; tells which.
+/// Opens one log, unless it is open already; returns whether it opened it.
 async fn open(
     store: &Store,
     recorder: &Recorder,
@@ -114,16 +114,16 @@ async fn open(
     if keys {
         event.details.resource = "store".into();
         event.details.fields = origin.told.clone();
-        let mut tell = |name: &str, value: String| event.details.fields.push((name.to_owned(), value));
-        tell("log_epoch", origin.log_epoch.to_string());
+        let mut add_field = |name: &str, value: String| event.details.fields.push((name.to_owned(), value));
+        add_field("log_epoch", origin.log_epoch.to_string());
         if let Some((commit, head)) = end {
-            tell("last_commit", HEXLOWER.encode(&commit));
-            tell("last_head", HEXLOWER.encode(&head));
+            add_field("last_commit", HEXLOWER.encode(&commit));
+            add_field("last_head", HEXLOWER.encode(&head));
         }
         if let Some(head) = sealed {
-            tell("last_checkpoint_origin", head.origin);
-            tell("last_checkpoint_size", head.size.to_string());
-            tell("last_checkpoint_root", HEXLOWER.encode(&head.root));
+            add_field("last_checkpoint_origin", head.origin);
+            add_field("last_checkpoint_size", head.size.to_string());
+            add_field("last_checkpoint_root", HEXLOWER.encode(&head.root));
         }
     }
     recorder.append(vec![event]).await?;

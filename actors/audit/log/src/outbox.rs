@@ -28,7 +28,8 @@ impl Outbox {
     #[must_use]
     pub fn start(jobs: &Jobs, recorder: Recorder) -> Self {
         let (sender, entries) = mpsc::channel(CAPACITY);
-        jobs.worker(Schedule::new("audit-outbox", RETRY), (recorder, Arc::new(Mutex::new(entries))), write);
+        let drain = Drain { recorder, entries: Arc::new(Mutex::new(entries)) };
+        jobs.worker(Schedule::new("audit-outbox", RETRY), drain, write);
         Self(sender)
     }
 
@@ -49,7 +50,14 @@ impl Outbox {
     }
 }
 
-async fn write((recorder, entries): (Recorder, Arc<Mutex<mpsc::Receiver<Entry>>>)) {
+/// What the writing job keeps across restarts.
+#[derive(Clone)]
+struct Drain {
+    recorder: Recorder,
+    entries: Arc<Mutex<mpsc::Receiver<Entry>>>,
+}
+
+async fn write(Drain { recorder, entries }: Drain) {
     let mut entries = entries.lock().await;
     while let Some(entry) = entries.recv().await {
         match entry {

@@ -102,7 +102,7 @@ impl Query {
         cursor::encode(self, position)
     }
 
-    /// Tells whether no event of the query can come after one of this time.
+    /// Returns whether no event of the query can come after one of this time.
     fn is_past(&self, at: Timestamp) -> bool {
         if self.newest_first {
             self.start.is_some_and(|start| at.plus(DISORDER) < start)
@@ -205,7 +205,10 @@ pub async fn query_in(tx: &Transaction, query: &Query, span: Span) -> Result<Pag
                 return Ok(page);
             }
         }
-        let Some((key, _)) = rows.last().filter(|_| !last) else { continue };
+        if last {
+            continue;
+        }
+        let Some((key, _)) = rows.last() else { continue };
         if query.newest_first {
             range.end = key.to_vec();
         } else {

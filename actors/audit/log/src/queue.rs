@@ -28,7 +28,7 @@ pub(crate) struct Limits {
 struct State {
     /// Taken already, but not fitted into the last batch: they go first.
     returned: VecDeque<Waiting>,
-    lanes: HashMap<TenantId, VecDeque<(u64, Waiting)>>,
+    by_tenant: HashMap<TenantId, VecDeque<(u64, Waiting)>>,
     /// The tenants that wait, in the order of their next turn.
     turns: VecDeque<TenantId>,
     waiting: usize,
@@ -50,7 +50,7 @@ impl Queue {
     pub(crate) fn new(limits: Limits) -> Self {
         let state = State {
             returned: VecDeque::new(),
-            lanes: HashMap::new(),
+            by_tenant: HashMap::new(),
             turns: VecDeque::new(),
             waiting: 0,
             arrivals: 0,
@@ -63,7 +63,7 @@ impl Queue {
         act(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Appends a unit to its tenant's lane.
+    /// Appends a unit to its tenant's queue.
     pub(crate) fn push(&self, tenant: TenantId, unit: Waiting) -> Result<(), Error> {
         self.with(|state| {
             match state.mode {
@@ -77,14 +77,14 @@ impl Queue {
                     state.mode = Mode::Open;
                 }
             }
-            let lane = state.lanes.entry(tenant).or_default();
-            if state.waiting >= self.limits.total || lane.len() >= self.limits.per_tenant {
+            let tenant_queue = state.by_tenant.entry(tenant).or_default();
+            if state.waiting >= self.limits.total || tenant_queue.len() >= self.limits.per_tenant {
                 return Err(Error::Overloaded { retry_after: RETRY_AFTER });
             }
-            if lane.is_empty() {
+            if tenant_queue.is_empty() {
                 state.turns.push_back(tenant);
             }
-            lane.push_back((state.arrivals, unit));
+            tenant_queue.push_back((state.arrivals, unit));
             state.arrivals += 1;
             state.waiting += 1;
             Ok(())
@@ -135,7 +135,7 @@ impl Queue {
         self.wake.notify_one();
     }
 
-    /// Tells whether new units are refused because the store did not take the last ones.
+    /// Returns whether new units are refused because the store did not take the last ones.
     pub(crate) fn is_parked(&self) -> bool {
         let now = Instant::now();
         self.with(|state| matches!(state.mode, Mode::Parked(until) if now < until))
@@ -153,10 +153,10 @@ impl State {
         let mut taken = Vec::with_capacity(limit.saturating_sub(units.len()).min(self.waiting));
         while units.len() + taken.len() < limit {
             let Some(tenant) = self.turns.pop_front() else { break };
-            let Some(lane) = self.lanes.get_mut(&tenant) else { continue };
-            taken.extend(lane.pop_front());
-            if lane.is_empty() {
-                self.lanes.remove(&tenant);
+            let Some(tenant_queue) = self.by_tenant.get_mut(&tenant) else { continue };
+            taken.extend(tenant_queue.pop_front());
+            if tenant_queue.is_empty() {
+                self.by_tenant.remove(&tenant);
             } else {
                 self.turns.push_back(tenant);
             }

@@ -22,7 +22,7 @@ impl Queues {
         self.0.iter()
     }
 
-    /// Appends a unit to its tenant's lane.
+    /// Appends a unit to its tenant's queue.
     pub(crate) fn push(&self, tenant: TenantId, unit: Arc<dyn Unit>) -> Result<(), Error> {
         self.0[usize::from(shard_of(tenant.as_bytes()).0) % self.0.len()].push(tenant, unit)
     }

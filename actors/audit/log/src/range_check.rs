@@ -49,13 +49,13 @@ pub struct RangeReport {
 }
 
 impl TimeRange {
-    /// Tells whether a time is in it.
+    /// Returns whether a time is in it.
     #[must_use]
     pub fn contains(&self, at: Timestamp) -> bool {
         self.start <= at && self.end.is_none_or(|end| at < end)
     }
 
-    /// Tells whether all of it is in another.
+    /// Returns whether all of it is in another.
     #[must_use]
     pub fn is_within(&self, other: &Self) -> bool {
         let ends = match (self.end, other.end) {
@@ -116,7 +116,7 @@ impl RangeCheck {
     }
 
     /// Takes the next event in.
-    pub(crate) fn event(&mut self, event: EventId, at: Timestamp, (log_epoch, leaves): (u32, u64)) {
+    pub(crate) fn event(&mut self, event: EventId, at: Timestamp, log_epoch: u32, leaves: u64) {
         let witness = Witness { event, at, log_epoch, leaf: leaves.saturating_sub(1) };
         if !self.seen {
             self.seen = true;
@@ -210,12 +210,13 @@ mod tests {
         first_leaf: u64,
         times: &[i64],
         checkpoints: &[usize],
-        range: (i64, Option<i64>),
+        start: i64,
+        end: Option<i64>,
     ) -> RangeReport {
-        let mut check = RangeCheck::new(TimeRange { start: at(range.0), end: range.1.map(at) });
+        let mut check = RangeCheck::new(TimeRange { start: at(start), end: end.map(at) });
         for (number, time) in times.iter().enumerate() {
             let leaves = first_leaf + number as u64 + 1;
-            check.event(EventId::from_bytes([number as u8; 16]), at(*time), (1, leaves));
+            check.event(EventId::from_bytes([number as u8; 16]), at(*time), 1, leaves);
             if checkpoints.contains(&(number + 1)) {
                 check.sealed();
             }
@@ -225,17 +226,17 @@ mod tests {
 
     #[test]
     fn what_lies_between_sealed_witnesses_is_all() {
-        let shown = report(40, &[1, 5, 6, 9, 20, 30], &[2, 6], (4, Some(10)));
+        let shown = report(40, &[1, 5, 6, 9, 20, 30], &[2, 6], 4, Some(10));
         assert_eq!((shown.events, shown.sealed_events), (3, 3));
         assert_eq!(shown.first_last.map(|(first, last)| (first.leaf, last.leaf)), Some((41, 43)));
         assert_eq!((shown.before.unwrap().leaf, shown.behind.unwrap().leaf), (40, 44));
         assert_eq!((shown.margin_before_ms, shown.margin_behind_ms), (Some(3_000), Some(20_000)));
         assert_eq!(shown.not_proven, Vec::<String>::new());
         // Where the log begins nothing can be missing before.
-        let shown = report(0, &[5, 6, 20], &[3], (4, Some(10)));
+        let shown = report(0, &[5, 6, 20], &[3], 4, Some(10));
         assert!(shown.not_proven.is_empty() && shown.margin_before_ms.is_none());
         // An empty range between two witnesses is proven to be empty.
-        let shown = report(7, &[1, 20], &[2], (4, Some(10)));
+        let shown = report(7, &[1, 20], &[2], 4, Some(10));
         assert!(shown.not_proven.is_empty() && shown.events == 0, "{shown:?}");
     }
 
@@ -247,14 +248,14 @@ mod tests {
                 assert!(text.contains(word), "{text}");
             }
         };
-        said(report(7, &[5, 20], &[2], (4, Some(10))), &["before leaf 7"]);
-        said(report(0, &[5, 6], &[2], (4, Some(10))), &["behind these"]);
-        said(report(0, &[5, 6], &[2], (4, None)), &["behind these"]);
+        said(report(7, &[5, 20], &[2], 4, Some(10)), &["before leaf 7"]);
+        said(report(0, &[5, 6], &[2], 4, Some(10)), &["behind these"]);
+        said(report(0, &[5, 6], &[2], 4, None), &["behind these"]);
         // The later event is there, but not sealed.
-        said(report(0, &[5, 6, 20], &[1], (4, Some(10))), &["behind these", "1 events"]);
+        said(report(0, &[5, 6, 20], &[1], 4, Some(10)), &["behind these", "1 events"]);
         // Another event of the range comes behind the later one.
-        said(report(0, &[5, 20, 6], &[3], (4, Some(10))), &["behind these"]);
-        said(report(0, &[5, 20, 6, 21], &[4], (4, Some(10))), &[]);
+        said(report(0, &[5, 20, 6], &[3], 4, Some(10)), &["behind these"]);
+        said(report(0, &[5, 20, 6, 21], &[4], 4, Some(10)), &[]);
     }
 
     #[test]

@@ -50,7 +50,7 @@ impl Opener {
         Ok(self.0.learn(tx, leaves).await?)
     }
 
-    /// Tells whether the tenant has keys.
+    /// Returns whether the tenant has keys.
     #[must_use]
     pub fn has_keys(&self) -> bool {
         self.0.usable()

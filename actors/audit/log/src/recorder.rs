@@ -15,7 +15,7 @@ use crate::{
     queues::Queues,
     refused::Refusals,
     unit::{Change, Drafts, Events, Unit},
-    writer::Writer,
+    writer::{Signer, Writer},
 };
 
 /// Bounds of the writers. The default is right but for tests.
@@ -33,7 +33,7 @@ pub struct Options {
     pub batch_bytes: usize,
     /// How long a commit may take before all its units fail.
     pub commit_timeout: Duration,
-    /// Sorts of refusals before authentication that are told apart.
+    /// Sorts of refusals before authentication that are distinguished.
     pub refusal_sorts: usize,
     /// How often they are written.
     pub flush_every: Duration,
@@ -105,11 +105,12 @@ impl Recorder {
             let store = store.clone();
             let clock = Arc::clone(&clock);
             let entropy = entropy.clone();
-            let queues = (Arc::clone(queue), Arc::clone(&queues));
-            let key = (Arc::clone(&key), log_epoch);
+            let queue = Arc::clone(queue);
+            let queues = Arc::clone(&queues);
+            let signer = Signer { key: Arc::clone(&key), log_epoch };
             let options = options.clone();
             let committed = committed.clone();
-            Writer::new(store, queues, clock, entropy, key, options, committed)
+            Writer::new(store, queue, queues, clock, entropy, signer, options, committed)
         };
         let writers = Writers::start(queues.iter().map(write).collect(), flusher, &options).await?;
         let inner = Inner { store, clock, queues, refusals, key, metrics, committed };
@@ -201,7 +202,7 @@ impl Recorder {
     /// Counts a failure before authentication; about each second they are written, aggregated with exact counts. Never
     /// blocks and never fails.
     pub fn observe_refused(&self, refusal: Refused) {
-        self.inner.metrics.refused_strangers.inc();
+        self.inner.metrics.refused_unauthenticated.inc();
         self.inner.refusals.observe(refusal);
     }
 
@@ -210,7 +211,7 @@ impl Recorder {
         self.inner.refusals.observe(refusal);
     }
 
-    /// Tells whether records are refused for the moment because the store did not take the last ones.
+    /// Returns whether records are refused for the moment because the store did not take the last ones.
     #[must_use]
     pub fn is_parked(&self) -> bool {
         self.inner.queues.iter().any(|queue| queue.is_parked())

@@ -21,7 +21,7 @@ pub struct Refused {
     pub source_ip: Option<IpAddr>,
     /// What was tried, for example `authentication.login`.
     pub action: Cow<'static, str>,
-    /// Why it failed; one of few texts, not what the stranger sent.
+    /// Why it failed; one of few texts, not what the client sent.
     pub reason: Cow<'static, str>,
     /// The tenant that was tried, if it exists.
     pub tenant: Option<TenantId>,

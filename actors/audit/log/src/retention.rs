@@ -68,7 +68,7 @@ impl Row for RetentionPolicy {
 }
 
 impl RetentionRule {
-    /// Tells whether the event is of this rule.
+    /// Returns whether the event is of this rule.
     #[must_use]
     pub fn fits(&self, event: &Event) -> bool {
         let kind = event.kind.as_str_name();
@@ -111,8 +111,11 @@ impl RetentionPolicy {
 fn period(class: u16, at: Timestamp, daily: bool) -> AuditPeriod {
     let day = u32::try_from(at.0.div_euclid(DAY_MS)).unwrap_or_default();
     let one_day = AuditPeriod { class, first_day: day, days: 1 };
+    if daily {
+        return one_day;
+    }
     // Beyond the year 9999 a day is as good as a month.
-    let (false, Some(date)) = (daily, date(day)) else { return one_day };
+    let Some(date) = date(day) else { return one_day };
     let days = date.month().length(date.year());
     AuditPeriod { class, first_day: day - u32::from(date.day() - 1), days: days.into() }
 }
@@ -142,7 +145,7 @@ pub async fn period_in(tx: &Transaction, event: &Event, at: Timestamp) -> Result
 /// Returns the tenant's rules as they are remembered beside its keys, or as the store has them.
 ///
 /// # Errors
-/// The store's. A row that is damaged is told, and taken for none: the log must go on, and what no rule names is kept longest.
+/// The store's. A row that is damaged is reported and treated as missing: the log must go on, and what no rule names is kept longest.
 pub(crate) async fn rules(
     tx: &Transaction,
     tenant: TenantId,

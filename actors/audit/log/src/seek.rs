@@ -9,17 +9,20 @@ use crate::{
 };
 
 /// Returns the key in `range` of about the first event at or after `at`, or the range's end: by halving, for times grow
-/// along the log but for the little that several writers put them out of order. Looks at the shelf of `shelved`, too.
+/// along the log but for the little that several writers put them out of order. Also reads the cold archive of the tenant `archived`.
 pub(crate) async fn seek(
     tx: &Transaction,
-    shelved: Option<TenantId>,
+    archived: Option<TenantId>,
     range: &Range,
     at: Timestamp,
 ) -> Result<Vec<u8>, Error> {
     let one = |reverse| range.clone().limit(1).reverse(reverse).snapshot(true);
-    let first = read(tx, shelved, one(false)).await?;
-    let last = read(tx, shelved, one(true)).await?;
-    let (Some((first, _)), Some((last, _))) = (first.first(), last.first()) else {
+    let first = read(tx, archived, one(false)).await?;
+    let last = read(tx, archived, one(true)).await?;
+    let Some((first, _)) = first.first() else {
+        return Ok(range.end.clone());
+    };
+    let Some((last, _)) = last.first() else {
         return Ok(range.end.clone());
     };
     let prefix = first.slice(..first.len().saturating_sub(rows::POSITION_BYTES));
@@ -30,7 +33,7 @@ pub(crate) async fn seek(
     while low < high {
         let middle = low + (high - low) / 2;
         let probe = Range::new(key(middle), key(high)).limit(1).snapshot(true);
-        match read(tx, shelved, probe).await?.first() {
+        match read(tx, archived, probe).await?.first() {
             None => high = middle,
             Some((found, leaf)) => {
                 let leaf = AuditLeaf::decode(leaf.as_ref()).map_err(|_| Error::Damaged("an event"))?;
@@ -47,10 +50,10 @@ pub(crate) async fn seek(
 
 async fn read(
     tx: &Transaction,
-    shelved: Option<TenantId>,
+    archived: Option<TenantId>,
     range: Range,
 ) -> Result<Vec<(Bytes, Bytes)>, Error> {
-    match shelved {
+    match archived {
         Some(tenant) => cold::range(tx, tenant, range).await,
         None => blocks::range(tx, range).await,
     }

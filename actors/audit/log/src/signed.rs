@@ -45,7 +45,10 @@ pub async fn check(
     after: Option<Position>,
     leaves: &[(Position, Hash)],
 ) -> Result<Verdict, Error> {
-    let (Some(&(first, _)), Some(&(last, _))) = (leaves.first(), leaves.last()) else {
+    let Some(&(first, _)) = leaves.first() else {
+        return Ok(Ok(BTreeMap::new()));
+    };
+    let Some(&(last, _)) = leaves.last() else {
         return Ok(Ok(BTreeMap::new()));
     };
     let start = match after {
@@ -132,7 +135,7 @@ fn decode(proof: &[u8], tenant: TenantId) -> Option<(WriterId, AuditBatch, Audit
     (batch.tenant_id == tenant.as_bytes()).then_some((writer, batch, proof))
 }
 
-/// Tells whether these are the leaves of the batch, each in its place.
+/// Returns whether these are the leaves of the batch, each in its place.
 fn holds(batch: &AuditBatch, leaves: &[(Position, Hash)]) -> bool {
     leaves.iter().map(|(position, _)| index(position)).eq(0..batch.count)
         && batch.leaves_root == Tree::new(leaves.iter().map(|(_, hash)| *hash).collect()).root()

@@ -119,7 +119,7 @@ mod tests {
     async fn a_log_is_read_on_from_any_place_in_any_portions() {
         let store = Store::for_tests();
         let entropy = Entropy::from_seed(7);
-        let (recorder, duty) =
+        let (recorder, writers) =
             Recorder::start(store.clone(), Arc::new(SystemClock), entropy.clone(), Options::default())
                 .await
                 .unwrap();
@@ -133,7 +133,7 @@ mod tests {
             };
             recorder.append(names.iter().map(event).collect()).await.unwrap();
         }
-        duty.stop().await;
+        writers.stop().await;
         assert_eq!(read_all(&store, ReadFrom::Beginning, 1_000, usize::MAX).await, (names.clone(), 1));
         assert_eq!(read_all(&store, ReadFrom::Beginning, 100, usize::MAX).await, (names.clone(), 8));
         let (all, reads) = read_all(&store, ReadFrom::Beginning, 1_000, 1).await;

@@ -13,7 +13,7 @@ use crate::{
     seek::seek,
 };
 
-/// Runs that are told apart: two nodes that disagree about the time begin one with every other commit.
+/// Runs that are distinguished: two nodes that disagree about the time begin one with every other commit.
 const RUNS: usize = 32;
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -56,8 +56,11 @@ impl Timeline {
     /// Joins the neighbours that are the least to read.
     fn make_room(&mut self) {
         let runs = &mut self.runs;
+        if runs.len() < RUNS {
+            return;
+        }
         let least = (1..runs.len()).min_by_key(|at| runs[at - 1].events + runs[*at].events);
-        let Some(at) = least.filter(|_| runs.len() >= RUNS) else { return };
+        let Some(at) = least else { return };
         let one = runs[at - 1];
         let next = runs.remove(at);
         let events = one.events + next.events;
@@ -97,7 +100,10 @@ pub async fn spans(
         return Ok(None);
     }
     let runs = tx.get::<Timeline>(tenant, &()).await?.unwrap_or_default().runs;
-    let Some(&Run { last, .. }) = runs.last().filter(|_| runs.len() > 1) else { return Ok(None) };
+    if runs.len() <= 1 {
+        return Ok(None);
+    }
+    let Some(&Run { last, .. }) = runs.last() else { return Ok(None) };
     let mut spans = Vec::new();
     let mut after = None;
     for run in runs {

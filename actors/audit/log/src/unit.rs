@@ -25,9 +25,9 @@ pub(crate) trait Unit: Send + Sync {
     fn guessed_bytes(&self) -> usize;
     /// Replaces the outcome of the last run by a failure of its own.
     fn refuse(&self, error: Error);
-    /// Tells the caller the outcome of the last run, once the batch is durable, with the receipt of its last event.
+    /// Sends the caller the outcome of the last run, once the batch is durable, with the receipt of its last event.
     fn settle(&self, receipt: Option<Receipt>);
-    /// Tells the caller that the batch failed.
+    /// Notifies the caller that the batch failed.
     fn fail(&self, error: Error);
 }
 
@@ -68,7 +68,7 @@ impl<T, E> Change<T, E> {
 impl<T, E> Progress<T, E> {
     fn answer(&mut self, outcome: Settled<T, E>) {
         if let Some(caller) = self.caller.take() {
-            // A caller that went away misses the answer; the record stands.
+            // A cancelled caller misses the answer; the record stands.
             drop(caller.send(outcome));
         }
     }

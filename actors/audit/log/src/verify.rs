@@ -179,7 +179,7 @@ pub(crate) fn editors_change(line: &[u8]) -> Option<&'static str> {
     }
 }
 
-/// Checks the first line of an export, and returns it with the keys that may have signed batches and are believed.
+/// Checks the first line of an export, and returns it with the keys that may have signed batches and are trusted.
 pub(crate) fn header(line: &[u8], trust: &Trust) -> Result<(Header, Vec<PublicKey>), Broken> {
     let mut verifier = Verifier::default();
     if line.is_empty() {
@@ -288,8 +288,8 @@ impl Verifier {
 
     fn header(&mut self, header: Header, trust: &Trust) -> Result<(), Fault> {
         let keys = line::public_keys(&header).ok_or("a public key is malformed")?;
-        // A key that nobody trusts may be named, but nothing that it signed is believed.
-        let mut believed: Vec<_> = keys.iter().filter(|key| trust.keys.contains(key)).copied().collect();
+        // A key that nobody trusts may be named, but nothing that it signed is accepted.
+        let mut trusted_keys: Vec<_> = keys.iter().filter(|key| trust.keys.contains(key)).copied().collect();
         match (header.format.as_str(), &header.log_keys, &header.certificates) {
             (line::FORMAT, None, None) if trust.log_keys.is_empty() => {}
             (line::FORMAT, None, None) => {
@@ -303,16 +303,16 @@ impl Verifier {
                     return Err("no log key in the header is a trusted one".into());
                 }
                 let certificates = keys.iter().copied().zip(certificates.iter().map(|one| one.0.as_slice()));
-                believed.extend(log_key::certified(&listed, &trust.log_keys, certificates));
+                trusted_keys.extend(log_key::certified(&listed, &trust.log_keys, certificates));
                 let earlier = self.earlier.as_ref().map(|earlier| earlier.sealed.clone());
                 self.trees = Trees::new(log_keys, earlier.unwrap_or_default());
             }
             _ => return Err("the export has another format".into()),
         }
         if trust.keys.is_empty() && trust.log_keys.is_empty() {
-            believed = keys;
+            trusted_keys = keys;
         }
-        if believed.is_empty() {
+        if trusted_keys.is_empty() {
             return Err("no key in the header is a trusted one".into());
         }
         if self.earlier.as_ref().is_some_and(|earlier| earlier.tenant != header.tenant) {
@@ -321,7 +321,7 @@ impl Verifier {
         if self.earlier.as_ref().is_some_and(|earlier| earlier.exported_at > header.exported_at_ms) {
             return Err("the other export is the later one: compare them the other way round".into());
         }
-        self.header = Some((header, believed));
+        self.header = Some((header, trusted_keys));
         Ok(())
     }
 
@@ -392,8 +392,11 @@ impl Verifier {
         }
         *last = timestamp;
         self.trees.event(&line.leaf.0).map_err(|why| fault(sequence, &why.why))?;
-        if let (Some(range), Some(id)) = (&mut self.range, id) {
-            range.event(id, Timestamp(timestamp), self.trees.end());
+        if let Some(range) = &mut self.range
+            && let Some(id) = id
+        {
+            let (log_epoch, leaves) = self.trees.end();
+            range.event(id, Timestamp(timestamp), log_epoch, leaves);
         }
         Ok(())
     }

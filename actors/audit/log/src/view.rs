@@ -22,7 +22,7 @@ const AT_ONCE: usize = 256;
 /// Where [`AuditEvent::metadata`] has the digests.
 const DIGESTS: [&str; 2] = ["arguments_digest", "result_digest"];
 
-/// Tells whether an entry of [`AuditEvent::metadata`] is no field of the event, but was put there by this view of it.
+/// Returns whether an entry of [`AuditEvent::metadata`] is no field of the event, but was put there by this view of it.
 pub(crate) fn made_by_view(name: &str) -> bool {
     name == SEALED_BECAUSE || name == ERASED_AT || DIGESTS.contains(&name)
 }
@@ -126,13 +126,13 @@ pub(crate) fn inside(leaf: &AuditLeaf, keys: &Keys) -> AuditEvent {
     }
     match open(leaf, keys) {
         Ok(details) => fill(&mut event, details),
-        Err(why) => event.metadata.extend(why.told()),
+        Err(why) => event.metadata.extend(why.into_metadata()),
     }
     event
 }
 
 impl Shut {
-    fn told(self) -> Vec<(String, String)> {
+    fn into_metadata(self) -> Vec<(String, String)> {
         let because = |why: String| (SEALED_BECAUSE.to_owned(), why);
         match self {
             Self::Gone => vec![because("the key of the sealed part was destroyed".into())],

@@ -25,14 +25,14 @@ const PARK: Backoff = Backoff::new(Duration::from_millis(50), Duration::from_sec
 pub(crate) struct Writer {
     pub(crate) store: Store,
     pub(crate) queue: Arc<Queue>,
-    /// This writer's and the others', to tell how much waits.
+    /// This writer's and the others', to measure the backlog.
     pub(crate) queues: Arc<Queues>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) entropy: Entropy,
     pub(crate) key: Arc<NodeKey>,
     pub(crate) log_epoch: u32,
     pub(crate) options: Options,
-    /// Told of each commit.
+    /// Notified of each commit.
     committed: watch::Sender<()>,
     chains: Arc<Chains>,
     /// Most batches read only fences and keys, and the same ones.
@@ -53,16 +53,24 @@ const GATHER_UNITS: usize = 32;
 
 type Units = Vec<Arc<dyn Unit>>;
 
+/// The key that signs a writer's batches, and the log epoch that they belong to.
+pub(crate) struct Signer {
+    pub(crate) key: Arc<NodeKey>,
+    pub(crate) log_epoch: u32,
+}
+
 impl Writer {
     pub(crate) fn new(
         store: Store,
-        (queue, queues): (Arc<Queue>, Arc<Queues>),
+        queue: Arc<Queue>,
+        queues: Arc<Queues>,
         clock: Arc<dyn Clock>,
         entropy: Entropy,
-        (key, log_epoch): (Arc<NodeKey>, u32),
+        signer: Signer,
         options: Options,
         committed: watch::Sender<()>,
     ) -> Self {
+        let Signer { key, log_epoch } = signer;
         let chains = Arc::new(new_chains(&entropy, Timestamp::default()));
         Self {
             store,

@@ -142,8 +142,9 @@ mod tests {
     proptest! {
         /// No byte of a note can be another one.
         #[test]
-        fn a_changed_note_is_not_believed(at in any::<prop::sample::Index>(), to in any::<u8>()) {
-            let (own, head) = (pair(1), Checkpoint { origin: "aesp/0a1b".into(), size: 77, root: [7; 32] });
+        fn a_changed_note_is_rejected(at in any::<prop::sample::Index>(), to in any::<u8>()) {
+            let own = pair(1);
+            let head = Checkpoint { origin: "aesp/0a1b".into(), size: 77, root: [7; 32] };
             let note = head.sign(&own).unwrap();
             let mut bytes = note.clone().into_bytes();
             let at = at.index(bytes.len());
@@ -155,7 +156,7 @@ mod tests {
         }
 
         #[test]
-        fn strangers_bytes_do_no_harm(text in ".{0,200}", note in "(\n|o|1|\u{2014} |[A-Za-z0-9+/=]{4}){0,40}") {
+        fn arbitrary_input_does_not_panic(text in ".{0,200}", note in "(\n|o|1|\u{2014} |[A-Za-z0-9+/=]{4}){0,40}") {
             prop_assert!(Checkpoint::open(&text, [1; 32]).is_err());
             prop_assert!(Checkpoint::open(&note, [1; 32]).is_err());
         }

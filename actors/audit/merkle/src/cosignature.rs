@@ -33,7 +33,7 @@ pub struct Cosigned {
     pub line: String,
 }
 
-/// Why a cosignature is not believed.
+/// Why a cosignature is not trusted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CosignatureError {
     /// Not lines of signatures.
@@ -79,7 +79,7 @@ impl Cosigner {
     /// Finds this key's cosignature of the checkpoint with this text among lines of signatures.
     ///
     /// # Errors
-    /// Why none is believed.
+    /// Why none is trusted.
     pub fn check(&self, text: &str, lines: &str) -> Result<Cosigned, CosignatureError> {
         let signatures = note::lines(lines).map_err(|_| CosignatureError::Form)?;
         self.find(text, &signatures)
@@ -88,7 +88,7 @@ impl Cosigner {
     /// Finds this key's cosignature in a note.
     ///
     /// # Errors
-    /// Why none is believed.
+    /// Why none is trusted.
     pub fn open(&self, note: &str) -> Result<Cosigned, CosignatureError> {
         let (text, signatures) = note::split(note).map_err(|_| CosignatureError::Form)?;
         self.find(text, &signatures)
@@ -121,7 +121,7 @@ pub fn with_cosignature(note: &str, line: &str) -> String {
     const HEAD: usize = 5;
     let Some(end) = note.rfind("\n\n") else { return note.to_owned() };
     let (text, signatures) = note.split_at(end + 2);
-    // The key's id are the first bytes: five characters of base 64 are all of their 32 bits but two, with the name enough to tell keys apart.
+    // The key's id are the first bytes: five characters of base 64 are all of their 32 bits but two, with the name enough to distinguish keys.
     let key = line.rsplit_once(' ').map(|(name, bytes)| (name, bytes.get(..HEAD)));
     let kept = signatures
         .split_inclusive('\n')
@@ -205,8 +205,9 @@ mod tests {
     proptest! {
         /// No bit of a cosignature can be another one.
         #[test]
-        fn a_changed_cosignature_is_not_believed(at in 0_usize..76, bit in 0_u8..8) {
-            let ((key, pair), (head, _)) = (witness(1), note());
+        fn a_changed_cosignature_is_rejected(at in 0_usize..76, bit in 0_u8..8) {
+            let (key, pair) = witness(1);
+            let (head, _) = note();
             let line = key.cosign(&head.text(), 1_790_000_000, &pair);
             let (name, bytes) = line.trim_end().rsplit_once(' ').unwrap();
             let mut bytes = BASE64.decode(bytes.as_bytes()).unwrap();

@@ -96,7 +96,8 @@ mod tests {
         #[test]
         fn a_log_that_grows_has_the_roots_of_its_trees(count in 0_usize..1_400, stops in prop::collection::btree_set(0_usize..1_400, 0..6)) {
             let leaves = leaves(count);
-            let (mut edge, mut full) = (Edge::default(), Vec::new());
+            let mut edge = Edge::default();
+            let mut full = Vec::new();
             for (number, leaf) in leaves.iter().enumerate() {
                 if stops.contains(&number) {
                     prop_assert_eq!(edge.root(), Tree::new(leaves[..number].to_vec()).root());

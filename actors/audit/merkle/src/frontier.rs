@@ -58,7 +58,8 @@ mod tests {
         fn a_log_that_is_taken_up_goes_on_with_the_same_roots(count in 1_u64..700, from in 0_u64..700) {
             let leaves: Vec<Hash> = (0..count).map(|number| leaf_hash(&number.to_be_bytes())).collect();
             let from = from.min(count);
-            let (mut edge, mut tiles): (Edge, Vec<Tile>) = (Edge::default(), Vec::new());
+            let mut edge = Edge::default();
+            let mut tiles: Vec<Tile> = Vec::new();
             leaves.iter().for_each(|leaf| edge.push(*leaf, &mut tiles));
             tiles.extend(edge.tiles());
             let hashes = Needs::frontier(from).hashes(&tiles.into_iter().collect()).expect("its tiles are there");

@@ -2,7 +2,7 @@
 
 use crate::{Checkpoint, Cosigner, Verifier, witness::AddCheckpoint};
 
-/// What logs send to a witness and witnesses answer: whatever is read is written as it came, and nothing is believed.
+/// What logs send to a witness and witnesses answer: whatever is read is written as it came, and nothing is trusted.
 ///
 /// # Panics
 /// When that is not so.

@@ -18,7 +18,7 @@ pub(crate) const MARK: &str = "\u{2014} ";
 /// Lines of signatures that are read.
 pub(crate) const SIGNATURES: usize = 100;
 
-/// Why a note is not believed.
+/// Why a note is not trusted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// Its form is wrong.
@@ -192,7 +192,10 @@ pub(crate) fn lines(signatures: &str) -> Result<Signatures<'_>, Error> {
     };
     let mut out = Vec::new();
     for line in lines.split('\n') {
-        let signature = read(line).filter(|_| out.len() < SIGNATURES).ok_or(Error::Form)?;
+        if out.len() >= SIGNATURES {
+            return Err(Error::Form);
+        }
+        let signature = read(line).ok_or(Error::Form)?;
         let name = line[MARK.len()..].split(' ').next().unwrap_or_default();
         out.push((name, signature));
     }

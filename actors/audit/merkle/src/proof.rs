@@ -112,7 +112,7 @@ fn root_of(range: &Range<u64>, tiles: &Tiles) -> Option<Hash> {
     roots?.into_iter().rev().reduce(|right, left| node_hash(&left, &right))
 }
 
-/// Tells whether `proof` shows that the tree of `to` leaves with the root `to_root` begins with the one of `from` leaves with the
+/// Returns whether `proof` shows that the tree of `to` leaves with the root `to_root` begins with the one of `from` leaves with the
 /// root `from_root`. Two trees of one size are consistent if they are the same; nothing is shown about an empty one.
 ///
 /// Source: RFC 9162 §2.1.4.2.
@@ -231,7 +231,8 @@ mod tests {
             flip in any::<prop::sample::Index>(),
         ) {
             let all = leaves(size);
-            let (tiles, whole) = (tiles(&all), root(&all));
+            let tiles = tiles(&all);
+            let whole = root(&all);
             let index = index.index(size as usize) as u64;
             let path = make(&Needs::inclusion(index, size).unwrap(), &tiles).unwrap();
             prop_assert_eq!(root_of_path(all[index as usize], index, size, &path), Some(whole));
@@ -242,7 +243,8 @@ mod tests {
             prop_assert!(is_consistent((from, &old), (size, &whole), &proof));
             prop_assert!(!is_consistent((from, &whole), (size, &whole), &proof));
             prop_assert!(!is_consistent((from, &old), (size, &old), &proof));
-            let (at, mut other) = (flip.index(proof.len()), proof.clone());
+            let at = flip.index(proof.len());
+            let mut other = proof.clone();
             other[at][0] ^= 1;
             prop_assert!(!is_consistent((from, &old), (size, &whole), &other));
             other.remove(at);

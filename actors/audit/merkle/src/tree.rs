@@ -154,7 +154,8 @@ mod tests {
         fn a_path_fits_one_place_only(count in 2_usize..70, a in any::<prop::sample::Index>(), b in any::<prop::sample::Index>()) {
             let leaves: Vec<Hash> = (0..count).map(|i| leaf_hash(&i.to_be_bytes())).collect();
             let tree = Tree::new(leaves.clone());
-            let (a, b) = (a.index(count), b.index(count));
+            let a = a.index(count);
+            let b = b.index(count);
             prop_assume!(a != b);
             let elsewhere = root_of_path(leaves[a], b as u64, count as u64, &tree.path(a));
             prop_assert_ne!(elsewhere, Some(tree.root()));

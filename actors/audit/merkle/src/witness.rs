@@ -14,7 +14,7 @@ pub const REQUEST_BYTES: usize = 64 << 10;
 /// The request to cosign a checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AddCheckpoint {
-    /// The size that the log believes the witness saw last.
+    /// The size that the log assumes the witness saw last.
     pub old: u64,
     /// Leads from there to the checkpoint.
     pub proof: Vec<Hash>,
@@ -67,7 +67,7 @@ pub struct Seen {
 /// Why a witness does not cosign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// The log believes that the witness saw another size than this one.
+    /// The log assumes that the witness saw another size than this one.
     #[error("the last size seen is {0}")]
     Conflict(u64),
     /// The checkpoint is of a smaller size than the log itself says that it had.
@@ -147,7 +147,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn strangers_bytes_do_no_harm(body in "(\n|old 1|\u{2014} |[A-Za-z0-9+/=]{44}){0,80}") {
+        fn arbitrary_input_does_not_panic(body in "(\n|old 1|\u{2014} |[A-Za-z0-9+/=]{44}){0,80}") {
             if let Some(read) = AddCheckpoint::read(&body) {
                 prop_assert_eq!(AddCheckpoint::read(&read.text()), Some(read));
             }
@@ -161,7 +161,8 @@ mod tests {
         ) {
             let leaf = |number: usize, other: bool| leaf_hash(&[number as u8, u8::from(other && number >= fork)]);
             let histories = [false, true].map(|other| (0..60).map(|number| leaf(number, other)).collect::<Vec<_>>());
-            let (mut seen, mut cosigned) = (None::<Seen>, std::collections::BTreeMap::new());
+            let mut seen = None::<Seen>;
+            let mut cosigned = std::collections::BTreeMap::new();
             for (other, size, guess) in asked {
                 let leaves = &histories[usize::from(other)];
                 let head = head(leaves, size);

@@ -17,7 +17,7 @@ impl PublicKey {
         id
     }
 
-    /// Tells whether this key signed the message.
+    /// Returns whether this key signed the message.
     #[must_use]
     pub fn verifies(&self, message: &[u8], signature: &[u8]) -> bool {
         UnparsedPublicKey::new(&ED25519, self.0).verify(message, signature).is_ok()

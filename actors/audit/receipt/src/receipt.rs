@@ -15,7 +15,7 @@ const KEPT_FORMAT: &str = "aesp-audit-receipt-v1";
 /// The format of leaves and batches.
 const LOG_FORMAT: u32 = 1;
 
-/// A receipt as it came with an answer, or as it was kept. Nothing in it is believed before [`Receipt::verify`].
+/// A receipt as it came with an answer, or as it was kept. Nothing in it is trusted before [`Receipt::verify`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct Receipt(AuditReceipt);
 

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 use crate::{Error, Metrics};
 
-/// How long a bundle may take to be read: less than a transaction lives. What takes longer is told and asked for again.
+/// How long a bundle may take to be read: less than a transaction lives. A slower read is reported and retried.
 const READ_WITHIN: Duration = Duration::from_secs(4);
 
 /// An object store with the bundles of the tenants' logs. Cheap to clone.

@@ -157,7 +157,8 @@ mod tests {
             let over = days.is_some_and(|days| now.0 >= period.end().0 + i64::from(days) * DAY_MS);
             // Written another way: some moment of the period is one of the hold's.
             let meets = |hold: &Hold| (period.first_day..period.first_day + u32::from(period.days)).any(|day| {
-                let (start, end) = (i64::from(day) * DAY_MS, (i64::from(day) + 1) * DAY_MS);
+                let start = i64::from(day) * DAY_MS;
+                let end = (i64::from(day) + 1) * DAY_MS;
                 hold.scope.from.is_none_or(|from| from.0 < end) && hold.scope.to.is_none_or(|to| to.0 > start)
                     && hold.scope.from.zip(hold.scope.to).is_none_or(|(from, to)| from < to)
             });
@@ -179,7 +180,8 @@ mod tests {
 
         #[test]
         fn a_hold_on_a_person_or_on_all_keeps_the_person(holds in proptest::collection::vec(hold(), 0..4), who in 0_u8..3) {
-            let (who, holds) = (PrincipalId::from_bytes([who; 16]), named(holds));
+            let who = PrincipalId::from_bytes([who; 16]);
+            let holds = named(holds);
             let kept = holds.iter().any(|(_, hold)| {
                 hold.released.is_none() && (hold.scope.principal.is_none() || hold.scope.principal == Some(who))
             });

@@ -32,11 +32,11 @@ const SHORTEST_PAUSE: Duration = Duration::from_millis(5);
 /// What the event of a destroyed partition is called.
 const ACTION: Action = actions::AUDIT_KEY_DESTROYED;
 
-/// What the duty works with.
+/// What the background job works with.
 pub struct Wiring {
     /// The store.
     pub store: Store,
-    /// Which tenants' home the node is.
+    /// Which tenants this node owns.
     pub ownership: Ownership,
     /// Where it is put on record.
     pub recorder: Recorder,
@@ -52,7 +52,7 @@ pub struct Wiring {
     pub archive: Option<Archive>,
 }
 
-/// Destroys what is due at the tenants whose home the node is, and goes through their logs afterwards. Cheap to clone.
+/// Destroys what is due at the tenants that this node owns, and goes through their logs afterwards. Cheap to clone.
 #[derive(Clone)]
 pub struct Enforcer {
     work: Arc<Wiring>,
@@ -60,7 +60,7 @@ pub struct Enforcer {
 }
 
 impl Enforcer {
-    /// Makes the duty; [`start`](Self::start) begins it.
+    /// Creates the enforcer; [`start`](Self::start) starts its background job.
     #[must_use]
     pub fn new(wiring: Wiring) -> Self {
         Self { work: Arc::new(wiring), wake: Arc::default() }
@@ -124,7 +124,7 @@ impl Job for RetentionJob {
 }
 
 impl Wiring {
-    /// Destroys what is due at every tenant whose home this is.
+    /// Destroys what is due at every tenant that this node owns.
     async fn destroy_all(&self) -> Result<(), Error> {
         let mut held = 0;
         for tenant in &self.store.tenants_with_rows().await? {
@@ -243,7 +243,7 @@ fn event(entropy: &Entropy, tenant: TenantId, due: &Due) -> Event {
     event
 }
 
-/// Tells whether the tenant is gone with all its keys.
+/// Returns whether the tenant is gone with all its keys.
 fn is_gone(error: &Error) -> bool {
     matches!(error, Error::Store(aesp_storage::Error::KeyDestroyed { .. }))
 }

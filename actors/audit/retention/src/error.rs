@@ -61,7 +61,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same request may succeed later, unchanged.
+    /// Returns whether the same request may succeed later, unchanged.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {
@@ -73,7 +73,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the tenant has another home by now.
+    /// Returns whether the tenant has another owner node by now.
     pub(crate) fn is_fenced(&self) -> bool {
         matches!(self, Self::Store(aesp_storage::Error::Fenced { .. }))
     }

@@ -57,7 +57,7 @@ impl Row for Hold {
 }
 
 impl Hold {
-    /// Tells whether it holds.
+    /// Returns whether it holds.
     #[must_use]
     pub fn is_active(&self) -> bool {
         self.released.is_none()
@@ -65,7 +65,7 @@ impl Hold {
 }
 
 impl HoldScope {
-    /// Tells whether something of the period may be covered.
+    /// Returns whether something of the period may be covered.
     #[must_use]
     pub fn meets(&self, period: AuditPeriod) -> bool {
         let ordered = self.from.zip(self.to).is_none_or(|(from, to)| from < to);

@@ -137,7 +137,7 @@ async fn segment(tx: &Transaction, tenant: TenantId, row: &mut SweepRow) -> Resu
     Ok(())
 }
 
-/// Looks at what is not in the index; tells whether that was all.
+/// Looks at what is not in the index; returns whether that was all.
 async fn tail(tx: &Transaction, tenant: TenantId, row: &mut SweepRow) -> Result<bool, Error> {
     let span = Span { after: row.after, upto: None };
     let stored = read_span(tx, tenant, span, TAIL_EVENTS).await?;
@@ -148,7 +148,7 @@ async fn tail(tx: &Transaction, tenant: TenantId, row: &mut SweepRow) -> Result<
     Ok(stored.len() < TAIL_EVENTS)
 }
 
-/// Counts the event for each of the keys that sealed it; tells whether one did.
+/// Counts the event for each of the keys that sealed it; returns whether one did.
 fn count(pass: &mut [(AuditKeyName, u64)], leaf: &AuditLeaf) -> bool {
     let Some((partition, subject)) = AuditKeyName::of_event(&leaf.sealed_key_id) else { return false };
     let of = |key: &AuditKeyName| match key {

@@ -35,7 +35,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let folder = tempfile::tempdir_in(&base)?;
     let made = Arc::new(Made::new(folder.path()).await?);
     let clock = Arc::new(SystemClock);
-    let (recorder, duty) =
+    let (recorder, writers) =
         Recorder::start(made.store.clone(), clock, made.entropy.clone(), Options::default()).await?;
     let written = Arc::new(AtomicU64::new(0));
     let begun = Instant::now();
@@ -75,6 +75,6 @@ async fn main() -> Result<(), Box<dyn Error>> {
         behind.get(behind.len() / 2).copied().unwrap_or_default(),
         (cpu_seconds()? - cpu) * 1e6 / events as f64
     );
-    duty.stop().await;
+    writers.stop().await;
     Ok(())
 }

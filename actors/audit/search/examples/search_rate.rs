@@ -34,7 +34,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let clock = Arc::new(ManualClock::new(Timestamp(START)));
     let at = Arc::clone(&clock) as Arc<dyn Clock>;
     let options = Options { batch_bytes: 3_000_000, ..Options::default() };
-    let (recorder, duty) = Recorder::start(made.store.clone(), at, made.entropy.clone(), options).await?;
+    let (recorder, writers) = Recorder::start(made.store.clone(), at, made.entropy.clone(), options).await?;
     let begun = Instant::now();
     let mut number = 0;
     while number < events {
@@ -45,7 +45,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         number += UNIT_EVENTS * UNITS_AT_ONCE;
         clock.set(Timestamp(START + i64::try_from(number * DAYS * 86_400_000 / events)?));
     }
-    duty.stop().await;
+    writers.stop().await;
     println!("{events} events written in {:.1} s", begun.elapsed().as_secs_f64());
 
     let index = Index::new(made.store.clone(), Metrics::unregistered()?);

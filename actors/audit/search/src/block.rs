@@ -56,7 +56,7 @@ pub(crate) async fn due(
     Ok(first.filter(|(block, _)| *block < segments / SEGMENTS))
 }
 
-/// Merges the next buckets of the block that is [`due`]; tells whether there was one.
+/// Merges the next buckets of the block that is [`due`]; returns whether there was one.
 ///
 /// # Errors
 /// [`Error::Segment`] if a row of a segment is gone or damaged, or the store's.

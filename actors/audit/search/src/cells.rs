@@ -222,7 +222,7 @@ mod tests {
         }
 
         #[test]
-        fn what_strangers_packed_is_refused_or_in_bounds(bytes: Vec<u8>) {
+        fn arbitrary_bytes_are_refused_or_in_bounds(bytes: Vec<u8>) {
             if let Ok(cells) = Cells::unpack(&bytes) {
                 prop_assert!(cells.counts.iter().all(|(sort, _)| (sort.tool as usize) < cells.names.len()));
             }

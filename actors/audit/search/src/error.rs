@@ -3,7 +3,7 @@ use aesp_proto::ErrorCode;
 /// Why events could not be found, counted or indexed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum Error {
-    /// A row of this segment is gone or is not what was written: make the segment anew, then try again.
+    /// A row of this segment is gone or is not what was written: rebuild the segment, then try again.
     #[error("segment {0} of the index is damaged")]
     Segment(u64),
     /// Ask for fewer sorts, or a shorter time.
@@ -29,7 +29,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same request may succeed later, unchanged.
+    /// Returns whether the same request may succeed later, unchanged.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         self.code() == ErrorCode::ServiceUnavailable

@@ -9,11 +9,11 @@ use aesp_storage::Transaction;
 use crate::{Error, Index, ordinals::SEGMENT_EVENTS, rows, segment};
 
 impl Index {
-    /// Shows `look` the events of a segment if `in_time` says so of its oldest and newest event, and makes the segment anew if it says
+    /// Shows `look` the events of a segment if `in_time` says so of its oldest and newest event, and rebuilds the segment if it says
     /// yes to one of them: without what can't be opened any more. Breaks where there is no such segment; goes on with the place of
     /// the segment's last event.
     ///
-    /// A segment that is damaged has the whole index made anew, which comes to the same.
+    /// A segment that is damaged has the whole index rebuilt, which comes to the same.
     ///
     /// # Errors
     /// The store's, or that of a damaged log.

@@ -17,7 +17,7 @@ use crate::{
 const LINES: usize = 10_000;
 const HOURS_A_DAY: i64 = 24;
 
-/// What tells lines apart; what events are not counted by is the same for all.
+/// What distinguishes lines; what events are not counted by is the same for all.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Key {
     hour: i64,
@@ -82,7 +82,7 @@ impl Groups {
         self.add(key, Tally { events: 1, occurrences: event.count.max(1) })
     }
 
-    /// Counts a segment's events that the filter admits; it asks for nothing that the cells don't tell.
+    /// Counts a segment's events that the filter admits; it asks for nothing that the cells don't hold.
     pub(crate) fn cells(&mut self, cells: &Cells, filter: &Filter) -> Result<(), Error> {
         let wanted = Wanted::new(cells, filter);
         // By the places of the names first: there are far fewer lines than cells.

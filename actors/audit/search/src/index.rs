@@ -21,8 +21,8 @@ const REMEMBERED: usize = 10_000;
 /// The index of the tenants' logs. Cheap to clone.
 ///
 /// It is built behind the log, in segments of as many events as fit: what is not in a whole segment yet is read from the log by
-/// whoever asks, so that an answer is always complete. It is never believed: a hit counts once the log has confirmed it, and a
-/// segment that can't be read is made anew from the log.
+/// whoever asks, so that an answer is always complete. It is never trusted: a hit counts once the log has confirmed it, and a
+/// segment that can't be read is rebuilt from the log.
 #[derive(Clone)]
 pub struct Index {
     pub(crate) store: Store,
@@ -117,7 +117,7 @@ impl Index {
         }
     }
 
-    /// Counts what has come since the last look; tells whether it fills a segment, or a block is to be merged.
+    /// Counts what has come since the last look; returns whether it fills a segment, or a block is to be merged.
     async fn has_work(&self, tenant: TenantId, waiting: Waiting, fence: Fence) -> Result<bool, Error> {
         let most = self.segment_events - waiting.events.min(self.segment_events);
         let looked = self.store.run(move |tx| {
@@ -159,7 +159,7 @@ impl Index {
         }
     }
 
-    /// Tells how far the tenant's index is, and whether the log ends there.
+    /// Returns how far the tenant's index is, and whether the log ends there.
     ///
     /// # Errors
     /// The store's.
@@ -175,7 +175,7 @@ impl Index {
             .await
     }
 
-    /// Begins the tenant's index anew. Until it has caught up, what it lacks is read from the log.
+    /// Restarts the tenant's index from scratch. Until it has caught up, what it lacks is read from the log.
     ///
     /// # Errors
     /// The store's; [`StoreError::KeyDestroyed`] if the tenant has no keys.
@@ -184,7 +184,7 @@ impl Index {
         tx.put(tenant, &(), &StateRow::default()).await
     }
 
-    /// Makes one segment anew. If it is not known any more which events it held, the index ends before it and grows again.
+    /// Rebuilds one segment. If it is not known any more which events it held, the index ends before it and grows again.
     ///
     /// # Errors
     /// The store's, or that of a damaged log.

@@ -20,7 +20,8 @@ pub(crate) async fn in_time(
     segments: u64,
 ) -> Result<Range<u64>, Error> {
     if let Some(spans) = timeline::spans(tx, tenant, start, end).await? {
-        let (Some(from), Some(to)) = (spans.first(), spans.last()) else { return Ok(segments..segments) };
+        let Some(from) = spans.first() else { return Ok(segments..segments) };
+        let Some(to) = spans.last() else { return Ok(segments..segments) };
         let low = first(tx, tenant, 0..segments, |row| Some(row.last.0) > from.after).await?;
         let high = first(tx, tenant, low..segments, |row| row.after.map(|place| place.0) >= to.upto).await?;
         return Ok(low..high);

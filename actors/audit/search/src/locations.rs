@@ -86,7 +86,7 @@ mod tests {
         }
 
         #[test]
-        fn what_strangers_packed_is_refused_or_bounded(bytes: Vec<u8>) {
+        fn arbitrary_bytes_are_refused_or_bounded(bytes: Vec<u8>) {
             prop_assert!(pick(&bytes, 100, &[0, 99]).ok().is_none_or(|places| places.len() == 2));
         }
     }

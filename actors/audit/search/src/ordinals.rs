@@ -97,7 +97,8 @@ mod tests {
                 let ordinals: Vec<u16> = of.iter().copied().collect();
                 let mut packed = Vec::new();
                 pack(&mut packed, &ordinals);
-                let (mut reader, mut out) = (Reader(&packed), Ordinals::NONE);
+                let mut reader = Reader(&packed);
+                let mut out = Ordinals::NONE;
                 unpack(&mut reader, &mut out).unwrap();
                 assert!(reader.is_empty());
                 out
@@ -112,7 +113,7 @@ mod tests {
         }
 
         #[test]
-        fn what_strangers_packed_is_refused_or_in_bounds(bytes: Vec<u8>) {
+        fn arbitrary_bytes_are_refused_or_in_bounds(bytes: Vec<u8>) {
             let mut out = Ordinals::NONE;
             let _ = unpack(&mut Reader(&bytes), &mut out);
             prop_assert!(out.iter().all(|ordinal| ordinal < SEGMENT_EVENTS));

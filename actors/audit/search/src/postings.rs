@@ -93,7 +93,8 @@ pub(crate) async fn of_segments(
     bucket: u8,
     numbers: &[u64],
 ) -> Result<Vec<Vec<u8>>, Error> {
-    let (Some(&first), Some(&last)) = (numbers.first(), numbers.last()) else { return Ok(Vec::new()) };
+    let Some(&first) = numbers.first() else { return Ok(Vec::new()) };
+    let Some(&last) = numbers.last() else { return Ok(Vec::new()) };
     let span = usize::try_from(last - first + 1).unwrap_or(usize::MAX);
     if span / 2 > numbers.len() {
         return one_by_one(tx, tenant, bucket, numbers).await;

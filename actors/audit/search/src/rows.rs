@@ -152,7 +152,7 @@ impl<'de> Deserialize<'de> for Location {
 }
 
 /// Returns how far the tenant's index is; nothing for a tenant whose keys are gone. A row that is damaged counts as none: then
-/// everything is read from the log, and the index is made anew.
+/// everything is read from the log, and the index is rebuilt.
 ///
 /// # Errors
 /// The store's.

@@ -19,7 +19,7 @@ const PAGE_ROWS: usize = 20_000;
 const PAGE_HITS: usize = 10_000;
 /// Bytes of events on a page, after which it ends.
 const PAGE_BYTES: usize = 2_000_000;
-/// Segments that one search makes anew before it does without the index.
+/// Segments that one search rebuilds before it does without the index.
 const REPAIRS: usize = 3;
 
 /// A page of events, and how far the index was.
@@ -70,7 +70,8 @@ async fn search(tx: &Transaction, query: &Query) -> Result<Found, Error> {
         }
         _ => Vec::new(),
     };
-    let (Some(last), false) = (index.last, wanted.is_empty()) else {
+    let indexed_upto = if wanted.is_empty() { None } else { index.last };
+    let Some(last) = indexed_upto else {
         let page = query_in(tx, query, Span::default()).await?;
         return Ok(Found { page, index });
     };
@@ -108,7 +109,7 @@ struct Reading<'a> {
 }
 
 impl Reading<'_> {
-    /// Adds what is found in the segments, in the query's order; tells whether they were all looked at.
+    /// Adds what is found in the segments, in the query's order; returns whether they were all looked at.
     async fn segments(
         &mut self,
         mut segments: std::ops::Range<u64>,
@@ -158,7 +159,7 @@ impl Reading<'_> {
         Ok(before.map_or([0; 16], |place| locations::next(&place.0)))
     }
 
-    /// Adds the events of one segment that the log confirms; tells whether there is room for more.
+    /// Adds the events of one segment that the log confirms; returns whether there is room for more.
     async fn segment(&mut self, number: u64, ordinals: Vec<usize>, page: &mut Page) -> Result<bool, Error> {
         let Self { tx, query, .. } = *self;
         let segment = header(tx, query.tenant, number).await?;

@@ -53,7 +53,7 @@ pub struct Question {
     pub end: Option<Timestamp>,
     /// Only these.
     pub filter: Filter,
-    /// What tells the lines apart; nothing gives one line.
+    /// What the lines are grouped by; nothing gives one line.
     pub by: Vec<GroupBy>,
     /// Where the part before ended; empty for the first.
     pub cursor: String,
@@ -131,7 +131,7 @@ impl Question {
 }
 
 impl Index {
-    /// Counts events, exactly: from the counts of whole segments where these tell enough, else by looking at the events.
+    /// Counts events, exactly: from the counts of whole segments where these suffice, else by looking at the events.
     ///
     /// # Errors
     /// [`Error::TooManyGroups`], [`aesp_audit::Error::InvalidCursor`], that of a damaged log, or the store's.
@@ -277,7 +277,7 @@ fn first_place(segment: &SegmentRow) -> Position {
     segment.after.map_or([0; 16], |place| crate::locations::next(&place.0))
 }
 
-/// Tells whether all events of the segment are in the time of the query.
+/// Returns whether all events of the segment are in the time of the query.
 fn whole(query: &Query, segment: &SegmentRow) -> bool {
     query.start.is_none_or(|start| segment.oldest >= start)
         && query.end.is_none_or(|end| segment.newest < end)

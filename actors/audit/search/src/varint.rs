@@ -90,7 +90,7 @@ mod tests {
             prop_assert_eq!(reader.wide(), Ok(number));
             prop_assert_eq!(reader.bytes(), Ok(bytes.as_slice()));
             prop_assert!(reader.is_empty());
-            // Cut anywhere, it is told.
+            // Truncation at any point is detected.
             let mut cut = Reader(&out[..out.len() - 1]);
             prop_assert!(cut.wide().is_err() || cut.bytes().is_err());
         }

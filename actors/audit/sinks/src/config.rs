@@ -284,7 +284,7 @@ impl Config {
         }
     }
 
-    /// Returns what bounds a lane, with the kind's defaults.
+    /// Returns what bounds a worker, with the kind's defaults.
     pub(crate) fn limits(&self) -> Limits {
         let (events, kib, age_ms) = match self.kind {
             Kind::Syslog | Kind::Webhook | Kind::Cloudevents | Kind::Elasticsearch | Kind::Otlp => {

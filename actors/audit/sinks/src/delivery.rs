@@ -80,12 +80,12 @@ impl Delivery {
         self.next..self.parcels.len().min(self.next + self.size)
     }
 
-    /// Tells whether nothing is left to be sent.
+    /// Returns whether nothing is left to be sent.
     pub(crate) fn is_settled(&self) -> bool {
         self.next == self.parcels.len()
     }
 
-    /// Tells whether something was settled that was not taken out yet.
+    /// Returns whether something was settled that was not taken out yet.
     pub(crate) fn has_settled(&self) -> bool {
         self.next > 0
     }
@@ -155,7 +155,7 @@ impl Delivery {
         (settled, now)
     }
 
-    /// Forgets entries of tenants whose home is elsewhere now. Nothing of it is being sent, and what was settled was taken out.
+    /// Forgets entries of tenants that another node owns now. Nothing of it is being sent, and what was settled was taken out.
     pub(crate) fn forget(&mut self, gone: impl Fn(&Entry) -> bool) {
         let mut rest = std::mem::take(&mut self.entries);
         rest.retain(|entry| !gone(entry));

@@ -22,7 +22,7 @@ pub(crate) struct Filter {
 }
 
 impl Filter {
-    /// Tells whether any event of the tenant can pass.
+    /// Returns whether any event of the tenant can pass.
     pub(crate) fn takes(&self, tenant: TenantId) -> bool {
         self.tenants.is_empty() || self.tenants.contains(&tenant)
     }

@@ -1,6 +1,6 @@
 use prometheus::{Error, GaugeVec, IntCounterVec, IntGaugeVec, Opts, Registry, core::Collector};
 
-/// What sinks count, by `sink`: their names are the operator's and few. The gauges tell of this node's part of a sink.
+/// What sinks count, by `sink`: their names are the operator's and few. The gauges describe this node's part of a sink.
 #[derive(Clone, Debug)]
 pub struct Metrics {
     pub(crate) lag_seconds: GaugeVec,

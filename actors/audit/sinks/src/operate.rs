@@ -39,18 +39,18 @@ pub struct Retried {
 const RETRIED: usize = 500;
 
 impl Sinks {
-    /// Sends one event to the sink, beside everything else, and tells what the sink said: its trouble with a cause, or that it was taken.
+    /// Sends one event to the sink, beside everything else, and returns the sink's answer: its trouble with a cause, or that it was taken.
     ///
     /// # Errors
     /// [`Error::Unknown`].
     pub async fn test(&self, name: &str, event: &AuditEvent) -> Result<Result<(), (Cause, String)>, Error> {
         let sink = self.find(name)?;
         let sent = parcel(&*sink.transport, TenantId::PLATFORM, [0; 16], event);
-        let told = match sent {
+        let result = match sent {
             Ok(parcel) => sink.deliver_one(Arc::new(parcel)).await,
             Err((_, why)) => Err(Failure::new(Cause::Content, why)),
         };
-        Ok(told.map_err(|failure| (failure.cause, failure.why)))
+        Ok(result.map_err(|failure| (failure.cause, failure.why)))
     }
 
     /// Returns a tenant's dead letters of the sink, in the order of its log.
@@ -106,11 +106,11 @@ impl Sinks {
                 Err(aesp_audit::Error::Damaged(what)) => Err(format!("the log is damaged: {what}")),
                 Err(error) => return Err(error.into()),
             };
-            let told = match sent {
+            let result = match sent {
                 Ok(parcel) => sink.deliver_one(Arc::new(parcel)).await,
                 Err(why) => Err(Failure::new(Cause::Content, why)),
             };
-            match told {
+            match result {
                 Ok(()) => {
                     let id = sink.id;
                     let forgotten =

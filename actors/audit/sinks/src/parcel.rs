@@ -19,7 +19,7 @@ pub(crate) struct Parcel {
     pub(crate) at: Timestamp,
     /// Its bytes in the sink's format.
     pub(crate) bytes: Bytes,
-    /// Tells of sinks itself; that it is refused makes no further event.
+    /// The event is itself about sinks, so refusing it records no further event.
     pub(crate) about_sinks: bool,
 }
 
@@ -27,7 +27,7 @@ pub(crate) struct Parcel {
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
     pub(crate) tenant: TenantId,
-    /// Under which it was read. It is settled under no other: what another home did meanwhile is not known here.
+    /// Under which it was read. It is settled under no other: what another owner node did meanwhile is not known here.
     pub(crate) fence: Fence,
     pub(crate) position: Position,
     pub(crate) at: Timestamp,

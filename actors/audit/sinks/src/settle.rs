@@ -14,11 +14,11 @@ use crate::{
 /// What was noted.
 #[derive(Debug)]
 pub(crate) struct Noted {
-    /// Tenants whose home has moved since these fences; nothing of them was noted.
+    /// Tenants whose owner has changed since these fences; nothing of them was noted.
     pub(crate) lost: Vec<(TenantId, Fence)>,
 }
 
-/// Moves the cursors on and puts the refused events aside, in one transaction under the fences of the tenants' homes.
+/// Moves the cursors on and puts the refused events aside, in one transaction under the fences of the tenants' owner nodes.
 ///
 /// # Errors
 /// The store's.
@@ -74,7 +74,7 @@ pub(crate) async fn settle(
 async fn move_on(tx: &Transaction, sink: Blind, cursor: &Cursor, dead: u64) -> Result<(), StoreError> {
     let row = tx.get::<CursorRow>(cursor.tenant, &sink).await?.unwrap_or_default();
     if row.position >= cursor.position {
-        // Another home was here meanwhile.
+        // Another owner node was here meanwhile.
         return Ok(());
     }
     let row = CursorRow {

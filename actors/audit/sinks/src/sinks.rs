@@ -64,21 +64,21 @@ pub(crate) struct Inner {
     pub(crate) sinks: Vec<Sink>,
     node: Incarnation,
     metrics: Metrics,
-    /// The tenants whose home this node is or was, for a lane that begins anew.
-    homes: Mutex<HashMap<TenantId, Fence>>,
+    /// The tenants that this node owns or owned, for a worker that restarts.
+    owned: Mutex<HashMap<TenantId, Fence>>,
 }
 
 /// One sink at this node.
 pub(crate) struct Sink {
     pub(crate) config: Config,
     pub(crate) id: Blind,
-    /// For what an operator orders; lanes have their own.
+    /// For what an operator orders; workers have their own.
     pub(crate) transport: Arc<dyn Transport>,
-    lanes: Vec<(Arc<Inbox>, watch::Receiver<Progress>)>,
+    workers: Vec<(Arc<Inbox>, watch::Receiver<Progress>)>,
     totals: Arc<Totals>,
 }
 
-/// How often it is told how sinks fare: to metrics, and to the store.
+/// How often sink status is reported: to metrics, and to the store.
 const LOOK: Duration = Duration::from_secs(1);
 const REPORT: Duration = Duration::from_secs(10);
 /// A report that is older is of a node that is gone.
@@ -94,11 +94,11 @@ impl Sinks {
     /// [`Error::Setup`] if a file that a sink's configuration names can't be used, or the store's.
     pub async fn start(configs: &[Config], wiring: Wiring) -> Result<Self, Error> {
         let mut sinks = Vec::with_capacity(configs.len());
-        let mut lanes = Vec::new();
+        let mut workers = Vec::new();
         for config in configs {
             let (sink, own) = prepare(config, &wiring).await?;
             sinks.push(sink);
-            lanes.push(own);
+            workers.push(own);
         }
         let inner = Arc::new(Inner {
             store: wiring.store.clone(),
@@ -109,12 +109,13 @@ impl Sinks {
             sinks,
             node: wiring.node,
             metrics: wiring.metrics.clone(),
-            homes: Mutex::default(),
+            owned: Mutex::default(),
         });
-        for (at, lanes) in lanes.into_iter().enumerate() {
-            for (number, lane) in lanes.into_iter().enumerate() {
+        for (at, workers) in workers.into_iter().enumerate() {
+            for (number, worker) in workers.into_iter().enumerate() {
                 let schedule = Schedule::new("audit-sink", LOOK).optional();
-                wiring.jobs.worker(schedule, (Arc::clone(&inner), at, number, Arc::new(lane)), deliver);
+                let job = WorkerJob { inner: Arc::clone(&inner), sink: at, number, worker: Arc::new(worker) };
+                wiring.jobs.worker(schedule, job, deliver);
             }
         }
         if !inner.sinks.is_empty() {
@@ -128,14 +129,14 @@ impl Sinks {
         Ok(Self { inner })
     }
 
-    /// Says that the tenant's log has grown, or that this node has become its home, as the fence proves. Never waits.
+    /// Says that the tenant's log has grown, or that this node has become its owner node, as the fence proves. Never waits.
     pub fn news(&self, tenant: TenantId, fence: Fence) {
         if self.inner.sinks.is_empty() {
             return;
         }
-        self.inner.homes.lock().unwrap_or_else(PoisonError::into_inner).insert(tenant, fence);
+        self.inner.owned.lock().unwrap_or_else(PoisonError::into_inner).insert(tenant, fence);
         for sink in &self.inner.sinks {
-            sink.lane_of(tenant).put(tenant, fence);
+            sink.inbox_of(tenant).put(tenant, fence);
         }
     }
 
@@ -153,7 +154,7 @@ impl Sinks {
         Ok(self.find(name)?.report(&*self.inner.clock))
     }
 
-    /// Returns when the sink was first known, and how it fares at each living node, as they last told.
+    /// Returns when the sink was first known, and how it fares at each living node, as last reported.
     ///
     /// # Errors
     /// [`Error::Unknown`], or the store's.
@@ -201,7 +202,7 @@ async fn prepare(config: &Config, wiring: &Wiring) -> Result<(Sink, Vec<Worker>)
     };
     let since = (config.start == Start::Now).then_some(row.since);
     let totals = Arc::<Totals>::default();
-    let mut lanes = Vec::new();
+    let mut workers = Vec::new();
     let mut ends = Vec::new();
     for _ in 0..config.lanes.max(1) {
         let reader = Reader {
@@ -214,7 +215,7 @@ async fn prepare(config: &Config, wiring: &Wiring) -> Result<(Sink, Vec<Worker>)
         let (seen, receiver) = watch::channel(Progress::default());
         let inbox = Arc::<Inbox>::default();
         ends.push((Arc::clone(&inbox), receiver));
-        lanes.push(Worker {
+        workers.push(Worker {
             sink: config.name.clone(),
             id,
             reader: Arc::new(reader),
@@ -227,33 +228,49 @@ async fn prepare(config: &Config, wiring: &Wiring) -> Result<(Sink, Vec<Worker>)
             totals: Arc::clone(&totals),
         });
     }
-    let sink =
-        Sink { config: config.clone(), id, transport: transport::open(config, means)?, lanes: ends, totals };
-    Ok((sink, lanes))
+    let sink = Sink {
+        config: config.clone(),
+        id,
+        transport: transport::open(config, means)?,
+        workers: ends,
+        totals,
+    };
+    Ok((sink, workers))
+}
+
+/// What a worker's job keeps across restarts.
+#[derive(Clone)]
+struct WorkerJob {
+    inner: Arc<Inner>,
+    /// The index of the sink.
+    sink: usize,
+    /// The index of the worker within its sink.
+    number: usize,
+    worker: Arc<Worker>,
 }
 
 /// Runs one worker of a sink. After a crash it gets back all the tenants that it had.
-async fn deliver((inner, sink, number, lane): (Arc<Inner>, usize, usize, Arc<Worker>)) {
-    let homes = inner.homes.lock().unwrap_or_else(PoisonError::into_inner).clone();
-    for (tenant, fence) in homes {
+async fn deliver(WorkerJob { inner, sink, number, worker }: WorkerJob) {
+    let owned = inner.owned.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    for (tenant, fence) in owned {
         if inner.sinks[sink].place_of(tenant) == number {
-            lane.inbox.put(tenant, fence);
+            worker.inbox.put(tenant, fence);
         }
     }
-    lane.run().await;
+    worker.run().await;
 }
 
 impl Sink {
     fn place_of(&self, tenant: TenantId) -> usize {
-        usize::from(tenant.as_bytes()[15]) % self.lanes.len()
+        usize::from(tenant.as_bytes()[15]) % self.workers.len()
     }
 
-    fn lane_of(&self, tenant: TenantId) -> &Inbox {
-        &self.lanes[self.place_of(tenant)].0
+    fn inbox_of(&self, tenant: TenantId) -> &Inbox {
+        &self.workers[self.place_of(tenant)].0
     }
 
     fn report(&self, clock: &dyn Clock) -> Report {
-        let seen: Vec<Progress> = self.lanes.iter().map(|(_, seen)| seen.borrow().clone()).collect();
+        let seen: Vec<Progress> = self.workers.iter().map(|(_, seen)| seen.borrow().clone()).collect();
         let lag = seen.iter().map(|seen| seen.lag).max().unwrap_or_default();
         let trouble = seen.iter().find_map(|seen| seen.trouble.clone());
         Report {
@@ -285,7 +302,7 @@ impl Job for StatusJob {
             // Between the two it stays what it was said to be.
             if !*lags && lag >= LAGS || *lags && lag <= CAUGHT_UP {
                 *lags = !*lags;
-                tell_lag(inner, sink, *lags, lag);
+                record_lag(inner, sink, *lags, lag);
             }
             let label = [sink.config.name.as_str()];
             let metrics = &inner.metrics;
@@ -299,11 +316,11 @@ impl Job for StatusJob {
         *reported = Some(Instant::now());
         let node = inner.node;
         let now = inner.clock.now();
-        let told: Vec<_> = reports.into_iter().map(|(sink, report)| (sink.id, report)).collect();
+        let to_store: Vec<_> = reports.into_iter().map(|(sink, report)| (sink.id, report)).collect();
         let written = inner.store.run(move |tx| {
-            let told = told.clone();
+            let to_store = to_store.clone();
             Box::pin(async move {
-                for (id, report) in &told {
+                for (id, report) in &to_store {
                     rows::report(tx, *id, node, report).await?;
                     rows::clear_old(tx, *id, now).await?;
                 }
@@ -316,7 +333,7 @@ impl Job for StatusJob {
 
 /// Puts on record that this node's part of a sink lags behind, or does no more.
 #[expect(clippy::disallowed_methods, reason = "one audit event, which must not delay the status")]
-fn tell_lag(inner: &Inner, sink: &Sink, lags: bool, lag: Duration) {
+fn record_lag(inner: &Inner, sink: &Sink, lags: bool, lag: Duration) {
     let (action, outcome) = if lags {
         (actions::SINK_LAGGING, Outcome::Failure)
     } else {

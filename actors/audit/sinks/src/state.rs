@@ -15,7 +15,7 @@ use crate::{
     parcel::{Entry, Parcel, Refusal, What},
 };
 
-/// How much a lane has in hand, and how it waits.
+/// How much a worker has in hand, and how it waits.
 #[derive(Clone, Debug)]
 pub(crate) struct Limits {
     /// The most events in a batch.
@@ -28,7 +28,7 @@ pub(crate) struct Limits {
     pub(crate) pauses: (Duration, Duration),
 }
 
-/// One lane of a sink: the tenants whose logs have grown, what was read of them, the batch on its way, and how the sink fares. At most
+/// One worker of a sink: the tenants whose logs have grown, what was read of them, the batch on its way, and how the sink fares. At most
 /// one read, one sending and one commit are under way; in hand are at most the batch on its way and about two more.
 #[derive(Debug)]
 pub(crate) struct State {
@@ -87,17 +87,17 @@ pub(crate) struct Cursor {
 
 #[derive(Debug)]
 pub(crate) enum Event {
-    /// The tenant's log may have grown, or this node has become its home.
+    /// The tenant's log may have grown, or this node has become its owner node.
     News { tenant: TenantId, fence: Fence },
     /// What was asked for was read.
     Read { tenant: TenantId, fence: Fence, entries: Vec<Entry>, more: bool },
     /// It could not be read now.
     ReadFailed { tenant: TenantId },
-    /// The tenant's home is elsewhere.
+    /// The tenant's owner node is elsewhere.
     Lost { tenant: TenantId, fence: Fence },
     /// The sink has answered.
     Answered(Result<Receipt, Failure>),
-    /// What was settled is noted, but for the tenants whose home has moved since these fences.
+    /// What was settled is noted, but for the tenants whose owner has changed since these fences.
     Committed { lost: Vec<(TenantId, Fence)> },
     /// It could not be noted now.
     NotCommitted,
@@ -149,7 +149,7 @@ impl State {
             Event::ReadFailed { tenant } => self.read_failed(now, jitter, tenant),
             Event::Lost { tenant, fence } => {
                 self.reading = self.reading.filter(|reading| *reading != tenant);
-                if self.is_home(tenant, fence) {
+                if self.is_owner(tenant, fence) {
                     self.lose(tenant);
                 }
             }
@@ -169,7 +169,7 @@ impl State {
             Phase::Idle => self.queue.front().map(|entry| entry.since + self.limits.batch_age),
             Phase::Sending(_) | Phase::Committing(..) => None,
         };
-        let read = self.read_again.filter(|_| self.reading.is_none() && !self.turn.is_empty());
+        let read = if self.reading.is_none() && !self.turn.is_empty() { self.read_again } else { None };
         phase.into_iter().chain(read).min()
     }
 
@@ -203,7 +203,7 @@ impl State {
         delivery.into_iter().flat_map(Delivery::entries).chain(&self.queue)
     }
 
-    fn is_home(&self, tenant: TenantId, fence: Fence) -> bool {
+    fn is_owner(&self, tenant: TenantId, fence: Fence) -> bool {
         self.tenants.get(&tenant).is_some_and(|known| known.fence == fence)
     }
 
@@ -221,7 +221,7 @@ impl State {
 
     fn read(&mut self, now: Instant, tenant: TenantId, fence: Fence, entries: Vec<Entry>, more: bool) {
         self.reading = None;
-        if !self.is_home(tenant, fence) {
+        if !self.is_owner(tenant, fence) {
             return;
         }
         self.read_again = None;
@@ -240,7 +240,8 @@ impl State {
 
     /// Queues an entry; one that is skipped takes the place of another before it, so that they can't fill the queue.
     fn push(&mut self, entry: Entry) {
-        if let (What::Skip, Some(last)) = (&entry.what, self.queue.back_mut())
+        if matches!(entry.what, What::Skip)
+            && let Some(last) = self.queue.back_mut()
             && matches!(last.what, What::Skip)
             && last.tenant == entry.tenant
         {
@@ -329,7 +330,7 @@ impl State {
             settled.refused.iter().map(|refusal| (refusal.tenant, refusal.position)).collect();
         let mut places: HashMap<TenantId, usize> = HashMap::new();
         for entry in &entries {
-            if !self.is_home(entry.tenant, entry.fence) {
+            if !self.is_owner(entry.tenant, entry.fence) {
                 continue;
             }
             let place = *places.entry(entry.tenant).or_insert_with(|| {
@@ -354,7 +355,7 @@ impl State {
 
     /// Drops what was read under a fence that has fallen while it was sent.
     fn drop_stale(&self, delivery: &mut Delivery) {
-        let is_stale = |entry: &Entry| !self.is_home(entry.tenant, entry.fence);
+        let is_stale = |entry: &Entry| !self.is_owner(entry.tenant, entry.fence);
         if delivery.entries().iter().any(is_stale) {
             delivery.forget(is_stale);
         }
@@ -368,7 +369,7 @@ impl State {
     fn committed(&mut self, lost: &[(TenantId, Fence)], effects: &mut Vec<Effect>) {
         for (tenant, fence) in lost {
             // It may have come back meanwhile, under a new fence.
-            if self.is_home(*tenant, *fence) {
+            if self.is_owner(*tenant, *fence) {
                 self.lose(*tenant);
             }
         }

@@ -30,7 +30,7 @@ use crate::{
     state::{Effect, Event, Settled, State},
 };
 
-/// The tenants whose logs have grown, until the lane hears of them: one entry each, however often.
+/// The tenants whose logs have grown, until the worker hears of them: one entry each, however often.
 #[derive(Debug, Default)]
 pub(crate) struct Inbox {
     news: Mutex<HashMap<TenantId, Fence>>,
@@ -48,7 +48,7 @@ impl Inbox {
     }
 }
 
-/// How a lane fares, for everybody to see.
+/// How a worker fares, for everybody to see.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Progress {
     pub(crate) pending: u64,
@@ -63,7 +63,7 @@ pub(crate) struct Totals {
     pub(crate) refused: AtomicU64,
 }
 
-/// One lane of a sink.
+/// One worker of a sink.
 pub(crate) struct Worker {
     pub(crate) sink: String,
     pub(crate) id: Blind,
@@ -78,23 +78,23 @@ pub(crate) struct Worker {
 }
 
 const JITTER_STEPS: u64 = 1 << 20;
-/// How often a lane tells how it fares: while nothing happens, and at the most.
+/// How often a worker reports its progress: while nothing happens, and at the most.
 const LOOK: Duration = Duration::from_millis(500);
-const TELL: Duration = Duration::from_millis(100);
+const REPORT_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Worker {
     /// Runs until it is dropped.
     pub(crate) async fn run(self: Arc<Self>) {
         let mut state = State::new(self.reader.limits.clone());
         let mut working: JoinSet<Event> = JoinSet::new();
-        let mut told = Instant::now();
+        let mut reported_at = Instant::now();
         loop {
             let now = Instant::now();
             let wake = state.wake_at().map_or(now + LOOK, |at| at.min(now + LOOK));
             let events: Vec<Event> = tokio::select! {
                 done = working.join_next(), if !working.is_empty() => match done {
                     Some(Ok(event)) => vec![event],
-                    // A task of ours has panicked: the lane begins anew from its cursors.
+                    // A task of ours has panicked: the worker restarts from its cursors.
                     Some(Err(error)) => std::panic::resume_unwind(error.into_panic()),
                     None => Vec::new(),
                 },
@@ -110,10 +110,10 @@ impl Worker {
                     self.perform(effect, &mut working);
                 }
             }
-            if told.elapsed() < TELL {
+            if reported_at.elapsed() < REPORT_INTERVAL {
                 continue;
             }
-            told = Instant::now();
+            reported_at = Instant::now();
             self.seen.send_replace(Progress {
                 pending: state.pending() as u64,
                 lag: state.lag(Instant::now(), self.clock.now()),
@@ -123,29 +123,30 @@ impl Worker {
     }
 
     fn perform(self: &Arc<Self>, effect: Effect, working: &mut JoinSet<Event>) {
-        let lane = Arc::clone(self);
+        let worker = Arc::clone(self);
         match effect {
             Effect::Read { tenant, fence, after } => {
-                working.spawn(async move { lane.reader.read(tenant, fence, after).await });
+                working.spawn(async move { worker.reader.read(tenant, fence, after).await });
             }
             Effect::Send(parcels) => {
                 working.spawn(async move {
-                    let timer = lane.metrics.delivery_seconds.with_label_values(&[&lane.sink]).start_timer();
-                    let answer = lane.reader.transport.deliver(&parcels).await;
+                    let timer =
+                        worker.metrics.delivery_seconds.with_label_values(&[&worker.sink]).start_timer();
+                    let answer = worker.reader.transport.deliver(&parcels).await;
                     timer.observe_duration();
                     if let Err(failure) = &answer {
-                        let labels = [lane.sink.as_str(), failure.cause.name()];
-                        lane.metrics.failures.with_label_values(&labels).inc();
+                        let labels = [worker.sink.as_str(), failure.cause.name()];
+                        worker.metrics.failures.with_label_values(&labels).inc();
                     }
                     Event::Answered(answer)
                 });
             }
             Effect::Commit(settled) => {
-                working.spawn(async move { lane.commit(settled).await });
+                working.spawn(async move { worker.commit(settled).await });
             }
             Effect::Troubled(failure) => {
-                tracing::warn!(sink = lane.sink, %failure, "audit sink is not accepting events; will retry");
-                self.tell(
+                tracing::warn!(sink = worker.sink, %failure, "audit sink is not accepting events; will retry");
+                self.record_event(
                     "failed",
                     Outcome::Failure,
                     &failure.why,
@@ -153,8 +154,8 @@ impl Worker {
                 );
             }
             Effect::Recovered => {
-                tracing::info!(sink = lane.sink, "audit sink is accepting events again");
-                self.tell("recovered", Outcome::Success, "", &[]);
+                tracing::info!(sink = worker.sink, "audit sink is accepting events again");
+                self.record_event("recovered", Outcome::Success, "", &[]);
             }
         }
     }
@@ -178,14 +179,14 @@ impl Worker {
         if let Some(last) = refused.iter().rfind(|refusal| !refusal.about_sinks) {
             let count = ("events", refused.len().to_string());
             let fields = [count, ("last_event_id", last.event.to_string())];
-            self.tell("dead_letter", Outcome::Failure, &last.why, &fields);
+            self.record_event("dead_letter", Outcome::Failure, &last.why, &fields);
         }
         Event::Committed { lost: noted.lost }
     }
 
     /// Puts on record what befell the sink, in the platform's log.
     #[expect(clippy::disallowed_methods, reason = "one audit event, which must not delay deliveries")]
-    fn tell(&self, what: &str, outcome: Outcome, reason: &str, fields: &[(&str, String)]) {
+    fn record_event(&self, what: &str, outcome: Outcome, reason: &str, fields: &[(&str, String)]) {
         let action = format!("{}{what}", crate::read::ABOUT_SINKS);
         let kind = EventType::SystemEvent;
         let mut event = AuditEvent::new(&self.entropy, TenantId::PLATFORM, kind, action, outcome);

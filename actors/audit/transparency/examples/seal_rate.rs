@@ -48,7 +48,7 @@ async fn main() {
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         let options = aesp_audit::Options::default();
         let recorder = Recorder::start(store.clone(), Arc::clone(&clock), entropy.clone(), options);
-        let (recorder, _duty) = recorder.await.unwrap();
+        let (recorder, _writers) = recorder.await.unwrap();
         for number in 0..events / 500 {
             let tenant = all[number % all.len()];
             recorder.append((0..500).map(|_| event(&entropy, tenant)).collect()).await.unwrap();
@@ -76,8 +76,8 @@ async fn main() {
             events as f64 / taken.as_secs_f64()
         );
         if let [tenant] = all[..] {
-            let home = (tenant, ownership.fence(tenant.as_bytes()).unwrap());
-            keep_up(&sealer, &Log::new(store, tenant), recorder, entropy, home).await;
+            let fence = ownership.fence(tenant.as_bytes()).unwrap();
+            keep_up(&sealer, &Log::new(store, tenant), recorder, entropy, tenant, fence).await;
         }
     }
 }
@@ -88,7 +88,8 @@ async fn keep_up(
     log: &Log,
     recorder: Recorder,
     entropy: Entropy,
-    (tenant, fence): (TenantId, Fence),
+    tenant: TenantId,
+    fence: Fence,
 ) {
     let size = async || Checkpoint::glance(&log.checkpoint().await.unwrap()).unwrap().size;
     let mut written = size().await;

@@ -12,7 +12,7 @@ use crate::{Error, rows::State};
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ChainRow {
-    /// A log that is sealed anew does not go by the rows of the one before.
+    /// A log that is sealed again does not go by the rows of the one before.
     log_id: String,
     next_sequence: u64,
 }

@@ -46,7 +46,8 @@ impl Row for State {
 impl State {
     pub(crate) fn new(
         log_id: String,
-        (size, last): (u64, Position),
+        size: u64,
+        last: Position,
         sealed_at: Timestamp,
         behind: bool,
         checkpoint: String,
@@ -105,7 +106,7 @@ impl Tree {
     pub(crate) async fn tile(self, tx: &Transaction, at: Coordinates, size: u64) -> Result<Tile, Error> {
         let bytes = tx.get_raw(&self.key(at)).await?.unwrap_or_default();
         let (hashes, rest): (&[Hash], _) = bytes.as_chunks();
-        let hashes = hashes.get(..at.width(size)).filter(|_| rest.is_empty());
+        let hashes = if rest.is_empty() { hashes.get(..at.width(size)) } else { None };
         let hashes = hashes.ok_or_else(|| {
             Error::Damaged(format!("tile {} of level {} is missing or cut", at.index, at.level))
         })?;

@@ -16,7 +16,7 @@ pub(crate) struct Sealed {
 }
 
 impl Sealed {
-    /// Believes the checkpoint of the log with this origin.
+    /// Verifies the checkpoint of the log with this origin.
     pub(crate) async fn open(
         tx: &Transaction,
         tree: Tree,

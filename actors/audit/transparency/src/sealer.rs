@@ -55,7 +55,7 @@ impl Default for Options {
     }
 }
 
-/// Seals the logs of the tenants whose home this node is.
+/// Seals the logs of the tenants that this node owns.
 pub struct Sealer {
     store: Store,
     recorder: Recorder,
@@ -176,7 +176,9 @@ impl Follower for Sealer {
                 timer.observe_duration();
                 self.metrics.leaves.inc_by(sealed.leaves);
                 self.metrics.checkpoints.inc();
-                if let Some(last) = sealed.last.filter(|_| self.options.packs) {
+                if self.options.packs
+                    && let Some(last) = sealed.last
+                {
                     self.pack(tenant, fence, last).await;
                 }
                 Ok(sealed.next)
@@ -202,7 +204,7 @@ struct Step {
 
 impl Step {
     /// INVARIANT: never two different checkpoints of one size. The state's row is read and replaced in one serializable transaction, and
-    /// a checkpoint is only signed together with it; the fence keeps the steps of a home that is over from being made in vain.
+    /// a checkpoint is only signed together with it; the fence keeps the steps of a former owner node from being made in vain.
     async fn seal(&self, tx: &Transaction) -> Result<Sealed, Error> {
         self.fence.check(tx).await?;
         let state = State::newest(tx, self.tenant).await?;
@@ -255,13 +257,13 @@ impl Step {
         checkpoints::keep(tx, self.tenant, &kept)?;
         platform::announce(tx, self.tenant, &head).await?;
         let (last, _) = found.last().expect("there is a first");
-        let state = State::new(log_id, (head.size, *last), self.now, behind, kept.note, chained);
+        let state = State::new(log_id, head.size, *last, self.now, behind, kept.note, chained);
         tx.put(self.tenant, &log_epoch, &state).await?;
         let next = if behind { Advance::More } else { Advance::AtEnd };
         Ok(Sealed { leaves: found.len() as u64, last: Some(*last), next })
     }
 
-    /// Tells whether the checkpoint of this step stands for that one as well.
+    /// Returns whether the checkpoint of this step stands for that one as well.
     fn replaces(&self, state: &State) -> bool {
         let each = i64::try_from(self.options.keep_each.as_millis()).unwrap_or(i64::MAX);
         each > 0 && state.sealed_at.0.div_euclid(each) == self.now.0.div_euclid(each)

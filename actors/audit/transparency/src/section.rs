@@ -106,6 +106,6 @@ async fn place_of(tx: &Transaction, tenant: TenantId, log_epoch: u32, leaf: u64)
     let first = rows::bundle(tx, tenant, log_epoch, leaf / BUNDLE).await?;
     let count = usize::try_from(leaf % BUNDLE).expect("below 256") + 1;
     let mut found = events::from(tx, tenant, first, count).await?;
-    let last = found.pop().filter(|_| found.len() + 1 == count);
+    let last = if found.len() == count { found.pop() } else { None };
     last.map(|(place, _)| place).ok_or_else(|| Error::Damaged(format!("the event of leaf {leaf} is missing")))
 }

@@ -16,7 +16,7 @@ use crate::{Anchor, Metrics, reporter::Reporter};
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
 /// How long the log may grow without a newer checkpoint with its quorum before the newest is anchored with what cosignatures there are.
-const PATIENCE: Duration = Duration::from_secs(10);
+const QUORUM_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The last checkpoint that was anchored.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,7 +46,7 @@ pub struct Anchors {
     pub(crate) secrets: Secrets,
     pub(crate) store: Store,
     pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) teller: Reporter,
+    pub(crate) reporter: Reporter,
     pub(crate) metrics: Metrics,
     /// What failed last: it is on record once.
     pub(crate) failing: Option<String>,
@@ -81,7 +81,7 @@ impl Anchors {
             status.quorate.as_ref().and_then(|note| Some((aesp_merkle::Checkpoint::glance(note)?, note)));
         let (head, note) = match quorate.filter(|(head, _)| head.size > before) {
             Some(found) if quorum => found,
-            _ if quorum && now.since(status.quorate_since) < PATIENCE => return,
+            _ if quorum && now.since(status.quorate_since) < QUORUM_TIMEOUT => return,
             _ => (status.head.clone(), &status.note),
         };
         let object =
@@ -92,7 +92,7 @@ impl Anchors {
                 self.metrics.anchor_failures.inc();
                 if self.failing.as_ref() != Some(&why) {
                     warn!(why, "failed to anchor a checkpoint; will retry");
-                    self.teller.alert(actions::LOG_ANCHOR_FAILED, "platform-log", &why, &[]).await;
+                    self.reporter.alert(actions::LOG_ANCHOR_FAILED, "platform-log", &why, &[]).await;
                     self.failing = Some(why);
                 }
                 return;
@@ -104,7 +104,7 @@ impl Anchors {
             ("checkpoint", note.clone()),
             ("object", object.clone()),
         ];
-        if !self.teller.well(actions::LOG_ANCHORED, "platform-log", &fields).await {
+        if !self.reporter.well(actions::LOG_ANCHORED, "platform-log", &fields).await {
             return;
         }
         if self.failing.take().is_some() {
@@ -126,7 +126,7 @@ impl Anchors {
         }
     }
 
-    /// Tells whether enough time has passed, and whether more is new than the record of the last anchor itself.
+    /// Returns whether enough time has passed, and whether more is new than the record of the last anchor itself.
     fn due(&self, last: &AnchorRow, status: &Status, now: Timestamp) -> bool {
         let waited = now < last.at || now.since(last.at) >= self.config.every();
         waited && status.head.size > last.size && status.weight > last.weight + 1

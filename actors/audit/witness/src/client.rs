@@ -23,7 +23,7 @@ pub(crate) enum Answer {
     Saw(u64),
     /// It saw another root of the size, or says no more than that something is in conflict.
     Conflict,
-    /// It believes the proof not.
+    /// It rejects the proof.
     Inconsistent,
     /// It does not know the log, or not its key.
     Unknown(&'static str),

@@ -95,7 +95,7 @@ impl Metrics {
         Ok(metrics)
     }
 
-    /// Shows nothing of the log where it is not at home.
+    /// Shows nothing of the log on a node that does not own it.
     pub(crate) fn step_down(&self) {
         self.size.set(0);
         self.quorum.set(0);

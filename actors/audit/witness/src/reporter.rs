@@ -18,7 +18,7 @@ const CRITICAL: f64 = 1.0;
 impl Reporter {
     /// Something went as it should.
     pub(crate) async fn well(&self, action: Action, resource: &str, fields: &[(&str, String)]) -> bool {
-        self.tell((EventType::SystemEvent, Outcome::Success, 0.0), action, (resource, ""), fields).await
+        self.record(EventType::SystemEvent, Outcome::Success, 0.0, action, resource, "", fields).await
     }
 
     /// Something failed, or was refused.
@@ -29,7 +29,7 @@ impl Reporter {
         reason: &str,
         fields: &[(&str, String)],
     ) -> bool {
-        self.tell((EventType::SecurityAlert, Outcome::Failure, 0.0), action, (resource, reason), fields).await
+        self.record(EventType::SecurityAlert, Outcome::Failure, 0.0, action, resource, reason, fields).await
     }
 
     /// The log was rewritten, or a witness is wrong.
@@ -40,16 +40,19 @@ impl Reporter {
         reason: &str,
         fields: &[(&str, String)],
     ) -> bool {
-        self.tell((EventType::SecurityAlert, Outcome::Failure, CRITICAL), action, (resource, reason), fields)
+        self.record(EventType::SecurityAlert, Outcome::Failure, CRITICAL, action, resource, reason, fields)
             .await
     }
 
-    /// Tells whether it is on record.
-    async fn tell(
+    /// Appends the event to the platform's audit log; returns whether it was recorded.
+    async fn record(
         &self,
-        (kind, outcome, risk): (EventType, Outcome, f64),
+        kind: EventType,
+        outcome: Outcome,
+        risk: f64,
         action: Action,
-        (resource, reason): (&str, &str),
+        resource: &str,
+        reason: &str,
         fields: &[(&str, String)],
     ) -> bool {
         let mut event = Event::new(&self.entropy, TenantId::PLATFORM, kind, action, outcome);
@@ -58,10 +61,10 @@ impl Reporter {
         event.details.risk_score = risk;
         event.details.fields =
             fields.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect();
-        let told = self.recorder.append(vec![event]).await;
-        if let Err(error) = &told {
+        let appended = self.recorder.append(vec![event]).await;
+        if let Err(error) = &appended {
             warn!(%error, %action, "failed to record an event about the platform log");
         }
-        told.is_ok()
+        appended.is_ok()
     }
 }

@@ -94,11 +94,11 @@ impl WitnessServer {
         if known.values().any(|known| seen(known).is_none()) {
             return Err(bad("a root hash is malformed".into()));
         }
-        let notary =
+        let server =
             Self { cosigner, pair, logs, path: path.to_owned(), known: Mutex::new(known), _lock: lock };
         // A memory that can't be written is found out now, and not with the first checkpoint.
-        notary.write(&notary.known.lock().unwrap_or_else(PoisonError::into_inner))?;
-        Ok(notary)
+        server.write(&server.known.lock().unwrap_or_else(PoisonError::into_inner))?;
+        Ok(server)
     }
 
     /// Returns what it remembers, by the origins.
@@ -225,7 +225,7 @@ mod tests {
         pair(seed).public_key().as_ref().try_into().unwrap()
     }
 
-    fn notary(path: &Path) -> Result<WitnessServer, WitnessServerError> {
+    fn open_server(path: &Path) -> Result<WitnessServer, WitnessServerError> {
         let cosigner = Cosigner::new("witness", public(1)).unwrap();
         WitnessServer::open(cosigner, pair(1), vec![Verifier::new(ORIGIN, public(2)).unwrap()], path)
     }
@@ -239,21 +239,24 @@ mod tests {
     fn each_answer_is_the_one_of_the_specification_and_the_memory_outlives_the_process() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("memory.json");
-        let witness = notary(&path).unwrap();
-        assert!(notary(&path).is_err(), "two have one memory");
+        let witness = open_server(&path).unwrap();
+        assert!(open_server(&path).is_err(), "two have one memory");
         assert_eq!(witness.add(b"hello", 5).status, 400);
         assert_eq!(witness.add(&ask(0, 7, 7, 2, "other"), 5).status, 404);
         assert_eq!(witness.add(&ask(0, 7, 7, 3, ORIGIN), 5).status, 403);
-        let told = witness.add(&ask(3, 7, 7, 2, ORIGIN), 5);
-        assert_eq!((told.status, told.content_type, told.body.as_str()), (409, "text/x.tlog.size", "0\n"));
-        let told = witness.add(&ask(0, 7, 7, 2, ORIGIN), 5);
-        assert_eq!(told.status, 200);
+        let response = witness.add(&ask(3, 7, 7, 2, ORIGIN), 5);
+        assert_eq!(
+            (response.status, response.content_type, response.body.as_str()),
+            (409, "text/x.tlog.size", "0\n")
+        );
+        let response = witness.add(&ask(0, 7, 7, 2, ORIGIN), 5);
+        assert_eq!(response.status, 200);
         let head = Checkpoint { origin: ORIGIN.into(), size: 7, root: [7; 32] };
         let key = Cosigner::new("witness", public(1)).unwrap();
-        assert_eq!(key.check(&head.text(), &told.body).unwrap().time, 5);
+        assert_eq!(key.check(&head.text(), &response.body).unwrap().time, 5);
         drop(witness);
 
-        let witness = notary(&path).unwrap();
+        let witness = open_server(&path).unwrap();
         assert_eq!(witness.known()[ORIGIN].size, 7);
         assert_eq!(witness.add(&ask(7, 7, 7, 2, ORIGIN), 6).status, 200, "the same again");
         assert_eq!(witness.add(&ask(7, 7, 8, 2, ORIGIN), 6).status, 409, "another root of the size");
@@ -263,19 +266,19 @@ mod tests {
         assert_eq!(witness.add(&ask(7, 5, 5, 2, ORIGIN), 6).status, 400, "backwards by its own word");
         drop(witness);
         fs::write(&path, "{}x").unwrap();
-        assert!(notary(&path).is_err(), "a damaged memory is no empty one");
+        assert!(open_server(&path).is_err(), "a damaged memory is no empty one");
     }
 
     #[test]
     fn what_was_cosigned_is_shown_to_whoever_monitors_the_log() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("memory.json");
-        let witness = notary(&path).unwrap();
+        let witness = open_server(&path).unwrap();
         let hash = HEXLOWER.encode(&sha256(&[ORIGIN.as_bytes()]));
         assert_eq!(witness.checkpoint(&hash), None);
         assert_eq!(witness.add(&ask(0, 7, 7, 2, ORIGIN), 5).status, 200);
         drop(witness);
-        let note = notary(&path).unwrap().checkpoint(&hash).unwrap();
+        let note = open_server(&path).unwrap().checkpoint(&hash).unwrap();
         assert_eq!(Checkpoint::open(&note, public(2)).unwrap().size, 7);
         assert_eq!(Cosigner::new("witness", public(1)).unwrap().open(&note).unwrap().time, 5);
     }
@@ -301,25 +304,25 @@ mod tests {
     #[test]
     fn lines_that_a_log_adds_to_its_checkpoints_are_cosigned_with_them() {
         let folder = tempfile::tempdir().unwrap();
-        let witness = notary(&folder.path().join("memory.json")).unwrap();
+        let witness = open_server(&folder.path().join("memory.json")).unwrap();
         let head = Checkpoint { origin: ORIGIN.into(), size: 7, root: [7; 32] };
         let text = format!("{}more\n", head.text());
         let id = Verifier::new(ORIGIN, public(2)).unwrap().id();
         let signature = [&id[..], pair(2).sign(text.as_bytes()).as_ref()].concat();
         let note = format!("{text}\n\u{2014} {ORIGIN} {}\n", BASE64.encode(&signature));
         let asked = AddCheckpoint { old: 0, proof: Vec::new(), note }.text();
-        let told = witness.add(asked.as_bytes(), 5);
-        assert_eq!(told.status, 200);
+        let response = witness.add(asked.as_bytes(), 5);
+        assert_eq!(response.status, 200);
         let key = Cosigner::new("witness", public(1)).unwrap();
-        assert_eq!(key.check(&text, &told.body).unwrap().time, 5);
-        assert!(key.check(&head.text(), &told.body).is_err());
+        assert_eq!(key.check(&text, &response.body).unwrap().time, 5);
+        assert!(key.check(&head.text(), &response.body).is_err());
     }
 
     #[test]
     fn nothing_is_cosigned_that_is_not_remembered() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("memory.json");
-        let witness = notary(&path).unwrap();
+        let witness = open_server(&path).unwrap();
         // A folder where the file is to be written: also root can't.
         fs::create_dir(path.with_extension("new")).unwrap();
         assert_eq!(witness.add(&ask(0, 7, 7, 2, ORIGIN), 5).status, 500);

@@ -31,7 +31,7 @@ const TURN: Duration = Duration::from_secs(1);
 /// How long a witness may have a checkpoint before it is missed.
 const LATE: Duration = Duration::from_secs(15);
 
-/// What the duty needs.
+/// What the background job needs.
 pub struct Wiring {
     /// The store.
     pub store: Store,
@@ -59,7 +59,7 @@ struct Inner {
     configs: Vec<Config>,
     quorum: usize,
     anchor: Option<Anchor>,
-    /// Whether too few witnesses cosign, as far as this node, while it is the home, has told.
+    /// Whether too few witnesses cosign, as last reported by this node while it is the owner.
     missing: Mutex<bool>,
 }
 
@@ -101,7 +101,7 @@ impl Witnessing {
         Ok(read.await?)
     }
 
-    /// Forgets what a witness cosigned and what is held against it, within a transaction: it is asked anew.
+    /// Forgets what a witness cosigned and what is held against it, within a transaction: it is asked again.
     ///
     /// # Errors
     /// [`Error::Unknown`] or the store's.
@@ -129,15 +129,15 @@ impl Witnessing {
         self.0.wiring.ownership.fence(PLATFORM.as_bytes())
     }
 
-    /// Looks after the log for as long as this node is the home.
+    /// Looks after the log for as long as this node is the owner node.
     async fn lead(&self, fence: Fence) {
         let Inner { wiring, log, .. } = &*self.0;
-        let teller = Reporter { recorder: wiring.recorder.clone(), entropy: wiring.entropy.clone() };
+        let reporter = Reporter { recorder: wiring.recorder.clone(), entropy: wiring.entropy.clone() };
         let (heads, heard) = watch::channel(0);
         let standing = Statuses::default();
         let mut work = JoinSet::new();
-        for lane in self.lanes(&teller, &standing) {
-            work.spawn(lane.run(fence, heard.clone()));
+        for worker in self.workers(&reporter, &standing) {
+            work.spawn(worker.run(fence, heard.clone()));
         }
         let grower = Grower::new(
             wiring.store.clone(),
@@ -146,14 +146,14 @@ impl Witnessing {
             Options::default(),
         );
         let metrics = wiring.metrics.clone();
-        let telling = teller.clone();
-        work.spawn(async move { grow(grower, fence, heads, metrics, telling).await });
+        let grow_reporter = reporter.clone();
+        work.spawn(async move { grow(grower, fence, heads, metrics, grow_reporter).await });
         let anchors = self.0.anchor.clone().map(|config| Anchors {
             config,
             secrets: wiring.secrets.clone(),
             store: wiring.store.clone(),
             clock: Arc::clone(&wiring.clock),
-            teller: teller.clone(),
+            reporter: reporter.clone(),
             metrics: wiring.metrics.clone(),
             failing: None,
         });
@@ -172,24 +172,24 @@ impl Witnessing {
             if self.fence().ok() != Some(fence) {
                 return;
             }
-            self.count(&standing.all(), &teller).await;
+            self.count(&standing.all(), &reporter).await;
         }
     }
 
-    fn lanes(&self, teller: &Reporter, standing: &Statuses) -> Vec<Worker> {
+    fn workers(&self, reporter: &Reporter, standing: &Statuses) -> Vec<Worker> {
         let Inner { wiring, log, configs, quorum, .. } = &*self.0;
         let shared = Shared {
             store: wiring.store.clone(),
             log: log.clone(),
             clock: Arc::clone(&wiring.clock),
             entropy: wiring.entropy.clone(),
-            teller: teller.clone(),
+            reporter: reporter.clone(),
             metrics: wiring.metrics.clone(),
             cosigners: configs.iter().filter_map(Config::cosigner).collect(),
             quorum: *quorum,
             standing: standing.clone(),
         };
-        let lane = |config: &Config| match (config.cosigner(), Client::new(config)) {
+        let worker = |config: &Config| match (config.cosigner(), Client::new(config)) {
             (Some(cosigner), Ok(client)) => {
                 Some(Worker { config: config.clone(), cosigner, client, shared: shared.clone() })
             }
@@ -200,11 +200,11 @@ impl Witnessing {
                 None
             }
         };
-        configs.iter().filter_map(lane).collect()
+        configs.iter().filter_map(worker).collect()
     }
 
-    /// Shows how the witnesses stand, and tells when too few cosign, or enough again.
-    async fn count(&self, standing: &[(String, WitnessStatus)], teller: &Reporter) {
+    /// Shows how the witnesses stand, and reports when too few cosign, or enough again.
+    async fn count(&self, standing: &[(String, WitnessStatus)], reporter: &Reporter) {
         let Inner { wiring, configs, quorum, missing, .. } = &*self.0;
         let now = wiring.clock.now();
         let mut well = configs.len();
@@ -222,17 +222,17 @@ impl Witnessing {
         let lacks = quorum.saturating_sub(well);
         wiring.metrics.quorum.set(i64::try_from(lacks).unwrap_or(i64::MAX));
         let is_missing = lacks > 0;
-        let told = *missing.lock().unwrap_or_else(PoisonError::into_inner);
-        if is_missing == told {
+        let was_missing = *missing.lock().unwrap_or_else(PoisonError::into_inner);
+        if is_missing == was_missing {
             return;
         }
         let fields = [("cosigning", well.to_string()), ("quorum", quorum.to_string())];
         let on_record = if is_missing {
             let why = format!("{well} of {} witnesses cosign, {quorum} must", configs.len());
             warn!(why, "the platform log lacks its quorum of witnesses");
-            teller.alert(actions::WITNESS_QUORUM_LOST, "platform-log", &why, &fields).await
+            reporter.alert(actions::WITNESS_QUORUM_LOST, "platform-log", &why, &fields).await
         } else {
-            teller.well(actions::WITNESS_QUORUM_REGAINED, "platform-log", &fields).await
+            reporter.well(actions::WITNESS_QUORUM_REGAINED, "platform-log", &fields).await
         };
         if on_record {
             *missing.lock().unwrap_or_else(PoisonError::into_inner) = is_missing;
@@ -240,8 +240,8 @@ impl Witnessing {
     }
 }
 
-/// Appends what waits; lets the lanes know.
-async fn grow(grower: Grower, fence: Fence, heads: watch::Sender<u64>, metrics: Metrics, teller: Reporter) {
+/// Appends what waits; lets the workers know.
+async fn grow(grower: Grower, fence: Fence, heads: watch::Sender<u64>, metrics: Metrics, reporter: Reporter) {
     let mut damaged = false;
     loop {
         match grower.step(fence).await {
@@ -258,7 +258,7 @@ async fn grow(grower: Grower, fence: Fence, heads: watch::Sender<u64>, metrics: 
                 metrics.damaged.inc();
                 if !damaged {
                     error!(what, "the stored platform log is not what was signed: signing has stopped");
-                    damaged = teller.critical(actions::LOG_DAMAGED, "platform-log", &what, &[]).await;
+                    damaged = reporter.critical(actions::LOG_DAMAGED, "platform-log", &what, &[]).await;
                 }
                 sleep(TURN).await;
             }

@@ -24,21 +24,21 @@ use crate::{
     reporter::Reporter,
 };
 
-/// How often a lane looks by itself.
+/// How often a worker looks by itself.
 const LOOK: Duration = Duration::from_secs(2);
 /// How far the time of a cosignature may be from this node's.
 const CLOCKS_APART: u64 = 300;
 /// How often one round asks again from what the witness says it saw.
 const ROUNDS: usize = 3;
 
-/// What all lanes use.
+/// What all workers use.
 #[derive(Clone)]
 pub(crate) struct Shared {
     pub(crate) store: Store,
     pub(crate) log: PlatformLog,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) entropy: Entropy,
-    pub(crate) teller: Reporter,
+    pub(crate) reporter: Reporter,
     pub(crate) metrics: Metrics,
     pub(crate) cosigners: Arc<[Cosigner]>,
     pub(crate) quorum: usize,
@@ -70,7 +70,7 @@ impl Statuses {
     }
 }
 
-/// Brings one witness each new checkpoint, for as long as this node is the platform's home.
+/// Brings one witness each new checkpoint, for as long as this node is the platform's owner node.
 pub(crate) struct Worker {
     pub(crate) config: Config,
     pub(crate) cosigner: Cosigner,
@@ -110,7 +110,7 @@ fn other_root(size: u64) -> Verdict {
 }
 
 impl Worker {
-    /// Goes on until it is dropped, or another node is the home.
+    /// Goes on until it is dropped, or another node is the owner node.
     pub(crate) async fn run(self, fence: Fence, mut heads: watch::Receiver<u64>) {
         let mut backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(60));
         loop {
@@ -161,7 +161,7 @@ impl Worker {
         }
         let asked_at = self.shared.clock.now();
         let verdict = self.ask(&row, &status).await;
-        self.settle(fence, row, (&status, asked_at), verdict).await
+        self.settle(fence, row, &status, asked_at, verdict).await
     }
 
     /// Asks the witness until it is clear what it says.
@@ -200,7 +200,7 @@ impl Worker {
         let asked = AddCheckpoint { old, proof, note: status.note.clone() };
         match self.client.add(&asked).await {
             Err(trouble) => Verdict::Trouble(trouble),
-            Ok(Answer::Cosigned(lines)) => self.believe(&lines, status),
+            Ok(Answer::Cosigned(lines)) => self.check_cosignature(&lines, status),
             Ok(Answer::Unknown(why)) => Verdict::Trouble(Trouble::new("unknown", why)),
             Ok(Answer::Saw(size)) if size < cosigned => Verdict::Contradiction(format!(
                 "it cosigned {cosigned} leaves and says that it saw {size}: it forgets what it saw"
@@ -218,7 +218,7 @@ impl Worker {
         }
     }
 
-    /// The witness saw more than the log had when it was asked: another home may have been faster, or the log was longer once.
+    /// The witness saw more than the log had when it was asked: another owner node may have been faster, or the log was longer once.
     async fn beyond(&self, size: u64) -> Verdict {
         match self.shared.log.status().await {
             Ok(now) if now.head.size >= size => {
@@ -233,7 +233,7 @@ impl Worker {
     }
 
     /// Checks a cosignature.
-    fn believe(&self, lines: &str, status: &Status) -> Verdict {
+    fn check_cosignature(&self, lines: &str, status: &Status) -> Verdict {
         match self.cosigner.check(&status.head.text(), lines) {
             Ok(cosigned) => {
                 let now = u64::try_from(self.shared.clock.now().0.div_euclid(1_000)).unwrap_or_default();
@@ -259,7 +259,8 @@ impl Worker {
         &self,
         fence: Fence,
         row: WitnessRow,
-        (status, asked_at): (&Status, Timestamp),
+        status: &Status,
+        asked_at: Timestamp,
         verdict: Verdict,
     ) -> Attempt {
         let name = row.name.clone();
@@ -301,7 +302,11 @@ impl Worker {
                     witness = name,
                     why, "a witness remembers another history of the platform log: it is sent nothing more"
                 );
-                if !self.shared.teller.critical(actions::WITNESS_CONTRADICTED, &resource, &why, &about).await
+                if !self
+                    .shared
+                    .reporter
+                    .critical(actions::WITNESS_CONTRADICTED, &resource, &why, &about)
+                    .await
                 {
                     return Attempt::Failed;
                 }
@@ -313,7 +318,7 @@ impl Worker {
                 let new = row.cause != reason;
                 if new {
                     warn!(witness = name, reason, why, "rejected an untrusted cosignature");
-                    self.shared.teller.alert(actions::WITNESS_REFUSED, &resource, &why, &about).await;
+                    self.shared.reporter.alert(actions::WITNESS_REFUSED, &resource, &why, &about).await;
                 }
                 let refused = row.refused + 1;
                 self.failing(fence, WitnessRow { refused, ..row }, reason, why).await

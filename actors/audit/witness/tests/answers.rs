@@ -1,4 +1,4 @@
-//! What a home makes of witnesses' answers. The right ones come from a real [`WitnessServer`]; the wrong ones from a stub that turns its answers
+//! What an owner node makes of witnesses' answers. The right ones come from a real [`WitnessServer`]; the wrong ones from a stub that turns its answers
 //! into others, which no honest program gives.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking, also outside of its function")]
@@ -33,7 +33,7 @@ const DEADLINE: Duration = Duration::from_secs(60);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Lie {
     None,
-    Away,
+    Unavailable,
     Form,
     OtherKey,
     Signature,
@@ -46,7 +46,7 @@ enum Lie {
 
 struct Stub {
     lie: Mutex<Lie>,
-    notary: Mutex<Option<WitnessServer>>,
+    witness_server: Mutex<Option<WitnessServer>>,
     asked: Mutex<Vec<u64>>,
 }
 
@@ -69,11 +69,11 @@ async fn add(State(stub): State<Arc<Stub>>, body: Bytes) -> axum::response::Resp
     let lie = *stub.lie.lock().unwrap();
     match lie {
         Lie::None => {
-            let reply = stub.notary.lock().unwrap().as_ref().unwrap().add(&body, now);
+            let reply = stub.witness_server.lock().unwrap().as_ref().unwrap().add(&body, now);
             let status = StatusCode::from_u16(reply.status).unwrap();
             (status, [("content-type", reply.content_type)], reply.body).into_response()
         }
-        Lie::Away => StatusCode::SERVICE_UNAVAILABLE.into_response(),
+        Lie::Unavailable => StatusCode::SERVICE_UNAVAILABLE.into_response(),
         Lie::Form => "hello".into_response(),
         Lie::OtherKey => cosigner(8).cosign(&head.text(), now, &pair(8)).into_response(),
         Lie::Signature => cosigner(7).cosign(&head.text(), now, &pair(8)).into_response(),
@@ -96,7 +96,7 @@ struct World {
     stub: Arc<Stub>,
     closing: CancellationToken,
     folder: tempfile::TempDir,
-    _duty: aesp_audit::Writers,
+    _writers: aesp_audit::Writers,
 }
 
 impl World {
@@ -106,7 +106,7 @@ impl World {
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         let options = aesp_audit::Options::default();
         let started = Recorder::start(store.clone(), Arc::clone(&clock), entropy.clone(), options).await;
-        let (recorder, duty) = started.unwrap();
+        let (recorder, writers) = started.unwrap();
         let claim = store.run(move |tx| Box::pin(async move { tx.claim_shards(1).await })).await.unwrap();
         let ownership = Ownership::all(Incarnation(1), &claim);
         let registry = prometheus::Registry::new();
@@ -119,8 +119,11 @@ impl World {
             aesp_transparency::Options { pace: Duration::ZERO, ..aesp_transparency::Options::default() },
         );
         let sealer = sealer.await.unwrap();
-        let stub =
-            Arc::new(Stub { lie: Mutex::new(Lie::Away), notary: Mutex::new(None), asked: Mutex::default() });
+        let stub = Arc::new(Stub {
+            lie: Mutex::new(Lie::Unavailable),
+            witness_server: Mutex::new(None),
+            asked: Mutex::default(),
+        });
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
         let routes = Router::new().route("/add-checkpoint", post(add)).with_state(Arc::clone(&stub));
@@ -162,7 +165,7 @@ impl World {
             stub,
             closing,
             folder,
-            _duty: duty,
+            _writers: writers,
         };
         world.grow().await;
         let log =
@@ -170,8 +173,8 @@ impl World {
         let keys = world.store.run(|tx| Box::pin(LogKeys::all(tx))).await.unwrap();
         let log = Verifier::new(log.head.origin, keys[0].public.0).unwrap();
         let memory = world.folder.path().join("memory.json");
-        let notary = WitnessServer::open(cosigner(7), pair(7), vec![log], &memory).unwrap();
-        *world.stub.notary.lock().unwrap() = Some(notary);
+        let witness_server = WitnessServer::open(cosigner(7), pair(7), vec![log], &memory).unwrap();
+        *world.stub.witness_server.lock().unwrap() = Some(witness_server);
         world
     }
 
@@ -246,12 +249,12 @@ async fn forged_cosignatures_are_refused_named_counted_and_on_record() {
         let row = world.row_when("the lie is seen", |row| row.cause == reason).await;
         assert!(row.size == 0 && row.contradiction.is_none() && row.refused > 0, "{lie:?}: {row:?}");
         assert!(world.counted("aesp_witness_refused_total", reason) >= 1.0, "{lie:?}");
-        let told = world.events("witness.refused").await;
-        assert_eq!((told.len(), told[0].resource.as_str()), (1, "witness:w"), "{lie:?}");
+        let recorded = world.events("witness.refused").await;
+        assert_eq!((recorded.len(), recorded[0].resource.as_str()), (1, "witness:w"), "{lie:?}");
         let status = world.witnessing.log().status().await.unwrap();
         assert!(status.quorate.is_none(), "{lie:?} counts as a cosignature");
         assert!(cosigner(7).open(&status.note).is_err(), "{lie:?} is in the published checkpoint");
-        // The truth afterwards is believed.
+        // A correct answer afterwards is accepted.
         world.says(Lie::None);
         world.row_when("it cosigns", |row| row.size > 0 && row.cause.is_empty()).await;
         let status = world.witnessing.log().status().await.unwrap();
@@ -270,9 +273,13 @@ async fn another_history_is_critical_and_nothing_is_sent_until_a_reset() {
         world.grow().await;
         let row = world.row_when("it contradicts", |row| row.contradiction.is_some()).await;
         assert_eq!(row.size, before.size.max(row.size), "{lie:?}");
-        let told = world.events("witness.contradicted").await;
-        assert_eq!(told.len(), 1, "{lie:?}");
-        assert!(told[0].risk_score >= 0.9 && told[0].resource == "witness:w", "{lie:?}: {:?}", told[0]);
+        let recorded = world.events("witness.contradicted").await;
+        assert_eq!(recorded.len(), 1, "{lie:?}");
+        assert!(
+            recorded[0].risk_score >= 0.9 && recorded[0].resource == "witness:w",
+            "{lie:?}: {:?}",
+            recorded[0]
+        );
         // The log grows on, and the witness hears nothing of it.
         let asked = world.stub.asked.lock().unwrap().len();
         world.says(Lie::None);
@@ -286,8 +293,8 @@ async fn another_history_is_critical_and_nothing_is_sent_until_a_reset() {
             .await;
         world
             .until("the quorum is missed on record", async || {
-                let told = world.events("witness.quorum_lost").await;
-                if told.is_empty() { Err("not yet") } else { Ok(()) }
+                let recorded = world.events("witness.quorum_lost").await;
+                if recorded.is_empty() { Err("not yet") } else { Ok(()) }
             })
             .await;
         assert_eq!(world.stub.asked.lock().unwrap().len(), asked, "{lie:?}: it is asked all the same");
@@ -304,8 +311,8 @@ async fn another_history_is_critical_and_nothing_is_sent_until_a_reset() {
         world.row_when("it cosigns again", |row| row.size > before.size).await;
         world
             .until("the quorum is back on record", async || {
-                let told = world.events("witness.quorum_regained").await;
-                if told.is_empty() { Err("not yet") } else { Ok(()) }
+                let recorded = world.events("witness.quorum_regained").await;
+                if recorded.is_empty() { Err("not yet") } else { Ok(()) }
             })
             .await;
     }
@@ -324,8 +331,8 @@ async fn anchors_carry_the_cosignature_and_stop_when_the_log_does() {
     let path = world.folder.path().join("anchors").join(&row.object);
     let note = std::fs::read_to_string(path).unwrap();
     assert!(cosigner(7).open(&note).is_ok(), "{note}");
-    let told = world.events("log.anchored").await;
-    assert_eq!(told[0].metadata["checkpoint"], note);
+    let recorded = world.events("log.anchored").await;
+    assert_eq!(recorded[0].metadata["checkpoint"], note);
     // The record of the anchor makes the log longer, which is not anchored for its own sake.
     let anchored = world.counted("aesp_anchors_total", "");
     let size = world.witnessing.log().status().await.unwrap().head.size;

@@ -31,7 +31,7 @@ impl Answer {
     /// Returns the body of a success.
     ///
     /// # Errors
-    /// What any other status means. That a content was refused is told apart from that this Host was.
+    /// What any other status means. A refusal of the content is distinguished from a refusal of this Host.
     pub fn success(self) -> Result<Vec<u8>, Failure> {
         let status = self.status;
         if status.is_success() {

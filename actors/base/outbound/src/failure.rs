@@ -85,7 +85,7 @@ impl std::error::Error for Failure {}
 /// Bytes of others' own words that are kept.
 const WORDS_BYTES: usize = 512;
 
-/// Makes a stranger's text fit for a log line: short, in one line, without control characters.
+/// Makes untrusted text fit for a log line: short, in one line, without control characters.
 #[must_use]
 pub fn cut(text: String) -> String {
     let clean: String = text.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_strangers_words_are_short_and_on_one_line() {
+    fn untrusted_text_is_shortened_to_one_line() {
         let failure = Failure::new(Cause::Busy, format!("a\r\nb\u{1b}[31m{}", "ä".repeat(1_000)));
         assert!(failure.why.starts_with("a  b [31mä") && failure.why.len() <= WORDS_BYTES + 3);
         assert!(!failure.why.chars().any(char::is_control));

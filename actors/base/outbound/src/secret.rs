@@ -4,7 +4,7 @@ use tokio::sync::OnceCell;
 use crate::{Cause, Failure};
 
 /// The secret of one of the others, if it has one. It is read when it is first needed, and followed from then on: a place of secrets that is
-/// away holds up what needs it and not the node.
+/// unavailable holds up what needs it and not the node.
 pub struct LateSecret {
     secrets: Secrets,
     reference: Option<SecretRef>,

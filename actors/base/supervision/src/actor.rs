@@ -21,7 +21,7 @@ pub(crate) struct Arguments {
     pub(crate) name: &'static str,
     pub(crate) declared: Declared,
     pub(crate) metrics: Metrics,
-    /// Where the top of the tree tells that it gave up.
+    /// Where the top of the tree reports that it gave up.
     pub(crate) root: Option<watch::Sender<Option<Escalation>>>,
 }
 

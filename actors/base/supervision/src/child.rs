@@ -9,7 +9,7 @@ use crate::{Address, Metrics, Restart, address::Slot, error::Panicked, guarded::
 pub(crate) trait Child: Send + Sync {
     fn kind(&self) -> &'static str;
     fn restart(&self) -> Restart;
-    /// Runs one incarnation under `supervisor` to its end, publishing it once it has started; tells why it ended.
+    /// Runs one incarnation under `supervisor` to its end, publishing it once it has started; returns why it ended.
     fn run(
         &self,
         supervisor: ActorCell,

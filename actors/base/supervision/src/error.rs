@@ -34,7 +34,7 @@ impl From<Error> for aesp_proto::Error {
     }
 }
 
-/// What an actor returns from `pre_start` or `handle` when something outside, usually the store, is away. The supervisor
+/// What an actor returns from `pre_start` or `handle` when something outside, usually the store, is unavailable. The supervisor
 /// parks the actor with back-off and does not count a crash.
 #[derive(Debug, thiserror::Error)]
 #[error("a dependency of the actor is unavailable")]

@@ -11,7 +11,7 @@ use tracing::error;
 
 use crate::{Metrics, error::Panicked};
 
-/// An actor whose panics are caught, counted and turned into an error that tells them from other failures.
+/// An actor whose panics are caught, counted and turned into an error that distinguishes them from other failures.
 pub(crate) struct Guarded<A> {
     actor: A,
     kind: &'static str,

@@ -18,7 +18,7 @@ impl Default for Mailbox {
 }
 
 /// Where an actor puts its answer. Travels in the message and holds the request's place in the mailbox, so that a caller who
-/// went away doesn't make room for another while the actor still has the request before it.
+/// was cancelled doesn't make room for another while the actor still has the request before it.
 #[derive(Debug)]
 pub struct Reply<T> {
     sender: oneshot::Sender<T>,
@@ -37,7 +37,7 @@ impl<T> Reply<T> {
         let _ = self.sender.send(answer);
     }
 
-    /// Tells whether the caller stopped waiting, so that work can be spared.
+    /// Returns whether the caller stopped waiting, so that work can be spared.
     #[must_use]
     pub fn is_abandoned(&self) -> bool {
         self.sender.is_closed()

@@ -13,7 +13,7 @@ pub struct Restart {
 pub(crate) const RESTART_PAUSE: Duration = Duration::from_millis(10);
 /// The longest pause before a restart.
 pub(crate) const RESTART_PAUSE_MAX: Duration = Duration::from_secs(1);
-/// The first pause of a parked child; it doubles while what it needs stays away.
+/// The first pause of a parked child; it doubles while what it needs stays unavailable.
 pub(crate) const PARK_PAUSE: Duration = Duration::from_millis(100);
 /// The longest pause of a parked child.
 pub(crate) const PARK_PAUSE_MAX: Duration = Duration::from_secs(5);

@@ -19,7 +19,7 @@ pub(crate) enum Verdict {
 pub(crate) enum End {
     /// It failed, panicked or stopped by itself.
     Crashed,
-    /// What it depends on is away.
+    /// What it depends on is unavailable.
     Unavailable,
 }
 

@@ -23,7 +23,7 @@ pub struct Escalation {
     pub cause: String,
 }
 
-/// What a supervisor was told to keep alive. Shared and not in the actor, because it outlives the supervisor's restarts.
+/// What a supervisor was asked to keep alive. Shared and not in the actor, because it outlives the supervisor's restarts.
 #[derive(Clone, Default)]
 pub(crate) struct Declared(Arc<Mutex<Vec<Arc<dyn Child>>>>);
 

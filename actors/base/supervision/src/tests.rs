@@ -13,7 +13,7 @@ use crate::{Error, Handle, Mailbox, Metrics, Reply, Restart, Supervisor, Unavail
 
 const RESTART: Restart = Restart { intensity: 3, within: Duration::from_secs(10) };
 
-/// Counts its incarnations; does as it is told.
+/// Counts its incarnations; follows its messages.
 struct Child;
 
 enum Message {
@@ -26,7 +26,7 @@ enum Message {
 #[derive(Clone, Default)]
 struct World {
     starts: Arc<AtomicU32>,
-    /// How many starts find the store away.
+    /// How many starts find the store unavailable.
     outage: Arc<AtomicU32>,
 }
 
@@ -36,8 +36,9 @@ impl Actor for Child {
     type Arguments = World;
 
     async fn pre_start(&self, _: ActorRef<Message>, world: World) -> Result<Self::State, ActorProcessingErr> {
-        let away = world.outage.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
-        if away.is_ok() {
+        let in_outage =
+            world.outage.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
+        if in_outage.is_ok() {
             return Err(Unavailable::because("the store is away"));
         }
         Ok((world.starts.fetch_add(1, Ordering::SeqCst) + 1, Vec::new()))
@@ -79,7 +80,7 @@ async fn a_handle_finds_the_next_incarnation_and_the_panic_is_counted() {
     let handle = child(&supervisor, World::default()).await;
     assert_eq!(incarnation(&handle).await, 1);
     handle.tell(Message::Panic).unwrap();
-    // Either it is told that the old one went away, or the next one answers; never the old one.
+    // Either the call reports that the old one is gone, or the next one answers; never the old one.
     let next = loop {
         match handle.ask(Message::Incarnation).await {
             Ok(next) => break next,

@@ -34,7 +34,7 @@ pub enum Status {
 pub struct ListedAlert {
     /// The alert.
     pub alert: Alert,
-    /// Until when nobody is told of it.
+    /// Until when nobody is notified of it.
     pub silenced_until: Option<Timestamp>,
 }
 
@@ -43,7 +43,7 @@ pub struct ListedAlert {
 pub struct PendingAlert {
     /// Of which rule.
     pub rule: String,
-    /// What tells its group from others.
+    /// The labels that identify its group.
     pub labels: BTreeMap<String, String>,
     /// Since when.
     pub since: Timestamp,
@@ -63,7 +63,8 @@ pub async fn list_alerts(
 ) -> Result<(Vec<ListedAlert>, Option<AlertId>), Error> {
     let silences = list_silences(tx, tenant, Some(now)).await?;
     let listed = |alert: Alert| {
-        let silenced_until = silenced_until(&silences, &alert.labels, now).filter(|_| alert.is_firing());
+        let silenced_until =
+            if alert.is_firing() { silenced_until(&silences, &alert.labels, now) } else { None };
         ListedAlert { alert, silenced_until }
     };
     if status == Status::Firing {
@@ -77,7 +78,7 @@ pub async fn list_alerts(
             .filter(|id| before.is_none_or(|before| *id < before))
             .collect();
         ids.sort_unstable_by(|a, b| b.cmp(a));
-        let next = ids.get(limit.saturating_sub(1)).copied().filter(|_| ids.len() > limit);
+        let next = if ids.len() > limit { ids.get(limit.saturating_sub(1)).copied() } else { None };
         let mut out = Vec::new();
         for id in ids.into_iter().take(limit) {
             let alert = tx.get::<Alert>(tenant, &id).await?;
@@ -100,7 +101,9 @@ pub async fn list_pending(tx: &Transaction, tenant: TenantId) -> Result<Vec<Pend
     let mut out = Vec::new();
     for row in tx.scan_all::<GroupRow>(tenant, Vec::new()).await? {
         let rule = rules.all().find(|rule| rule.name == row.rule && rule.fingerprint == row.fingerprint);
-        if let (Some(rule), Phase::Pending { since }) = (rule, row.group.phase) {
+        if let Some(rule) = rule
+            && let Phase::Pending { since } = row.group.phase
+        {
             out.push(PendingAlert { rule: row.rule, labels: labels(tenant, rule, &row.group), since });
         }
     }

@@ -10,7 +10,7 @@ use crate::{
     Alert, Alerts, Document, Error, Failed, Happening, RuleForm,
     config::Receiver,
     group::BY_HAND,
-    note::Tell,
+    note::Update,
     rules::Rules,
     table::{self, Play},
     transport::Message,
@@ -55,7 +55,7 @@ impl Alerts {
     pub async fn check(&self, tenant: TenantId, text: String) -> Result<Applied, Error> {
         let (rules, document) = compile(tenant, &text)?;
         for receiver in rules.receivers() {
-            if let Some(why) = self.inner.homes.book.refuses(tenant, receiver) {
+            if let Some(why) = self.inner.owned.book.refuses(tenant, receiver) {
                 return Err(Error::Rules(format!("receiver `{receiver}`: {why}")));
             }
         }
@@ -93,7 +93,7 @@ impl Alerts {
         let mut play = Play::new(tenant, rules, from);
         let mut run = DryRun::default();
         let mut at = ReadFrom::About(from);
-        let spans = self.inner.homes.store.run(move |tx| {
+        let spans = self.inner.owned.store.run(move |tx| {
             Box::pin(aesp_audit::timeline::spans(
                 tx,
                 tenant,
@@ -105,7 +105,7 @@ impl Alerts {
         'log: loop {
             let read = self
                 .inner
-                .homes
+                .owned
                 .store
                 .run(move |tx| Box::pin(async move { tail(tx, tenant, at, DRY_READ, 4_000_000).await }));
             let part = read.await?;
@@ -139,23 +139,23 @@ impl Alerts {
         Ok(run)
     }
 
-    /// Returns the receivers that the tenant's rules may name, and whether each is told by default.
+    /// Returns the receivers that the tenant's rules may name, and whether each is notified by default.
     #[must_use]
     pub fn receivers(&self, tenant: TenantId) -> Vec<(&Receiver, bool)> {
-        let book = &self.inner.homes.book;
+        let book = &self.inner.owned.book;
         let own = self.inner.receivers.iter().filter(|(one, _)| book.refuses(tenant, &one.name).is_none());
         own.map(|(one, _)| (one, book.default.contains(&one.name))).collect()
     }
 
-    /// Tells a receiver of a made-up alert, and that it is over, and says what came of it.
+    /// Sends a test alert and its resolution to a receiver, and returns the result.
     ///
     /// # Errors
     /// [`Error::Unknown`].
     pub async fn try_receiver(&self, name: &str, by: PrincipalId) -> Result<ReceiverTest, Error> {
         let found = self.inner.receivers.iter().find(|(one, _)| one.name == name);
         let (_, transport) = found.ok_or(Error::Unknown("alert receiver"))?;
-        let homes = &self.inner.homes;
-        let now = homes.clock.now();
+        let owned = &self.inner.owned;
+        let now = owned.clock.now();
         let rule = RuleForm {
             name: "aesp-test".into(),
             count: Some(1),
@@ -168,10 +168,10 @@ impl Alerts {
         };
         let rule = rule.compile().map_err(Error::Rules)?;
         let group = crate::group::Group::new(Vec::new(), false, now);
-        let id = AlertId::timed(now, &homes.entropy);
-        let mut alert = Alert::new(TenantId::PLATFORM, &rule, &group, (id, now, "1"), &[]);
-        for tell in [Tell::Fired, Tell::Resolved] {
-            let alerts = vec![(alert.clone(), tell)];
+        let id = AlertId::timed(now, &owned.entropy);
+        let mut alert = Alert::new(TenantId::PLATFORM, &rule, &group, id, now, "1", &[]);
+        for update in [Update::Fired, Update::Resolved] {
+            let alerts = vec![(alert.clone(), update)];
             let message = Message { tenant: TenantId::PLATFORM, group: "test".into(), alerts };
             if let Err(failure) = transport.deliver(&message).await {
                 return Ok(ReceiverTest { trouble: Some((failure.cause, failure.why)) });
@@ -194,7 +194,7 @@ fn compile(tenant: TenantId, text: &str) -> Result<(Rules, Document), Error> {
     Ok((rules, document))
 }
 
-/// Away from the threads that serve: tests may take a second or two.
+/// Runs off the threads that serve requests: tests may take a second or two.
 async fn tests(tenant: TenantId, rules: Rules, document: Document) -> Result<Vec<Failed>, Error> {
     let run = tokio::task::spawn_blocking(move || table::run(tenant, &rules, &document.tests));
     run.await.map_err(|error| Error::Rules(format!("the tests could not be run: {error}")))

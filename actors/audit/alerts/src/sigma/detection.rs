@@ -104,7 +104,7 @@ fn item(item: &DetectionItem) -> Result<Match, String> {
             ([Modifier::Exists], SigmaValue::Bool(false)) | ([], SigmaValue::Null) => {
                 parts.push(not(found(String::new())))
             }
-            // The log does not tell an empty principal, resource or reason from none.
+            // The log does not distinguish an empty principal, resource or reason from a missing one.
             ([], SigmaValue::String(text)) if text.parts.is_empty() && !field.is_own() => {
                 parts.push(not(found(String::new())))
             }

@@ -36,9 +36,9 @@ fn moves() -> impl Strategy<Value = Vec<Move>> {
 }
 
 /// When, for which group, and whether an alert began or ended.
-type Told = Vec<(i64, String, bool)>;
+type Transitions = Vec<(i64, String, bool)>;
 
-fn play(rule: &Arc<Rule>, moves: &[Move]) -> Told {
+fn play(rule: &Arc<Rule>, moves: &[Move]) -> Transitions {
     let mut ids = |_: Timestamp| AlertId::from_bytes([1; 16]);
     let mut out = Out::new(&mut ids);
     let mut now = 1_000;
@@ -71,18 +71,18 @@ fn play(rule: &Arc<Rule>, moves: &[Move]) -> Told {
     }
     tracker.advance(Timestamp(now + 2 * WINDOW), &mut out);
     assert!(tracker.is_empty(), "groups are forgotten");
-    let told = out.turns.into_iter().map(|(group, turn)| match turn {
+    let transitions = out.turns.into_iter().map(|(group, turn)| match turn {
         Turn::Fired { at, .. } => (at.0, group.values.concat(), true),
         Turn::Resolved { at, .. } => (at.0, group.values.concat(), false),
     });
-    let mut told: Told = told.collect();
-    told.sort();
-    told
+    let mut transitions: Transitions = transitions.collect();
+    transitions.sort();
+    transitions
 }
 
 /// Asks `holds` about the events in the window, at every millisecond and after every event.
-fn model(moves: &[Move], holds: impl Fn(&[&Move]) -> bool) -> Told {
-    let mut told = Vec::new();
+fn model(moves: &[Move], holds: impl Fn(&[&Move]) -> bool) -> Transitions {
+    let mut transitions = Vec::new();
     for group in 0..2 {
         let mut now = 1_000;
         let mut log = Vec::<(i64, &Move)>::new();
@@ -91,7 +91,7 @@ fn model(moves: &[Move], holds: impl Fn(&[&Move]) -> bool) -> Told {
             let within: Vec<_> = log.iter().filter(|(at, _)| *at > t - WINDOW).map(|(_, one)| *one).collect();
             if holds(&within) != firing {
                 firing = !firing;
-                told.push((t, group.to_string(), firing));
+                transitions.push((t, group.to_string(), firing));
             }
         };
         for one in moves {
@@ -102,8 +102,8 @@ fn model(moves: &[Move], holds: impl Fn(&[&Move]) -> bool) -> Told {
         }
         (now + 1..=now + WINDOW).for_each(|t| look(&log, t));
     }
-    told.sort();
-    told
+    transitions.sort();
+    transitions
 }
 
 /// Takes events until the step has its count.

@@ -1,4 +1,4 @@
-//! The tracker against a model that keeps every event and looks at every millisecond anew.
+//! The tracker against a model that keeps every event and looks at every millisecond again.
 
 use std::collections::BTreeMap;
 
@@ -29,13 +29,13 @@ fn event(at: i64, action: &str, group: u8) -> AuditEvent {
 }
 
 /// What became of groups: when, which, and whether an alert began.
-type Told = Vec<(i64, String, bool)>;
+type Transitions = Vec<(i64, String, bool)>;
 
 /// Plays events, each so long after the one before and so late, and lets time pass to the end.
-fn play(rule: &Arc<Rule>, events: &[(i64, i64, &'static str, u8)], tail: i64) -> Told {
+fn play(rule: &Arc<Rule>, events: &[(i64, i64, &'static str, u8)], tail: i64) -> Transitions {
     let mut tracker = Tracker::new(Arc::clone(rule), Timestamp(1_000));
     let mut now = 1_000;
-    let mut told = Vec::new();
+    let mut transitions = Vec::new();
     let mut next = 0_u128;
     let mut ids = |_: Timestamp| {
         next += 1;
@@ -54,10 +54,10 @@ fn play(rule: &Arc<Rule>, events: &[(i64, i64, &'static str, u8)], tail: i64) ->
             Turn::Fired { at, .. } => (at, true),
             Turn::Resolved { at, .. } => (at, false),
         };
-        told.push((at.0, group.values.concat(), begins));
+        transitions.push((at.0, group.values.concat(), begins));
     }
-    told.sort();
-    told
+    transitions.sort();
+    transitions
 }
 
 #[derive(Default)]
@@ -100,30 +100,30 @@ impl Model {
         None
     }
 
-    fn play(&self, events: &[(i64, i64, &'static str, u8)], tail: i64) -> Told {
+    fn play(&self, events: &[(i64, i64, &'static str, u8)], tail: i64) -> Transitions {
         let mut groups = BTreeMap::<u8, Naive>::new();
         let mut now = 1_000;
-        let mut told = Vec::new();
-        let pass = |groups: &mut BTreeMap<u8, Naive>, from: i64, to: i64, told: &mut Told| {
+        let mut transitions = Vec::new();
+        let pass = |groups: &mut BTreeMap<u8, Naive>, from: i64, to: i64, transitions: &mut Transitions| {
             for t in from + 1..=to {
                 for (group, naive) in groups.iter_mut() {
-                    told.extend(self.look(naive, t).map(|begins| (t, group.to_string(), begins)));
+                    transitions.extend(self.look(naive, t).map(|begins| (t, group.to_string(), begins)));
                 }
             }
         };
         for (pause, late, action, group) in events {
-            pass(&mut groups, now, now + pause, &mut told);
+            pass(&mut groups, now, now + pause, &mut transitions);
             now += pause;
             let naive = groups.entry(*group).or_default();
             naive.all.push(now - late);
             if *action == "a.hit" {
                 naive.hits.push(now - late);
             }
-            told.extend(self.look(naive, now).map(|begins| (now, group.to_string(), begins)));
+            transitions.extend(self.look(naive, now).map(|begins| (now, group.to_string(), begins)));
         }
-        pass(&mut groups, now, now + tail, &mut told);
-        told.sort();
-        told
+        pass(&mut groups, now, now + tail, &mut transitions);
+        transitions.sort();
+        transitions
     }
 }
 
@@ -194,7 +194,7 @@ proptest! {
     }
 
     #[test]
-    fn what_is_new_is_told_once_as_long_as_it_is_remembered(
+    fn a_new_value_fires_once_while_it_is_remembered(
         seen in prop::collection::vec((0_i64..200, 0_u8..4), 1..60),
     ) {
         let rule = rule(
@@ -202,7 +202,9 @@ proptest! {
         );
         let events: Vec<_> = seen.iter().map(|(pause, group)| (*pause, 0, "a.hit", *group)).collect();
         // A group that is seen all the time is noted each 300/32 ms only.
-        let (mut last, mut now, mut expected) = (BTreeMap::<u8, i64>::new(), 1_000, Vec::new());
+        let mut last = BTreeMap::<u8, i64>::new();
+        let mut now = 1_000;
+        let mut expected = Vec::new();
         for (pause, group) in &seen {
             now += pause;
             match last.get(group).copied() {
@@ -222,7 +224,7 @@ proptest! {
         prop_assert_eq!(play(&rule, &events, 1_000), expected);
     }
 
-    /// Another home takes a tracker up from its rows, in the middle of anything.
+    /// Another owner node takes a tracker up from its rows, in the middle of anything.
     #[test]
     fn a_tracker_that_is_put_back_goes_on_as_if_nothing_had_been(events in events(), cut in 0_usize..60) {
         let rule = rule("count = 3\nwindow = \"20ms\"\nfor = \"5ms\"\nkeep_firing_for = \"7ms\"\ngroup_by = [\"source_ip\"]");
@@ -257,7 +259,7 @@ proptest! {
             }
         }
         tracker.advance(Timestamp(now + 100), &mut out);
-        let mut told: Told = out
+        let mut transitions: Transitions = out
             .turns
             .into_iter()
             .map(|(group, turn)| match turn {
@@ -265,13 +267,13 @@ proptest! {
                 Turn::Resolved { at, .. } => (at.0, group.values.concat(), false),
             })
             .collect();
-        told.sort();
-        prop_assert_eq!(told, whole);
+        transitions.sort();
+        prop_assert_eq!(transitions, whole);
     }
 }
 
 #[test]
-fn groups_beyond_the_most_are_counted_together_and_told() {
+fn groups_beyond_the_limit_are_counted_together_and_reported() {
     let rule = rule("count = 5\nwindow = \"20ms\"\ngroup_by = [\"source_ip\"]\nmax_groups = 2");
     let events: Vec<_> = (0..10).map(|group| (0, 0, "a.hit", group)).collect();
     let mut tracker = Tracker::new(rule, Timestamp(0));
@@ -286,7 +288,7 @@ fn groups_beyond_the_most_are_counted_together_and_told() {
 }
 
 #[test]
-fn an_alert_that_is_ended_by_hand_begins_anew_only_with_new_events() {
+fn a_manually_resolved_alert_fires_again_only_on_new_events() {
     let rule = rule("count = 2\nwindow = \"20ms\"\nmanual_resolve = true");
     let mut tracker = Tracker::new(rule, Timestamp(0));
     let mut next = 0_u128;

@@ -8,10 +8,10 @@ use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue};
 use serde_json::{Value, json};
 
 use super::{Means, Message, Transport, rfc3339};
-use crate::config::{BELIEVED, Receiver};
+use crate::config::{Receiver, VALID_FOR};
 
-/// Prometheus' Alertmanager. It groups, silences and routes by itself what it is told, tells by the labels that it knows an alert already, and
-/// takes one for over whose `endsAt` is past: so each that lasts is told again, with an end some minutes ahead.
+/// Prometheus' Alertmanager. It groups, silences and routes by itself what it receives, deduplicates alerts by their labels, and
+/// takes one for over whose `endsAt` is past: so each firing alert is resent, with an end some minutes ahead.
 ///
 /// Source: Alertmanager, "API v2", `POST /api/v2/alerts`.
 pub(super) struct Alertmanager {
@@ -47,12 +47,12 @@ impl Alertmanager {
     }
 
     fn alerts(&self, message: &Message) -> Vec<Value> {
-        let believed = self.clock.now().plus(BELIEVED);
-        let alerts = message.alerts.iter().map(|(alert, tell)| {
-            // Told to have begun, though it has ended already: that is told next.
-            let ends = match (alert.ended, tell) {
-                (Some(ended), crate::note::Tell::Resolved) => ended,
-                _ => believed,
+        let valid_until = self.clock.now().plus(VALID_FOR);
+        let alerts = message.alerts.iter().map(|(alert, update)| {
+            // An alert that has already ended is first sent as firing; its resolution follows.
+            let ends = match (alert.ended, update) {
+                (Some(ended), crate::note::Update::Resolved) => ended,
+                _ => valid_until,
             };
             let mut labels = alert.labels.clone();
             // Empty ones are none there.

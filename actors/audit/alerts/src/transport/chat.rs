@@ -8,7 +8,7 @@ use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use serde_json::{Value, json};
 
 use super::{Means, Message, Transport, rfc3339};
-use crate::{Alert, config::Receiver, note::Tell};
+use crate::{Alert, config::Receiver, note::Update};
 
 /// The most alerts that one message shows. Each has two lines of at most 512 bytes of others' text. Even fully escaped, that fits Slack's
 /// 3,000 characters for a text and 50 blocks, and Teams' 28 KB for a message.
@@ -87,9 +87,11 @@ impl Transport for Chat {
 /// Describes the alerts: those that changed first, then the most severe.
 fn paragraphs(message: &Message) -> Vec<Paragraph> {
     let mut alerts: Vec<_> = message.alerts.iter().collect();
-    alerts.sort_by_key(|(alert, tell)| (matches!(tell, Tell::Again | Tell::Still), Reverse(alert.severity)));
+    alerts.sort_by_key(|(alert, update)| {
+        (matches!(update, Update::Again | Update::Still), Reverse(alert.severity))
+    });
     let mut paragraphs: Vec<_> =
-        alerts.iter().take(SHOWN).map(|(alert, tell)| paragraph(alert, *tell)).collect();
+        alerts.iter().take(SHOWN).map(|(alert, update)| paragraph(alert, *update)).collect();
     if alerts.len() > SHOWN {
         let command = format!("aesp --tenant {} alert list --status all", message.tenant);
         paragraphs.push((format!("and {} more", alerts.len() - SHOWN), vec![command]));
@@ -97,8 +99,8 @@ fn paragraphs(message: &Message) -> Vec<Paragraph> {
     paragraphs
 }
 
-fn paragraph(alert: &Alert, tell: Tell) -> Paragraph {
-    let headline = format!("[{}] {}: {}", tell.status(), alert.severity.name(), alert.summary());
+fn paragraph(alert: &Alert, update: Update) -> Paragraph {
+    let headline = format!("[{}] {}: {}", update.status(), alert.severity.name(), alert.summary());
     let tenant = alert.labels.get("tenant").map_or("", String::as_str);
     let facts = format!("{}, {} in {tenant}, since {}", alert.id, alert.rule, rfc3339(alert.began));
     let labels =

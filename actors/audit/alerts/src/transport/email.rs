@@ -23,7 +23,7 @@ use super::{DirectMessage, Means, Message, Transport, rfc3339};
 use crate::{
     Alert,
     config::{MailServer, Receiver},
-    note::Tell,
+    note::Update,
 };
 
 /// Mail by SMTP, over TLS from the start or after STARTTLS; never in the clear.
@@ -103,16 +103,16 @@ impl Email {
         format!("<{name}@{domain}>")
     }
 
-    fn letter(&self, letter: &DirectMessage) -> Result<Mail, Failure> {
+    fn direct_mail(&self, direct: &DirectMessage) -> Result<Mail, Failure> {
         let content = |error: String| Failure::new(Cause::Content, format!("no mail can be made: {error}"));
-        let to = letter.to.parse::<Mailbox>().map_err(|error| content(error.to_string()))?;
+        let to = direct.to.parse::<Mailbox>().map_err(|error| content(error.to_string()))?;
         let mail = Mail::builder()
             .from(self.from.clone())
             .to(to)
-            .subject(one_line(letter.subject.clone()))
+            .subject(one_line(direct.subject.clone()))
             .message_id(Some(self.id(&HEXLOWER.encode(&self.entropy.bytes()))))
             .header(ContentType::TEXT_PLAIN)
-            .body(letter.text.clone());
+            .body(direct.text.clone());
         mail.map_err(|error| content(error.to_string()))
     }
 
@@ -124,8 +124,8 @@ impl Email {
             self.node,
             rfc3339(self.clock.now())
         );
-        for (alert, tell) in &message.alerts {
-            describe(&mut out, alert, *tell);
+        for (alert, update) in &message.alerts {
+            describe(&mut out, alert, *update);
         }
         out.push_str(
             "\naesp alert list shows all alerts, aesp alert ack ID says that you take care of one.\n",
@@ -134,9 +134,9 @@ impl Email {
     }
 }
 
-fn describe(out: &mut String, alert: &Alert, tell: Tell) {
+fn describe(out: &mut String, alert: &Alert, update: Update) {
     let mut lines = vec![
-        format!("[{}] {}", tell.status(), alert.summary()),
+        format!("[{}] {}", update.status(), alert.summary()),
         format!("alert: {}", alert.id),
         format!("rule: {}", alert.rule),
         format!("severity: {}", alert.severity.name()),
@@ -155,7 +155,7 @@ fn describe(out: &mut String, alert: &Alert, tell: Tell) {
 }
 
 fn subject(message: &Message) -> String {
-    let over = message.alerts.iter().all(|(_, tell)| *tell == Tell::Resolved);
+    let over = message.alerts.iter().all(|(_, update)| *update == Update::Resolved);
     let word = if over { "RESOLVED" } else { "ALERT" };
     let worst = message.alerts.iter().map(|(alert, _)| alert.severity).max().unwrap_or_default();
     let first = message.alerts.first().map(|(alert, _)| alert.summary()).unwrap_or_default();
@@ -183,8 +183,8 @@ impl Transport for Email {
         self.send(self.mail(message)?).await
     }
 
-    async fn write(&self, letter: &DirectMessage) -> Result<(), Failure> {
-        self.send(self.letter(letter)?).await.map(drop)
+    async fn write(&self, direct: &DirectMessage) -> Result<(), Failure> {
+        self.send(self.direct_mail(direct)?).await.map(drop)
     }
 }
 
@@ -267,7 +267,7 @@ async fn transfer(connection: &mut AsyncSmtpConnection, mail: &Mail) -> Result<O
     Ok(refused.first().map(|(_, first)| describe(first)))
 }
 
-/// Tells what an error of SMTP means. Codes: RFC 5321 §4.2.3, RFC 4954 §6.
+/// Classifies an SMTP error. Codes: RFC 5321 §4.2.3, RFC 4954 §6.
 fn failure(error: &SmtpError) -> Failure {
     let mut why = error.to_string();
     let mut source = std::error::Error::source(error);
@@ -300,7 +300,7 @@ mod tests {
     fn nobodys_text_begins_another_header() {
         let mut alert = crate::sample::alert("r");
         alert.annotations.insert("summary".into(), format!("a\r\nBcc: x@y.example\r\n{}", "ä".repeat(300)));
-        let alerts = vec![(alert.clone(), Tell::Fired), (alert, Tell::Still)];
+        let alerts = vec![(alert.clone(), Update::Fired), (alert, Update::Still)];
         let message = Message { tenant: TenantId::PLATFORM, group: "g".into(), alerts };
         let subject = subject(&message);
         assert!(subject.starts_with("[AESP ALERT] medium: a  Bcc") && subject.len() <= SUBJECT_BYTES);

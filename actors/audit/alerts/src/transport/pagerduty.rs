@@ -5,7 +5,7 @@ use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use serde_json::{Value, json};
 
 use super::{Means, Message, Transport, rfc3339};
-use crate::{Alert, config::Receiver, note::Tell};
+use crate::{Alert, config::Receiver, note::Update};
 
 /// PagerDuty's Events API v2: one event an alert, whose `dedup_key` is the same for all of it, so that what is sent again opens no second
 /// incident.
@@ -26,11 +26,11 @@ impl Pagerduty {
         })
     }
 
-    fn event(&self, routing_key: &str, alert: &Alert, tell: Tell) -> Value {
-        let action = match tell {
-            Tell::Fired | Tell::Again | Tell::Still => "trigger",
-            Tell::Acknowledged => "acknowledge",
-            Tell::Resolved => "resolve",
+    fn event(&self, routing_key: &str, alert: &Alert, update: Update) -> Value {
+        let action = match update {
+            Update::Fired | Update::Again | Update::Still => "trigger",
+            Update::Acknowledged => "acknowledge",
+            Update::Resolved => "resolve",
         };
         let mut event = json!({
             "routing_key": routing_key,
@@ -76,10 +76,10 @@ impl Transport for Pagerduty {
     async fn deliver(&self, message: &Message) -> Result<Option<Failure>, Failure> {
         let url = self.http.below("v2/enqueue").map_err(|why| Failure::new(Cause::Refused, why))?;
         let routing_key = self.routing_key.needed().await?;
-        for (alert, tell) in &message.alerts {
+        for (alert, update) in &message.alerts {
             let mut headers = HeaderMap::new();
             headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-            let body = serde_json::to_vec(&self.event(routing_key.expose(), alert, *tell)).expect("texts");
+            let body = serde_json::to_vec(&self.event(routing_key.expose(), alert, *update)).expect("texts");
             self.http.post(url.clone(), headers, body.into()).await?.success()?;
         }
         Ok(None)

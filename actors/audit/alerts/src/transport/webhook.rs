@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::{DirectMessage, Means, Message, Transport, rfc3339};
-use crate::{Alert, config::Receiver, note::Tell};
+use crate::{Alert, config::Receiver, note::Update};
 
-/// POSTs `{"tenant":…,"group":…,"alerts":[…]}`, signed as the Standard Webhooks specification has it. The id is made of what is told, so that
+/// POSTs `{"tenant":…,"group":…,"alerts":[…]}`, signed as the Standard Webhooks specification has it. The id is derived from the content, so that
 /// it is the same when the same is sent again.
 pub(super) struct Webhook {
     http: Http,
@@ -30,12 +30,12 @@ impl Webhook {
     }
 }
 
-/// Returns an alert as it is told.
-pub(super) fn told(alert: &Alert, tell: Tell) -> Value {
+/// Returns an alert as it appears in the payload.
+pub(super) fn alert_json(alert: &Alert, update: Update) -> Value {
     json!({
         "id": alert.id.to_string(),
         "dedup_key": alert.dedup_key,
-        "told": tell.name(),
+        "told": update.name(),
         "status": if alert.is_firing() { "firing" } else { "resolved" },
         "rule": alert.rule,
         "severity": alert.severity.name(),
@@ -67,13 +67,14 @@ impl Webhook {
 #[async_trait]
 impl Transport for Webhook {
     async fn deliver(&self, message: &Message) -> Result<Option<Failure>, Failure> {
-        let alerts: Vec<Value> = message.alerts.iter().map(|(alert, tell)| told(alert, *tell)).collect();
+        let alerts: Vec<Value> =
+            message.alerts.iter().map(|(alert, update)| alert_json(alert, *update)).collect();
         let tenant = message.tenant.to_string();
         self.post(&json!({ "tenant": tenant, "group": message.group, "alerts": alerts })).await.map(|()| None)
     }
 
-    async fn write(&self, letter: &DirectMessage) -> Result<(), Failure> {
-        let DirectMessage { to, subject, text, document } = letter;
+    async fn write(&self, direct: &DirectMessage) -> Result<(), Failure> {
+        let DirectMessage { to, subject, text, document } = direct;
         self.post(&json!({ "letter": { "to": to, "subject": subject, "text": text, "about": document } }))
             .await
     }

@@ -7,9 +7,9 @@ use tokio::process::Command;
 
 use crate::fixture::{World, config, receiver, until};
 
-/// Alertmanager itself, which tells a webhook at once.
+/// Alertmanager itself, which calls a webhook at once.
 #[tokio::test(flavor = "multi_thread")]
-async fn alertmanager_takes_an_alert_and_its_end_and_tells_its_own_receivers() {
+async fn alertmanager_takes_an_alert_and_its_end_and_notifies_its_receivers() {
     let Some(alertmanager) = program("AESP_ALERTMANAGER_BIN", "alertmanager", "prometheus-alertmanager")
     else {
         return;

@@ -17,7 +17,7 @@ fn rule(more: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_is_told_of_what_is_silenced_until_the_silence_ends() {
+async fn a_silenced_alert_is_not_sent_until_the_silence_ends() {
     let world = World::new().await;
     let (target, inside) = receiver().await;
     let running =
@@ -38,7 +38,7 @@ async fn nobody_is_told_of_what_is_silenced_until_the_silence_ends() {
     world.log("door.knock", "192.0.2.1", 1).await;
     world.log("door.knock", "192.0.2.2", 1).await;
     running.look().await;
-    until("one is told", async || !inside.bodies().is_empty()).await;
+    until("one is notified", async || !inside.bodies().is_empty()).await;
     let alerts = inside.bodies()[0]["alerts"].as_array().unwrap().clone();
     assert_eq!((alerts.len(), &alerts[0]["labels"]["source_ip"]), (1, &"192.0.2.2".into()), "{alerts:?}");
     let listed = world.alerts(Status::Firing).await;
@@ -48,13 +48,13 @@ async fn nobody_is_told_of_what_is_silenced_until_the_silence_ends() {
         .run(move |tx| Box::pin(async move { expire_silence(tx, TENANT, id, SystemClock.now()).await }));
     ended.await.unwrap();
     running.look().await;
-    until("the other is told, too", async || inside.bodies().len() == 2).await;
-    let told = inside.bodies()[1]["alerts"].to_string();
-    assert!(told.contains("192.0.2.1\"") && told.contains("\"fired\""), "{told}");
+    until("the other is notified, too", async || inside.bodies().len() == 2).await;
+    let received = inside.bodies()[1]["alerts"].to_string();
+    assert!(received.contains("192.0.2.1\"") && received.contains("\"fired\""), "{received}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn whom_nobody_acknowledges_is_told_to_others_and_whom_somebody_does_is_not() {
+async fn only_unacknowledged_alerts_are_escalated() {
     let world = World::new().await;
     let (first, inside) = receiver().await;
     let (second, outside) = receiver().await;
@@ -82,9 +82,13 @@ async fn whom_nobody_acknowledges_is_told_to_others_and_whom_somebody_does_is_no
     });
     done.await.unwrap();
     running.look().await;
-    until("the second is told", async || !outside.bodies().is_empty()).await;
-    let told = outside.bodies()[0]["alerts"].as_array().unwrap().clone();
-    assert_eq!((told.len(), &told[0]["labels"]["source_ip"]), (1, &"192.0.2.1".into()), "{told:?}");
+    until("the second is notified", async || !outside.bodies().is_empty()).await;
+    let received = outside.bodies()[0]["alerts"].as_array().unwrap().clone();
+    assert_eq!(
+        (received.len(), &received[0]["labels"]["source_ip"]),
+        (1, &"192.0.2.1".into()),
+        "{received:?}"
+    );
     assert!(!inside.bodies().is_empty());
     assert_eq!(world.recorded("alert.escalated").await, 1);
 }

@@ -92,13 +92,13 @@ async fn mailed(scheme: &str) {
     running.look().await;
     let failed = async || world.deliveries(Outcome::Failed).await;
     // Nobody is there; then somebody who wants another password.
-    until("it is told that nobody is there", async || {
+    until("it is reported that nobody is there", async || {
         failed().await.iter().any(|one| one.cause == "unreachable")
     })
     .await;
     let server = Process::start(command, &folder.join("smtp.log")).unwrap();
     server.listening(port).await.unwrap();
-    until("it is told that the password is wrong", async || {
+    until("it is reported that the password is wrong", async || {
         failed().await.iter().any(|one| one.cause == "refused")
     })
     .await;
@@ -125,15 +125,15 @@ async fn mailed(scheme: &str) {
     );
 
     // The same way leads to a single person, and to nobody else.
-    let letter = DirectMessage {
+    let direct = DirectMessage {
         to: "ada@example.com".into(),
         subject: "for you\r\nBcc: x@example.com".into(),
         text: "only you".into(),
         document: serde_json::Value::Null,
     };
     let before = fs::read_dir(&folder).unwrap().count();
-    running.alerts.write("mail", &letter).await.unwrap();
-    until("the letter is there", async || fs::read_dir(&folder).unwrap().count() > before).await;
+    running.alerts.write("mail", &direct).await.unwrap();
+    until("the direct message is there", async || fs::read_dir(&folder).unwrap().count() > before).await;
     let mails = fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().path());
     let mails = mails.filter(|path| path.extension().is_some_and(|extension| extension == "mail"));
     let texts: Vec<_> = mails.map(|path| fs::read_to_string(path).unwrap()).collect();
@@ -141,10 +141,10 @@ async fn mailed(scheme: &str) {
     assert!(own.contains("x-to: ada@example.com\r\n") && !own.contains("\nBcc:"), "{own}");
     let gone = running
         .alerts
-        .write("mail", &DirectMessage { to: "gone@example.com".into(), ..letter.clone() })
+        .write("mail", &DirectMessage { to: "gone@example.com".into(), ..direct.clone() })
         .await;
     assert_eq!(gone.unwrap_err().cause, aesp_outbound::Cause::Refused);
-    let astray = running.alerts.write("mail", &DirectMessage { to: "nobody".into(), ..letter }).await;
+    let astray = running.alerts.write("mail", &DirectMessage { to: "nobody".into(), ..direct }).await;
     assert_eq!(astray.unwrap_err().cause, aesp_outbound::Cause::Content);
 }
 

@@ -6,8 +6,8 @@ use std::{
 };
 
 use aesp_alerts::{
-    Alerts, Config, Delivery, ListedAlert, Metrics, Options, Outcome as Told, Receiver, Status, Wiring,
-    deliveries, list_alerts,
+    Alerts, Config, Delivery, ListedAlert, Metrics, Options, Outcome as DeliveryOutcome, Receiver, Status,
+    Wiring, deliveries, list_alerts,
 };
 use aesp_audit::{Event, Options as RecorderOptions, Recorder};
 use aesp_cluster::Ownership;
@@ -33,7 +33,7 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 /// How long anything may take.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A store with a log, and a folder.
 pub(crate) struct World {
@@ -43,7 +43,7 @@ pub(crate) struct World {
     pub(crate) entropy: Entropy,
 }
 
-/// One life of a home's alerts.
+/// One run of the alert engine on an owner node.
 pub(crate) struct Running {
     pub(crate) alerts: Alerts,
     shards: Ownership,
@@ -67,7 +67,7 @@ impl World {
         let entropy = Entropy::from_system();
         let clock = Arc::new(SystemClock);
         let started = Recorder::start(store.clone(), clock, entropy.clone(), RecorderOptions::default());
-        let (recorder, _duty) = started.await.unwrap();
+        let (recorder, _writers) = started.await.unwrap();
         Self { store, recorder, folder: tempfile::tempdir().unwrap(), entropy }
     }
 
@@ -131,7 +131,7 @@ impl World {
         listed.await.unwrap().0
     }
 
-    pub(crate) async fn deliveries(&self, outcome: Told) -> Vec<Delivery> {
+    pub(crate) async fn deliveries(&self, outcome: DeliveryOutcome) -> Vec<Delivery> {
         let listed = self.store.run(move |tx| {
             Box::pin(async move { deliveries(tx, TENANT, |one| one.outcome == outcome, None, 100).await })
         });
@@ -158,17 +158,17 @@ impl World {
 }
 
 impl Running {
-    /// Has the home look through the log until nothing is new.
+    /// Has the owner node look through the log until nothing is new.
     pub(crate) async fn look(&self) {
         let fence = self.shards.fence(TENANT.as_bytes()).unwrap();
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while self.alerts.advance(TENANT, fence).await.unwrap() != aesp_follow::Advance::AtEnd {
             assert!(Instant::now() < deadline, "the log has no end");
         }
     }
 }
 
-/// Receivers that are told quickly, and told by default.
+/// Default receivers with short delays.
 pub(crate) fn config(receivers: Vec<Receiver>) -> Config {
     let quick = |mut receiver: Receiver| {
         receiver.group_wait_seconds = 0;
@@ -182,7 +182,7 @@ pub(crate) fn config(receivers: Vec<Receiver>) -> Config {
 
 /// Waits until something holds.
 pub(crate) async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !holds().await {
         assert!(Instant::now() < deadline, "it does not come about that {what}");
         sleep(Duration::from_millis(20)).await;

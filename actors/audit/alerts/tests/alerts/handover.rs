@@ -1,4 +1,4 @@
-//! Homes that die in the middle of anything.
+//! Owner nodes that die in the middle of anything.
 
 use std::collections::BTreeSet;
 
@@ -9,9 +9,9 @@ use crate::fixture::{World, config, receiver, until};
 const RULE: &str = "[[rules]]\nname = \"tries\"\ncount = 5\nwindow = \"1h\"\ngroup_by = [\"source_ip\"]\n\
     events = { actions = [\"door.knock\"] }\n";
 
-/// Each event is counted once, whichever home counts it, and each alert has one key.
+/// Each event is counted once, whichever owner node counts it, and each alert has one key.
 #[tokio::test(flavor = "multi_thread")]
-async fn another_home_goes_on_without_losing_or_doubling_an_alert() {
+async fn a_new_owner_continues_without_losing_or_doubling_an_alert() {
     let world = World::new().await;
     let (target, inside) = receiver().await;
     let config = config(vec![crate::webhook::webhook("a", &target, &world.secret("s"))]);
@@ -35,9 +35,9 @@ async fn another_home_goes_on_without_losing_or_doubling_an_alert() {
         let alerts = inside.bodies().into_iter().flat_map(|body| body["alerts"].as_array().unwrap().clone());
         alerts.map(|alert| alert["dedup_key"].as_str().unwrap().to_owned()).collect()
     };
-    until("each is told", async || keys().len() == addresses.len()).await;
+    until("each is notified", async || keys().len() == addresses.len()).await;
 
-    // A home that is over has no say any more.
+    // A former owner node can no longer write.
     let old = world.start(100, &config).await;
     let new = world.start(101, &config).await;
     world.log("door.knock", "198.51.100.1", 5).await;

@@ -10,14 +10,14 @@ async fn one_incident_is_triggered_acknowledged_and_resolved() {
     let world = World::new().await;
     let (target, stub) = receiver().await;
     stub.answer(202);
-    let duty = Receiver {
+    let pager = Receiver {
         name: "duty".into(),
         kind: ReceiverKind::Pagerduty,
         target,
         secret: Some(world.secret("R0UT1NG").parse().unwrap()),
         ..Receiver::default()
     };
-    let running = world.start(1, &config(vec![duty])).await;
+    let running = world.start(1, &config(vec![pager])).await;
     world
         .apply(
             &running,
@@ -55,7 +55,7 @@ async fn one_incident_is_triggered_acknowledged_and_resolved() {
         until(action, async || last()["event_action"] == action).await;
         assert_eq!(last()["dedup_key"], event["dedup_key"]);
     }
-    // What was ended by hand begins anew, under the same key.
+    // What was ended by hand restarts, under the same key.
     world.log("door.knock", "192.0.2.1", 1).await;
     running.look().await;
     until("it is triggered again", async || stub.bodies().len() == 4).await;

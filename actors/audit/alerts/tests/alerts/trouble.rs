@@ -6,7 +6,7 @@ const LONG: &str = "[[rules]]\nname = \"tries\"\ncount = 1\nwindow = \"1h\"\ngro
     events = { actions = [\"door.knock\"] }\n";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_receiver_that_fails_delays_itself_alone_and_is_told_when_it_can_be() {
+async fn a_failing_receiver_delays_only_itself_and_is_notified_after_recovery() {
     let world = World::new().await;
     let (blocked, inside) = receiver().await;
     let (other, outside) = receiver().await;
@@ -18,12 +18,12 @@ async fn a_receiver_that_fails_delays_itself_alone_and_is_told_when_it_can_be() 
     world.apply(&running, LONG).await;
     world.log("door.knock", "192.0.2.1", 1).await;
     running.look().await;
-    until("the other is told", async || outside.bodies().len() == 1).await;
+    until("the other is notified", async || outside.bodies().len() == 1).await;
     until("the failure is on record", async || world.deliveries(Outcome::Failed).await.len() == 1).await;
     let failed = world.deliveries(Outcome::Failed).await;
     assert_eq!((failed[0].receiver.as_str(), failed[0].cause.as_str()), ("a", "busy"));
     inside.answer(200);
-    until("it is told after all", async || inside.bodies().len() == 1).await;
+    until("it is notified after all", async || inside.bodies().len() == 1).await;
     until("that is on record", async || world.deliveries(Outcome::Delivered).await.len() == 2).await;
     assert_eq!(world.recorded("alert.delivery_failed").await, 1, "however often it was tried");
 }
@@ -44,7 +44,7 @@ async fn what_a_receiver_does_not_understand_is_a_dead_letter_and_what_follows_g
     inside.answer(200);
     world.log("door.knock", "192.0.2.2", 1).await;
     running.look().await;
-    until("the next is told", async || inside.bodies().len() == 1).await;
+    until("the next is notified", async || inside.bodies().len() == 1).await;
     assert_eq!(world.alerts(Status::Firing).await.len(), 2);
 }
 

@@ -17,7 +17,7 @@ pub(crate) const KNOCKS: &str = "[[rules]]\nname = \"tries\"\nseverity = \"high\
     annotations = { summary = \"{value} knocks from {source_ip}\" }\n";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_alert_and_its_end_are_told_signed_and_recorded() {
+async fn an_alert_and_its_end_are_sent_signed_and_recorded() {
     let world = World::new().await;
     let (target, inside) = receiver().await;
     let running =
@@ -32,7 +32,7 @@ async fn an_alert_and_its_end_are_told_signed_and_recorded() {
     let listed = world.alerts(Status::Any).await;
     assert_eq!(listed.len(), 1, "{listed:?}");
     assert_eq!((listed[0].alert.value.as_str(), listed[0].alert.events.len()), ("3", 3));
-    until("it is told that it began", async || !inside.bodies().is_empty()).await;
+    until("it is reported that it began", async || !inside.bodies().is_empty()).await;
     let (_, headers, body) = inside.came.lock().unwrap()[0].clone();
     let alert = &body["alerts"][0];
     assert_eq!((&alert["told"], &alert["status"]), (&"fired".into(), &"firing".into()), "{body}");
@@ -41,7 +41,7 @@ async fn an_alert_and_its_end_are_told_signed_and_recorded() {
     assert!(headers["webhook-signature"].to_str().unwrap().starts_with("v1,"), "{headers:?}");
 
     // Time alone ends it.
-    until("it is told that it ended", async || inside.bodies().len() == 2).await;
+    until("it is reported that it ended", async || inside.bodies().len() == 2).await;
     let body = inside.bodies()[1].clone();
     assert_eq!((&body["alerts"][0]["told"], &body["alerts"][0]["id"]), (&"resolved".into(), &alert["id"]));
     until("both are on record", async || world.deliveries(Outcome::Delivered).await.len() == 2).await;
@@ -53,7 +53,7 @@ async fn an_alert_and_its_end_are_told_signed_and_recorded() {
     }
     assert_eq!(recorded, [1, 1, 2, 0]);
 
-    // What the duties put on record feeds no rule.
+    // What the background jobs put on record feeds no rule.
     world.apply(&running, "[[rules]]\nname = \"any\"\ncount = 1\nwindow = \"1d\"\n[builtin.failed-authentications]\nenabled = false").await;
     world.log("door.knock", "192.0.2.3", 1).await;
     running.look().await;
@@ -68,11 +68,11 @@ async fn a_receiver_is_tried_with_a_made_up_alert() {
     let (target, inside) = receiver().await;
     let running = world.start(1, &config(vec![webhook("soc", &target, &world.secret("s"))])).await;
     let by = aesp_proto::PrincipalId::from_bytes([7; 16]);
-    let told = running.alerts.try_receiver("soc", by).await.unwrap();
-    assert!(told.trouble.is_none() && inside.bodies().len() == 2, "{told:?}");
+    let trial = running.alerts.try_receiver("soc", by).await.unwrap();
+    assert!(trial.trouble.is_none() && inside.bodies().len() == 2, "{trial:?}");
     inside.answer(403);
-    let told = running.alerts.try_receiver("soc", by).await.unwrap();
-    let (cause, why) = told.trouble.unwrap();
+    let trial = running.alerts.try_receiver("soc", by).await.unwrap();
+    let (cause, why) = trial.trouble.unwrap();
     assert!(cause.name() == "refused" && why.contains("403: said the receiver"), "{why}");
     assert!(running.alerts.try_receiver("nobody", by).await.is_err());
 }

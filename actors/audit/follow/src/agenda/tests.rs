@@ -66,21 +66,23 @@ fn step() -> impl Strategy<Value = Step> {
 }
 
 proptest! {
-    /// What was told and not looked at afterwards, is looked at: whatever happens in which order.
+    /// Every announced change is eventually read, whatever the order of steps.
     #[test]
     fn no_news_is_lost(steps in prop::collection::vec(step(), 0..80)) {
-        let (mut agenda, now) = (Agenda::default(), Instant::now());
-        let (mut told, mut running) = (BTreeMap::<TenantId, u32>::new(), BTreeMap::<TenantId, u32>::new());
+        let mut agenda = Agenda::default();
+        let now = Instant::now();
+        let mut announced = BTreeMap::<TenantId, u32>::new();
+        let mut running = BTreeMap::<TenantId, u32>::new();
         for step in steps {
             match step {
                 Step::News(number) => {
-                    *told.entry(tenant(number)).or_default() += 1;
+                    *announced.entry(tenant(number)).or_default() += 1;
                     agenda.news(tenant(number), Timestamp(0), now);
                 }
                 Step::Start => if let Some(next) = agenda.next(now) {
                     prop_assert!(!running.contains_key(&next), "two steps at once");
-                    // It sees all that was told until now.
-                    running.insert(next, told.get(&next).copied().unwrap_or_default());
+                    // It sees all that was announced so far.
+                    running.insert(next, announced.get(&next).copied().unwrap_or_default());
                 },
                 Step::End(number, how) => if let Some(seen) = running.remove(&tenant(number)) {
                     let ended = match how {
@@ -89,14 +91,14 @@ proptest! {
                         2 => Ended::Advanced(Advance::Later(Duration::from_secs(1))),
                         _ => Ended::Failed,
                     };
-                    if how == 0 && told.get(&tenant(number)) == Some(&seen) {
-                        told.remove(&tenant(number));
+                    if how == 0 && announced.get(&tenant(number)) == Some(&seen) {
+                        announced.remove(&tenant(number));
                     }
                     agenda.ended(tenant(number), ended, now);
                 },
                 Step::Drop(number) => {
                     if !running.contains_key(&tenant(number)) {
-                        told.remove(&tenant(number));
+                        announced.remove(&tenant(number));
                     }
                     agenda.keep(|other| other != tenant(number));
                 }
@@ -110,7 +112,7 @@ proptest! {
             looked.insert(next);
             agenda.ended(next, Ended::Advanced(Advance::AtEnd), now);
         }
-        prop_assert!(told.keys().all(|tenant| looked.contains(tenant)));
+        prop_assert!(announced.keys().all(|tenant| looked.contains(tenant)));
         prop_assert_eq!(agenda.len(), 0);
     }
 }

@@ -100,7 +100,7 @@ mod tests {
             for (key, value) in &rows {
                 prop_assert_eq!(opened.get(key), Some(value.clone()));
             }
-            // A tampered object is named and never believed; so is one whose digest was changed with it, unless it is a bundle.
+            // A tampered object is named and never trusted; so is one whose digest was changed with it, unless it is a bundle.
             let mut changed = object.to_vec();
             changed[place.index(object.len())] ^= flip;
             let refused = matches!(Opened::read(&row, &changed.clone().into()), Err(Error::ColdArchiveDamaged { .. }));

@@ -29,7 +29,7 @@ pub struct Packed {
     pub bundle: Bundle,
     /// The bytes of its object.
     pub object: Bytes,
-    /// The commit that the shelf ended with.
+    /// The commit that the cold archive ended with.
     before: Option<Commit>,
     last: Commit,
 }
@@ -45,7 +45,7 @@ pub async fn pack(
     before: Timestamp,
     now: Timestamp,
 ) -> Result<Option<Packed>, Error> {
-    let shelved = end(tx, tenant).await?;
+    let archived = end(tx, tenant).await?;
     let batches = Range::prefix(&rows::batches(tenant)).limit(COMMITS).snapshot(true);
     let batches = tx.range_raw(batches).await?;
     let mut start = rows::events(tenant);
@@ -103,10 +103,10 @@ pub async fn pack(
         last_at: last_at.unwrap_or_default(),
         moved_at: now,
     };
-    Ok(Some(Packed { bundle, object, before: shelved, last }))
+    Ok(Some(Packed { bundle, object, before: archived, last }))
 }
 
-/// Takes the packed rows out of the store, whose bundle must lie on the object store by now; tells whether nobody else was faster.
+/// Takes the packed rows out of the store, whose bundle must lie on the object store by now; returns whether nobody else was faster.
 ///
 /// # Errors
 /// The store's.

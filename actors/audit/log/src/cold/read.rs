@@ -35,7 +35,7 @@ pub async fn bundles(tx: &Transaction, tenant: TenantId) -> Result<Bundles, Stor
     }
 }
 
-/// Returns the last commit on the shelf.
+/// Returns the last commit in the cold archive.
 pub(crate) async fn end(tx: &Transaction, tenant: TenantId) -> Result<Option<Commit>, StoreError> {
     let last = tx.scan::<Bundle>(tenant, Scan { limit: 1, reverse: true, ..Scan::default() }).await?;
     Ok(last.first().map(|(last, _)| *last))
@@ -44,12 +44,12 @@ pub(crate) async fn end(tx: &Transaction, tenant: TenantId) -> Result<Option<Com
 /// Reads rows of the tenant's events, or of its batches, wherever they lie.
 ///
 /// # Errors
-/// The store's; [`Error::ColdArchive`] or [`Error::ColdArchiveDamaged`] if what is on the shelf can't be had.
+/// The store's; [`Error::ColdArchive`] or [`Error::ColdArchiveDamaged`] if what is in the cold archive can't be had.
 pub(crate) async fn range(tx: &Transaction, tenant: TenantId, range: Range) -> Result<Vec<Row>, Error> {
     let (live, end) = join(blocks::range(tx, range.clone()), end(tx, tenant)).await;
     let live = live?;
     let end = end?;
-    let Some(old) = end.and_then(|end| on_shelf(&range, &end)) else { return Ok(live) };
+    let Some(old) = end.and_then(|end| archived_part(&range, &end)) else { return Ok(live) };
     if range.reverse {
         let mut rows = live;
         let left = range.limit - rows.len();
@@ -78,7 +78,7 @@ pub(crate) async fn get(tx: &Transaction, tenant: TenantId, key: &[u8]) -> Resul
 }
 
 /// Returns what of a range of the log comes up to this commit.
-fn on_shelf(range: &Range, end: &Commit) -> Option<Range> {
+fn archived_part(range: &Range, end: &Commit) -> Option<Range> {
     let past = past_commit(range.start.get(..PREFIX_BYTES)?.to_vec(), end);
     let mut old = range.clone();
     old.end = old.end.min(past);
@@ -152,7 +152,7 @@ async fn from(tx: &Transaction, tenant: TenantId, at: &Commit, limit: usize) -> 
 
 pub(super) async fn open(tx: &Transaction, bundle: &Bundle) -> Result<std::sync::Arc<Opened>, Error> {
     match tx.attached::<ColdArchive>() {
-        Some(shelf) => shelf.open(bundle).await,
+        Some(archive) => archive.open(bundle).await,
         None => Err(Error::ColdArchive {
             object: bundle.object.clone(),
             what: "can't be read: this node's configuration has no [audit.archive]".into(),

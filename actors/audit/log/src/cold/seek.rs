@@ -12,9 +12,9 @@ use crate::{Error, rows, seek};
 pub(crate) async fn seek(tx: &Transaction, tenant: TenantId, at: Timestamp) -> Result<Vec<u8>, Error> {
     let prefix = rows::events(tenant);
     let all = Range::prefix(&prefix);
-    let shelved = bundles(tx, tenant).await?;
+    let archived = bundles(tx, tenant).await?;
     // Those before it have nothing but what is too old.
-    let Some((_, bundle)) = shelved.into_iter().find(|(_, bundle)| bundle.last_at >= at) else {
+    let Some((_, bundle)) = archived.into_iter().find(|(_, bundle)| bundle.last_at >= at) else {
         return seek::seek(tx, None, &all, at).await;
     };
     let opened = open(tx, &bundle).await?;

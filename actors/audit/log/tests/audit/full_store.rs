@@ -57,7 +57,7 @@ async fn a_revocation_is_recorded_among_many_that_do_not_fit() {
     let store = small_store(folder.path()).await;
     let entropy = Entropy::from_system();
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
-    let (recorder, _duty) =
+    let (recorder, _writers) =
         Recorder::start(store.clone(), clock, entropy.clone(), Options::default()).await.unwrap();
     let refused = loop {
         if let Err(error) = recorder.append(vec![event(&entropy, "filler", 20_000)]).await {

@@ -93,7 +93,7 @@ impl World {
 async fn what_was_recorded_can_be_read_and_verifies() {
     let world = World::new();
     let tenant = world.tenant().await;
-    let (recorder, _duty) = world.recorder().await;
+    let (recorder, _writers) = world.recorder().await;
     for number in 0..5 {
         recorder.append(vec![world.event(tenant, &format!("call {number}"))]).await.unwrap();
     }
@@ -116,7 +116,7 @@ async fn an_empty_log_verifies_too() {
 async fn a_change_that_fails_or_panics_fails_alone() {
     let world = World::new();
     let tenant = world.tenant().await;
-    let (recorder, _duty) = world.recorder().await;
+    let (recorder, _writers) = world.recorder().await;
     let mut waiting = Vec::new();
     for number in 0..40_usize {
         let event = world.event(tenant, &format!("call {number}"));
@@ -154,7 +154,7 @@ async fn a_change_that_fails_or_panics_fails_alone() {
 #[tokio::test]
 async fn a_thousand_at_once_of_ten_tenants_keep_their_order() {
     let world = World::new();
-    let (recorder, _duty) = world.recorder().await;
+    let (recorder, _writers) = world.recorder().await;
     let mut tenants = Vec::new();
     for _ in 0..10 {
         tenants.push(world.tenant().await);
@@ -181,26 +181,26 @@ async fn a_thousand_at_once_of_ten_tenants_keep_their_order() {
 async fn a_crash_and_a_restart_leave_a_log_that_verifies() {
     let world = World::new();
     let tenant = world.tenant().await;
-    let (recorder, duty) = world.recorder().await;
+    let (recorder, writers) = world.recorder().await;
     recorder.append(vec![world.event(tenant, "before")]).await.unwrap();
-    duty.kill();
-    let (recorder, duty) = world.recorder().await;
+    writers.kill();
+    let (recorder, writers) = world.recorder().await;
     recorder.append(vec![world.event(tenant, "after")]).await.unwrap();
-    duty.stop().await;
+    writers.stop().await;
     assert!(matches!(recorder.append(vec![world.event(tenant, "late")]).await, Err(Error::Stopped)));
     let report = world.verified(tenant).await;
     assert_eq!((report.events, report.chains), (2, 2));
 }
 
 #[tokio::test]
-async fn a_caller_that_goes_away_does_not_take_its_event_back() {
+async fn a_cancelled_caller_does_not_take_its_event_back() {
     let world = World::new();
     let tenant = world.tenant().await;
-    let (recorder, duty) = world.recorder().await;
+    let (recorder, writers) = world.recorder().await;
     let mut gone = Box::pin(recorder.append(vec![world.event(tenant, "gone")]));
     assert!(futures::poll!(&mut gone).is_pending());
     drop(gone);
-    duty.stop().await;
+    writers.stop().await;
     assert_eq!(world.actions(tenant).await, ["gone"]);
 }
 
@@ -209,7 +209,7 @@ async fn an_outage_fails_everything_at_once_and_ends_by_itself() {
     let world = World::new();
     let tenant = world.tenant().await;
     let (store, _engine, faults) = world.store.with_faults();
-    let (recorder, _duty) = world.recorder_on(store, Options::default()).await;
+    let (recorder, _writers) = world.recorder_on(store, Options::default()).await;
     recorder.append(vec![world.event(tenant, "before")]).await.unwrap();
     faults.fail(Some(StoreError::unavailable("unplugged")));
     let failed = recorder.append(vec![world.event(tenant, "during")]).await;
@@ -228,7 +228,7 @@ async fn conflicts_and_unknown_commits_neither_double_nor_lose() {
     let world = World::new();
     let tenant = world.tenant().await;
     let (store, _engine, faults) = world.store.with_faults();
-    let (recorder, _duty) = world.recorder_on(store, Options::default()).await;
+    let (recorder, _writers) = world.recorder_on(store, Options::default()).await;
     for (number, end) in [UnknownCommit::Applied, UnknownCommit::NotApplied].into_iter().enumerate() {
         faults.unknown(end);
         recorder.append(vec![world.event(tenant, &format!("unknown {number}"))]).await.unwrap();
@@ -246,7 +246,7 @@ async fn a_full_queue_refuses_at_once() {
     let tenant = world.tenant().await;
     let (store, _engine, faults) = world.store.with_faults();
     let options = Options { queue_units: 3, tenant_units: 2, batch_units: 1, ..Options::default() };
-    let (recorder, duty) = world.recorder_on(store, options).await;
+    let (recorder, writers) = world.recorder_on(store, options).await;
     faults.stall(true);
     let mut waiting = Vec::new();
     let mut refused = 0;
@@ -267,7 +267,7 @@ async fn a_full_queue_refuses_at_once() {
     for append in waiting {
         append.await.unwrap();
     }
-    duty.stop().await;
+    writers.stop().await;
     assert_eq!(world.actions(tenant).await, ["0", "1"]);
 }
 
@@ -275,7 +275,7 @@ async fn a_full_queue_refuses_at_once() {
 async fn destroyed_keys_empty_the_details_and_leave_the_chain_whole() {
     let world = World::new();
     let tenant = world.tenant().await;
-    let (recorder, _duty) = world.recorder().await;
+    let (recorder, _writers) = world.recorder().await;
     recorder.append(vec![world.event(tenant, "before")]).await.unwrap();
     let destroyed = world.store.run(move |tx| Box::pin(async move { tx.destroy_tenant_keys(tenant).await }));
     destroyed.await.unwrap();
@@ -291,10 +291,10 @@ async fn destroyed_keys_empty_the_details_and_leave_the_chain_whole() {
 }
 
 #[tokio::test]
-async fn strangers_are_counted_exactly() {
+async fn unauthenticated_refusals_are_counted_exactly() {
     let world = World::new();
     let tenant = world.tenant().await;
-    let (recorder, duty) = world.recorder().await;
+    let (recorder, writers) = world.recorder().await;
     for number in 0..1_000 {
         recorder.observe_refused(Refused {
             source_ip: Some(format!("192.0.2.{}", number % 250).parse().unwrap()),
@@ -303,7 +303,7 @@ async fn strangers_are_counted_exactly() {
             tenant: (number % 4 == 0).then_some(tenant),
         });
     }
-    duty.stop().await;
+    writers.stop().await;
     let mut counts = Vec::new();
     for tenant in [tenant, TenantId::PLATFORM] {
         let page = query(&world.store, &Query::new(tenant)).await.unwrap();
@@ -317,7 +317,7 @@ async fn strangers_are_counted_exactly() {
 async fn queries_filter_page_and_seek() {
     let world = World::new();
     let tenant = world.tenant().await;
-    let (recorder, _duty) = world.recorder().await;
+    let (recorder, _writers) = world.recorder().await;
     let principal = aesp_proto::PrincipalId::random(&world.entropy);
     for number in 0..200_i64 {
         world.clock.set(Timestamp(number * 10_000));
@@ -369,7 +369,7 @@ async fn queries_filter_page_and_seek() {
 async fn time_never_goes_backwards_within_a_writer() {
     let world = World::new();
     let tenant = world.tenant().await;
-    let (recorder, _duty) = world.recorder().await;
+    let (recorder, _writers) = world.recorder().await;
     recorder.append(vec![world.event(tenant, "a")]).await.unwrap();
     for time in [990_000, 9_000_000, 1_001_000] {
         world.clock.set(Timestamp(time));
@@ -386,10 +386,10 @@ async fn a_restored_store_goes_on_in_a_new_origin_that_verifies_with_the_old() {
     let world = World::new();
     let tenant = world.tenant().await;
     let gone = world.tenant().await;
-    let (recorder, duty) = world.recorder().await;
+    let (recorder, writers) = world.recorder().await;
     recorder.append(vec![world.event(tenant, "before")]).await.unwrap();
     recorder.append(vec![world.event(gone, "before")]).await.unwrap();
-    duty.stop().await;
+    writers.stop().await;
     let head = world.export(tenant).await;
     let head: serde_json::Value =
         serde_json::from_slice(head.trim_ascii_end().rsplit(|byte| *byte == b'\n').next().unwrap()).unwrap();
@@ -408,7 +408,7 @@ async fn a_restored_store_goes_on_in_a_new_origin_that_verifies_with_the_old() {
         let count = open_origins(&world.store, clock, &world.entropy, &origin).await.unwrap();
         assert_eq!(count, opened, "the platform's and the tenants', once");
     }
-    let (recorder, _duty) = world.recorder().await;
+    let (recorder, _writers) = world.recorder().await;
     recorder.append(vec![world.event(tenant, "after")]).await.unwrap();
 
     assert_eq!(world.actions(tenant).await, ["before", "store.restored", "after"]);
@@ -417,18 +417,18 @@ async fn a_restored_store_goes_on_in_a_new_origin_that_verifies_with_the_old() {
     assert_eq!((report.events, report.chains), (3, 3));
     assert_eq!(world.verified(gone).await.events, 2);
     let page = query(&world.store, &Query::new(tenant)).await.unwrap();
-    let told = &page.events[1].metadata;
-    assert_eq!((told["version"].as_str(), told["log_epoch"].as_str()), ("9", "77"));
-    let named = data_encoding::HEXLOWER.decode(told["last_head"].as_bytes()).unwrap();
+    let metadata = &page.events[1].metadata;
+    assert_eq!((metadata["version"].as_str(), metadata["log_epoch"].as_str()), ("9", "77"));
+    let named = data_encoding::HEXLOWER.decode(metadata["last_head"].as_bytes()).unwrap();
     assert_eq!(data_encoding::BASE64.encode(&named), head, "the head that the last trailer before names");
-    assert!(told["last_commit"].starts_with("00000001"), "of the old epoch");
+    assert!(metadata["last_commit"].starts_with("00000001"), "of the old epoch");
 }
 
 #[tokio::test]
 async fn an_event_that_is_too_large_fails_alone() {
     let world = World::new();
     let tenant = world.tenant().await;
-    let (recorder, _duty) = world.recorder().await;
+    let (recorder, _writers) = world.recorder().await;
     let mut large = world.event(tenant, "large");
     large.details.fields = (0..20).map(|number| (number.to_string(), "x".repeat(4_000))).collect();
     let (refused, beside) =
@@ -445,7 +445,7 @@ async fn nothing_piles_up_while_the_store_stalls_for_a_minute() {
     let tenant = world.tenant().await;
     let (store, _engine, faults) = world.store.with_faults();
     let options = Options { tenant_units: 100, batch_units: 10, ..Options::default() };
-    let (recorder, _duty) = world.recorder_on(store, options).await;
+    let (recorder, _writers) = world.recorder_on(store, options).await;
     recorder.append(vec![world.event(tenant, "before")]).await.unwrap();
     faults.stall(true);
     // Each event that is still in memory holds it once.
@@ -473,7 +473,7 @@ async fn an_export_that_broke_off_goes_on_as_the_same() {
     let world = World::new();
     let tenant = world.tenant().await;
     let other = world.tenant().await;
-    let (recorder, _duty) = world.recorder().await;
+    let (recorder, _writers) = world.recorder().await;
     for _ in 0..260 {
         recorder.append(vec![world.event(tenant, "a"), world.event(other, "a")]).await.unwrap();
     }

@@ -1,4 +1,4 @@
-//! Receipts: what the writer gives for an event verifies alone, and tells of a log that lost the event.
+//! Receipts: what the writer gives for an event verifies alone, and exposes a log that lost the event.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking, also outside of its function")]
 
 use std::{collections::BTreeSet, sync::Arc};
@@ -19,7 +19,7 @@ struct World {
     clock: Arc<ManualClock>,
     entropy: Entropy,
     recorder: Recorder,
-    _duty: Writers,
+    _writers: Writers,
 }
 
 impl World {
@@ -30,8 +30,8 @@ impl World {
         let options = Options { writers: 1, ..Options::default() };
         let started =
             Recorder::start(store.clone(), Arc::clone(&clock) as Arc<dyn Clock>, entropy.clone(), options);
-        let (recorder, duty) = started.await.unwrap();
-        Self { store, clock, entropy, recorder, _duty: duty }
+        let (recorder, writers) = started.await.unwrap();
+        Self { store, clock, entropy, recorder, _writers: writers }
     }
 
     async fn tenant(&self) -> TenantId {
@@ -61,7 +61,7 @@ impl World {
         out
     }
 
-    /// Tells whether the very event of the receipt is in an export made now.
+    /// Returns whether the very event of the receipt is in an export made now.
     async fn has(&self, receipt: &Receipt) -> bool {
         let shown = self.shown(receipt);
         let export = self.export(shown.tenant).await;

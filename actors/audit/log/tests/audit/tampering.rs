@@ -36,7 +36,7 @@ async fn make(seed: u64) -> Sample {
     let mut key = None;
     for _ in 0..2 {
         let clock = Arc::clone(&clock) as Arc<dyn Clock>;
-        let (recorder, duty) =
+        let (recorder, writers) =
             Recorder::start(store.clone(), clock, entropy.clone(), Options::default()).await.unwrap();
         for number in 0..4 {
             let event = |tenant| {
@@ -50,7 +50,7 @@ async fn make(seed: u64) -> Sample {
             recorder.append(vec![event(one), event(two), event(one), event(two)]).await.unwrap();
         }
         key = Some(recorder.public_key());
-        duty.stop().await;
+        writers.stop().await;
     }
     let mut exports = [Vec::new(), Vec::new()];
     for (tenant, out) in tenants.into_iter().zip(&mut exports) {
@@ -160,7 +160,8 @@ proptest! {
     ) {
         let mut changed = lines(&sample().exports[0]);
         let other = lines(&sample().exports[1]);
-        let (a, b) = (a.index(changed.len()), b.index(changed.len()));
+        let a = a.index(changed.len());
+        let b = b.index(changed.len());
         match how {
             0 => drop(changed.remove(a)),
             1 => changed.insert(a, changed[b].clone()),

@@ -89,8 +89,8 @@ fn a_line_holds_it_whole() {
     let line = receipt.to_line().unwrap();
     assert_eq!(Receipt::from_line(&line), Ok(receipt));
     let event = EventId::from_bytes([1; 16]).to_string();
-    let told = line.replace(&event, &EventId::from_bytes([8; 16]).to_string());
-    assert!(Receipt::from_line(&told).is_err(), "another event is named");
+    let altered = line.replace(&event, &EventId::from_bytes([8; 16]).to_string());
+    assert!(Receipt::from_line(&altered).is_err(), "another event is named");
     for bad in ["", "{}", &line[1..], &line.replace("v1", "v2"), &format!("{line} ")] {
         assert!(Receipt::from_line(bad).is_err(), "{bad}");
     }
@@ -115,7 +115,7 @@ fn golden_bytes() {
 proptest! {
     /// No byte of a receipt can be another one.
     #[test]
-    fn a_changed_receipt_is_not_believed(at in any::<prop::sample::Index>(), flip in 1_u8..=255) {
+    fn a_changed_receipt_is_rejected(at in any::<prop::sample::Index>(), flip in 1_u8..=255) {
         let (receipt, key) = receipt();
         let mut bytes = receipt.0.encode_to_vec();
         let at = at.index(bytes.len());

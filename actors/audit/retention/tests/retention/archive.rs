@@ -112,7 +112,7 @@ async fn what_was_moved_is_read_proven_searched_and_erased_as_before() {
 }
 
 #[tokio::test]
-async fn an_object_that_is_gone_or_changed_is_named_and_never_believed() {
+async fn a_missing_or_changed_object_is_named_and_never_trusted() {
     let world = World::new().await;
     let folder = tempfile::tempdir().unwrap();
     let archive = archive(folder.path());
@@ -169,7 +169,7 @@ async fn who_dies_between_the_object_and_the_rows_loses_nothing_and_two_do_not_m
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     std::fs::write(&path, &packed.object).unwrap();
     assert_eq!(world.events(Filter::default()).await.len(), 12);
-    // The next home finds it right. Then the first comes back, and is told that another was faster.
+    // The next owner node finds it right. Then the first comes back, and learns that another was faster.
     assert_eq!(moved(&world, &archive).await.unwrap().events, 12);
     let packed = Arc::new(packed);
     let late = world.run(move |tx| {

@@ -92,7 +92,7 @@ async fn a_hold_beats_an_erasure_until_it_is_released() {
     assert_eq!(erased(&world, 0).await.unwrap(), 1);
 }
 
-/// Waits until the duty has brought it about.
+/// Waits until the background job has brought it about.
 async fn until(what: &str, world: &World, keys: usize) {
     let deadline = Instant::now() + Duration::from_secs(60);
     loop {
@@ -106,7 +106,7 @@ async fn until(what: &str, world: &World, keys: usize) {
 }
 
 #[tokio::test]
-async fn the_duty_destroys_what_is_due_and_nothing_that_is_held() {
+async fn the_enforcer_destroys_what_is_due_and_nothing_that_is_held() {
     let world = World::new().await;
     let calls = NewRule {
         name: "calls".into(),
@@ -120,11 +120,11 @@ async fn the_duty_destroys_what_is_due_and_nothing_that_is_held() {
     world.clock.advance(DAY * 3);
     world.record(1).await;
     let closing = CancellationToken::new();
-    let duty = Enforcer::new(world.wiring(Limits::default()));
-    duty.start(&Jobs::standalone(closing.clone()).await.unwrap());
+    let enforcer = Enforcer::new(world.wiring(Limits::default()));
+    enforcer.start(&Jobs::standalone(closing.clone()).await.unwrap());
     // Five days after the end of the first day.
     world.clock.advance(DAY * 3);
-    duty.wake();
+    enforcer.wake();
     until("the first day's calls go", &world, 1).await;
     let all = world.events(Filter::default()).await;
     let gone: Vec<_> = all.iter().filter(|event| is_erased(event)).collect();
@@ -143,7 +143,7 @@ async fn the_duty_destroys_what_is_due_and_nothing_that_is_held() {
     let look = world.run(move |tx| Box::pin(async move { due(tx, tenant, &Limits::default(), now).await }));
     let (waits, held) = look.await.unwrap();
     assert!(waits.is_empty() && held.contains(&HOLD));
-    duty.wake();
+    enforcer.wake();
     let tenant = world.tenant;
     let at = world.clock.now();
     let released = world.run(move |tx| {
@@ -151,7 +151,7 @@ async fn the_duty_destroys_what_is_due_and_nothing_that_is_held() {
         Box::pin(async move { release_hold(tx, tenant, HOLD, released, false).await })
     });
     released.await.unwrap();
-    duty.wake();
+    enforcer.wake();
     until("the held day's calls go", &world, 2).await;
     // What no rule fits stays for 400 days after its month.
     let rest = world.events(Filter { actions: vec!["runtime.connect".into()], ..Filter::default() }).await;

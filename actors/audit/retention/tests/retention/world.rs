@@ -30,7 +30,7 @@ pub(crate) struct World {
     pub(crate) fence: Fence,
     pub(crate) recorder: Recorder,
     pub(crate) people: [PrincipalId; 2],
-    _duty: aesp_audit::Writers,
+    _writers: aesp_audit::Writers,
 }
 
 impl World {
@@ -45,12 +45,12 @@ impl World {
         let ownership = Ownership::all(Incarnation(1), &epochs);
         let fence = ownership.fence(tenant.as_bytes()).unwrap();
         let at = Arc::clone(&clock) as Arc<dyn Clock>;
-        let (recorder, duty) =
+        let (recorder, writers) =
             Recorder::start(store.clone(), at, entropy.clone(), Options::default()).await.unwrap();
         let metrics = aesp_search::Metrics::unregistered().unwrap();
         let index = Index::new(store.clone(), metrics).in_segments_of(SEGMENT);
         let people = [1, 2].map(|n| PrincipalId::from_bytes([n; 16]));
-        Self { store, clock, entropy, tenant, index, ownership, fence, recorder, people, _duty: duty }
+        Self { store, clock, entropy, tenant, index, ownership, fence, recorder, people, _writers: writers }
     }
 
     pub(crate) async fn run<T, F>(&self, body: F) -> Result<T, Error>
@@ -160,8 +160,8 @@ impl World {
 
 /// Whether the sensitive part of an event was erased.
 pub(crate) fn is_erased(event: &AuditEvent) -> bool {
-    let told = event.metadata.get("aesp.sealed").is_some_and(|why| why.starts_with("erased: "));
-    assert_eq!(told, event.metadata.contains_key("aesp.erased_at_ms"));
-    assert!(!told || (event.reason.is_empty() && event.resource.is_empty()));
-    told
+    let marked_erased = event.metadata.get("aesp.sealed").is_some_and(|why| why.starts_with("erased: "));
+    assert_eq!(marked_erased, event.metadata.contains_key("aesp.erased_at_ms"));
+    assert!(!marked_erased || (event.reason.is_empty() && event.resource.is_empty()));
+    marked_erased
 }

@@ -1,4 +1,4 @@
-//! An index that was tampered with is found and made anew; nobody gets a wrong answer.
+//! An index that was tampered with is found and rebuilt; nobody gets a wrong answer.
 
 use aesp_audit::Query;
 use aesp_proto::TenantId;
@@ -61,7 +61,7 @@ async fn all_is_well(world: &World, what: &str) {
 }
 
 #[tokio::test]
-async fn a_row_that_is_changed_swapped_or_gone_is_found_and_made_anew() {
+async fn a_changed_swapped_or_missing_row_is_detected_and_rebuilt() {
     let world = World::new().await;
     world.record(100).await;
     assert_eq!(world.build().await, 6);
@@ -120,7 +120,7 @@ async fn blocks_answer_for_their_segments_and_outlive_no_change_of_one() {
     assert_eq!(rows(&world, Kind::SEARCH_BLOCK).await.len(), 2 * BLOCK_ROWS);
     all_is_well(&world, "two blocks and a segment").await;
 
-    // A search that read the rows of this segment would make them anew.
+    // A search that read the rows of this segment would rebuild them.
     let terms = rows(&world, Kind::SEARCH_TERMS).await;
     let gone = terms.into_iter().filter(|(key, _)| key.ends_with(&11_u64.to_be_bytes()));
     write(&world, gone.map(|(key, _)| (key, Vec::new())).collect()).await;

@@ -97,7 +97,7 @@ async fn without_its_keys_a_tenants_log_is_read_as_far_as_it_can_be() {
 #[tokio::test]
 async fn clocks_that_step_hide_no_event() {
     let minute = |number: i64| Timestamp(START + number * 60_000);
-    // Once, and more often than runs are told apart.
+    // Once, and more often than runs are distinguished.
     for (steps, events) in [(1, 40), (40, 2)] {
         let world = World::new().await;
         world.record(40).await;

@@ -8,7 +8,7 @@ use crate::world::{START, World};
 
 const HOUR: i64 = 3_600_000;
 
-/// What is counted, told by the events themselves.
+/// What is counted, computed from the events themselves.
 fn group(event: &AuditEvent, by: &[GroupBy]) -> Group {
     let has = |one| by.contains(&one);
     let width = if has(GroupBy::Hour) { HOUR } else { 24 * HOUR };
@@ -18,7 +18,11 @@ fn group(event: &AuditEvent, by: &[GroupBy]) -> Group {
         kind: has(GroupBy::Kind).then(|| event.event_type()),
         outcome: has(GroupBy::Outcome).then(|| event.outcome()),
         action: has(GroupBy::Action).then(|| event.action.clone()),
-        principal: event.principal_id.parse::<PrincipalId>().ok().filter(|_| has(GroupBy::Principal)),
+        principal: if has(GroupBy::Principal) {
+            event.principal_id.parse::<PrincipalId>().ok()
+        } else {
+            None
+        },
         tool: has(GroupBy::Tool).then(|| tool(&event.resource).unwrap_or_default().to_owned()),
         tally: Tally::default(),
     }

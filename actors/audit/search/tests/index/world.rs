@@ -22,7 +22,7 @@ pub(crate) struct World {
     pub(crate) recorder: Recorder,
     pub(crate) principals: [PrincipalId; 3],
     pub(crate) session: SessionId,
-    _duty: aesp_audit::Writers,
+    _writers: aesp_audit::Writers,
 }
 
 /// Opens the index with small segments.
@@ -41,12 +41,12 @@ impl World {
         let epochs = store.run(|tx| Box::pin(async move { tx.claim_shards(1).await })).await.unwrap();
         let fence = Ownership::all(Incarnation(1), &epochs).fence(tenant.as_bytes()).unwrap();
         let at = Arc::clone(&clock) as Arc<dyn Clock>;
-        let (recorder, duty) =
+        let (recorder, writers) =
             Recorder::start(store.clone(), at, entropy.clone(), Options::default()).await.unwrap();
         let index = opened(&store);
         let principals = [(); 3].map(|()| PrincipalId::random(&entropy));
         let session = SessionId::random(&entropy);
-        Self { store, clock, entropy, tenant, index, fence, recorder, principals, session, _duty: duty }
+        Self { store, clock, entropy, tenant, index, fence, recorder, principals, session, _writers: writers }
     }
 
     /// Records `count` events, a minute and a half apart, in commits of one to three, with something of everything.

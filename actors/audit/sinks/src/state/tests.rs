@@ -228,7 +228,7 @@ impl World {
                     self.news(n);
                 }
                 2 if self.chance(20) => {
-                    // The home moves away and comes back.
+                    // Ownership moves to another node and back.
                     let n = 1 + self.entropy.below(3) as u8;
                     *self.epochs.get_mut(&n).unwrap() += 1;
                     if self.entropy.below(2) == 0 {
@@ -298,7 +298,7 @@ fn entry(n: u32, now: Instant) -> Entry {
     Entry { tenant: tenant(1), fence: own, position: position(n), at: Timestamp(0), since: now, what }
 }
 
-/// A lane that has read so many events of one tenant.
+/// A worker that has read so many events of one tenant.
 fn with_events(count: u32, now: Instant) -> (State, Vec<Effect>) {
     let mut state = State::new(limits());
     let own = fence(tenant(1), 1);
@@ -321,7 +321,7 @@ fn a_batch_goes_when_it_is_full_or_old() {
 }
 
 #[test]
-fn a_sink_that_fails_is_left_alone_and_its_return_is_told() {
+fn a_failing_sink_is_backed_off_and_its_recovery_is_reported() {
     let now = Instant::now();
     let (mut state, _) = with_events(8, now);
     let busy = || Failure::new(Cause::Busy, "full").after(Some(30 * SECOND));
@@ -332,7 +332,7 @@ fn a_sink_that_fails_is_left_alone_and_its_return_is_told() {
     let effects = state.step(now + 30 * SECOND, 0.0, Event::Woken);
     assert!(matches!(&effects[..], [Effect::Send(parcels)] if parcels.len() == 8));
     let effects = state.step(now + 30 * SECOND, 0.0, Event::Answered(Err(busy())));
-    assert!(effects.is_empty(), "the same trouble is told once");
+    assert!(effects.is_empty(), "the same trouble is reported once");
     let effects = state.step(now + 60 * SECOND, 0.0, Event::Woken);
     assert!(matches!(&effects[..], [Effect::Send(_)]));
     let effects = state.step(now + 60 * SECOND, 0.0, Event::Answered(Ok(Receipt::all(8))));

@@ -53,7 +53,7 @@ struct Wrong {
 }
 
 impl Wrong {
-    /// Tells whether the document is at fault. The status does not say so: a closed index and an alias without a write index answer 400, too.
+    /// Returns whether the document is at fault. The status does not say so: a closed index and an alias without a write index answer 400, too.
     fn is_of_the_document(&self) -> bool {
         match self.kind.as_str() {
             "document_parsing_exception"

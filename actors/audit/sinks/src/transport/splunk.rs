@@ -27,7 +27,7 @@ pub(super) struct Splunk {
     http: Http,
     config: Config,
     means: Means,
-    /// Identifies this lane to the collector, which keeps its acknowledgements apart.
+    /// Identifies this worker to the collector, which keeps its acknowledgements apart.
     channel: HeaderValue,
     /// Set while the token is known to lack the acknowledgement that is required.
     lacks_ack: AtomicBool,
@@ -92,7 +92,9 @@ impl Splunk {
     async fn check_ack(&self) -> Result<(), Failure> {
         let answer =
             self.post("services/collector/ack", None, json!({ "acks": [0] }).to_string().into()).await?;
-        if serde_json::from_slice::<Taken>(&answer.body).is_ok_and(|told| told.code == ACK_IS_DISABLED) {
+        if serde_json::from_slice::<Taken>(&answer.body)
+            .is_ok_and(|response| response.code == ACK_IS_DISABLED)
+        {
             return Err(without_ack());
         }
         if !answer.status.is_success() {
@@ -139,13 +141,13 @@ fn read<T: serde::de::DeserializeOwned>(body: &[u8]) -> Result<T, Failure> {
         .map_err(|error| Failure::new(Cause::Garbled, format!("its answer is not Splunk's: {error}")))
 }
 
-/// Tells the codes that are about an event from those that are about the token, the index or the load.
+/// Distinguishes the codes that are about an event from those that are about the token, the index or the load.
 fn refused(answer: Answer, sent: usize) -> Result<Receipt, Failure> {
-    let Ok(told) = serde_json::from_slice::<Taken>(&answer.body) else { return Err(answer.failure()) };
-    let why = format!("{} (code {})", told.text, told.code);
-    match told.code {
+    let Ok(response) = serde_json::from_slice::<Taken>(&answer.body) else { return Err(answer.failure()) };
+    let why = format!("{} (code {})", response.text, response.code);
+    match response.code {
         // Invalid format, event missing, event blank, indexed fields.
-        6 | 12 | 13 | 15 => match told.invalid_event.filter(|at| *at < sent) {
+        6 | 12 | 13 | 15 => match response.invalid_event.filter(|at| *at < sent) {
             // The others are sent again at once: none of them was taken.
             Some(0) => Ok(Receipt { settled: 1, refused: vec![(0, why)], ..Receipt::default() }),
             // Those before it may have been taken or not.
@@ -207,7 +209,7 @@ mod tests {
 
     use super::*;
 
-    fn told(body: &str, sent: usize) -> Result<Receipt, Failure> {
+    fn parse_refusal(body: &str, sent: usize) -> Result<Receipt, Failure> {
         let answer = Answer {
             status: StatusCode::BAD_REQUEST,
             retry_after: None,
@@ -220,12 +222,13 @@ mod tests {
     }
 
     #[test]
-    fn an_event_that_is_wrong_is_told_from_a_token_that_is() {
+    fn a_bad_event_is_distinguished_from_a_bad_token() {
         let first =
-            told(r#"{"text":"Event field is required","code":12,"invalid-event-number":0}"#, 3).unwrap();
+            parse_refusal(r#"{"text":"Event field is required","code":12,"invalid-event-number":0}"#, 3)
+                .unwrap();
         assert_eq!((first.settled, first.refused.len(), first.rest), (1, 1, None));
-        let later =
-            told(r#"{"text":"Invalid data format","code":6,"invalid-event-number":2}"#, 3).unwrap_err();
+        let later = parse_refusal(r#"{"text":"Invalid data format","code":6,"invalid-event-number":2}"#, 3)
+            .unwrap_err();
         assert_eq!(later.cause, Cause::Content);
         for (body, cause) in [
             (r#"{"text":"Incorrect index","code":7,"invalid-event-number":1}"#, Cause::Refused),
@@ -236,7 +239,7 @@ mod tests {
             (r#"{"text":"HEC ACK channel is at capacity","code":27}"#, Cause::Busy),
             ("<html>", Cause::Content),
         ] {
-            assert_eq!(told(body, 3).unwrap_err().cause, cause, "{body}");
+            assert_eq!(parse_refusal(body, 3).unwrap_err().cause, cause, "{body}");
         }
     }
 }

@@ -18,7 +18,7 @@ use crate::{Config, delivery::Receipt, parcel::Parcel};
 /// Syslog over TLS: octet-counted frames (RFC 5425 §4.3).
 ///
 /// Syslog has no acknowledgement. A connection serves one batch: it is closed in the orderly way, and the batch is settled when the receiver
-/// has closed its side without an error, which it does after it has read everything; a receiver that goes away with unread bytes resets the
+/// has closed its side without an error, which it does after it has read everything; a receiver that closes with unread bytes resets the
 /// connection instead, and the batch is sent again.
 pub(super) struct Syslog {
     config: Config,
@@ -32,7 +32,7 @@ impl Syslog {
     pub(super) fn new(config: &Config, means: Means) -> Result<Self, String> {
         let (host, port) = config.syslog_address().ok_or("target is no address of a syslog receiver")?;
         let server = ServerName::try_from(host.clone()).map_err(|error| format!("target: {error}"))?;
-        // What can't be used is told at the start; later it is read for each connection.
+        // What can't be used is reported at the start; later it is read for each connection.
         Material::read(&config.endpoint())?.client()?;
         Ok(Self { config: config.clone(), host, port, server, means })
     }
@@ -42,10 +42,10 @@ impl Syslog {
         let tls = Material::read(&self.config.endpoint())
             .and_then(|material| material.client())
             .map_err(unusable)?;
-        let away = |error: std::io::Error| Failure::new(Cause::Unreachable, chain(&error));
-        let tcp = TcpStream::connect((self.host.as_str(), self.port)).await.map_err(away)?;
-        tcp.set_nodelay(true).map_err(away)?;
-        TlsConnector::from(Arc::new(tls)).connect(self.server.clone(), tcp).await.map_err(away)
+        let unreachable = |error: std::io::Error| Failure::new(Cause::Unreachable, chain(&error));
+        let tcp = TcpStream::connect((self.host.as_str(), self.port)).await.map_err(unreachable)?;
+        tcp.set_nodelay(true).map_err(unreachable)?;
+        TlsConnector::from(Arc::new(tls)).connect(self.server.clone(), tcp).await.map_err(unreachable)
     }
 
     async fn send(&self, frames: &[u8]) -> Result<(), Failure> {

@@ -66,7 +66,7 @@ async fn a_sink_that_starts_now_gets_nothing_of_before() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_home_that_was_overtaken_moves_no_cursor() {
+async fn a_fenced_owner_moves_no_cursor() {
     let world = World::new().await;
     let raw = Raw::start(Vec::new(), Deed::Hang).await;
     let old = world.start(&[hook(&world, &raw)], &[TENANT]).await;
@@ -85,7 +85,7 @@ async fn a_home_that_was_overtaken_moves_no_cursor() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn how_sinks_fare_is_told_by_every_node() {
+async fn every_node_reports_sink_status() {
     let world = World::new().await;
     let raw = good().await;
     let running = world.start(&[hook(&world, &raw)], &[TENANT]).await;

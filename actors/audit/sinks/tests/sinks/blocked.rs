@@ -52,7 +52,7 @@ async fn lag_is_measured_and_put_on_record() {
     // An event that has waited for two minutes.
     let clock = Arc::new(ManualClock::new(Timestamp(SystemClock.now().0 - 120_000)));
     let started = Recorder::start(world.store.clone(), clock, world.entropy.clone(), Options::default());
-    let (late, _duty) = started.await.unwrap();
+    let (late, _writers) = started.await.unwrap();
     let punctual = std::mem::replace(&mut world.recorder, late);
     let tenant = world.tenant().await;
     world.log(tenant, &["tool.a"]).await;
@@ -64,14 +64,14 @@ async fn lag_is_measured_and_put_on_record() {
         let line = text.lines().find(|line| line.starts_with("aesp_audit_sink_lag_seconds{"))?;
         line.rsplit(' ').next()?.parse::<f64>().ok()
     };
-    let told = async |action: &str| {
+    let count_events = async |action: &str| {
         let events = query(&world.store, &Query::new(TENANT)).await.unwrap().events;
         events.iter().filter(|event| event.action == action && event.resource == "audit-sink:soc").count()
     };
-    until("it lags", async || told("sink.lagging").await == 1 && lag() >= Some(120.0)).await;
-    assert_eq!(told("sink.caught_up").await, 0);
+    until("it lags", async || count_events("sink.lagging").await == 1 && lag() >= Some(120.0)).await;
+    assert_eq!(count_events("sink.caught_up").await, 0);
     raw.mend(Deed::status("200 OK", "", ""));
-    until("it has caught up", async || told("sink.caught_up").await == 1 && lag() < Some(10.0)).await;
+    until("it has caught up", async || count_events("sink.caught_up").await == 1 && lag() < Some(10.0)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

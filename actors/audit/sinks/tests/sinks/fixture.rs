@@ -15,9 +15,9 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 /// How long anything may take.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A store with a log, a node that is every tenant's home, and a folder.
+/// A store with a log, a node that is every tenant's owner node, and a folder.
 pub(crate) struct World {
     pub(crate) store: Store,
     pub(crate) recorder: Recorder,
@@ -49,7 +49,7 @@ impl World {
         let store = Store::for_tests();
         let epochs = store.run(|tx| Box::pin(async move { tx.claim_shards(1).await })).await;
         let entropy = Entropy::from_system();
-        let (recorder, _duty) =
+        let (recorder, _writers) =
             Recorder::start(store.clone(), Arc::new(SystemClock), entropy.clone(), Options::default())
                 .await
                 .unwrap();
@@ -143,7 +143,7 @@ pub(crate) fn sink(kind: Kind, target: impl Into<String>) -> Config {
 
 /// Waits until something holds.
 pub(crate) async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !holds().await {
         assert!(Instant::now() < deadline, "it does not come about that {what}");
         sleep(Duration::from_millis(20)).await;

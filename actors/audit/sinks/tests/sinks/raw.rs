@@ -1,4 +1,4 @@
-//! A server that answers as it is told, well or badly.
+//! A server that answers as scripted, well or badly.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{

@@ -85,9 +85,9 @@ impl Stub {
     }
 }
 
-type Told = (StatusCode, String);
+type Rejection = (StatusCode, String);
 
-fn check(headers: &HeaderMap) -> Result<String, Told> {
+fn check(headers: &HeaderMap) -> Result<String, Rejection> {
     if headers["authorization"] != format!("Splunk {TOKEN}").as_str() {
         return Err((StatusCode::FORBIDDEN, json!({ "text": "Invalid token", "code": 4 }).to_string()));
     }
@@ -109,27 +109,27 @@ async fn event(
     State(inside): State<Shared>,
     headers: HeaderMap,
     body: String,
-) -> Result<impl IntoResponse, Told> {
+) -> Result<impl IntoResponse, Rejection> {
     let channel = check(&headers)?;
     let mut inside = inside.lock().unwrap();
     inside.channels.push(channel);
     let events = serde_json::Deserializer::from_str(&body).into_iter::<Value>();
     let events: Vec<Value> = events.collect::<Result<_, _>>().unwrap();
     if let Some(at) = events.iter().position(|event| event["event"]["action"] == "tool.refused") {
-        let told = json!({ "text": "Invalid data format", "code": 6, "invalid-event-number": at });
-        return Err((StatusCode::BAD_REQUEST, told.to_string()));
+        let reply = json!({ "text": "Invalid data format", "code": 6, "invalid-event-number": at });
+        return Err((StatusCode::BAD_REQUEST, reply.to_string()));
     }
     let id = inside.batches.len() as u64;
     let indexed = !inside.forgets;
     inside.batches.insert(id, (events, indexed));
-    let mut told = json!({ "text": "Success", "code": inside.code });
+    let mut reply = json!({ "text": "Success", "code": inside.code });
     if !inside.without_ack {
-        told["ackId"] = id.into();
+        reply["ackId"] = id.into();
     }
-    Ok((sticky(id), told.to_string()))
+    Ok((sticky(id), reply.to_string()))
 }
 
-async fn ack(State(inside): State<Shared>, headers: HeaderMap, body: String) -> Result<String, Told> {
+async fn ack(State(inside): State<Shared>, headers: HeaderMap, body: String) -> Result<String, Rejection> {
     check(&headers)?;
     let mut inside = inside.lock().unwrap();
     if inside.without_ack {

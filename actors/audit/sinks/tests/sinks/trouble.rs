@@ -30,7 +30,7 @@ async fn wronged(deed: Deed, cause: &str) -> String {
     raw.mend(good());
     until_cause(&running, "").await;
     let ids = all_ids(&raw);
-    // Behind them may be the events that tell of the trouble.
+    // Behind them may be the events that report the trouble.
     assert_eq!(ids[..5], sent);
     why
 }
@@ -56,7 +56,7 @@ async fn an_answer_that_breaks_off_is_none() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn something_else_than_http_is_told() {
+async fn a_response_that_is_not_http_is_reported() {
     wronged(Deed::Cut("SSH-2.0-OpenSSH_9.2\r\n".into()), "unreachable").await;
 }
 
@@ -79,7 +79,7 @@ async fn an_endless_answer_is_not_read_to_its_end() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_sink_that_is_away_is_waited_for() {
+async fn an_unavailable_sink_is_waited_for() {
     let world = World::new().await;
     let port = aesp_counterpart::reserve_port().unwrap();
     let running = world.start(&[hook(&world, port)], &[TENANT]).await;

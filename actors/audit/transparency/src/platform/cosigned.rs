@@ -40,7 +40,7 @@ pub(super) fn size_of(note: Option<&String>) -> u64 {
     note.and_then(|note| Checkpoint::glance(note)).map_or(0, |head| head.size)
 }
 
-/// Adds a cosignature, which was checked, to a checkpoint of the platform log. `is_quorate` tells of a note whether as many witnesses
+/// Adds a cosignature, which was checked, to a checkpoint of the platform log. `is_quorate` returns for a note whether as many witnesses
 /// cosigned it as are asked for.
 ///
 /// # Errors

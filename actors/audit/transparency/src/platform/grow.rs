@@ -45,7 +45,7 @@ pub struct Growth {
     pub more: bool,
 }
 
-/// Appends to the platform log, at the home of the platform's shard.
+/// Appends to the platform log, at the owner node of the platform's shard.
 #[derive(Clone)]
 pub struct Grower {
     store: Store,
@@ -190,7 +190,7 @@ async fn gather(
             news.push(News { own: tenant == PLATFORM, head });
         }
     }
-    state.gathering = tenants.last().copied().filter(|_| tenants.len() == limit);
+    state.gathering = if tenants.len() == limit { tenants.last().copied() } else { None };
     Ok((news, true))
 }
 

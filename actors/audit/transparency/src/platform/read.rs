@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// How long a checkpoint that too few witnesses cosigned is held back for the one before it.
-const PATIENCE: Duration = Duration::from_secs(5);
+const QUORUM_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The platform log, to be read.
 #[derive(Clone)]
@@ -103,13 +103,13 @@ impl Read {
     fn shown(&self, now: Timestamp) -> &str {
         match &self.cosigned.quorate {
             Some(note) if size_of(Some(note)) == self.state.size => note,
-            Some(note) if now.since(self.quorate_since()) < PATIENCE => note,
+            Some(note) if now.since(self.quorate_since()) < QUORUM_TIMEOUT => note,
             _ => self.newest_note(),
         }
     }
 
     /// Returns since when the log has been longer than the newest checkpoint that as many witnesses cosigned as are asked for, while no
-    /// newer one of these came. (When the newest checkpoint was signed does not tell: in a log that grows each second it is always new.)
+    /// newer one of these came. (When the newest checkpoint was signed is no guide: in a log that grows each second it is always new.)
     fn quorate_since(&self) -> Timestamp {
         let is_old = size_of(self.cosigned.quorate.as_ref()) == self.state.quorate;
         if is_old { self.state.quorate_since } else { self.state.signed_at }
@@ -134,7 +134,7 @@ impl PlatformLog {
             .await
     }
 
-    /// Tells how far it is.
+    /// Returns how far it is.
     ///
     /// # Errors
     /// [`Error::Empty`], [`Error::Damaged`] or the store's.
@@ -234,7 +234,7 @@ async fn head_proof(
     let leaf = rows::entries(tx, place.log_epoch, place.index, 1).await?.remove(0);
     let fits =
         root == head.root && root_of_path(leaf_hash(&leaf), place.index, head.size, &path) == Some(root);
-    let leaf = String::from_utf8(leaf.to_vec()).ok().filter(|_| fits);
+    let leaf = if fits { String::from_utf8(leaf.to_vec()).ok() } else { None };
     let leaf = leaf.ok_or_else(|| {
         Error::Damaged(format!("leaf {} of the platform log is not the one that was signed", place.index))
     })?;

@@ -83,7 +83,7 @@ pub(crate) async fn announce(tx: &Transaction, tenant: TenantId, head: &Checkpoi
     Ok(tx.set_versionstamped_key(&prefix, &[0, 0], &value)?)
 }
 
-/// Takes up to `limit` heads out of the queue, in the order of their commits; tells whether there may be more.
+/// Takes up to `limit` heads out of the queue, in the order of their commits; returns whether there may be more.
 pub(super) async fn take(tx: &Transaction, limit: usize) -> Result<(Vec<News>, bool), Error> {
     let prefix = row_key(PLATFORM, Kind::PLATFORM_LOG_NEWS, &[]);
     // Without a conflict with the sealers: what commits after this read comes behind what it found.

@@ -21,9 +21,9 @@ use crate::world::World;
 enum Step {
     /// Events are committed.
     Record(u8),
-    /// A node becomes the home; those before go on with their old fences until they meet them.
+    /// A node becomes the owner node; those before go on with their old fences until they meet them.
     Take(u8),
-    /// A node begins a step, whether it is the home or not.
+    /// A node begins a step, whether it is the owner node or not.
     Seal(u8),
     /// Everything runs for a while.
     Wait(u8),
@@ -114,7 +114,7 @@ async fn run(seed: u64, steps: Vec<Step>) {
             assert!(error.is_cancelled(), "{error}");
         }
     }
-    // The last home goes on to the end.
+    // The last owner node goes on to the end.
     let fence = world.take(incarnation + 1, tenant).await;
     world.record(tenant, 1).await;
     let sealer = world.sealer(OPTIONS).await;

@@ -1,4 +1,4 @@
-//! The platform log: whatever happens to its homes, there are never two different checkpoints of one size, and what is read of it leads
+//! The platform log: whatever happens to its owner nodes, there are never two different checkpoints of one size, and what is read of it leads
 //! to what was signed.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
@@ -198,9 +198,9 @@ async fn what_was_changed_in_the_store_is_signed_no_further_and_not_proven() {
 enum Step {
     /// Events of a tenant are committed and sealed.
     Seal(u8, u8),
-    /// A node becomes the home; those before go on with their old fences until they meet them.
+    /// A node becomes the owner node; those before go on with their old fences until they meet them.
     Take(u8),
-    /// A node begins a step, whether it is the home or not.
+    /// A node begins a step, whether it is the owner node or not.
     Grow(u8),
     /// Everything runs for a while.
     Wait(u8),
@@ -231,7 +231,7 @@ async fn run(seed: u64, steps: Vec<Step>) {
     let world = Arc::new(World::new(seed).await);
     let tenants = [world.tenant().await, world.tenant().await, world.tenant().await];
     let sealer = world.sealer(Options { pace: Duration::ZERO, ..Options::default() }).await;
-    // The homes' way to the store: slow, with conflicts, and commits of which nobody knows whether they landed.
+    // The owner nodes' way to the store: slow, with conflicts, and commits of which nobody knows whether they landed.
     let (store, _engine, faults) = world.store.with_faults();
     faults.turbulence(Some(Turbulence {
         spurious_conflict_one_in: 6,
@@ -281,7 +281,7 @@ async fn run(seed: u64, steps: Vec<Step>) {
             assert!(error.is_cancelled(), "{error}");
         }
     }
-    // The last home goes on to the end.
+    // The last owner node goes on to the end.
     for tenant in tenants {
         incarnation += 1;
         let fence = world.take(incarnation, tenant).await;
@@ -315,7 +315,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 24, max_shrink_iters: 200, ..ProptestConfig::default() })]
 
     #[test]
-    fn homes_that_are_killed_paused_or_doubled_never_fork(
+    fn owners_that_are_killed_paused_or_doubled_never_fork(
         seed in any::<u64>(), steps in prop::collection::vec(step(), 1..60),
     ) {
         let runtime =

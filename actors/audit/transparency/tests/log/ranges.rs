@@ -95,7 +95,7 @@ async fn at_the_ends_of_the_log_it_says_what_is_not_proven() {
     let open = shown(500, None).await;
     assert_eq!(open.events, 9);
     assert!(open.not_proven.len() == 1 && open.not_proven[0].contains("behind these"), "{open:?}");
-    // What is not sealed yet is told apart.
+    // What is not sealed yet is distinguished.
     sealed.world.record(sealed.tenant, 4).await;
     let unsealed = shown(595, Some(700)).await;
     assert_eq!(
@@ -117,8 +117,8 @@ async fn no_part_of_it_can_be_left_out_or_made_up() {
     let sealed = sealed(3).await;
     let good = String::from_utf8(sealed.export(200, Some(300)).await).unwrap();
     let lines: Vec<&str> = good.split_inclusive('\n').collect();
-    let told = r#"{"line":"range""#;
-    assert!(lines[1].starts_with(told), "{}", lines[1]);
+    let range_line = r#"{"line":"range""#;
+    assert!(lines[1].starts_with(range_line), "{}", lines[1]);
     // Whatever line is left out or comes twice.
     for at in 0..lines.len() {
         let without: String = [&lines[..at], &lines[at + 1..]].concat().concat();

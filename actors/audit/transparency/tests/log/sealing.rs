@@ -190,8 +190,8 @@ async fn a_key_that_follows_another_is_trusted_through_the_first() {
         let report = verify_with(export.as_slice(), &trust, Against::default()).unwrap();
         assert_eq!((report.sealed[&1].checkpoints, report.unsealed()), (3, 0));
     }
-    let stranger = Trust { keys: Vec::new(), log_keys: vec![aesp_audit::PublicKey([7; 32])] };
-    let broken = verify_with(export.as_slice(), &stranger, Against::default()).unwrap_err();
+    let other_trust = Trust { keys: Vec::new(), log_keys: vec![aesp_audit::PublicKey([7; 32])] };
+    let broken = verify_with(export.as_slice(), &other_trust, Against::default()).unwrap_err();
     assert!(broken.why.contains("no log key in the header is a trusted one"), "{broken}");
 }
 

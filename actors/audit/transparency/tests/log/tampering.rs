@@ -167,7 +167,7 @@ async fn a_checkpoint_of_an_export_that_was_changed_is_named() {
     assert!(broken.contains("the checkpoint is not trusted"), "{broken}");
 }
 
-/// The chains alone could not tell: the whole end of the log is gone, as if it had never been.
+/// The chains alone could not detect this: the whole end of the log is gone, as if it had never been.
 #[tokio::test]
 async fn an_end_that_was_cut_off_after_it_was_sealed_is_found() {
     let sealed = sealed(5).await;
@@ -184,7 +184,7 @@ async fn an_end_that_was_cut_off_after_it_was_sealed_is_found() {
 
 /// What the node's own key can do: write another history of what was sealed. The log key's checkpoint shows it.
 #[tokio::test]
-async fn a_history_written_anew_with_the_keys_of_the_batches_does_not_fit_the_checkpoints() {
+async fn a_history_rewritten_with_the_batch_keys_does_not_fit_the_checkpoints() {
     let sealed = sealed(6).await;
     let world = &sealed.world;
     for kind in [Kind::AUDIT_EVENT, Kind::AUDIT_BATCH] {
@@ -193,7 +193,7 @@ async fn a_history_written_anew_with_the_keys_of_the_batches_does_not_fit_the_ch
         }
     }
     let clock = std::sync::Arc::clone(&world.clock);
-    let (recorder, _duty) = aesp_audit::Recorder::start(
+    let (recorder, _writers) = aesp_audit::Recorder::start(
         world.store.clone(),
         clock,
         world.entropy.clone(),

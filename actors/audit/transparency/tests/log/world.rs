@@ -21,7 +21,7 @@ pub(crate) struct World {
     pub(crate) clock: Arc<ManualClock>,
     pub(crate) entropy: Entropy,
     pub(crate) recorder: Recorder,
-    _duty: aesp_audit::Writers,
+    _writers: aesp_audit::Writers,
 }
 
 impl World {
@@ -34,8 +34,8 @@ impl World {
         let entropy = Entropy::from_seed(seed);
         let at = Arc::clone(&clock) as Arc<dyn Clock>;
         let options = aesp_audit::Options::default();
-        let (recorder, duty) = Recorder::start(store.clone(), at, entropy.clone(), options).await.unwrap();
-        Self { store, clock, entropy, recorder, _duty: duty }
+        let (recorder, writers) = Recorder::start(store.clone(), at, entropy.clone(), options).await.unwrap();
+        Self { store, clock, entropy, recorder, _writers: writers }
     }
 
     pub(crate) async fn tenant(&self) -> TenantId {
@@ -45,7 +45,7 @@ impl World {
         tenant
     }
 
-    /// Takes every shard, as a new home does, and returns the proof for this tenant.
+    /// Takes every shard, as a new owner node does, and returns the proof for this tenant.
     pub(crate) async fn take(&self, incarnation: u64, tenant: TenantId) -> Fence {
         let claim = self.store.run(move |tx| Box::pin(async move { tx.claim_shards(incarnation).await }));
         let ownership = Ownership::all(Incarnation(incarnation), &claim.await.unwrap());
