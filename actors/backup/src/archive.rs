@@ -139,7 +139,9 @@ impl Shared {
     /// Seals and writes an object that must not be there yet.
     pub(crate) async fn put(
         &self,
-        (kind, line, name): (Kind, Line, &str),
+        kind: Kind,
+        line: Line,
+        name: &str,
         clear: impl Serialize + Send + 'static,
         body: Vec<u8>,
     ) -> Result<(Put, u64), Error> {
@@ -149,7 +151,7 @@ impl Shared {
         let owned = name.to_owned();
         let encode = move || {
             let place = frame::FrameContext { kind, cluster: &cluster, line, name: &owned };
-            frame::encode(place, (number, &key), &clear, &body)
+            frame::encode(place, number, &key, &clear, &body)
         };
         let object = aside(encode).await?;
         let size = object.len() as u64;

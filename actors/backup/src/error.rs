@@ -63,7 +63,7 @@ pub enum Error {
         /// The number of the writer that holds.
         current: u64,
     },
-    /// Begin a new line and take a snapshot: the journal was stopped or begun anew, commits are missing.
+    /// Begin a new line and take a snapshot: the journal was stopped or restarted, commits are missing.
     #[error("line {line} of the archive has ended at version {at}: the journal has a gap")]
     Gap {
         /// The line that has ended.
@@ -149,7 +149,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same may succeed later without anybody's help.
+    /// Returns whether the same may succeed later without anybody's help.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {

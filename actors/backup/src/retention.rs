@@ -73,7 +73,7 @@ impl Archive {
         Ok(out)
     }
 
-    /// Tells whether the object is gone.
+    /// Returns whether the object is gone.
     async fn remove(&self, object: &str, out: &mut Removed) -> Result<bool, Error> {
         let gone = self.0.objects.delete(object).await?;
         *if gone { &mut out.objects } else { &mut out.locked } += 1;
@@ -108,7 +108,7 @@ fn segments_to_remove(overview: &Overview, kept: &BTreeSet<SnapshotId>) -> Vec<S
         let needed = kept.iter().find(|id| id.line == line.line).map(|id| id.version);
         let begins = || line.segments.iter().map(|(from, _)| *from);
         match needed {
-            // Each up to where the next begins. The last one stays: it tells where the line ends.
+            // Each up to where the next begins. The last one stays: it marks where the line ends.
             Some(needed) => {
                 let ended = begins().zip(begins().skip(1)).filter(|(_, to)| *to <= needed);
                 out.extend(ended.map(|(from, _)| name::segment(line.line, from)));

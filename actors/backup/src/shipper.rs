@@ -107,7 +107,7 @@ impl Shipper {
         let line = writer.0.line;
         let archive = &writer.0.archive.0;
         let object = name::segment(line, segment.from);
-        match archive.put((Kind::Segment, line, &object), segment.clone(), body).await? {
+        match archive.put(Kind::Segment, line, &object, segment.clone(), body).await? {
             (Put::Written(tail), size) => {
                 writer.set_head(segment, tail);
                 Ok(Some(size))

@@ -79,7 +79,7 @@ impl Snapshotter {
             let id = unfinished.id;
             match out.read(id, unfinished.chunks.len()).await {
                 Ok(begun) => out.begun = begun,
-                // Begun anew: what can't be read is of no use.
+                // Start over: what can't be read is of no use.
                 Err(error @ (Error::Damaged { .. } | Error::Missing { .. })) => {
                     tracing::warn!(%id, error = %error, "failed to resume an interrupted snapshot");
                 }
@@ -145,7 +145,7 @@ impl Snapshotter {
         let object = name::chunk(begun.id, index);
         let changes = chunk.changes;
         let (body, end) = aside(move || Ok::<_, Error>((end.before(&changes)?, end))).await?;
-        let put = self.writer.0.archive.0.put((Kind::Chunk, line, &object), head, body).await?;
+        let put = self.writer.0.archive.0.put(Kind::Chunk, line, &object, head, body).await?;
         match put {
             (Put::Written(digest), size) => {
                 let part = ManifestChunk { digest, size, version, time, rows, bytes };
@@ -181,7 +181,7 @@ impl Snapshotter {
         };
         let body = serde_json::to_vec(&begun.chunks).map_err(|error| Error::Target(error.to_string()))?;
         let object = name::manifest(id);
-        let (put, _) = archive.put((Kind::Manifest, id.line, &object), manifest.clone(), body).await?;
+        let (put, _) = archive.put(Kind::Manifest, id.line, &object, manifest.clone(), body).await?;
         if put == Put::Taken {
             // Ours, as a chunk may be, or else that of another writer.
             self.writer.check().await?;

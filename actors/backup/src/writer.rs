@@ -112,7 +112,7 @@ impl Archive {
         let from = Version(state.trimmed);
         let object = name::line(line);
         let head = LineHead { journal: id(state), from, began };
-        match self.0.put((Kind::Line, line, &object), head, Vec::new()).await? {
+        match self.0.put(Kind::Line, line, &object, head, Vec::new()).await? {
             (Put::Written(tail), _) => Ok(Head { to: from, to_time: began, tail }),
             (Put::Taken, _) => Err(Error::Fenced { current: self.last_writer().await? }),
         }
@@ -129,7 +129,7 @@ async fn refuse_the_past(engine: &LmdbEngine, last: &LineState) -> Result<(), Er
     if store < last.to { Err(Error::StoreBehind { archive: last.to, store }) } else { Ok(()) }
 }
 
-/// Tells whether the journal has everything above the version that the archive reaches, and something that it has not.
+/// Returns whether the journal has everything above the version that the archive reaches, and something that it has not.
 fn continues(state: &JournalState, to: Version) -> bool {
     let goes_on = state.stopped.is_none_or(|stop| stop.at > to.0);
     state.began <= to.0 && state.trimmed <= to.0 && goes_on

@@ -48,7 +48,8 @@ pub(crate) struct FrameContext<'a> {
 /// Builds an object.
 pub(crate) fn encode(
     place: FrameContext<'_>,
-    (number, key): (u32, &BackupKey),
+    number: u32,
+    key: &BackupKey,
     clear: &impl Serialize,
     body: &[u8],
 ) -> Result<Vec<u8>, Error> {
@@ -87,7 +88,7 @@ fn compress(body: &[u8], pace: Pace) -> io::Result<Vec<u8>> {
     encoder.finish()
 }
 
-/// The clear part of an object, which tells how to open the rest. Not to be trusted before that is open.
+/// The clear part of an object, which says how to open the rest. Not to be trusted before that is open.
 pub(crate) struct Header {
     pub(crate) key: u32,
     clear: std::ops::Range<usize>,

@@ -162,7 +162,7 @@ impl Shared {
             segments,
             broken: None,
         };
-        // The last one tells where the line ends. What can't be read any more is left out.
+        // The last one marks where the line ends. What can't be read any more is left out.
         while let Some((from, _)) = state.segments.last().copied() {
             match self.segment(line, from).await {
                 Ok((head, _, digest, _)) => {

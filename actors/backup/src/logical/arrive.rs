@@ -30,10 +30,10 @@ pub struct Arrived {
 }
 
 /// Writes the export of one tenant into a store that others live in, and whose nodes are stopped. Nothing is written of an export
-/// that [`check`] refuses. One that was cut off keeps nodes away from the store; the same again completes it.
+/// that [`check`] refuses. One that was cut off locks nodes out of the store; repeating it completes it.
 ///
 /// Its revision starts above all old ones, its audit log goes on with an event `store.restored` in a later log epoch, and the keys
-/// that signed it elsewhere are noted. `patience` is how long the rows of nodes are watched for one that lives.
+/// that signed it elsewhere are noted. `watch_for` is how long node rows are watched for a live node.
 ///
 /// # Errors
 /// Those of [`check`]; [`Error::WholeStore`], [`Error::TenantExists`], what `adopt` says; the store's and the audit log's.
@@ -41,21 +41,21 @@ pub async fn import_tenant(
     file: &mut (impl Read + Seek + Send),
     (store, provider): (&Store, &dyn KeyProvider),
     (clock, entropy): (Arc<dyn Clock>, &Entropy),
-    patience: Duration,
+    watch_for: Duration,
     adopt: Adopt<'_>,
-    told: &mut (dyn FnMut(u64) + Send),
+    on_progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<(Exported, Arrived), Error> {
     let exported = check(file, provider).await?;
     let Some(header) = exported.header.tenant.clone() else { return Err(Error::WholeStore) };
     let keys = audit_keys(&header)?;
-    restore_epoch::quiet(store, patience).await?;
+    restore_epoch::quiet(store, watch_for).await?;
     let mac = exported.manifest.mac.as_str();
     let arrival = store.run_borrowing(|tx| Box::pin(claim(tx, header.id, mac))).await?;
     let tenant = header.id;
     let log_epoch = match arrival.stage {
         Stage::Done => arrival.log_epoch,
         Stage::Begun => {
-            load(file, store, told).await?;
+            load(file, store, on_progress).await?;
             let least = u32::try_from(clock.now().0 / 1_000).unwrap_or_default().max(header.log_epoch + 1);
             let settled = store.run_borrowing(|tx| Box::pin(settle(tx, &arrival, &keys, least, adopt))).await;
             match settled {
@@ -68,14 +68,14 @@ pub async fn import_tenant(
             }
         }
     };
-    let mut told = vec![
+    let mut details = vec![
         ("cause".to_owned(), "import of the tenant".to_owned()),
         ("cluster".to_owned(), exported.header.cluster.clone()),
         ("restored_version".to_owned(), exported.header.version.to_string()),
         ("restored_to_ms".to_owned(), exported.header.exported_at.0.to_string()),
     ];
-    told.extend(header.checkpoint.map(|note| ("last_checkpoint".to_owned(), note)));
-    open_origin(store, clock, entropy, &Origin { log_epoch, told }, tenant).await?;
+    details.extend(header.checkpoint.map(|note| ("last_checkpoint".to_owned(), note)));
+    open_origin(store, clock, entropy, &Origin { log_epoch, told: details }, tenant).await?;
     store.run(|tx| Box::pin(Arrival::done(tx))).await?;
     Ok((exported, Arrived { tenant, log_epoch }))
 }
@@ -86,7 +86,7 @@ fn audit_keys(header: &TenantHeader) -> Result<Vec<PublicKey>, Error> {
     keys.ok_or(Error::Altered("a key of its audit log is malformed"))
 }
 
-/// Makes sure that the store has nothing of the tenant but what the same import left, and keeps nodes away from it.
+/// Makes sure that the store has nothing of the tenant but what the same import left, and locks nodes out of it.
 async fn claim(tx: &Transaction, tenant: TenantId, mac: &str) -> Result<Arrival, Error> {
     if let Some(begun) = Arrival::load(tx).await? {
         if begun.tenant != tenant || begun.export != mac {

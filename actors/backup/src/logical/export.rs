@@ -69,7 +69,7 @@ pub async fn export(
     wrapping: &Wrapping,
     clock: &dyn Clock,
     out: &mut (dyn Write + Send),
-    told: &mut (dyn FnMut(&Manifest) + Send),
+    on_progress: &mut (dyn FnMut(&Manifest) + Send),
 ) -> Result<Exported, Error> {
     let mut mac_key = Zeroizing::new([0; MAC_KEY_BYTES]);
     rand::fill(mac_key.as_mut_slice())
@@ -102,18 +102,18 @@ pub async fn export(
     loop {
         let rows = pass.page().await?;
         for (key, value) in &rows {
-            let anew = match &wrapping.target {
+            let rewrapped = match &wrapping.target {
                 Some(target) => wrap_for(key, value, &*wrapping.source, &*target.provider).await?,
                 None => None,
             };
-            let value = anew.as_deref().unwrap_or(value);
+            let value = rewrapped.as_deref().unwrap_or(value);
             count.add(key, value);
             put_row(&mut frame, key, value);
             if frame.len() >= FRAME_BYTES {
                 frames.frame(ROWS, &std::mem::take(&mut frame))?;
             }
         }
-        told(&count.manifest);
+        on_progress(&count.manifest);
         if rows.is_empty() {
             break;
         }

@@ -67,7 +67,7 @@ pub async fn check(
 }
 
 /// Writes an export into an empty store and gives it its life. Nothing is written of an export that [`check`] refuses. One that
-/// was cut off keeps nodes away from the store; it is removed and imported again.
+/// was cut off locks nodes out of the store; it is removed and imported again.
 ///
 /// # Errors
 /// Those of [`check`]; [`Error::NotEmpty`]; the store's and those of its new life.
@@ -77,7 +77,7 @@ pub async fn import(
     provider: &dyn KeyProvider,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
-    told: &mut (dyn FnMut(u64) + Send),
+    on_progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<(Exported, NewEpoch), Error> {
     let exported = check(file, provider).await?;
     if let Some(tenant) = &exported.header.tenant {
@@ -85,7 +85,7 @@ pub async fn import(
     }
     let claimed = store.run(|tx| Box::pin(claim(tx)));
     claimed.await?;
-    load(file, store, told).await?;
+    load(file, store, on_progress).await?;
     store.initialise().await?;
     let descent = Descent {
         cause: "import",
@@ -94,15 +94,15 @@ pub async fn import(
         version: exported.header.version,
         time: exported.header.exported_at,
     };
-    let reborn = begin_epoch(store, clock, entropy, &descent, Duration::ZERO).await?;
-    Ok((exported, reborn))
+    let new_epoch = begin_epoch(store, clock, entropy, &descent, Duration::ZERO).await?;
+    Ok((exported, new_epoch))
 }
 
 /// Writes the rows of an export that was checked.
 pub(super) async fn load(
     file: &mut (impl Read + Seek + Send),
     store: &Store,
-    told: &mut (dyn FnMut(u64) + Send),
+    on_progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<(), Error> {
     file.seek(SeekFrom::Start(0))?;
     let mut reader = Reader::begin(file)?;
@@ -118,12 +118,12 @@ pub(super) async fn load(
             if bytes >= COMMIT_BYTES {
                 written += write(store, std::mem::take(&mut rows)).await?;
                 bytes = 0;
-                told(written);
+                on_progress(written);
             }
         }
     }
     written += write(store, rows).await?;
-    told(written);
+    on_progress(written);
     Ok(())
 }
 
@@ -136,7 +136,7 @@ fn header<R: Read>(reader: &mut Reader<R>) -> Result<Header, Error> {
     }
 }
 
-/// Makes sure that the store is empty, and keeps nodes away from it until the import is done.
+/// Makes sure that the store is empty, and locks nodes out of it until the import is done.
 async fn claim(tx: &Transaction) -> Result<(), Error> {
     let all = Range::new([0], Range::prefix(&[u8::MAX]).end);
     if !tx.range_raw(all.limit(1)).await?.is_empty() {

@@ -14,7 +14,7 @@ const PAGE_ROWS: usize = 1_000;
 /// What is not exported: what only means something to nodes that live.
 const LEFT_OUT: [Kind; 3] = [Kind::REQUEST, Kind::NODE, Kind::DEAD_NODE];
 /// What is not exported of one tenant either: it is the nodes' of the cluster that it leaves, or nobody may use it elsewhere, or it is
-/// signed by that cluster and made anew from the log by the next.
+/// signed by that cluster and rebuilt from the log by the next.
 const LEFT_BEHIND: [Kind; 8] = [
     Kind::CREDITS,
     Kind::REFRESH_FAMILY,

@@ -97,7 +97,7 @@ async fn import_into(
     let store = on(engine, key);
     let entropy = Entropy::from_seed(4);
     let mut file = Cursor::new(file);
-    import(&mut file, &store, &**key, clock, &entropy, &mut |_| {}).await.map(|(_, reborn)| reborn)
+    import(&mut file, &store, &**key, clock, &entropy, &mut |_| {}).await.map(|(_, new_epoch)| new_epoch)
 }
 
 async fn sealed_rows_open(engine: &Arc<dyn Engine>, key: &Arc<FileKeyProvider>) {
@@ -128,8 +128,8 @@ async fn an_export_is_a_store_on_any_engine_under_any_key() {
     assert_eq!((exported.manifest.tenants, exported.header.key_provider.as_str()), (2, "file:b"));
     assert_eq!(exported.manifest.rows_by_kind[&Kind::SESSION.code()], 3_000);
     let engine = memory();
-    let reborn = import_into(&file, &engine, &other).await.unwrap();
-    assert_eq!((reborn.tenants, reborn.nodes), (2, 0));
+    let new_epoch = import_into(&file, &engine, &other).await.unwrap();
+    assert_eq!((new_epoch.tenants, new_epoch.nodes), (2, 0));
     sealed_rows_open(&engine, &other).await;
     restore_epoch::check(&on(&engine, &other)).await.unwrap();
 
@@ -153,7 +153,7 @@ async fn what_is_not_as_it_was_written_is_refused_before_anything_is_written() {
         let mut changed = file.clone();
         changed[at] ^= 1;
         let refused = import_into(&changed, &empty, &world.key).await;
-        let told = matches!(
+        let is_expected = matches!(
             refused,
             Err(Error::NotAnExport
                 | Error::NewerFormat { .. }
@@ -161,7 +161,7 @@ async fn what_is_not_as_it_was_written_is_refused_before_anything_is_written() {
                 | Error::Truncated(_)
                 | Error::OtherKey { .. })
         );
-        assert!(told, "changed at {at}: {refused:?}");
+        assert!(is_expected, "changed at {at}: {refused:?}");
     }
     let longer = [file.as_slice(), b"x"].concat();
     assert!(matches!(import_into(&longer, &empty, &world.key).await, Err(Error::Altered(_))));

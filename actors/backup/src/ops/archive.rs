@@ -29,9 +29,13 @@ impl Location {
     /// [`Error::Unconfigured`], [`Error::Credentials`], or that the target can't be one.
     pub fn of(settings: &Settings, provider: Arc<dyn KeyProvider>) -> Result<Self, Error> {
         let section = settings.backup.as_ref().ok_or(Error::Unconfigured)?;
-        let files = (section.credentials_file.as_deref(), section.ca.as_deref());
+        let credentials_file = section.credentials_file.as_deref();
         let secret = late_secret(settings, section.credentials.as_ref());
-        let mut target = following(target(&section.target, files)?, "backup.credentials", secret);
+        let mut target = following(
+            target(&section.target, credentials_file, section.ca.as_deref())?,
+            "backup.credentials",
+            secret,
+        );
         if section.object_lock_days > 0 {
             target = target.with_object_lock(section.object_lock_days)?;
         }
@@ -46,9 +50,13 @@ impl Location {
 /// [`Error::Credentials`], or that the target can't be one.
 pub fn audit_archive(settings: &Settings) -> Result<Option<aesp_retention::Archive>, Error> {
     let Some(section) = &settings.audit_archive else { return Ok(None) };
-    let files = (section.credentials_file.as_deref(), section.ca.as_deref());
+    let credentials_file = section.credentials_file.as_deref();
     let secret = late_secret(settings, section.credentials.as_ref());
-    let target = following(target(&section.target, files)?, "audit.archive.credentials", secret);
+    let target = following(
+        target(&section.target, credentials_file, section.ca.as_deref())?,
+        "audit.archive.credentials",
+        secret,
+    );
     Ok(Some(aesp_retention::Archive::new(Files::open(&target)?, section.after())))
 }
 
@@ -56,7 +64,7 @@ pub fn audit_archive(settings: &Settings) -> Result<Option<aesp_retention::Archi
 ///
 /// # Errors
 /// [`Error::Credentials`], or that the target can't be one.
-fn target(url: &str, (file, ca): (Option<&Path>, Option<&Path>)) -> Result<Target, Error> {
+fn target(url: &str, file: Option<&Path>, ca: Option<&Path>) -> Result<Target, Error> {
     let mut credentials = match file {
         Some(path) => read(path)?,
         None => found(|name| std::env::var(name).ok()),
@@ -68,7 +76,7 @@ fn target(url: &str, (file, ca): (Option<&Path>, Option<&Path>)) -> Result<Targe
     Ok(Target::parse(url, credentials)?)
 }
 
-/// Prepares to read a secret when it is first needed: a place of secrets that is away holds up what needs it and not the node.
+/// Prepares to read a secret when it is first needed: an unavailable secret store delays only what needs it, not the node.
 pub(super) fn late_secret(settings: &Settings, reference: Option<&SecretRef>) -> Option<LateSecret> {
     reference.map(|reference| LateSecret::new(settings.secrets.clone(), Some(reference.clone())))
 }
@@ -136,7 +144,7 @@ fn read(path: &Path) -> Result<Credentials, Error> {
     })
 }
 
-/// Reads `NAME=VALUE` lines, or tells which is wrong and how. Empty lines and those that begin with `#` are passed over.
+/// Reads `NAME=VALUE` lines, or reports which is wrong and how. Empty lines and those that begin with `#` are passed over.
 fn parse(text: &str) -> Result<Credentials, (usize, &'static str)> {
     let mut pairs = Vec::new();
     for (at, line) in text.lines().map(str::trim).enumerate() {

@@ -38,12 +38,12 @@ pub async fn drill(
     options: LmdbOptions,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
-    told: &mut (dyn FnMut(Step) + Send),
+    on_progress: &mut (dyn FnMut(Step) + Send),
 ) -> Drilled {
     let at = clock.now();
     let started = Instant::now();
     let mut reached = Reached::default();
-    let outcome = attempt(place, scratch, options, clock, entropy, (at, &mut reached), told).await;
+    let outcome = attempt(place, scratch, options, clock, entropy, at, &mut reached, on_progress).await;
     Drilled::ended((at, started), reached, outcome)
 }
 
@@ -53,8 +53,9 @@ async fn attempt(
     options: LmdbOptions,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
-    (at, reached): (Timestamp, &mut Reached),
-    told: &mut (dyn FnMut(Step) + Send),
+    at: Timestamp,
+    reached: &mut Reached,
+    on_progress: &mut (dyn FnMut(Step) + Send),
 ) -> Result<Found, Error> {
     let archive = Archive::find(&place.target, None, place.key.clone()).await?;
     if let Some(line) = archive.info().await?.lines.last() {
@@ -66,7 +67,7 @@ async fn attempt(
     let scratch = tempfile::Builder::new().prefix("drill-").tempdir_in(scratch).map_err(folder)?;
     let into = scratch.path().join("store");
     let wanted = Wanted { at: Point::Latest, scope: Scope::Everything, into: &into, options };
-    let outcome = restore(place, wanted, clock, entropy, told).await?;
+    let outcome = restore(place, wanted, clock, entropy, on_progress).await?;
     reached.version = outcome.restored.version.0;
     Ok(Found { rows: outcome.restored.rows, bytes: outcome.restored.bytes, logs: outcome.logs })
 }
@@ -110,15 +111,16 @@ impl Drilled {
             aesp_audit::Event::new(entropy, TenantId::PLATFORM, kind, actions::BACKUP_DRILL, outcome);
         event.details.resource = "store".into();
         event.details.reason.clone_from(&self.row.reason);
-        let mut tell = |name: &str, value: u64| event.details.fields.push((name.into(), value.to_string()));
-        tell("rpo_ms", self.row.rpo_ms);
-        tell("rto_ms", self.row.rto_ms);
-        tell("version", self.row.version);
+        let mut add_field =
+            |name: &str, value: u64| event.details.fields.push((name.into(), value.to_string()));
+        add_field("rpo_ms", self.row.rpo_ms);
+        add_field("rto_ms", self.row.rto_ms);
+        add_field("version", self.row.version);
         if let Some(found) = self.found {
-            tell("rows", found.rows);
-            tell("bytes", found.bytes);
-            tell("tenants", found.logs.tenants);
-            tell("events", found.logs.events);
+            add_field("rows", found.rows);
+            add_field("bytes", found.bytes);
+            add_field("tenants", found.logs.tenants);
+            add_field("events", found.logs.events);
         }
         event
     }

@@ -24,16 +24,16 @@ impl Snapshots {
         Self { newest, orders: order.number - u64::from(order.number > 0 && !fulfilled) }
     }
 
-    /// Tells whether another one is to begin: there is none, it is old, or somebody asked.
+    /// Returns whether another one is to begin: there is none, it is old, or somebody asked.
     pub(super) fn due(&self, every: Duration, orders: u64, now: Timestamp) -> bool {
         self.newest.is_none_or(|newest| now.since(newest) >= every) || orders != self.orders
     }
 }
 
-/// How late a drill may be before somebody is told.
+/// How late a drill may be before it is reported.
 const GRACE: u32 = 4;
 
-/// Tells whether a drill is to be made.
+/// Returns whether a drill is to be made.
 pub(super) fn drill_due(last: Option<&DrillRow>, every: Option<Duration>, now: Timestamp) -> bool {
     every.is_some_and(|every| last.is_none_or(|last| now.since(last.at) >= every))
 }
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn drills_come_in_time_or_are_told_of() {
+    fn drills_come_in_time_or_are_reported() {
         assert!(drill_due(None, Some(HOUR), NOW));
         assert!(!drill_due(None, None, NOW), "never, if they are off");
         assert!(!drill_due(Some(&drill(HOUR / 2, true)), Some(HOUR), NOW));

@@ -29,11 +29,11 @@ const LEAST_CHUNK_BYTES: usize = 1 << 20;
 const MOST_CHUNK_BYTES: usize = 4 << 20;
 /// Snapshots that are kept, however old.
 const LEAST_SNAPSHOTS: usize = 2;
-/// How much older than a segment the archive's end may be before somebody is told.
+/// How much older than a segment the archive's end may be before that is reported.
 const LATE: Duration = Duration::from_secs(15);
 
 /// Takes backups whenever this node owns the platform's shard. The archive lets one writer in: one that was
-/// overtaken is refused there, whatever it believes.
+/// overtaken is refused there, even if it assumes that it still leads.
 pub(in crate::ops) fn start(jobs: &Jobs, live: &Arc<Live>, wiring: Wiring) {
     let leader =
         Leader { watched: Arc::clone(&live.watched), wiring, late: live.watched.section.segment() + LATE };

@@ -44,12 +44,12 @@ pub struct Wiring {
     pub entropy: Entropy,
 }
 
-/// The leading of backups, whatever the store: whose turn it is, what is told of it, when drills are due.
+/// Backup leadership for any store: which node leads, which events are recorded, when drills are due.
 #[derive(Clone)]
 pub(super) struct Leader {
     pub(super) watched: Arc<Watched>,
     pub(super) wiring: Wiring,
-    /// How old the end of the backups may be before somebody is told.
+    /// How old the end of the backups may be before that is reported.
     pub(super) late: Duration,
 }
 

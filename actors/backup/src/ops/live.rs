@@ -84,7 +84,7 @@ impl Backups {
         }
     }
 
-    /// Tells whether backups do what they should, as far as this node takes them.
+    /// Returns whether backups do what they should, as far as this node takes them.
     pub fn state(&self) -> Option<Result<(), String>> {
         Some(self.watched().ok()?.state())
     }

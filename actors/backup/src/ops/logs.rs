@@ -36,13 +36,13 @@ pub fn attach_cold_archive(store: &Store, archive: Option<&aesp_retention::Archi
 pub(super) async fn check(
     store: &Store,
     clock: &dyn Clock,
-    told: &mut (dyn FnMut(Logs) + Send),
+    on_progress: &mut (dyn FnMut(Logs) + Send),
 ) -> Result<Logs, Error> {
     let mut logs = Logs::default();
     for tenant in store.tenants_with_rows().await? {
         logs.events += of(store, clock, tenant).await?.events;
         logs.tenants += 1;
-        told(logs);
+        on_progress(logs);
     }
     Ok(logs)
 }

@@ -57,11 +57,11 @@ pub async fn restore(
     wanted: Wanted<'_>,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
-    told: &mut (dyn FnMut(Step) + Send),
+    on_progress: &mut (dyn FnMut(Step) + Send),
 ) -> Result<Outcome, Error> {
     let archive = Archive::find(&place.target, None, place.key.clone()).await?;
     let draft = draft(wanted.into)?;
-    let made = make(&archive, place, &wanted, &draft, clock, entropy, told).await;
+    let made = make(&archive, place, &wanted, &draft, clock, entropy, on_progress).await;
     match &made {
         Ok(_) => publish(&draft, wanted.into)?,
         Err(Error::Log { .. }) => {}
@@ -78,10 +78,10 @@ async fn make(
     draft: &Path,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
-    told: &mut (dyn FnMut(Step) + Send),
+    on_progress: &mut (dyn FnMut(Step) + Send),
 ) -> Result<Outcome, Error> {
     let engine = LmdbEngine::open(draft, wanted.options.clone()).await?;
-    let reading = &mut |progress| told(Step::Reading(progress));
+    let reading = &mut |progress| on_progress(Step::Reading(progress));
     let restored = archive.restore(wanted.at, wanted.scope, &engine, reading).await?;
     let provider = Arc::clone(&place.key.provider);
     let store = Store::new(Arc::new(engine), provider, Arc::clone(&clock), entropy.clone());
@@ -97,7 +97,7 @@ async fn make(
     };
     // The folder has a name that no node knows yet.
     let reborn = begin_epoch(&store, Arc::clone(&clock), entropy, &descent, Duration::ZERO).await?;
-    let logs = logs::check(&store, &*clock, &mut |logs| told(Step::Verifying(logs))).await?;
+    let logs = logs::check(&store, &*clock, &mut |logs| on_progress(Step::Verifying(logs))).await?;
     // The environment closes with the store, before its folder gets another name.
     Ok(Outcome { cluster, restored, reborn, logs })
 }

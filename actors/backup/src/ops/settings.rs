@@ -47,7 +47,7 @@ pub struct Backup {
     pub keep_days: u32,
     /// How fast a snapshot may read, so that running calls hardly notice it; or twice as fast as is committed, if that is more.
     pub throttle_mib_per_second: u32,
-    /// How large the journal may grow while the archive is away. Beyond that journalling stops, and a new snapshot is needed.
+    /// How large the journal may grow while the archive is unavailable. Beyond that journalling stops, and a new snapshot is needed.
     pub journal_max_mib: u32,
     /// For how many days the object store is asked to lock each object; 0 for not at all.
     pub object_lock_days: u32,

@@ -68,7 +68,7 @@ impl Watched {
         self.note(|seen| seen.snapshot = Some(snapshot));
     }
 
-    /// Tells whether backups do what they should, as far as this node takes them.
+    /// Returns whether backups do what they should, as far as this node takes them.
     pub(super) fn state(&self) -> Result<(), String> {
         let seen = self.seen.borrow();
         let trouble = seen.trouble.values().chain(&seen.drill_trouble).next().cloned();

@@ -67,7 +67,7 @@ impl Destroyed {
         for change in record.changes()? {
             match change {
                 Change::Clear { key } if holds_a_key(key) => drop(self.0.insert(key.to_vec())),
-                // Drawn anew, which the store allows only after they were destroyed: the old ones are gone all the same.
+                // Generated again, which the store allows only after they were destroyed: the old ones are gone all the same.
                 Change::Clear { .. } | Change::Set { .. } | Change::ClearRange { .. } => {}
             }
         }
@@ -80,7 +80,7 @@ fn tenant_of(key: &[u8]) -> Option<TenantId> {
     (rest == Kind::TENANT_KEYS.to_bytes()).then(|| TenantId::from_bytes(*tenant))
 }
 
-/// Tells whether the row holds keys that are destroyed by removing it: a tenant's, or one that seals audit events.
+/// Returns whether the row holds keys that are destroyed by removing it: a tenant's, or one that seals audit events.
 fn holds_a_key(key: &[u8]) -> bool {
     const OF_EVENTS: [Kind; 2] = [Kind::AUDIT_PARTITION_KEY, Kind::AUDIT_SUBJECT_KEY];
     let kind = key.get(16..18);

@@ -31,7 +31,7 @@ const NAME: &str = "life";
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Arrival {
     pub(crate) tenant: TenantId,
-    /// The HMAC of its export, which tells it from others.
+    /// The HMAC of its export, which distinguishes it from others.
     pub(crate) export: String,
     /// Done once the tenant is known to the platform; its log has to be opened then.
     pub(crate) stage: Stage,

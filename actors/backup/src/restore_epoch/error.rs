@@ -35,7 +35,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same may succeed later.
+    /// Returns whether the same may succeed later.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {

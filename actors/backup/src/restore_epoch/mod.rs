@@ -17,18 +17,18 @@ use self::epoch::RestoreEpoch;
 pub(crate) use self::epoch::{Arrival, Stage};
 pub use self::{epoch::key as life_key, error::Error};
 
-/// More than anybody can have counted in what is lost after the restored point: revisions, changes of rights, epochs of shards,
+/// More than anybody can have counted in what is lost after the restored point: revisions, permission changes, epochs of shards,
 /// nodes. So nobody has to know what was.
 pub(crate) const GAP: u64 = 1 << 32;
 /// Tenants that are changed in one transaction.
 const TENANTS_AT_ONCE: usize = 256;
 
-/// Where the new life comes from.
+/// What a new restore epoch is restored from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Descent {
     /// What was done: `restore` or `import`.
     pub cause: &'static str,
-    /// Tells this life from all others of the cluster: the same again changes nothing.
+    /// Identifies this restore epoch among those of the cluster: beginning it a second time changes nothing.
     pub life: String,
     /// The cluster that it was.
     pub cluster: String,
@@ -45,7 +45,7 @@ pub struct NewEpoch {
     pub log_epoch: u32,
     /// Tenants, the platform among them.
     pub tenants: u64,
-    /// Logs that were opened anew; the others had been before a crash.
+    /// Logs that were opened by this run; the others had been before a crash.
     pub origins: u64,
     /// Nodes of the former life that are gone.
     pub nodes: u64,
@@ -53,12 +53,12 @@ pub struct NewEpoch {
 
 /// Gives a store its new life, in several transactions: run it again if it was cut off.
 ///
-/// The log epoch, revisions, incarnations, changed rights and shards' epochs start above all old ones. Rows of nodes, open join
+/// The log epoch, revisions, incarnations, permission changes and shards' epochs start above all old ones. Rows of nodes, open join
 /// tokens, refresh tokens and the keys that signed access tokens are gone: a token that was revoked after the restored point,
 /// or issued after it, opens nothing. API keys, passwords and certificates are as they were at that point. Each tenant's audit
 /// log goes on with an event `store.restored` that names its last head.
 ///
-/// `patience` is how long the rows of nodes are watched for one that lives; nothing if nobody else can have the store.
+/// `watch_for` is how long node rows are watched for a live node; zero if no other process can have the store open.
 ///
 /// # Errors
 /// [`Error::Serving`] if a node lives on the store; the store's and the audit log's.
@@ -67,37 +67,37 @@ pub async fn begin_epoch(
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
     descent: &Descent,
-    patience: Duration,
+    watch_for: Duration,
 ) -> Result<NewEpoch, Error> {
-    let nodes = watch(store, patience).await?;
+    let nodes = watch(store, watch_for).await?;
     let now = clock.now();
     let begun = store.run_borrowing(|tx| Box::pin(begin(tx, descent, nodes.clone(), now)));
     let life = begun.await?;
-    let mut reborn = NewEpoch { log_epoch: life.log_epoch, tenants: 0, origins: 0, nodes: life.nodes };
+    let mut new_epoch = NewEpoch { log_epoch: life.log_epoch, tenants: 0, origins: 0, nodes: life.nodes };
     if life.stage == Stage::Done {
-        return Ok(reborn);
+        return Ok(new_epoch);
     }
     let mut last = None;
     loop {
         let tenants = store.run(move |tx| Box::pin(next(tx, last))).await?;
         let Some(end) = tenants.last().copied() else { break };
-        reborn.tenants += tenants.len() as u64;
+        new_epoch.tenants += tenants.len() as u64;
         last = Some(end);
     }
-    let told = vec![
+    let details = vec![
         ("cause".to_owned(), descent.cause.to_owned()),
         ("cluster".to_owned(), descent.cluster.clone()),
         ("restored_version".to_owned(), descent.version.to_string()),
         ("restored_to_ms".to_owned(), descent.time.0.to_string()),
     ];
-    let origin = Origin { log_epoch: life.log_epoch, told };
-    reborn.origins = open_origins(store, clock, entropy, &origin).await?;
+    let origin = Origin { log_epoch: life.log_epoch, told: details };
+    new_epoch.origins = open_origins(store, clock, entropy, &origin).await?;
     let done = RestoreEpoch { stage: Stage::Done, ..life };
     store.run_borrowing(|tx| Box::pin(done.keep(tx))).await?;
-    Ok(reborn)
+    Ok(new_epoch)
 }
 
-/// Makes sure that no rebirth of the store, nor the import of a tenant, was cut off.
+/// Makes sure that neither the start of a restore epoch nor the import of a tenant was cut off.
 ///
 /// # Errors
 /// [`Error::Unfinished`] or [`Error::Arriving`] if one was; the store's.
@@ -116,8 +116,8 @@ pub(crate) async fn check_in(tx: &Transaction) -> Result<(), Error> {
 }
 
 /// Makes sure that no node lives on the store: none of their rows changes for so long.
-pub(crate) async fn quiet(store: &Store, patience: Duration) -> Result<(), Error> {
-    watch(store, patience).await.map(|_| ())
+pub(crate) async fn quiet(store: &Store, watch_for: Duration) -> Result<(), Error> {
+    watch(store, watch_for).await.map(|_| ())
 }
 
 /// Keeps nodes off a store that is being filled, until [`begin_epoch`].
@@ -138,12 +138,12 @@ async fn nodes(tx: &Transaction) -> Result<Rows, Error> {
 }
 
 /// Returns the rows of nodes once none of them has changed for so long.
-async fn watch(store: &Store, patience: Duration) -> Result<Rows, Error> {
+async fn watch(store: &Store, watch_for: Duration) -> Result<Rows, Error> {
     let seen = store.run(|tx| Box::pin(nodes(tx))).await?;
-    if seen.is_empty() || patience.is_zero() {
+    if seen.is_empty() || watch_for.is_zero() {
         return Ok(seen);
     }
-    sleep(patience).await;
+    sleep(watch_for).await;
     let still = store.run(|tx| Box::pin(nodes(tx))).await?;
     if still == seen { Ok(seen) } else { Err(Error::Serving) }
 }

@@ -42,15 +42,15 @@ impl World {
         let clock = Arc::clone(&world.clock) as Arc<dyn Clock>;
         let started =
             Recorder::start(world.store.clone(), clock, world.entropy.clone(), Options::default()).await;
-        let (recorder, duty) = started.unwrap();
+        let (recorder, writers) = started.unwrap();
         let event =
             Event::new(&world.entropy, tenant, EventType::ToolInvocation, "tool.invoke", Outcome::Success);
         recorder.append(vec![event]).await.unwrap();
-        duty.stop().await;
+        writers.stop().await;
         world
     }
 
-    async fn begin_epoch(&self, life: &str, patience: Duration) -> Result<NewEpoch, Error> {
+    async fn begin_epoch(&self, life: &str, watch_for: Duration) -> Result<NewEpoch, Error> {
         let descent = Descent {
             cause: "restore",
             life: life.into(),
@@ -58,8 +58,14 @@ impl World {
             version: 41,
             time: Timestamp(NOW.0 - 5_000),
         };
-        begin_epoch(&self.store, Arc::clone(&self.clock) as Arc<dyn Clock>, &self.entropy, &descent, patience)
-            .await
+        begin_epoch(
+            &self.store,
+            Arc::clone(&self.clock) as Arc<dyn Clock>,
+            &self.entropy,
+            &descent,
+            watch_for,
+        )
+        .await
     }
 
     async fn actions(&self) -> Vec<String> {
@@ -71,8 +77,8 @@ impl World {
 #[tokio::test]
 async fn nothing_of_the_former_life_holds() {
     let world = World::new().await;
-    let reborn = world.begin_epoch("a", Duration::ZERO).await.unwrap();
-    assert_eq!(reborn, NewEpoch { log_epoch: 1_800_000_000, tenants: 2, origins: 2, nodes: 1 });
+    let new_epoch = world.begin_epoch("a", Duration::ZERO).await.unwrap();
+    assert_eq!(new_epoch, NewEpoch { log_epoch: 1_800_000_000, tenants: 2, origins: 2, nodes: 1 });
     check(&world.store).await.unwrap();
     let tenant = world.tenant;
     world
@@ -113,7 +119,7 @@ async fn the_same_life_again_changes_nothing_and_another_one_does() {
 }
 
 #[tokio::test]
-async fn one_that_was_cut_off_keeps_nodes_away_and_is_completed() {
+async fn an_interrupted_epoch_locks_nodes_out_and_is_completed() {
     let world = World::new().await;
     let descent = Descent {
         cause: "restore",
@@ -126,8 +132,8 @@ async fn one_that_was_cut_off_keeps_nodes_away_and_is_completed() {
     let begun =
         world.store.run_borrowing(|tx| Box::pin(begin(tx, &descent, seen.clone(), NOW))).await.unwrap();
     assert!(matches!(check(&world.store).await, Err(Error::Unfinished)));
-    let reborn = world.begin_epoch("a", Duration::ZERO).await.unwrap();
-    assert_eq!((reborn.log_epoch, reborn.origins), (begun.log_epoch, 2));
+    let new_epoch = world.begin_epoch("a", Duration::ZERO).await.unwrap();
+    assert_eq!((new_epoch.log_epoch, new_epoch.origins), (begun.log_epoch, 2));
     check(&world.store).await.unwrap();
 }
 

@@ -110,7 +110,7 @@ async fn a_missing_chunk_or_manifest_is_found() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn another_cluster_key_or_format_is_told() {
+async fn another_cluster_key_or_format_is_reported() {
     let (fixture, _) = archive().await;
     let other = ClusterId("cluster-2".into());
     let opened = Archive::open(&fixture.target(), &other, fixture.key()).await;

@@ -64,12 +64,12 @@ async fn locked_objects_say_until_when() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_object_store_that_is_away_or_silent_is_unavailable() {
+async fn an_object_store_that_is_down_or_silent_is_unavailable() {
     let fixture = Fixture::new().await;
     // Takes connections and never answers.
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
-    let away = reserve_port().unwrap();
-    for port in [silent.local_addr().unwrap().port(), away] {
+    let closed_port = reserve_port().unwrap();
+    for port in [silent.local_addr().unwrap().port(), closed_port] {
         let url = format!("s3://b?endpoint=http://127.0.0.1:{port}");
         let secret = Some("secret".to_owned().into());
         let credentials = Credentials { id: Some("id".into()), secret, ..Credentials::default() };

@@ -45,8 +45,7 @@ fn place<'a>(cluster: &'a ClusterId, name: &'a str) -> FrameContext<'a> {
 #[tokio::test]
 async fn the_front_never_changes() {
     let cluster = ClusterId("c1".into());
-    let object =
-        encode(place(&cluster, "a/b"), (3, &*key(7).await), &"clear", b"body body body body").unwrap();
+    let object = encode(place(&cluster, "a/b"), 3, &*key(7).await, &"clear", b"body body body body").unwrap();
     let front = "41455350".to_owned()
         + "42414b0a" // magic
         + "0001" // format
@@ -78,7 +77,7 @@ async fn an_object_opens_only_where_it_belongs() {
     let cluster = ClusterId("c1".into());
     let key_7 = key(7).await;
     let there = place(&cluster, "a/b");
-    let object = encode(there, (3, &key_7), &1, b"body").unwrap();
+    let object = encode(there, 3, &key_7, &1, b"body").unwrap();
     let open = |place: FrameContext<'_>, key: &Arc<BackupKey>, object: &[u8]| {
         header(place, object).and_then(|header| decode::<u8>(place, &header, key, object)).map(|_| ())
     };

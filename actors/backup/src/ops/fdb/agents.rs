@@ -9,7 +9,7 @@ use super::{super::Error, tools::Tools};
 /// After how long an agent that ended is started again.
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// What agents that back up are told. None of it changes the form of keys or files, as `LOG_RANGE_BLOCK_SIZE` would.
+/// Settings passed to the backup agents. None of it changes the form of keys or files, as `LOG_RANGE_BLOCK_SIZE` would.
 ///
 /// Source: FoundationDB 7.3, `BackupLogsDispatchTask`, `BackupLogRangeTaskFunc`, `BackupSnapshotDispatchTask`.
 const PROMPT: &[(&str, &str)] = &[

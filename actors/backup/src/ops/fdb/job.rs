@@ -25,7 +25,7 @@ const ASKED: Duration = Duration::from_secs(3);
 const MARKED: Duration = Duration::from_secs(10);
 /// How often what is older than it must be is removed.
 const EXPIRED: Duration = Duration::from_secs(3_600);
-/// How old the end of the backup may be before somebody is told. As on lmdb: 15 s more than a file of the log holds.
+/// How old the end of the backup may be before that is reported. As on lmdb: 15 s more than a file of the log holds.
 const LATE: Duration = Duration::from_secs(20);
 
 /// Looks after FoundationDB's backup of this store whenever this node owns the platform's shard. The backup is

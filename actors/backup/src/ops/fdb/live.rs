@@ -76,7 +76,7 @@ impl FdbLive {
         })
     }
 
-    /// Tells until when the store can be restored, for a node that does not look after the backups.
+    /// Returns until when the store can be restored, for a node that does not look after the backups.
     ///
     /// # Errors
     /// Those of `fdbbackup`; [`Error::NotRunning`] and [`Error::Elsewhere`].

@@ -109,7 +109,7 @@ impl FdbLocation {
         Ok(found)
     }
 
-    /// Tells what a backup holds, by looking at its files.
+    /// Returns what a backup holds, by looking at its files.
     ///
     /// # Errors
     /// Those of `fdbbackup`.

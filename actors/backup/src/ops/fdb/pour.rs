@@ -90,7 +90,7 @@ async fn watch(place: &FdbLocation, container: &Container, to: &Destination) -> 
     }
 }
 
-/// What was last told of a restore.
+/// The last reported status of a restore.
 struct Seen {
     progress: String,
     since: Instant,
@@ -118,7 +118,7 @@ impl Seen {
     }
 }
 
-/// Returns the counters and the last error in what `fdbrestore status` says. Until a restore has begun, it tells of the one before.
+/// Returns the counters and the last error in what `fdbrestore status` says. Until a restore has begun, it reports the previous one.
 fn running(status: &str) -> Option<(&str, &str)> {
     let (progress, rest) = status.split_once("State: ")?.1.split_once("LastError: ")?;
     let runs = ["queued", "starting", "running"].iter().any(|state| progress.starts_with(state));

@@ -65,7 +65,7 @@ struct Opened {
     store: Store,
 }
 
-/// Has FoundationDB restore a store, verifies its audit logs and gives it its new life. Nodes are kept away until then.
+/// Has FoundationDB restore a store, verifies its audit logs and begins its restore epoch. Nodes are locked out until then.
 ///
 /// # Errors
 /// [`Error::PrefixInUse`], [`Error::NoBackup`], [`Error::Beyond`], those of FoundationDB's programs, or what is wrong with what
@@ -239,7 +239,7 @@ async fn clear(engine: &dyn Engine, start: Vec<u8>, end: Vec<u8>) -> Result<(), 
     Ok(())
 }
 
-/// Keeps nodes and other restores away from a prefix, and tells whether it was empty; if not, nothing is changed.
+/// Locks nodes and other restores out of a prefix, and returns whether it was empty; if not, nothing is changed.
 async fn claim(tx: &Transaction) -> Result<bool, aesp_storage::Error> {
     let empty = tx.range_raw(Range::new([0], everything().end).limit(1)).await?.is_empty();
     if empty {
@@ -248,7 +248,7 @@ async fn claim(tx: &Transaction) -> Result<bool, aesp_storage::Error> {
     Ok(empty)
 }
 
-/// Returns the keys that are restored. The row that keeps nodes away is not the backup's but the one that stands there now.
+/// Returns the keys that are restored. The row that locks nodes out is not the backup's but the one that stands there now.
 fn ranges(scope: Scope) -> Vec<Range> {
     let around_life = |keys: Range| {
         let life = restore_epoch::life_key();

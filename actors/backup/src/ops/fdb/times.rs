@@ -188,7 +188,7 @@ mod tests {
                     let fits = if *marked <= at { found >= *version } else { found <= *version };
                     prop_assert!(fits, "{found} at {at}, but {version} at {marked}");
                 }
-                // The way back tells a time that is not later, but for what a leap hides.
+                // The reverse lookup returns a time that is not later, but for what a leap hides.
                 prop_assert!(times.time_of(found).is_some());
             } else {
                 prop_assert!(at < marks[0].0);
