@@ -52,7 +52,7 @@ impl Accounts {
                 let groups: Vec<_> = principal.groups().collect();
                 let grant = match host.separation_conflict(tx, tenant, principal.id, &groups).await? {
                     None => {
-                        Ok(aesp_identity::login_person(tx, &known, (proof, came_of), &entropy, now, lifetime)
+                        Ok(aesp_identity::login_person(tx, &known, proof, came_of, &entropy, now, lifetime)
                             .await?)
                     }
                     // What the provider says of the user is stored all the same.

@@ -211,7 +211,7 @@ impl Accounts {
                         |id: &PrincipalId| event(actions::PRINCIPAL_ORPHANED, EventType::SecurityAlert, *id);
                     return Ok::<_, Error>((None, owned.iter().map(alert).collect()));
                 };
-                let handed = aesp_identity::hand_over(tx, tenant, (from, heir), &owned).await?;
+                let handed = aesp_identity::hand_over(tx, tenant, from, heir, &owned).await?;
                 let events = handed.iter().map(|one| {
                     let mut event =
                         event(actions::PRINCIPAL_HAND_OVER, EventType::ConfigurationChange, one.id);

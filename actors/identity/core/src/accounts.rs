@@ -131,7 +131,7 @@ pub async fn last_use(
     Ok(key_rows(tx, tenant, principal).await?.iter().filter_map(|key| key.last_used_at).max())
 }
 
-/// Tells of the principal's API keys that hold at `now`, the newest first.
+/// Lists the principal's API keys that are valid at `now`, the newest first.
 ///
 /// # Errors
 /// The store's.

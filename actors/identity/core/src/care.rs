@@ -18,7 +18,7 @@ const MAX_ADDRESS_BYTES: usize = 254;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Care {
-    /// Where it is told of approvals; for accounts of the Host's own.
+    /// Where approval notifications are sent; for local accounts.
     pub email: Option<String>,
     /// Who gets the accounts that it answers for, when it leaves.
     pub successor: Option<PrincipalId>,
@@ -40,7 +40,7 @@ pub struct Exemption {
 }
 
 impl Exemption {
-    /// Tells whether it counts at `now`.
+    /// Returns whether it counts at `now`.
     #[must_use]
     pub fn holds(&self, now: Timestamp) -> bool {
         self.until.is_none_or(|until| now < until)
@@ -84,7 +84,7 @@ pub async fn set_care(
     Ok(tx.put(tenant, &principal, care).await?)
 }
 
-/// Tells whether mail can be sent there. What the address is, the mail server knows.
+/// Returns whether mail can be sent there. What the address is, the mail server knows.
 fn is_address(text: &str) -> bool {
     let Some((local, domain)) = text.rsplit_once('@') else { return false };
     let plain =
@@ -115,7 +115,7 @@ pub async fn disable_unused(
     Ok(true)
 }
 
-/// Lets an account in again that was disabled because nobody used it. Its days count anew.
+/// Lets an account in again that was disabled because nobody used it. Its idle period starts again.
 ///
 /// # Errors
 /// [`Error::NotFound`], [`Error::Revoked`]; the store's.
@@ -142,7 +142,8 @@ pub async fn enable(
 pub async fn hand_over(
     tx: &Transaction,
     tenant: TenantId,
-    (from, to): (PrincipalId, PrincipalId),
+    from: PrincipalId,
+    to: PrincipalId,
     accounts: &[PrincipalId],
 ) -> Result<Vec<Principal>, Error> {
     tx.use_reserve();

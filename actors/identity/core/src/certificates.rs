@@ -91,7 +91,7 @@ async fn blind(tx: &Transaction, identity: &CertificateIdentity) -> Result<Blind
     Ok(tx.blind(TenantId::PLATFORM, CertificateBindingRow::KIND, identity.as_str()).await?)
 }
 
-/// Tells whether a binding still means somebody; a deleted tenant leaves its bindings behind.
+/// Returns whether a binding still means somebody; a deleted tenant leaves its bindings behind.
 async fn is_alive(tx: &Transaction, bound: &CertificateBindingRow) -> Result<bool, Error> {
     match tx.get::<PrincipalRow>(bound.tenant, &bound.principal).await {
         Ok(row) => Ok(row.is_some_and(|row| row.status == PrincipalStatus::Active)),

@@ -139,7 +139,7 @@ impl WireClaims {
         }
     }
 
-    /// Tells whether the token is from the Host of this name, or from the issuer that it has for the token's tenant.
+    /// Returns whether the token is from the Host of this name, or from the issuer that it has for the token's tenant.
     pub(crate) fn is_from(&self, issuer: &str) -> bool {
         self.iss == issuer || self.iss == issuer_of(issuer, self.tid)
     }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Error;
 
-/// Tells a certificate's thumbprint from a key's where it is stored.
+/// Distinguishes a certificate's thumbprint from a key's where it is stored.
 const CERTIFICATE: &str = "x5t:";
 
 /// The key of a client without which its tokens are worth nothing.

@@ -13,7 +13,7 @@ const BYTES: usize = PAYLOAD_BYTES + CHECKSUM_BYTES;
 /// 68 bytes are 109 characters of 5 bits.
 const CHARACTERS: usize = (BYTES * 8).div_ceil(5);
 
-/// Tells one kind of credential from another, in the type and in the text.
+/// Distinguishes one kind of credential from another, in the type and in the text.
 pub trait CredentialKind: 'static {
     /// What the text starts with.
     const PREFIX: &'static str;
@@ -57,7 +57,7 @@ pub mod kind {
 }
 
 /// A text that proves who presents it: a prefix and, in base 32, the tenant's id (16 bytes), the credential's own id
-/// (16), the secret (32) and a checksum (4) that tells a typing error from a wrong secret.
+/// (16), the secret (32) and a checksum (4) that distinguishes a typing error from a wrong secret.
 pub struct Credential<K> {
     tenant: TenantId,
     id: TokenId,

@@ -4,7 +4,7 @@ use aesp_proto::ErrorCode;
 
 use crate::{JoinRefusal, MalformedCredential};
 
-/// Why a credential or token was refused. For logs and audit; a stranger hears less, see [`Error::client_text`].
+/// Why a credential or token was refused. For logs and audit; an unauthenticated client gets less detail, see [`Error::client_text`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum Refusal {
     /// No such tenant, key or family.
@@ -25,7 +25,7 @@ pub enum Refusal {
     /// The credential, its family, or everything that the principal held was revoked.
     #[error("credential is revoked")]
     Revoked,
-    /// A newer token of the same provider has told other groups or attributes.
+    /// A newer token of the same provider has reported other groups or attributes.
     #[error("a newer token says otherwise")]
     Superseded,
     /// It was replaced and has no grace period left, so somebody else may have it.
@@ -75,7 +75,7 @@ pub enum Refusal {
 /// What went wrong with an identity.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// A login or refresh failed. The client can't tell why; `.0` says it to the log.
+    /// A login or refresh failed. The reason is logged, and not returned to the client.
     #[error("login refused: {0}")]
     Credentials(Refusal),
     /// An access token is not good, or no longer.
@@ -204,7 +204,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same request may succeed later, unchanged.
+    /// Returns whether the same request may succeed later, unchanged.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {

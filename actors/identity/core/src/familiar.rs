@@ -19,7 +19,7 @@ pub fn network(address: IpAddr) -> IpAddr {
     }
 }
 
-/// Tells whether [`provision_from`](crate::provision_from) has kept an address of a person. Reads as much of one who does not exist.
+/// Returns whether [`provision_from`](crate::provision_from) has kept an address of a person. Reads as much of one who does not exist.
 ///
 /// # Errors
 /// The store's.
@@ -35,7 +35,7 @@ pub async fn is_familiar(
     Ok(tx.get::<PersonRow>(tenant, &key).await?.is_some_and(|row| row.familiar.contains(&address)))
 }
 
-/// Differs by person, so that rows do not tell who shares an address.
+/// Differs by person, so that rows do not reveal who shares an address.
 pub(crate) async fn blind(
     tx: &Transaction,
     tenant: TenantId,
@@ -46,7 +46,7 @@ pub(crate) async fn blind(
     Ok(tx.blind(tenant, PersonRow::KIND, &text).await?)
 }
 
-/// Keeps an address, and tells whether that changed anything. One in the newer half stays where it is, so that who goes back and forth
+/// Keeps an address, and returns whether that changed anything. One in the newer half stays where it is, so that who goes back and forth
 /// between a few places writes nothing.
 pub(crate) fn keep(familiar: &mut Vec<Blind>, address: Blind) -> bool {
     if familiar.iter().take(KEPT / 2).any(|known| *known == address) {

@@ -12,7 +12,7 @@ use crate::{Credential, CredentialKind};
 ///
 /// A slow hash such as argon2id protects secrets that people choose and that can be guessed. These are 256 random bits
 /// (or 128, see [`Fingerprint::of_family`]), so guessing is hopeless at any speed, and a slow hash would only hand
-/// strangers a way to burn 20 ms and 19 MiB of the Host with every false key. The key of the HMAC keeps a stolen store
+/// unauthenticated clients a way to burn 20 ms and 19 MiB of the Host with every false key. The key of the HMAC keeps a stolen store
 /// from being checked against leaked credentials, and makes the fingerprints of an erased tenant meaningless.
 #[derive(Clone)]
 pub(crate) struct Fingerprint([u8; 32]);
@@ -49,7 +49,7 @@ impl Fingerprint {
         Self(keys.digest(&input))
     }
 
-    /// Tells whether both are of the same secret, in constant time.
+    /// Returns whether both are of the same secret, in constant time.
     pub(crate) fn matches(&self, other: &Self) -> bool {
         verify_slices_are_equal(&self.0, &other.0).is_ok()
     }

@@ -48,7 +48,7 @@ fn one_text<K: CredentialKind>(text: &str) {
 /// what lies behind the signature is reached.
 ///
 /// # Panics
-/// If a token of no true signature, or one that should have been refused, is believed.
+/// If a token of no true signature, or one that should have been refused, is accepted.
 pub fn access_token(bytes: &[u8]) {
     let (tokens, key) = world();
     let Ok(text) = str::from_utf8(bytes) else { return };
@@ -63,12 +63,12 @@ pub fn access_token(bytes: &[u8]) {
     let signature = BASE64URL_NOPAD.encode(key.sign(message.as_bytes()).as_ref());
     let token = format!("{message}.{signature}");
     for now in [NOW, Timestamp(0), Timestamp(i64::MAX)] {
-        if let Ok(believed) = tokens.verify(&token, now) {
+        if let Ok(accepted) = tokens.verify(&token, now) {
             let claims: serde_json::Value = serde_json::from_str(claims).expect("claims are JSON");
-            assert!(claims["iss"] == "aesp" || claims["iss"] == issuer_of("aesp", believed.tenant));
+            assert!(claims["iss"] == "aesp" || claims["iss"] == issuer_of("aesp", accepted.tenant));
             assert!(claims["aud"] == "aesp");
             assert!(header.contains("at+jwt") || header.to_ascii_lowercase().contains("jwt"));
-            assert_eq!(believed.check_time(now), Ok(()), "within its time");
+            assert_eq!(accepted.check_time(now), Ok(()), "within its time");
         }
     }
 }
@@ -76,7 +76,7 @@ pub fn access_token(bytes: &[u8]) {
 /// Reads the text as a client's proof of a key (DPoP), and, as a header and claims with a line feed between them, under a true signature.
 ///
 /// # Panics
-/// If a proof for another request, or one of another time, is believed.
+/// If a proof for another request, or one of another time, is accepted.
 pub fn possession(bytes: &[u8]) {
     const HERE: &str = "https://host.example/oauth/token";
     let (_, key) = world();
@@ -88,10 +88,10 @@ pub fn possession(bytes: &[u8]) {
     let part = |json: &str| BASE64URL_NOPAD.encode(json.as_bytes());
     let message = format!("{}.{}", part(header), part(claims));
     let signature = BASE64URL_NOPAD.encode(key.sign(message.as_bytes()).as_ref());
-    if let Ok(believed) = read(&format!("{message}.{signature}")) {
+    if let Ok(accepted) = read(&format!("{message}.{signature}")) {
         let claims: serde_json::Value = serde_json::from_str(claims).expect("claims are JSON");
         assert!(claims["htm"] == "POST" && claims["htu"] == HERE);
-        assert!(believed.until > NOW && header.contains("dpop+jwt"));
+        assert!(accepted.until > NOW && header.contains("dpop+jwt"));
     }
 }
 

@@ -33,7 +33,7 @@ pub enum RefreshClient {
 }
 
 impl RefreshClient {
-    /// Tells whether the token has passed through a browser's address bar, and so has no grace period.
+    /// Returns whether the token has passed through a browser's address bar, and so has no grace period.
     pub(crate) fn is_single_use(&self) -> bool {
         matches!(self, Self::Link | Self::Code(_))
     }

@@ -133,7 +133,7 @@ impl JoinRefusal {
     }
 }
 
-/// Makes a token with which one node or Runtime may join. Tokens whose end is a day ago are cleared away.
+/// Makes a token with which one node or Runtime may join. Tokens that expired a day ago are deleted.
 ///
 /// # Errors
 /// [`Error::TooManyJoinTokens`] above 100 open ones; [`Error::Cryptography`]; the store's.
@@ -193,7 +193,7 @@ pub async fn revoke_join_token<K: Admits>(tx: &Transaction, id: TokenId) -> Resu
     Ok(open)
 }
 
-/// Tells what a token is good for, without using it. Who comes as `node` must be the one that it was made for; who does not say so is.
+/// Returns what a token is good for, without using it. If `node` is given, it must be the node that the token was made for.
 ///
 /// # Errors
 /// [`Error::Join`]; the store's.
@@ -235,7 +235,10 @@ async fn usable<K: Admits>(
     let presented = Fingerprint::of(&*tx.tenant_keys(PLATFORM).await?, token);
     let row = tx.get::<JoinTokenRow<K>>(PLATFORM, &token.id()).await?;
     let matches = row.as_ref().map_or(&Fingerprint::absent(), |row| &row.fingerprint).matches(&presented);
-    let row = row.filter(|_| matches).ok_or(Error::Join(JoinRefusal::Unknown))?;
+    if !matches {
+        return Err(Error::Join(JoinRefusal::Unknown));
+    }
+    let row = row.ok_or(Error::Join(JoinRefusal::Unknown))?;
     let refusal = match &row.invitation.state {
         JoinState::Used { .. } => JoinRefusal::Used,
         JoinState::Revoked => JoinRefusal::Revoked,
@@ -251,7 +254,7 @@ async fn usable<K: Admits>(
 }
 
 impl Invitation {
-    /// Tells whether somebody may still join with it.
+    /// Returns whether somebody may still join with it.
     #[must_use]
     pub fn is_open(&self, now: Timestamp) -> bool {
         self.state == JoinState::Open && self.expires_at > now

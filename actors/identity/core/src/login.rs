@@ -166,7 +166,7 @@ pub(crate) async fn begin_family(
     })
 }
 
-/// Returns the tenant's keys, or the platform's where there is no such tenant, so that a stranger who tries tenants out
+/// Returns the tenant's keys, or the platform's where there is no such tenant, so that an unauthenticated client that guesses tenants
 /// sees the same work done.
 pub(crate) async fn keys_or_decoy(tx: &Transaction, tenant: TenantId) -> Result<Arc<TenantKeys>, Error> {
     match tx.tenant_keys(tenant).await {

@@ -23,8 +23,8 @@ impl PrincipalName {
         &self.0
     }
 
-    /// Returns the name for somebody whom another system calls `text`: the same in small letters where that is a name here; else
-    /// what can be kept of it, and eight digits that tell it from others of which as much was kept.
+    /// Returns the name for somebody whom another system calls `text`: the same in lower case where that is a name here; else
+    /// what can be kept of it, and eight digits that distinguish it from others of which as much was kept.
     #[must_use]
     pub fn of_person(text: &str) -> Self {
         let lower = text.to_lowercase();

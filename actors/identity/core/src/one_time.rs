@@ -87,7 +87,7 @@ pub async fn reset_codes(tx: &Transaction, tenant: TenantId, principal: Principa
     crate::revoke_all(tx, tenant, principal).await.map(drop)
 }
 
-/// Tells whether a login with the principal's API key needs a code.
+/// Returns whether a login with the principal's API key needs a code.
 ///
 /// # Errors
 /// The store's.

@@ -153,7 +153,7 @@ impl Person {
         self.groups.iter().map(|group| format!("{}:{}", self.source, group.0))
     }
 
-    /// Tells whether both are the same person of the same system.
+    /// Returns whether both are the same person of the same system.
     pub(crate) fn is(&self, other: &Self) -> bool {
         self.source == other.source && self.external_id == other.external_id
     }
@@ -171,7 +171,7 @@ impl Person {
         }
         if self.groups.len() > MAX_GROUPS {
             return refuse(
-                "it is in more than 1,000 groups; have its source tell only those that matter here",
+                "it is in more than 1,000 groups; have its source send only those that matter here",
             );
         }
         let bounded = |(name, value): (&String, &String)| {

@@ -66,8 +66,10 @@ impl Possession {
         if !ALGORITHMS.contains(&header.alg) {
             return Err(Refusal::Algorithm);
         }
-        let jwk =
-            header.jwk.filter(|_| header.crit.is_none() && !shows_private(text)).ok_or(Refusal::Malformed)?;
+        let jwk = header.jwk.ok_or(Refusal::Malformed)?;
+        if header.crit.is_some() || shows_private(text) {
+            return Err(Refusal::Malformed);
+        }
         let key = DecodingKey::from_jwk(&jwk).map_err(|_| Refusal::Malformed)?;
         let mut validation = Validation::new(header.alg);
         // The time it would ask of the machine.
@@ -98,7 +100,7 @@ impl Possession {
     }
 }
 
-/// Tells whether somebody has shown its private key, which is nobody's alone any more.
+/// Returns whether somebody has shown its private key, which is nobody's alone any more.
 fn shows_private(text: &str) -> bool {
     let header = text.split('.').next().and_then(|part| BASE64URL_NOPAD.decode(part.as_bytes()).ok());
     let header = header.and_then(|json| serde_json::from_slice::<Value>(&json).ok());

@@ -49,7 +49,7 @@ impl Principal {
         (left != *person).then_some(left)
     }
 
-    /// Tells whether the principal may act at all.
+    /// Returns whether the principal may act at all.
     #[must_use]
     pub fn is_active(&self) -> bool {
         self.status == v1::PrincipalStatus::PrincipalActive
@@ -64,7 +64,7 @@ impl Principal {
         }
     }
 
-    /// Tells whether the principal has ended by itself.
+    /// Returns whether the principal has ended by itself.
     #[must_use]
     pub fn has_ended(&self, now: Timestamp) -> bool {
         self.expires_at.is_some_and(|end| now >= end)
@@ -75,7 +75,7 @@ impl Principal {
         self.persons.iter().flat_map(Person::groups)
     }
 
-    /// Tells whether certificates with this identity may act as the principal.
+    /// Returns whether certificates with this identity may act as the principal.
     #[must_use]
     pub fn has_certificate(&self, identity: &str) -> bool {
         self.certificate_identities.iter().any(|bound| bound.as_str() == identity)
@@ -100,7 +100,7 @@ impl Principal {
 }
 
 impl From<&Principal> for v1::Principal {
-    /// The roles are the policy component's to add; when its keys were used, [`last_use`](crate::last_use) tells.
+    /// The policy component adds the roles; [`last_use`](crate::last_use) returns when its keys were used.
     fn from(principal: &Principal) -> Self {
         Self {
             principal_id: principal.id.to_string(),

@@ -3,8 +3,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::SourceName;
 
-/// How and when somebody proved who it is, as the identity provider tells it. It stays with the login and all tokens that
-/// descend from it; a refresh proves nothing anew.
+/// How and when somebody proved who it is, as the identity provider reports it. It stays with the login and all tokens that
+/// descend from it; a refresh is not a new authentication.
 ///
 /// Source: OpenID Connect Core §2, RFC 8176, RFC 9470.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -29,7 +29,7 @@ pub enum OnTakenName {
 
 /// A person that is a principal here. Only [`provision`] makes one.
 #[derive(Clone, Debug)]
-#[must_use = "a change of rights must be applied on every node"]
+#[must_use = "a permission change must be applied on every node"]
 pub struct Provisioned {
     principal: Principal,
     change: Change,
@@ -55,7 +55,7 @@ impl Provisioned {
         &self.principal
     }
 
-    /// Returns what has changed. Unless that is [`Change::None`], the tenant's rights have.
+    /// Returns what has changed. Unless that is [`Change::None`], the tenant's permissions have changed.
     #[must_use]
     pub fn change(&self) -> Change {
         self.change
@@ -170,7 +170,8 @@ pub async fn find_person(
 pub async fn login_person(
     tx: &Transaction,
     person: &Provisioned,
-    (proof, came_of): (Proof, Option<ProviderLogin>),
+    proof: Proof,
+    came_of: Option<ProviderLogin>,
     entropy: &Entropy,
     now: Timestamp,
     lifetime: RefreshTerms,
@@ -198,7 +199,7 @@ async fn update(
     }
     let change = row.changed_from(before);
     if change == Change::Disabled || !old.groups.is_subset(&person.groups) {
-        // Rights are taken, which must be possible on a full disk.
+        // This revokes permissions, which must be possible on a full disk.
         tx.use_reserve();
     }
     tx.put(tenant, &id, &row).await?;

@@ -9,7 +9,7 @@ use crate::{
     rows::{PrincipalRow, RevokedTokenRow},
 };
 
-/// A tenant's principals and revoked tokens at one revision. Immutable; every change of rights makes a new one, which shares with
+/// A tenant's principals and revoked tokens at one revision. Immutable; every permission change makes a new one, which shares with
 /// the last what has not changed. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Snapshot {

@@ -52,7 +52,7 @@ impl Statement {
     /// attributes by another kind of token, also returns when they cease to count.
     ///
     /// # Errors
-    /// [`Error::Credentials`] if it is void, or a newer one has told other groups or attributes; the store's.
+    /// [`Error::Credentials`] if it is void, or a newer one has reported other groups or attributes; the store's.
     pub async fn weigh(
         self,
         tx: &Transaction,
@@ -105,7 +105,7 @@ impl Statement {
         now: Timestamp,
     ) -> Option<Timestamp> {
         let end = |at: Timestamp| Some(at.plus(self.shared_for)).filter(|end| now < *end);
-        let described_at = row.id_token_at.filter(|_| self.kind == TokenKind::Access);
+        let described_at = if self.kind == TokenKind::Access { row.id_token_at } else { None };
         if described_at.is_some() {
             stated.name = known.name.clone();
             stated.display_name = stated.display_name.take().or_else(|| known.display_name.clone());

@@ -6,7 +6,7 @@ use crate::claims::issuer_of;
 /// For so many seconds all nodes say the same of a subject, so that what it was exchanged for can be kept. It is good for as long again.
 const PERIOD_SECONDS: i64 = 300;
 
-/// Who makes a call, as another authorization server is told.
+/// Who makes a call, as stated to another authorization server.
 ///
 /// Source: RFC 8693 §2.1 (`subject_token`), §4.1 (`act`).
 #[derive(Clone, Copy, Debug)]

@@ -63,7 +63,7 @@ pub struct TokenStyle {
     pub longest: Option<Duration>,
     /// Whether they are from an issuer of the tenant's own, see [`issuer_of`].
     pub own_issuer: bool,
-    /// What they say of their subject beside what all tokens do. The Host itself believes nothing of it.
+    /// Extra claims about the subject. The Host itself trusts none of them.
     pub claims: Map<String, Value>,
 }
 
@@ -157,7 +157,7 @@ impl Tokens {
         Ok(())
     }
 
-    /// Tells whether a token names a key that signs by now and that this node has not loaded yet.
+    /// Returns whether a token names a key that signs by now and that this node has not loaded yet.
     ///
     /// # Errors
     /// The store's.
@@ -202,7 +202,7 @@ impl Tokens {
     }
 
     /// Issues an access token by which `actor` acts for the subject of another one, no longer than that one lives. It ends with the
-    /// rights of either, and is bound to the key that the actor has shown.
+    /// permissions of either, and is bound to the key that the actor has shown.
     ///
     /// # Errors
     /// [`Error::Token`] if the subject's token is itself one by which somebody acts for another, or of another tenant; as [`Tokens::issue`].
@@ -305,7 +305,7 @@ impl Tokens {
         Ok(claims)
     }
 
-    /// Tells another authorization server who makes a call, for ten minutes at most.
+    /// Issues a token that identifies the caller to another authorization server, for ten minutes at most.
     ///
     /// # Errors
     /// [`Error::Token`] if the audience is none, or that of access tokens; as [`Tokens::issue`].

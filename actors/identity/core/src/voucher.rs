@@ -48,7 +48,7 @@ impl Voucher {
         }
     }
 
-    /// Tells whether it is of a node of the Host of this name.
+    /// Returns whether it is of a node of the Host of this name.
     pub(crate) fn is_from(&self, issuer: &str) -> bool {
         self.iss == issuer
     }

@@ -98,7 +98,7 @@ pub async fn list_credentials(
     Ok(all)
 }
 
-/// Forgets a credential. Calls that it went with end as soon as the tenant's rights are looked at again.
+/// Forgets a credential. Calls that it went with end as soon as the tenant's permissions are checked again.
 ///
 /// # Errors
 /// [`Error::NotFound`]; the store's.

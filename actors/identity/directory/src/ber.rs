@@ -33,7 +33,7 @@ pub(crate) fn password_policy() -> RawControl {
     bare(PASSWORD_POLICY, false)
 }
 
-/// Keeps a search open that tells of every change.
+/// Keeps a search open that reports every change.
 pub(crate) fn notification() -> RawControl {
     bare(NOTIFICATION, true)
 }
@@ -84,7 +84,7 @@ pub(crate) fn next_page(value: &[u8]) -> Option<Vec<u8>> {
     parts(value)?.into_iter().nth(1)?.expect_primitive()
 }
 
-/// Returns whether there are more changes now, and the cookie from which they are told.
+/// Returns whether there are more changes now, and the cookie from which to read them.
 pub(crate) fn next_changes(value: &[u8]) -> Option<(bool, Vec<u8>)> {
     let mut parts = parts(value)?.into_iter();
     let more = number(parts.next()?)? != 0;
@@ -109,8 +109,8 @@ pub(crate) struct SyncState {
 pub(crate) enum EntryState {
     /// As it was when the cookie was given.
     Present,
-    /// New or another.
-    Told,
+    /// Added or modified.
+    Changed,
     Deleted,
 }
 
@@ -119,7 +119,7 @@ pub(crate) fn sync_state(value: &[u8]) -> Option<SyncState> {
     let mut parts = parts(value)?.into_iter();
     let state = match number(parts.next()?)? {
         0 => EntryState::Present,
-        1 | 2 => EntryState::Told,
+        1 | 2 => EntryState::Changed,
         3 => EntryState::Deleted,
         _ => return None,
     };
@@ -131,7 +131,7 @@ pub(crate) fn sync_state(value: &[u8]) -> Option<SyncState> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum SyncInfo {
     NewCookie(Vec<u8>),
-    /// A phase of the refresh is over. After a `whole` one, what was not named is gone; after the `last`, changes are told as they happen.
+    /// A phase of the refresh is over. After a `whole` one, what was not named is gone; after the `last`, changes are reported as they happen.
     Phase {
         cookie: Option<Vec<u8>>,
         whole: bool,
@@ -194,8 +194,8 @@ mod tests {
     #[test]
     fn values_are_read_as_they_are_written() {
         assert_eq!(next_page(&value(page(500, b"next"))).unwrap(), b"next");
-        let told = valued(DIRSYNC, vec![integer(1), integer(0), octets(b"c")]);
-        assert_eq!(next_changes(&value(told)).unwrap(), (true, b"c".to_vec()));
+        let control = valued(DIRSYNC, vec![integer(1), integer(0), octets(b"c")]);
+        assert_eq!(next_changes(&value(control)).unwrap(), (true, b"c".to_vec()));
         // As OpenLDAP sends it for an account that is locked, and one whose password was reset.
         assert_eq!(policy_error(&[0x30, 3, 0x81, 1, 1]), Some(1));
         assert_eq!(policy_error(&[0x30, 3, 0x81, 1, 2]), Some(2));

@@ -21,7 +21,7 @@ impl Brake {
         Self { percent: percent.into(), recent: VecDeque::new() }
     }
 
-    /// Tells whether so many of all `people` may lose something now, and remembers it if they do.
+    /// Returns whether so many of all `people` may lose something now, and remembers it if they do.
     pub(crate) fn lets(&mut self, losing: usize, people: usize, now: Timestamp) -> bool {
         self.recent.retain(|(at, _)| now.since(*at) < WINDOW);
         let lost: usize = self.recent.iter().map(|(_, lost)| lost).sum();

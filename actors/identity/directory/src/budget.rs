@@ -30,7 +30,7 @@ impl Reading {
     pub(crate) fn entries(&mut self, count: usize) -> Result<(), Failure> {
         self.entries += count;
         if self.pages > MAX_PAGES || self.entries > MAX_ENTRIES {
-            let why = format!("it tells of more than {MAX_ENTRIES} entries or {MAX_PAGES} pages");
+            let why = format!("it reports more than {MAX_ENTRIES} entries or {MAX_PAGES} pages");
             return Err(Failure::new(Cause::Garbled, why));
         }
         Ok(())

@@ -208,7 +208,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Asks what every server tells everybody.
+    /// Reads the root DSE, which every server shows without authentication.
     pub(crate) async fn greet(&mut self) -> Result<Entry, Failure> {
         let attributes = ["supportedControl", "defaultNamingContext"].map(str::to_owned);
         let search = Search {

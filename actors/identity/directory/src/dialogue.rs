@@ -59,7 +59,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Dialogue<S> {
         }
     }
 
-    /// Tells whether the server has left, or has spoken unasked, which it does only to say so.
+    /// Returns whether the server has left, or has spoken unasked, which it does only to say so.
     pub(crate) fn is_closed(&mut self) -> bool {
         unconstrained(self.stream.read_u8()).now_or_never().is_some()
     }

@@ -17,7 +17,7 @@ use crate::{Directory, Error, Metrics, Server, login, operate, pool::Pool, usern
 pub struct Wiring {
     /// The store.
     pub store: Store,
-    /// Which tenants' home the node is.
+    /// Which tenants this node owns.
     pub ownership: Ownership,
     /// Where changes of people are put on record.
     pub recorder: Recorder,
@@ -34,8 +34,8 @@ pub struct Wiring {
 /// Makes what a directory took from people hold on every node. Implemented where the nodes are known.
 #[async_trait]
 pub trait Settle: Send + Sync {
-    /// Returns when nothing starts any more on what a tenant's people have lost, and those who were turned away have no sessions.
-    async fn settle(&self, tenant: TenantId, turned_away: Vec<PrincipalId>) -> Result<(), aesp_proto::Error>;
+    /// Returns once revoked permissions are enforced for the tenant's users, and the deactivated ones have no sessions.
+    async fn settle(&self, tenant: TenantId, deactivated: Vec<PrincipalId>) -> Result<(), aesp_proto::Error>;
 }
 
 /// The directories of all tenants, as this node reaches them. Cheap to clone.
@@ -107,15 +107,16 @@ impl Directories {
         let username = Username::parse(username).map_err(Error::Refused)?;
         let listed = self.0.wiring.store.run(move |tx| Box::pin(operate::list(tx, tenant))).await;
         let directories = match listed {
-            // A stranger who tries tenants out learns nothing.
+            // An unauthenticated client that guesses tenants learns nothing.
             Err(error) if error.is_over() => Vec::new(),
             listed => listed?,
         };
         let directory = username.choose(&directories, |one| &one.settings).map_err(Error::Refused)?;
         let pool = self.pool(tenant, directory);
         let now = self.0.wiring.clock.now();
-        let rows = (&self.0.wiring.store, tenant);
-        let person = login::log_in(rows, &pool, &directory.name, username, password, from, now).await?;
+        let store = &self.0.wiring.store;
+        let person =
+            login::log_in(store, tenant, &pool, &directory.name, username, password, from, now).await?;
         Ok(Vouched { person, on_taken_name: directory.settings.taken_name.into() })
     }
 

@@ -1,6 +1,6 @@
 //! Normalises distinguished names, which have many equivalent spellings.
 
-/// Returns the one spelling under which a distinguished name is compared: small letters, no spaces that mean nothing, one form of
+/// Returns the one spelling under which a distinguished name is compared: lower case, no spaces that mean nothing, one form of
 /// escapes, the parts of a name with several in their order. What is no distinguished name stays what it is, more or less.
 ///
 /// Source: RFC 4514 §2, §3; attributes that name entries compare without case.
@@ -9,7 +9,7 @@ pub(crate) fn normalized(dn: &str) -> String {
     if dn.split(',').all(is_plain) { dn.to_ascii_lowercase() } else { respelled(dn) }
 }
 
-/// Tells whether a part of a name has no other spelling but in the case of its letters.
+/// Returns whether a part of a name has no other spelling but in the case of its letters.
 fn is_plain(part: &str) -> bool {
     let plain = |text: &str| {
         text.trim_matches(' ') == text

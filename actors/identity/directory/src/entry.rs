@@ -6,7 +6,7 @@ use ldap3::asn1::StructureTag;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub(crate) dn: String,
-    /// By names in small letters.
+    /// By lower-case name.
     attributes: HashMap<String, Vec<Vec<u8>>>,
 }
 
@@ -51,7 +51,7 @@ impl Entry {
 
     /// Returns all values of an attribute.
     pub(crate) fn all(&self, name: &str) -> &[Vec<u8>] {
-        // Among a handful this is quicker than spelling the name anew and hashing it.
+        // Among a handful this is quicker than normalising the name and hashing it.
         let found = self.attributes.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
         found.map(|(_, values)| values.as_slice()).unwrap_or_default()
     }

@@ -3,7 +3,7 @@ use std::time::Duration;
 use aesp_outbound::Failure;
 use aesp_proto::ErrorCode;
 
-/// Why somebody is not let in. For the log; a stranger hears less.
+/// Why somebody is not let in. For the log; an unauthenticated client gets less detail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum Refusal {
     /// An empty name or password, or one that can't be one.
@@ -57,7 +57,7 @@ pub enum Error {
     /// Remove some first.
     #[error("a tenant has at most {0} directories")]
     TooMany(usize),
-    /// A login came to nothing. The client can't tell why.
+    /// A login failed. The reason is not returned to the client.
     #[error("login refused: {0}")]
     Refused(Refusal),
     /// More logins wait for the directory than it can answer soon.
@@ -103,7 +103,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same request may succeed later, unchanged.
+    /// Returns whether the same request may succeed later, unchanged.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {
@@ -115,7 +115,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the tenant has another home by now, or is gone.
+    /// Returns whether the tenant has another owner node by now, or is gone.
     pub(crate) fn is_over(&self) -> bool {
         use aesp_storage::Error::{Fenced, KeyDestroyed};
         let store = match self {
@@ -156,7 +156,7 @@ impl From<Error> for aesp_proto::Error {
             Error::Refused(_) => Self::new(code, "the credentials are not valid")
                 .remedy("write name, name@domain or DOMAIN\\name as at other systems; after several failures a directory may lock an account for some time")
                 .because(error),
-            // Which servers there are is nothing for strangers.
+            // Server addresses are not disclosed to unauthenticated clients.
             Error::Busy | Error::Away(_) => Self::new(code, "the directory can't be asked at the moment")
                 .retry_after(AGAIN)
                 .remedy("try again soon; aesp directory test shows an administrator what is wrong")

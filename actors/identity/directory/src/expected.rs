@@ -17,7 +17,7 @@ use crate::{
     entry::Entry,
 };
 
-/// What tells groups apart in a filter, as their names do not.
+/// What identifies a group in a filter; names are not unique.
 pub(crate) const ID: &str = "entryUUID";
 /// Stands for the user's id. It excludes nothing, but a server that can't search by ids then finds nothing (RFC 4511 §4.5.1.7).
 const NO_ID: &str = "00000000-0000-0000-0000-000000000000";

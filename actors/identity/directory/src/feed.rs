@@ -19,24 +19,24 @@ use crate::{
     record::Record,
 };
 
-/// Something that a directory tells.
+/// An update that a directory reports.
 #[derive(Debug)]
 pub(crate) enum News {
     /// An entry is there, as it is now.
     Put(String, Record),
     /// An entry is not there any more, or is nothing that counts.
     Gone(String),
-    /// All entries of a sort were told: what is not among these is gone.
+    /// All entries of a sort were reported: what is not among these is gone.
     Whole(Sort, HashSet<String>),
-    /// From where the next telling can begin, once everything before this is kept.
+    /// Where the feed can resume, once everything before this is stored.
     Cookie(Sort, Vec<u8>),
-    /// How it tells.
+    /// How changes are read: `dirsync`, `syncrepl` or `poll`.
     Mode(&'static str),
-    /// Everything that it has was told.
+    /// The feed has caught up with the directory.
     Current,
 }
 
-/// Where a telling begins: nowhere, or where the last one ended.
+/// Where a feed resumes; empty to read from the start.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cookies {
     pub(crate) users: Vec<u8>,
@@ -48,7 +48,7 @@ const ALIVE: Duration = Duration::from_secs(2);
 /// So many names take milliseconds to read, for which no call on the same thread should wait.
 const MANY_MEMBERS: usize = 1_000;
 
-/// Has a directory tell, for as long as it does.
+/// Streams a directory's updates to `news` until that fails.
 pub(crate) async fn follow(
     pool: &Pool,
     from: Cookies,
@@ -57,14 +57,14 @@ pub(crate) async fn follow(
     let (mut connection, ldap) = pool.reader().await?.share().await?;
     let server = connection.greet().await?;
     let speaks = |oid: &str| server.texts("supportedControl").any(|one| one == oid);
-    let told = if pool.settings.is_active_directory() && speaks(ber::DIRSYNC) {
+    let followed = if pool.settings.is_active_directory() && speaks(ber::DIRSYNC) {
         dirsync::follow(&mut connection, ldap, &pool.settings, &server, from.users, news).await
     } else if !pool.settings.is_active_directory() && speaks(ber::SYNC_REQUEST) {
         syncrepl::follow(&mut connection, ldap, &pool.settings, from, news).await
     } else {
         Err(Failure::new(Cause::Refused, "it does not support change notifications"))
     };
-    match told {
+    match followed {
         // The Host's own account may have no right to that; reading is enough for the next best.
         Err(failure) if failure.cause == Cause::Refused => {
             tracing::warn!(why = failure.why, "directory does not report changes; falling back to polling");
@@ -72,7 +72,7 @@ pub(crate) async fn follow(
             let (connection, _) = pool.reader().await?.share().await?;
             poll(connection, &pool.settings, news).await
         }
-        told => told,
+        followed => followed,
     }
 }
 
@@ -81,16 +81,16 @@ async fn poll(
     settings: &Settings,
     news: &mpsc::Sender<News>,
 ) -> Result<Infallible, Failure> {
-    tell(news, News::Mode("poll")).await?;
+    send_update(news, News::Mode("poll")).await?;
     loop {
         listing::all(&mut connection, settings, news).await?;
-        tell(news, News::Current).await?;
+        send_update(news, News::Current).await?;
         sleep(Duration::from_secs(settings.poll_seconds.into())).await;
     }
 }
 
 /// Waits until whoever keeps the news has room for it.
-async fn tell(news: &mpsc::Sender<News>, one: News) -> Result<(), Failure> {
+async fn send_update(news: &mpsc::Sender<News>, one: News) -> Result<(), Failure> {
     news.send(one).await.map_err(|_| Failure::new(Cause::Unreachable, "nobody listens any more"))
 }
 
@@ -117,7 +117,7 @@ impl Settings {
         names.filter(|name| !name.is_empty())
     }
 
-    /// Tells whether the filter of a sort reads `memberOf`. Servers derive that from groups, and report no change of the member.
+    /// Returns whether the filter of a sort reads `memberOf`. Servers derive that from groups, and report no change of the member.
     pub(crate) fn filters_by_group(&self, sort: Sort) -> bool {
         self.filtered(sort).any(|name| name.eq_ignore_ascii_case("memberOf"))
     }

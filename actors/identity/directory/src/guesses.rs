@@ -20,7 +20,7 @@ use crate::{Error, verdict::Verdict};
 /// So many wrong passwords in a row from one source, and a directory is not asked about the account for that source for a while.
 const ENOUGH: u32 = 5;
 /// The same for all sources together from which the account has not logged in: fewer than the ten at which directories commonly lock.
-const ENOUGH_OF_STRANGERS: u32 = 9;
+const ENOUGH_OF_UNFAMILIAR: u32 = 9;
 const PAUSE: Duration = Duration::from_secs(15 * 60);
 /// Accounts that are remembered, at each node and for each directory.
 const REMEMBERED: usize = 100_000;
@@ -101,9 +101,9 @@ impl Account {
     fn count(&mut self, source: Source) -> bool {
         self.wrong.retain(|_, (count, last)| *count > 0 && last.elapsed() < PAUSE);
         let own = self.wrong.get(&source).map_or(0, |(count, _)| *count);
-        let strangers = self.wrong.iter().filter(|(source, _)| !self.familiar.contains(source));
-        let of_strangers: u32 = strangers.map(|(_, (count, _))| count).sum();
-        let may = own < ENOUGH && (of_strangers < ENOUGH_OF_STRANGERS || self.familiar.contains(&source));
+        let unfamiliar = self.wrong.iter().filter(|(source, _)| !self.familiar.contains(source));
+        let of_unfamiliar: u32 = unfamiliar.map(|(_, (count, _))| count).sum();
+        let may = own < ENOUGH && (of_unfamiliar < ENOUGH_OF_UNFAMILIAR || self.familiar.contains(&source));
         if may {
             self.wrong.insert(source, (own + 1, Instant::now()));
         }
@@ -141,7 +141,7 @@ mod tests {
     /// The machine that only the store knows.
     const USUAL: u8 = 4;
 
-    /// Tells whether the directory's verdict was heard.
+    /// Returns whether the directory's verdict was heard.
     async fn tries(guesses: &Guesses, machine: u8, password: String) -> bool {
         let check = async {
             tokio::time::sleep(Duration::from_secs(1)).await;
@@ -168,13 +168,13 @@ mod tests {
         assert_eq!(heard(join_all((0..50).map(|_| right(2))).await), 50);
 
         let many = join_all((10..60).map(|machine| tries(&guesses, machine, "wrong".into()))).await;
-        assert_eq!(heard(many), ENOUGH_OF_STRANGERS - ENOUGH);
+        assert_eq!(heard(many), ENOUGH_OF_UNFAMILIAR - ENOUGH);
         for _ in 0..ENOUGH {
             tries(&guesses, 2, "busy".into()).await;
         }
         assert!(right(2).await && !right(3).await);
-        let at_home = join_all((0..50).map(|n| tries(&guesses, USUAL, format!("{n}")))).await;
-        assert_eq!(heard(at_home), ENOUGH);
+        let from_usual_address = join_all((0..50).map(|n| tries(&guesses, USUAL, format!("{n}")))).await;
+        assert_eq!(heard(from_usual_address), ENOUGH);
         tokio::time::advance(PAUSE).await;
         assert!(right(1).await);
     }

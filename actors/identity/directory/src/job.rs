@@ -10,28 +10,28 @@ use tracing::warn;
 
 use crate::{Directories, Directory, Error, Settle, operate, rows::TenantRow, worker::Worker};
 
-/// How often it is looked whose home this node is, and what was said of directories.
-const LOOK: Duration = Duration::from_millis(500);
+/// How often tenant ownership and directory settings are polled.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The directories of a tenant whose home this is.
+/// The directories of a tenant that this node owns.
 struct OwnedTenant {
     fence: Fence,
-    /// What was said of them, and how many there were then.
+    /// The tenant's change counter and its number of directories at the last poll.
     known: Option<(u64, usize)>,
-    lanes: HashMap<SourceName, (Directory, AbortOnDropHandle<()>)>,
+    workers: HashMap<SourceName, (Directory, AbortOnDropHandle<()>)>,
 }
 
 struct SyncJob {
     directories: Directories,
     settle: Arc<dyn Settle>,
-    homes: HashMap<TenantId, OwnedTenant>,
+    tenants: HashMap<TenantId, OwnedTenant>,
 }
 
 #[async_trait]
 impl Job for SyncJob {
     async fn run(&mut self) -> Result<(), JobError> {
-        let done = self.directories.look(&self.settle, &mut self.homes).await;
-        let followed: usize = self.homes.values().map(|home| home.lanes.len()).sum();
+        let done = self.directories.poll(&self.settle, &mut self.tenants).await;
+        let followed: usize = self.tenants.values().map(|owned| owned.workers.len()).sum();
         self.directories.0.wiring.metrics.followed.set(i64::try_from(followed).unwrap_or(i64::MAX));
         Ok(done?)
     }
@@ -42,10 +42,10 @@ impl Directories {
     /// starts it again when it has ended.
     pub fn start(&self, jobs: &Jobs, settle: Arc<dyn Settle>) {
         let directories = self.clone();
-        jobs.start(Schedule::new("directory-sync", LOOK), move || SyncJob {
+        jobs.start(Schedule::new("directory-sync", POLL_INTERVAL), move || SyncJob {
             directories: directories.clone(),
             settle: Arc::clone(&settle),
-            homes: HashMap::new(),
+            tenants: HashMap::new(),
         });
     }
 
@@ -54,10 +54,10 @@ impl Directories {
         clippy::disallowed_methods,
         reason = "the job owns the task, and starts it again when it has ended"
     )]
-    async fn look(
+    async fn poll(
         &self,
         settle: &Arc<dyn Settle>,
-        homes: &mut HashMap<TenantId, OwnedTenant>,
+        tenants: &mut HashMap<TenantId, OwnedTenant>,
     ) -> Result<(), Error> {
         let wiring = &self.0.wiring;
         let found = wiring.store.run(|tx| Box::pin(tx.glance_all::<TenantRow>(TenantId::PLATFORM))).await?;
@@ -65,15 +65,15 @@ impl Directories {
             Some((tenant, (wiring.ownership.fence(tenant.as_bytes()).ok()?, found.row.ok()?.changes)))
         });
         let own: HashMap<TenantId, (Fence, u64)> = own.collect();
-        homes.retain(|tenant, home| own.get(tenant).is_some_and(|(fence, _)| *fence == home.fence));
+        tenants.retain(|tenant, owned| own.get(tenant).is_some_and(|(fence, _)| *fence == owned.fence));
         for (tenant, (fence, changes)) in own {
-            let home = homes.entry(tenant).or_insert_with(|| OwnedTenant {
+            let owned = tenants.entry(tenant).or_insert_with(|| OwnedTenant {
                 fence,
                 known: None,
-                lanes: HashMap::new(),
+                workers: HashMap::new(),
             });
-            home.lanes.retain(|_, (_, lane)| !lane.is_finished());
-            if home.known == Some((changes, home.lanes.len())) {
+            owned.workers.retain(|_, (_, worker)| !worker.is_finished());
+            if owned.known == Some((changes, owned.workers.len())) {
                 continue;
             }
             let listed = match wiring.store.run(move |tx| Box::pin(operate::list(tx, tenant))).await {
@@ -81,25 +81,26 @@ impl Directories {
                 Err(error) if error.is_over() => Vec::new(),
                 listed => listed?,
             };
-            home.known = Some((changes, listed.len()));
-            home.lanes.retain(|_, (known, _)| listed.contains(known));
+            owned.known = Some((changes, listed.len()));
+            owned.workers.retain(|_, (known, _)| listed.contains(known));
             for directory in listed {
-                if !home.lanes.contains_key(&directory.name) {
-                    let lane = AbortOnDropHandle::new(tokio::spawn(self.clone().follow(
+                if !owned.workers.contains_key(&directory.name) {
+                    let worker = AbortOnDropHandle::new(tokio::spawn(self.clone().follow(
                         Arc::clone(settle),
-                        (tenant, fence),
+                        tenant,
+                        fence,
                         directory.clone(),
                     )));
-                    home.lanes.insert(directory.name.clone(), (directory, lane));
+                    owned.workers.insert(directory.name.clone(), (directory, worker));
                 }
             }
         }
         Ok(())
     }
 
-    async fn follow(self, settle: Arc<dyn Settle>, (tenant, fence): (TenantId, Fence), directory: Directory) {
+    async fn follow(self, settle: Arc<dyn Settle>, tenant: TenantId, fence: Fence, directory: Directory) {
         let name = directory.name.clone();
-        match Worker::run(self, settle, (tenant, fence), directory).await {
+        match Worker::run(self, settle, tenant, fence, directory).await {
             Err(error) if !error.is_over() => {
                 warn!(%tenant, directory = %name, %error, "directory sync failed; will restart");
             }

@@ -11,7 +11,7 @@ use crate::Error;
 pub(crate) struct KnownUsers {
     /// By the ids of their entries.
     pub(crate) known: HashMap<String, Person>,
-    /// People whom only other systems have told of so far.
+    /// Users who so far are known only from other systems.
     pub(crate) others: HashMap<PrincipalId, PrincipalName>,
     /// Whether one of those may have an entry that nobody has looked for.
     pub(crate) unmatched: bool,

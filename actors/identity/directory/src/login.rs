@@ -16,12 +16,13 @@ use crate::{
     verdict::Verdict,
 };
 
-/// Whom a password is tried for that nobody has, so that it takes as long to refuse a stranger as a wrong password.
+/// The name to bind as when no user matches, so that refusing an unknown user takes as long as refusing a wrong password.
 const NOBODY: &str = "cn=nobody-of-this-name";
 
 /// Has a directory say who somebody is, by name and password.
 pub(crate) async fn log_in(
-    (store, tenant): (&Store, TenantId),
+    store: &Store,
+    tenant: TenantId,
     pool: &Pool,
     source: &SourceName,
     username: Username<'_>,
@@ -36,7 +37,7 @@ pub(crate) async fn log_in(
     let entry = find(pool, username).await?;
     let id = entry.as_ref().and_then(|entry| pool.settings.id(entry)).unwrap_or_default();
     // INVARIANT: an unknown name, a wrong password and an account that is held back each read the store once, so that the time does not
-    // tell them apart.
+    // distinguish them.
     let familiar = is_familiar(store.clone(), tenant, source.clone(), id, from).boxed().shared();
     let Some(entry) = entry else {
         familiar.await;
@@ -60,7 +61,7 @@ pub(crate) async fn log_in(
     if person.active { Ok(person) } else { Err(Error::Refused(Refusal::Disabled)) }
 }
 
-/// Tells whether somebody has logged in from an address, at whichever node. A store that can't say makes it a stranger's.
+/// Returns whether somebody has logged in from an address, at whichever node. If the store fails, the address counts as unfamiliar.
 async fn is_familiar(
     store: Store,
     tenant: TenantId,
@@ -109,7 +110,7 @@ pub(crate) async fn find(pool: &Pool, username: Username<'_>) -> Result<Option<E
     if may_be_a_name && found.len() == 2 {
         found.retain(has_it);
     }
-    Ok(found.pop().filter(|_| found.is_empty()))
+    Ok(if found.len() == 1 { found.pop() } else { None })
 }
 
 /// Returns the person behind an entry, with its groups.

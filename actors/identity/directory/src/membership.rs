@@ -41,7 +41,7 @@ pub(crate) async fn groups(pool: &Pool, user: &Entry) -> Result<BTreeSet<GroupNa
 /// Returns the groups that are expected if the directory says that they are all, and all still the user's.
 async fn confirmed(pool: &Pool, expected: &Expected) -> Result<Option<BTreeSet<GroupName>>, Error> {
     match matching(pool, Filter::Encoded(&expected.filter)).await {
-        Ok((groups, is_cut)) => Ok(expected.confirm(groups).filter(|_| !is_cut)),
+        Ok((groups, is_cut)) => Ok(if is_cut { None } else { expected.confirm(groups) }),
         // It may take simple filters only.
         Err(Error::Away(failure)) if failure.cause == Cause::Refused => Ok(None),
         Err(error) => Err(error),

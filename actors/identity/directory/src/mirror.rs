@@ -11,7 +11,7 @@ use crate::{
     record::{Group, Record, User},
 };
 
-/// A directory as it told of itself: who is there, and who belongs to what. Pure.
+/// A copy of what a directory has reported: who is there, and who belongs to what. Pure.
 #[derive(Debug, Default)]
 pub(crate) struct Mirror {
     users: HashMap<Arc<str>, User>,
@@ -42,7 +42,8 @@ impl Mirror {
         if same {
             return false;
         }
-        if let (Record::Group(group), Some((id, known))) = (record, self.groups.get_key_value(id))
+        if let Record::Group(group) = record
+            && let Some((id, known)) = self.groups.get_key_value(id)
             && (&known.name, &known.keys) == (&group.name, &group.keys)
         {
             // Who stays a member is not touched: there may be a hundred thousand.
@@ -122,7 +123,7 @@ impl Mirror {
         self.users.get(id)?.end()
     }
 
-    /// Tells whether an entry is known by another name to the groups that have it.
+    /// Returns whether an entry is known by another name to the groups that have it.
     pub(crate) fn has_moved(&self, id: &str, record: &Record) -> bool {
         match record {
             Record::User(user) => self.users.get(id).is_some_and(|known| known.key() != user.key()),
@@ -182,7 +183,10 @@ impl Mirror {
         let mut seen = HashSet::new();
         let mut names = BTreeSet::new();
         while let Some(id) = open.pop() {
-            let Some(group) = self.groups.get(id).filter(|_| seen.insert(id)) else { continue };
+            let Some(group) = self.groups.get(id) else { continue };
+            if !seen.insert(id) {
+                continue;
+            }
             names.insert(group.name.clone());
             if nested {
                 open.extend(group.keys.iter().flat_map(holders));

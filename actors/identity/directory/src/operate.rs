@@ -40,7 +40,7 @@ pub async fn apply(
         accepted_at: known.as_ref().map_or(Timestamp(0), |known| known.accepted_at),
     };
     tx.put(tenant, &key, &directory).await?;
-    tell(tx, tenant).await?;
+    signal_change(tx, tenant).await?;
     Ok(directory)
 }
 
@@ -61,7 +61,7 @@ pub async fn ask(
     // Later than the last time, whatever the clock says.
     *said = now.max(Timestamp(said.0 + 1));
     tx.put(tenant, &key, &directory).await?;
-    tell(tx, tenant).await?;
+    signal_change(tx, tenant).await?;
     Ok(directory)
 }
 
@@ -106,7 +106,7 @@ pub async fn remove(tx: &Transaction, tenant: TenantId, name: &SourceName) -> Re
     tx.delete::<Directory>(tenant, &key).await?;
     tx.delete::<State>(tenant, &key).await?;
     tx.delete_all::<EntryRow>(tenant, &encode(&key))?;
-    tell(tx, tenant).await
+    signal_change(tx, tenant).await
 }
 
 /// What one step of [`shut_out`] did.
@@ -154,8 +154,8 @@ pub(crate) async fn key_of(
     tx.blind(tenant, Kind::DIRECTORY, name.as_str()).await
 }
 
-/// Tells those who look after directories that something was said of one.
-async fn tell(tx: &Transaction, tenant: TenantId) -> Result<(), Error> {
+/// Signals to the sync job that the tenant's directories have changed.
+async fn signal_change(tx: &Transaction, tenant: TenantId) -> Result<(), Error> {
     let mut row = tx.get::<TenantRow>(TenantId::PLATFORM, &tenant).await?.unwrap_or_default();
     row.changes += 1;
     Ok(tx.put(TenantId::PLATFORM, &tenant, &row).await?)

@@ -73,7 +73,9 @@ impl Pool {
         let mut last = Failure::new(Cause::Unreachable, "it has no server");
         for server in order {
             let mut opened = Connection::open(&self.settings, &self.settings.servers[server]).await;
-            if let (Ok(connection), Some(secret)) = (opened.as_mut(), secret) {
+            if let Ok(connection) = opened.as_mut()
+                && let Some(secret) = secret
+            {
                 let logged_in = Box::pin(connection.log_in(secret)).await;
                 match logged_in {
                     Ok(()) => {}

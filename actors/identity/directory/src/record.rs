@@ -225,7 +225,7 @@ impl Settings {
     }
 }
 
-/// Makes a text as long as one may be that is told of a person, without control characters.
+/// Cuts a text to the length allowed for a user's attribute, without control characters.
 fn cut(text: &str) -> String {
     const BYTES: usize = 256;
     let clean: String = text.chars().filter(|c| !c.is_control()).collect();

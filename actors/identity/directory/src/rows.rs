@@ -27,11 +27,11 @@ pub struct Directory {
     pub accepted_at: Timestamp,
 }
 
-/// How far a directory is followed, as its home writes it; by the blind index of the directory's name.
+/// How far a directory is followed, as the tenant's owner node writes it; by the blind index of the directory's name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct State {
-    /// Under which settings; with others everything is read anew.
+    /// Under which settings; with others everything is read again.
     pub version: u32,
     /// The last request for reading it whole that was followed.
     pub resync_at: Timestamp,
@@ -39,9 +39,9 @@ pub struct State {
     pub accepted_at: Timestamp,
     /// How it is followed: `syncrepl`, `dirsync` or `poll`; empty before the first time.
     pub mode: String,
-    /// From where users are told on.
+    /// The cookie from which the feed of users resumes.
     pub users_cookie: Vec<u8>,
-    /// From where groups are told on.
+    /// The cookie from which the feed of groups resumes.
     pub groups_cookie: Vec<u8>,
     /// When everything was known for the last time.
     pub current_at: Timestamp,

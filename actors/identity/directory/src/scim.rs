@@ -18,7 +18,7 @@ pub(crate) use rows::{GroupRow, NameRow, ScimId, UserRow};
 
 use crate::Error;
 
-/// The source of everybody whom SCIM tells of.
+/// The source of all users that SCIM provisions.
 pub const SOURCE: &str = "scim";
 /// Resources that one answer has.
 const MOST: usize = 500;
@@ -178,7 +178,7 @@ pub async fn read(tx: &Transaction, tenant: TenantId, request: &Request) -> Resu
     }
 }
 
-/// Makes, changes or removes a user or group, and everybody's rights with it.
+/// Makes, changes or removes a user or group, and updates the affected permissions.
 ///
 /// # Errors
 /// [`Error::Scim`]; the store's. Nothing has changed then.
@@ -230,7 +230,7 @@ pub async fn write(
 
 /// What a change led to.
 #[derive(Clone, Debug)]
-#[must_use = "a change of rights must be applied on every node"]
+#[must_use = "a permission change must be applied on every node"]
 pub struct Written {
     /// For the client.
     pub answer: Answer,

@@ -76,7 +76,7 @@ pub struct Settings {
     /// What becomes of a person whose name another principal has.
     #[serde(default)]
     pub taken_name: TakenName,
-    /// How often it is read whole where it can't tell of changes.
+    /// How often it is read whole where it can't report changes.
     #[serde(default = "poll_seconds")]
     pub poll_seconds: u32,
     /// How long people stay let in while no server answers.
@@ -161,7 +161,7 @@ pub enum TakenName {
     Refuse,
     /// It is called `NAME.DIRECTORY`.
     Qualify,
-    /// It is the person that another system told of.
+    /// It is the person that another system has provisioned.
     Join,
 }
 aesp_proto::any_case!(TakenName);
@@ -198,7 +198,7 @@ impl Server {
         }
     }
 
-    /// Tells whether TLS begins with a request.
+    /// Returns whether TLS begins with a request.
     pub(crate) fn starts_tls(&self) -> bool {
         self.0.starts_with("ldap:")
     }
@@ -356,7 +356,7 @@ impl Settings {
         self.or(&self.member_attribute, ["member", "member"])
     }
 
-    /// Tells whether groups know their members by name only.
+    /// Returns whether groups know their members by name only.
     pub(crate) fn members_are_names(&self) -> bool {
         self.member_attribute().eq_ignore_ascii_case("memberUid")
     }

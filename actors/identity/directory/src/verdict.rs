@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn each_state_of_an_account_is_told_from_a_wrong_password() {
+    fn each_state_of_an_account_is_distinguished_from_a_wrong_password() {
         let active = |code: &str| {
             let text = format!(
                 "80090308: LdapErr: DSID-0C0903A9, comment: AcceptSecurityContext error, data {code}, v1db1"

@@ -64,10 +64,10 @@ pub(crate) fn broken(error: io::Error) -> Failure {
 /// Passes requests on as they are, and answers one by one, until either side ends.
 async fn relay(server: Stream, client: UnixStream) {
     let (mut answers, mut requests) = split(server);
-    let (mut asked, mut told) = client.into_split();
+    let (mut asked, mut to_client) = client.into_split();
     let answering = async {
         while let Some(message) = message(&mut answers).await? {
-            told.write_all(&message).await?;
+            to_client.write_all(&message).await?;
         }
         Ok::<_, io::Error>(())
     };
@@ -118,7 +118,7 @@ pub(crate) async fn message(stream: &mut (impl AsyncRead + Unpin)) -> io::Result
     }
 }
 
-/// Tells whether everything within a message ends within what it is in, and nothing lies too deep.
+/// Returns whether everything within a message ends within what it is in, and nothing lies too deep.
 pub(crate) fn is_harmless(message: &[u8]) -> bool {
     let mut at = 0;
     let mut ends = Vec::with_capacity(MAX_DEPTH);
@@ -157,7 +157,7 @@ fn element(message: &[u8], at: usize) -> Option<(bool, usize, usize)> {
     Some((tag & 0x20 != 0, start, start.checked_add(bytes)?))
 }
 
-/// Tells whether an answer says that a request succeeded.
+/// Returns whether an answer says that a request succeeded.
 fn is_success(answer: &[u8]) -> bool {
     let read = || {
         let parts = parse_tag(answer).ok()?.1.expect_constructed()?;
@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_too_deep_or_cut_is_told_from_what_is_not() {
+    fn messages_that_are_too_deep_or_truncated_are_detected() {
         assert!(is_harmless(START_TLS));
         assert!(!is_harmless(&START_TLS[..START_TLS.len() - 1]));
         let nested = |depth: usize| {

@@ -32,19 +32,19 @@ use crate::{
     rows::EntryRow,
 };
 
-/// How often it is looked whether somebody is to be compared with the directory, whatever it tells.
+/// How often to check whether a user is due for comparison with the directory, whatever it reports.
 const LOOK: Duration = Duration::from_millis(500);
 /// News that one transaction takes, and about how many bytes.
 const NEWS: usize = 500;
 const BYTES: usize = 1_000_000;
 /// Rows that one transaction reads.
 const ROWS: usize = 2_000;
-/// How often groups are read anew because somebody has moved.
+/// How often groups are read again because somebody has moved.
 const REGROUPED: Duration = Duration::from_secs(5);
 /// How often it is written down that nothing is new.
 const NOTED: Duration = Duration::from_secs(10);
 
-/// One directory as its tenant's home follows it: what it tells is kept in rows, and people who are principals are brought up to date.
+/// Synchronises one directory on its tenant's owner node: stores its updates in rows, and updates the users who are principals.
 pub(crate) struct Worker {
     work: Arc<Inner>,
     pool: Arc<Pool>,
@@ -56,9 +56,9 @@ pub(crate) struct Worker {
     state: State,
     mirror: Mirror,
     brake: Brake,
-    /// Whether everything was told since this began. Before that nobody loses or gains anything.
+    /// Whether the feed has caught up since it began. Until then no user loses or gains anything.
     current: bool,
-    /// Who has another name since the groups were told. Servers that then correct the members of groups tell nobody.
+    /// Users renamed since the groups were read. Servers that then correct group members don't report it.
     moved: HashSet<String>,
     /// Whether a group has changed that a filter on `memberOf` may read, under RFC 4533. DirSync sees to that by itself.
     refilter: bool,
@@ -69,35 +69,37 @@ pub(crate) struct Worker {
 }
 
 impl Worker {
-    /// Follows a directory until the tenant has another home.
+    /// Follows a directory until the tenant has another owner node.
     ///
     /// # Errors
     /// Why it ended; it is to be begun again unless that is over.
     pub(crate) async fn run(
         directories: Directories,
         settle: Arc<dyn Settle>,
-        (tenant, fence): (TenantId, Fence),
+        tenant: TenantId,
+        fence: Fence,
         directory: Directory,
     ) -> Result<(), Error> {
-        let mut lane = Self::load(&directories, settle, (tenant, fence), directory).await?;
+        let mut worker = Self::load(&directories, settle, tenant, fence, directory).await?;
         let mut backoff = Backoff::new(Duration::from_millis(200), Duration::from_secs(5));
         loop {
             let began = Instant::now();
-            let Some(failure) = lane.listen().await? else { continue };
+            let Some(failure) = worker.listen().await? else { continue };
             if began.elapsed() > NOTED {
                 backoff.reset();
             }
-            lane.troubled(&failure).await?;
-            let jitter = lane.work.wiring.entropy.below(1_000) as f64 / 1_000.0;
+            worker.troubled(&failure).await?;
+            let jitter = worker.work.wiring.entropy.below(1_000) as f64 / 1_000.0;
             sleep(backoff.fail(jitter, failure.retry_after)).await;
-            lane.compare().await?;
+            worker.compare().await?;
         }
     }
 
     async fn load(
         directories: &Directories,
         settle: Arc<dyn Settle>,
-        (tenant, fence): (TenantId, Fence),
+        tenant: TenantId,
+        fence: Fence,
         directory: Directory,
     ) -> Result<Self, Error> {
         let pool = directories.pool(tenant, &directory);
@@ -124,10 +126,10 @@ impl Worker {
             for (_, row) in &rows {
                 mirror.put(&row.id, &row.record);
             }
-            after = rows.last().filter(|_| rows.len() == ROWS).map(|(key, _)| encode(key));
+            after = if rows.len() == ROWS { rows.last().map(|(key, _)| encode(key)) } else { None };
         }
         if state.version != directory.version || state.resync_at < directory.resync_at {
-            // Other settings may see others: everything is told anew, and what is not told is gone.
+            // Other settings may match other entries: read everything again, and delete what is not reported.
             state.version = directory.version;
             state.resync_at = directory.resync_at;
             state.users_cookie.clear();
@@ -155,7 +157,7 @@ impl Worker {
         })
     }
 
-    /// Takes what the directory tells, until that breaks off; without a failure if groups are to be told anew.
+    /// Applies the directory's updates until the feed ends. Returns no failure if it ended so that groups are read again.
     #[expect(clippy::disallowed_methods, reason = "the worker owns the task and awaits its end")]
     async fn listen(&mut self) -> Result<Option<Failure>, Error> {
         self.current = false;
@@ -189,7 +191,7 @@ impl Worker {
             }
         };
         drop(feed);
-        // What was told before it broke off counts.
+        // Updates received before the feed ended still apply.
         news.close();
         while let Ok(one) = news.try_recv() {
             batch.push(one);
@@ -206,7 +208,7 @@ impl Worker {
         Ok(failure)
     }
 
-    /// Keeps what was told.
+    /// Stores an update.
     async fn take(&mut self, batch: Vec<News>) -> Result<(), Error> {
         let mut rows = Rows::default();
         let before = self.state.clone();
@@ -261,7 +263,7 @@ impl Worker {
         Ok(())
     }
 
-    /// Keeps rows of which there are enough for a transaction. The cookie comes after the last of them: what is told twice changes nothing.
+    /// Keeps rows of which there are enough for a transaction. The cookie comes after the last of them: an update received twice changes nothing.
     async fn make_room(&mut self, rows: &mut Rows) -> Result<(), Error> {
         if rows.is_full() { self.keep(std::mem::take(rows), false).await } else { Ok(()) }
     }

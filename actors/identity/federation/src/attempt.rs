@@ -20,10 +20,10 @@ const PROOF: usize = 16;
 
 /// A login that somebody has begun at a provider, in a browser.
 ///
-/// It ends by the hand that began it: the state holds for one challenge of whoever began, who has the secret behind it.
+/// Only the client that began it can end it: the state is bound to a challenge whose secret that client holds.
 ///
-/// Nothing is stored of it, because strangers begin logins. What must stay secret until the end, the PKCE verifier and the nonce, follows
-/// from `state` under the tenant's own key: every node can finish what another has begun, and nobody can make up a state, so that strangers
+/// Nothing is stored of it, because unauthenticated clients begin logins. What must stay secret until the end, the PKCE verifier and the nonce, follows
+/// from `state` under the tenant's own key: every node can finish what another has begun, and nobody can make up a state, so that such clients
 /// can't have the Host ask a provider about codes that they invent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Attempt {
@@ -40,13 +40,14 @@ impl Attempt {
     pub(crate) fn begin(
         keys: &TenantKeys,
         provider: &Provider,
-        (redirect_uri, challenge): (&str, &str),
+        redirect_uri: &str,
+        challenge: &str,
         entropy: &Entropy,
         now: Timestamp,
     ) -> Self {
         let ends = now.plus(LIFE).0.to_be_bytes();
         let drawn = Id::<kind::Request>::random(entropy);
-        Self::of(keys, provider, (redirect_uri, challenge), &[&ends[..], drawn.as_bytes()].concat())
+        Self::of(keys, provider, redirect_uri, challenge, &[&ends[..], drawn.as_bytes()].concat())
     }
 
     /// Takes a login up again at its end.
@@ -56,7 +57,8 @@ impl Attempt {
     pub(crate) fn resume(
         keys: &TenantKeys,
         provider: &Provider,
-        (redirect_uri, secret): (&str, &str),
+        redirect_uri: &str,
+        secret: &str,
         state: &str,
         now: Timestamp,
     ) -> Result<Self, Refusal> {
@@ -67,18 +69,13 @@ impl Attempt {
         if rest.len() != DRAWN + PROOF || now >= ends || ends > now.plus(LIFE * 2) {
             return Err(Refusal::Attempt);
         }
-        let addressed = (redirect_uri, &*code_challenge(secret));
-        let begun = Self::of(keys, provider, addressed, &bytes[..bytes.len() - PROOF]);
+        let challenge = code_challenge(secret);
+        let begun = Self::of(keys, provider, redirect_uri, &challenge, &bytes[..bytes.len() - PROOF]);
         let same = verify_slices_are_equal(begun.state.as_bytes(), state.as_bytes());
         same.map(|()| begun).map_err(|_| Refusal::Attempt)
     }
 
-    fn of(
-        keys: &TenantKeys,
-        provider: &Provider,
-        (redirect_uri, challenge): (&str, &str),
-        begun: &[u8],
-    ) -> Self {
+    fn of(keys: &TenantKeys, provider: &Provider, redirect_uri: &str, challenge: &str, begun: &[u8]) -> Self {
         let derived = |purpose: &str| {
             let mut input = Vec::new();
             let provider = [provider.name.as_str(), &provider.issuer, &provider.client_id];
@@ -100,13 +97,13 @@ impl Attempt {
         &self.verifier
     }
 
-    /// Returns what the provider is told of the verifier beforehand.
+    /// Returns the PKCE challenge that is sent to the provider.
     pub(crate) fn challenge(&self) -> String {
         code_challenge(&self.verifier)
     }
 }
 
-/// Returns what is told of a secret beforehand.
+/// Returns the PKCE challenge of a secret.
 ///
 /// Source: RFC 7636 §4.2.
 #[must_use]
@@ -143,9 +140,9 @@ mod tests {
         let keys = keys(&store).await;
         let provider = Provider::new("okta".parse().unwrap(), "https://idp.example".into(), "aesp".into());
         let secret = code_verifier(&Entropy::from_seed(2));
-        let addressed = (BACK, &*code_challenge(&secret));
-        let begun = Attempt::begin(&keys, &provider, addressed, &Entropy::from_seed(1), NOW);
-        let resumed = |state: &str, now| Attempt::resume(&keys, &provider, (BACK, &secret), state, now);
+        let challenge = code_challenge(&secret);
+        let begun = Attempt::begin(&keys, &provider, BACK, &challenge, &Entropy::from_seed(1), NOW);
+        let resumed = |state: &str, now| Attempt::resume(&keys, &provider, BACK, &secret, state, now);
         assert_eq!(resumed(&begun.state, NOW).unwrap(), begun);
         assert_eq!(resumed(&begun.state, NOW.plus(LIFE)), Err(Refusal::Attempt));
         let mut forged = BASE64URL_NOPAD.decode(begun.state.as_bytes()).unwrap();
@@ -154,10 +151,9 @@ mod tests {
         for state in ["", "x", &begun.state[1..], &BASE64URL_NOPAD.encode(&[0x7f; 40]), &forged] {
             assert_eq!(resumed(state, NOW), Err(Refusal::Attempt), "{state}");
         }
-        let elsewhere =
-            Attempt::resume(&keys, &provider, ("http://127.0.0.1:1/", &secret), &begun.state, NOW);
+        let elsewhere = Attempt::resume(&keys, &provider, "http://127.0.0.1:1/", &secret, &begun.state, NOW);
         assert_eq!(elsewhere, Err(Refusal::Attempt), "the answer goes where the login was begun for");
-        let thief = Attempt::resume(&keys, &provider, (BACK, &begun.challenge()), &begun.state, NOW);
+        let thief = Attempt::resume(&keys, &provider, BACK, &begun.challenge(), &begun.state, NOW);
         assert_eq!(thief, Err(Refusal::Attempt), "who only saw the browser's address can't end the login");
         assert!(begun.verifier().len() >= 43 && begun.nonce != begun.verifier());
         // RFC 7636, appendix B.

@@ -12,7 +12,7 @@ use crate::Refusal;
 /// How deep the claims of a token may be nested.
 const MAX_DEPTH: usize = 8;
 
-/// What a token says. Each claim occurs once: of two readers, one might believe the first and the other the last.
+/// What a token says. Each claim occurs once: of two readers, one might use the first and the other the last.
 ///
 /// Source: RFC 7519 §4, RFC 8725 §2.
 #[derive(Clone, Debug, PartialEq)]
@@ -42,7 +42,7 @@ impl ClaimPath {
         Self(name.to_owned())
     }
 
-    /// Tells whether the path is this claim, or leads into it.
+    /// Returns whether the path is this claim, or leads into it.
     pub(crate) fn begins_at(&self, claim: &str) -> bool {
         match self.0.strip_prefix('/') {
             Some(pointer) => pointer.split('/').next().is_some_and(|first| unescaped(first) == claim),

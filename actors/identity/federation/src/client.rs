@@ -21,7 +21,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const ANSWER_BYTES: usize = 512 * 1024;
 /// After what time keys are read again, while the old ones go on verifying.
 const FRESH: Duration = Duration::from_secs(300);
-/// How long keys verify while the provider is away.
+/// How long keys verify while the provider is unavailable.
 const KEPT: Duration = Duration::from_secs(3_600);
 
 /// A provider as this node speaks with it. What it says of itself is read when it is first needed.
@@ -77,7 +77,7 @@ impl Client {
         Ok(Self { provider, http, secret, known: Newest::new(FRESH, KEPT), party })
     }
 
-    pub(crate) fn away(&self, failure: Failure) -> Error {
+    pub(crate) fn unavailable(&self, failure: Failure) -> Error {
         Error::Away { provider: self.provider.name.to_string(), failure }
     }
 
@@ -105,7 +105,7 @@ impl Client {
 
     /// Reads metadata and keys again unless somebody has done so since `old`, or a moment ago.
     pub(crate) async fn newer(&self, old: Option<&Arc<Known>>) -> Result<Arc<Known>, Error> {
-        self.known.newer(old, self.read()).await.map_err(|failure| self.away(failure))
+        self.known.newer(old, self.read()).await.map_err(|failure| self.unavailable(failure))
     }
 
     async fn read(&self) -> Result<Said, Failure> {
@@ -180,7 +180,7 @@ impl Client {
             };
             self.http.post(address, headers, body.into()).await
         };
-        send().await.map_err(|failure| self.away(failure))
+        send().await.map_err(|failure| self.unavailable(failure))
     }
 
     /// Has the token endpoint give tokens.
@@ -196,7 +196,7 @@ impl Client {
             let word = cut(declined.error);
             if ["invalid_client", "unauthorized_client"].contains(&word.as_str()) {
                 let why = format!("it answers {word}: check client_id and the client's secret");
-                return Err(self.away(Failure::new(Cause::Refused, why)));
+                return Err(self.unavailable(Failure::new(Cause::Refused, why)));
             }
             return Err(Error::Declined(word));
         }
@@ -210,7 +210,7 @@ impl Client {
             let headers = HeaderMap::from_iter([(header::AUTHORIZATION, credential("Bearer", token)?)]);
             self.get(endpoint, headers).await
         };
-        self.read_answer(asked().await.map_err(|failure| self.away(failure))?)
+        self.read_answer(asked().await.map_err(|failure| self.unavailable(failure))?)
     }
 
     /// Reads the JSON of a success.
@@ -219,6 +219,6 @@ impl Client {
             serde_json::from_slice(&body)
                 .map_err(|error| Failure::new(Cause::Garbled, format!("its answer can't be read: {error}")))
         });
-        read.map_err(|failure| self.away(failure))
+        read.map_err(|failure| self.unavailable(failure))
     }
 }

@@ -67,7 +67,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same request may succeed later, unchanged.
+    /// Returns whether the same request may succeed later, unchanged.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {
@@ -111,7 +111,7 @@ impl From<Error> for aesp_proto::Error {
             Error::Declined(_) => "log in again, or ask the administrators of the identity provider",
             Error::Away { .. } => "try again in a moment; existing logins are not affected",
         };
-        // A stranger learns that the token is not good, not what a better one would be like.
+        // An unauthenticated client learns that the token is not good, not what a better one would be like.
         let text = match &error {
             Error::Refused(refusal @ (Refusal::GroupsLeftOut | Refusal::Bound | Refusal::Attempt)) => {
                 refusal.to_string()

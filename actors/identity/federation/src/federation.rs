@@ -29,7 +29,7 @@ pub struct Wiring {
     pub store: Store,
     /// Where the clients' secrets are.
     pub secrets: Secrets,
-    /// Tells the time.
+    /// The source of the current time.
     pub clock: Arc<dyn Clock>,
     /// Draws the states of logins.
     pub entropy: Entropy,

@@ -22,7 +22,7 @@ pub(crate) const ISSUER: &str = "https://idp.example";
 /// lies behind the signature is reached. Reads it as the documents that a provider publishes, too.
 ///
 /// # Panics
-/// If a token of no true signature, or one that should have been refused, is believed.
+/// If a token of no true signature, or one that should have been refused, is accepted.
 pub fn provider(bytes: &[u8]) {
     drop(KeySet::read(bytes));
     drop(Metadata::read(bytes, ISSUER));
@@ -43,10 +43,10 @@ pub fn provider(bytes: &[u8]) {
     }
     let Some((header, claims)) = text.split_once('\n') else { return };
     let token = signed(key, header, claims);
-    let believed = purposes.map(|purpose| verify(&token, provider, keys, purpose, NOW));
-    let [login, answer, logout] = &believed;
+    let accepted = purposes.map(|purpose| verify(&token, provider, keys, purpose, NOW));
+    let [login, answer, logout] = &accepted;
     assert!(logout.is_err() || (login.is_err() && answer.is_err()), "who logs out does not log in: {text}");
-    for claims in believed.into_iter().flatten() {
+    for claims in accepted.into_iter().flatten() {
         assert_eq!(claims.text("iss"), Some(ISSUER));
         drop(proof(&claims, NOW));
         if let Ok(person) = provider.mapping.person(&provider.name, &claims) {
@@ -70,8 +70,8 @@ pub fn saml(bytes: &[u8]) {
     });
     let Ok(text) = str::from_utf8(bytes) else { return };
     let provider = &world().0;
-    assert!(saml::Attempt::returned(keys, provider, (ISSUER, text), NOW).is_err(), "{text}");
-    assert!(saml::Attempt::resume(keys, provider, (text, text), text, NOW).is_err(), "{text}");
+    assert!(saml::Attempt::returned(keys, provider, ISSUER, text, NOW).is_err(), "{text}");
+    assert!(saml::Attempt::resume(keys, provider, text, text, text, NOW).is_err(), "{text}");
     if let Ok(code) = text.parse::<saml::Code>() {
         assert_eq!(code.to_string(), text.trim(), "one code has one name");
     }

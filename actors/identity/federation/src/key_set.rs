@@ -54,7 +54,11 @@ impl KeySet {
         let mut fitting = self.0.iter().filter(|key| key.fits(algorithm));
         let found = match id {
             Some(id) => fitting.find(|key| key.id.as_deref() == Some(id)),
-            None => fitting.next().filter(|_| fitting.next().is_none()),
+            None => {
+                // Without an id, exactly one key must fit.
+                let first = fitting.next();
+                if fitting.next().is_none() { first } else { None }
+            }
         };
         found.map(|key| &key.key).ok_or(Refusal::UnknownKey)
     }

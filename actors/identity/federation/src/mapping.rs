@@ -80,8 +80,8 @@ impl Mapping {
             .get("email_verified")
             .is_some_and(|verified| verified.as_bool() != Some(true) && verified.as_str() != Some("true"));
         let one = |path: &ClaimPath| {
-            let told = claims.texts(path)?.into_iter().next().filter(|text| !text.is_empty())?;
-            (!path.begins_at("email") || !unverified).then_some(told)
+            let claimed = claims.texts(path)?.into_iter().next().filter(|text| !text.is_empty())?;
+            (!path.begins_at("email") || !unverified).then_some(claimed)
         };
         let name = self.name.iter().find_map(one).ok_or(Refusal::Nobody)?;
         let attributes = self.attributes.iter().filter_map(|(name, path)| Some((name.clone(), one(path)?)));
@@ -92,7 +92,7 @@ impl Mapping {
             external_id: id.to_owned(),
             name: PrincipalName::of_person(&name),
             display_name: short("name"),
-            email: short("email").filter(|_| !unverified),
+            email: if unverified { None } else { short("email") },
             groups: self.groups(claims)?,
             attributes: attributes.collect(),
             machine: is_machine(claims, id),
@@ -104,7 +104,7 @@ impl Mapping {
     pub(crate) fn subject<'c>(&self, claims: &'c Claims) -> Option<&'c str> {
         let id = if self.subject.is_empty() {
             // In Okta's access tokens `sub` is the login, and `uid` is what its id tokens have as `sub`.
-            let of_okta = claims.text("uid").filter(|_| claims.text("cid").is_some());
+            let of_okta = if claims.text("cid").is_some() { claims.text("uid") } else { None };
             of_okta.or_else(|| claims.text("sub"))
         } else {
             self.subject.iter().find_map(|path| claims.find(path)?.as_str())
@@ -112,7 +112,7 @@ impl Mapping {
         id.filter(|id| !id.is_empty())
     }
 
-    /// Tells whether the provider says that it has left out the groups, or another claim by which somebody gets a group or an attribute.
+    /// Returns whether the provider says that it has left out the groups, or another claim by which somebody gets a group or an attribute.
     ///
     /// Source: Microsoft identity platform, "Access token claims reference"; OpenID Connect Core §5.6.2.
     fn has_overage(&self, claims: &Claims) -> bool {
@@ -131,10 +131,10 @@ impl Mapping {
         if self.has_overage(claims) {
             return Err(Refusal::GroupsLeftOut);
         }
-        let told = claims.find(&self.groups).map(|_| claims.texts(&self.groups).ok_or(Refusal::Groups));
-        let told = told.transpose()?.into_iter().flatten().filter(|group| !group.is_empty());
-        let told = told.map(|group| group.parse().map_err(|_| Refusal::Groups));
-        let mut groups = told.collect::<Result<BTreeSet<GroupName>, Refusal>>()?;
+        let claimed = claims.find(&self.groups).map(|_| claims.texts(&self.groups).ok_or(Refusal::Groups));
+        let claimed = claimed.transpose()?.into_iter().flatten().filter(|group| !group.is_empty());
+        let claimed = claimed.map(|group| group.parse().map_err(|_| Refusal::Groups));
+        let mut groups = claimed.collect::<Result<BTreeSet<GroupName>, Refusal>>()?;
         let ruled =
             self.rules.iter().filter(|rule| rule.when.iter().all(|condition| condition.holds(claims)));
         groups.extend(ruled.map(|rule| rule.group.clone()));
@@ -142,7 +142,7 @@ impl Mapping {
     }
 }
 
-/// Tells whether a token was given to a program for itself.
+/// Returns whether a token was given to a program for itself.
 ///
 /// Source: RFC 9068 §2.2 (`sub` is then the client's own id), and each provider's description of its tokens.
 fn is_machine(claims: &Claims, id: &str) -> bool {
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn a_program_is_told_from_a_person() {
+    fn a_program_is_distinguished_from_a_person() {
         let mapping = Mapping::default();
         assert!(person(&mapping, &json!({ "sub": "svc", "client_id": "svc" })).unwrap().machine);
         assert!(person(&mapping, &json!({ "sub": "x", "idtyp": "app" })).unwrap().machine);

@@ -44,8 +44,10 @@ impl Metadata {
         let mut metadata: Self =
             serde_json::from_slice(json).map_err(|error| format!("its metadata can't be read: {error}"))?;
         if metadata.issuer != issuer {
-            let told = aesp_outbound::cut(metadata.issuer);
-            return Err(format!("its metadata is of the issuer {told:?}; configure that one if it is meant"));
+            let reported = aesp_outbound::cut(metadata.issuer);
+            return Err(format!(
+                "its metadata is of the issuer {reported:?}; configure that one if it is meant"
+            ));
         }
         // Issuers of Kubernetes have no logins, and fill this required field with a URN.
         metadata.authorization_endpoint.take_if(|address| address.starts_with("urn:"));
@@ -68,7 +70,7 @@ impl Metadata {
         Ok(metadata)
     }
 
-    /// Tells whether the client's secret goes into the body of a request, because the provider takes it no other way.
+    /// Returns whether the client's secret goes into the body of a request, because the provider takes it no other way.
     pub(crate) fn secret_in_body(&self) -> bool {
         let methods = &self.token_endpoint_auth_methods_supported;
         !methods.is_empty()

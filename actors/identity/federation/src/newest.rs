@@ -4,7 +4,7 @@ use aesp_outbound::Failure;
 use arc_swap::ArcSwapOption;
 use tokio::{sync::Mutex, time::Instant};
 
-/// The shortest time between two readings, whatever keys strangers make up; and after one that failed.
+/// The shortest time between two readings, whatever keys unauthenticated clients make up; and after one that failed.
 const PAUSE: Duration = Duration::from_secs(1);
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(5);
 
@@ -12,7 +12,7 @@ const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(5);
 pub(crate) struct Newest<T> {
     /// After what time it is read again, while the old goes on counting.
     fresh: Duration,
-    /// How long it counts while the provider is away.
+    /// How long it stays valid while the provider is unavailable.
     kept: Duration,
     known: ArcSwapOption<Known<T>>,
     /// The last reading; held while one is under way, so that many who wait cause one.

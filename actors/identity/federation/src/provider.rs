@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Error, Mapping};
 
-/// What may be believed unless a provider is configured otherwise. Never a shared secret, which whoever verifies could sign with.
+/// The algorithms that are accepted unless a provider is configured otherwise. Never a shared secret, which whoever verifies could sign with.
 const ALGORITHMS: [Algorithm; 5] =
     [Algorithm::RS256, Algorithm::PS256, Algorithm::ES256, Algorithm::ES384, Algorithm::EdDSA];
 /// The largest metadata that is kept with a SAML provider.
@@ -43,7 +43,7 @@ pub struct Provider {
     pub introspect: bool,
     /// How far its clock may be off.
     pub leeway_seconds: u64,
-    /// How long a login lasts at most, however often it is refreshed. So long somebody may stay whom only the provider has turned away
+    /// How long a login lasts at most, however often it is refreshed. This bounds the access of a user who was deactivated only at the provider
     /// and who did not log out there.
     pub session_seconds: u64,
     /// What becomes of a person whose name another principal has.
@@ -194,7 +194,7 @@ impl Provider {
         self.algorithms.iter().filter_map(same).collect()
     }
 
-    /// Tells whether a token's `iss` names this provider.
+    /// Returns whether a token's `iss` names this provider.
     pub(crate) fn is_issuer(&self, issuer: &str) -> bool {
         self.issuer == issuer || (self.is_google() && GOOGLE.strip_prefix("https://") == Some(issuer))
     }
@@ -203,7 +203,7 @@ impl Provider {
         self.issuer == GOOGLE
     }
 
-    /// Tells whether it is AD FS, whose address always ends so, and whose access tokens have an issuer of their own.
+    /// Returns whether it is AD FS, whose address always ends so, and whose access tokens have an issuer of their own.
     pub(crate) fn is_adfs(&self) -> bool {
         self.issuer.trim_end_matches('/').ends_with("/adfs")
     }

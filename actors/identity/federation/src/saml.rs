@@ -54,7 +54,7 @@ impl Federation {
         let at = At::new(tenant, &client)?;
         let login = self.place(&at, "");
         let logout = self.place(&at, "/logout");
-        let keys = at.party.credentials().await.map_err(|failure| client.away(failure))?;
+        let keys = at.party.credentials().await.map_err(|failure| client.unavailable(failure))?;
         let entity_id = &client.provider.client_id;
         Ok(OwnMetadata { entity_id, login: &login, logout: &logout, keys: &keys }.to_xml())
     }
@@ -80,26 +80,28 @@ impl Federation {
         tenant: TenantId,
         client: &Client,
         keys: &TenantKeys,
-        addressed: (&str, &str),
+        redirect_uri: &str,
+        challenge: &str,
     ) -> Result<Begun, Error> {
         let at = At::new(tenant, client)?;
         let known = self.known(&at).await?;
         let endpoint = known.login.as_ref().ok_or(Error::NotOffered("logins in a browser"))?;
-        let own = at.party.credentials().await.map_err(|failure| client.away(failure))?;
+        let own = at.party.credentials().await.map_err(|failure| client.unavailable(failure))?;
         if known.wants_signed && own.is_empty() {
             let why = "it wants signed requests: give it a key of the Host (--saml-key)";
-            return Err(client.away(Failure::new(Cause::Refused, why)));
+            return Err(client.unavailable(Failure::new(Cause::Refused, why)));
         }
         let provider = &client.provider;
         let now = self.now();
-        let attempt = Attempt::begin(keys, provider, (self.address(), addressed), self.entropy(), now)?;
+        let attempt =
+            Attempt::begin(keys, provider, self.address(), redirect_uri, challenge, self.entropy(), now)?;
         let answer_to = self.place(&at, "");
         let issuer = provider.client_id.as_str();
         let id = attempt.request.as_str();
         let destination = endpoint.address.as_str();
         let request = LoginRequest { id, at: now, issuer, destination, answer_to: &answer_to };
         let relay_state = Some(attempt.relay_state.as_str());
-        let address = self.sent(&at, endpoint, (Purpose::Login, id, &request.to_xml()), relay_state).await?;
+        let address = self.sent(&at, endpoint, Purpose::Login, id, &request.to_xml(), relay_state).await?;
         Ok(Begun { provider: provider.name.clone(), address, state: attempt.state })
     }
 
@@ -115,8 +117,14 @@ impl Federation {
         let provider = &client.provider;
         let now = self.now();
         if !answered.state.is_empty() || !at.party.settings.idp_initiated {
-            let addressed = (answered.redirect_uri, answered.code_verifier);
-            Attempt::resume(keys, provider, addressed, answered.state, now)?;
+            Attempt::resume(
+                keys,
+                provider,
+                answered.redirect_uri,
+                answered.code_verifier,
+                answered.state,
+                now,
+            )?;
         }
         if !answered.issuer.is_empty() && answered.issuer != provider.issuer {
             return Err(Refusal::Issuer.into());
@@ -128,7 +136,7 @@ impl Federation {
             let code = code.clone();
             let name = name.clone();
             let state = state.clone();
-            Box::pin(async move { take(tx, tenant, &code, (&name, &state), now).await })
+            Box::pin(async move { take(tx, tenant, &code, &name, &state, now).await })
         });
         let waiting = taken.await?;
         Ok(Arrival {
@@ -153,7 +161,7 @@ impl Federation {
     pub(crate) async fn test_saml(&self, tenant: TenantId, client: &Client) -> Result<Tested, Error> {
         let at = At::new(tenant, client)?;
         let known = self.known(&at).await?;
-        at.party.credentials().await.map_err(|failure| client.away(failure))?;
+        at.party.credentials().await.map_err(|failure| client.unavailable(failure))?;
         Ok(Tested {
             keys: known.certificates.len(),
             browser: known.login.is_some(),
@@ -173,13 +181,13 @@ impl Federation {
         let at = At::new(tenant, &client)?;
         let provider = &client.provider;
         let now = self.now();
-        let attempt = match Attempt::returned(&keys, provider, (self.address(), relay_state), now) {
+        let attempt = match Attempt::returned(&keys, provider, self.address(), relay_state, now) {
             Ok(attempt) => Some(attempt),
             // Providers send there what they like along with somebody who comes from their own page.
             Err(_) if at.party.settings.idp_initiated => None,
             Err(refusal) => return Err(refusal.into()),
         };
-        let own = at.party.secrets().await.map_err(|failure| client.away(failure))?;
+        let own = at.party.secrets().await.map_err(|failure| client.unavailable(failure))?;
         let ask = |trust| Question::Response {
             message: message.to_owned(),
             trust,
@@ -224,7 +232,7 @@ impl Federation {
             let id = id.clone();
             let waiting = waiting.clone();
             Box::pin(async move {
-                use_once(tx, tenant, (&waiting.source, &id), issued, now).await?;
+                use_once(tx, tenant, &waiting.source, &id, issued, now).await?;
                 keep(tx, tenant, &code, &waiting, now).await
             })
         });
@@ -249,7 +257,7 @@ impl Federation {
             let algorithms = at.client.provider.saml_algorithms();
             let trust = Trust { certificates: known.certificates.clone(), algorithms };
             let answer = self.worker().ask(&question(trust)).await;
-            answer.map_err(|error| at.client.away(party::failure(&error)))
+            answer.map_err(|error| at.client.unavailable(party::failure(&error)))
         };
         let (answer, known) = match ask(&known).await? {
             Answer::Refused(aesp_saml::Unreadable::Signature) => {
@@ -267,16 +275,16 @@ impl Federation {
     /// Returns what the provider says of itself and what holds, read again if that has ended.
     async fn known(&self, at: &At<'_>) -> Result<Arc<Known<Metadata>>, Error> {
         let known = at.party.known(at.client, self.worker()).await;
-        let known = known.map_err(|failure| at.client.away(failure))?;
+        let known = known.map_err(|failure| at.client.unavailable(failure))?;
         if self.has_ended(&known) { self.newer(at, &known).await } else { Ok(known) }
     }
 
     /// Reads again what the provider says of itself, and returns it if it holds.
     async fn newer(&self, at: &At<'_>, old: &Arc<Known<Metadata>>) -> Result<Arc<Known<Metadata>>, Error> {
         let newer = at.party.newer(at.client, self.worker(), Some(old)).await;
-        let newer = newer.map_err(|failure| at.client.away(failure))?;
+        let newer = newer.map_err(|failure| at.client.unavailable(failure))?;
         if self.has_ended(&newer) {
-            return Err(at.client.away(Failure::new(Cause::Garbled, "its metadata has expired")));
+            return Err(at.client.unavailable(Failure::new(Cause::Garbled, "its metadata has expired")));
         }
         Ok(newer)
     }
@@ -299,7 +307,7 @@ impl<'a> At<'a> {
 
     /// The worker answered another question.
     fn garbled(&self) -> Error {
-        self.client.away(Failure::new(Cause::Garbled, "the SAML worker is of another version"))
+        self.client.unavailable(Failure::new(Cause::Garbled, "the SAML worker is of another version"))
     }
 }
 

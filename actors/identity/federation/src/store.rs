@@ -15,7 +15,7 @@ const MAX_PROVIDERS: usize = 32;
 /// Whoever may do this has the Host read a secret and connect to an address: grant it to operators of the platform.
 ///
 /// # Errors
-/// [`Error::Invalid`]; if another provider has the issuer and the client already, tokens could not be told apart. [`Error::TooMany`]; the
+/// [`Error::Invalid`]; if another provider has the issuer and the client already, tokens could not be distinguished. [`Error::TooMany`]; the
 /// store's.
 pub async fn put_provider(tx: &Transaction, tenant: TenantId, provider: &Provider) -> Result<(), Error> {
     provider.check()?;

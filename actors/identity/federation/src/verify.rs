@@ -9,7 +9,7 @@ const MAX_TOKEN_BYTES: usize = 32 * 1024;
 const LOGOUT: &str = "http://schemas.openid.net/event/backchannel-logout";
 /// How long ago a logout may have happened that is heard of now.
 const LOGOUT_LIFE_SECONDS: i64 = 600;
-// INVARIANT: a logout is remembered for as long as it is believed, with the greatest leeway.
+// INVARIANT: a logout is remembered for as long as it is accepted, with the greatest leeway.
 const _: () = assert!(LOGOUT_LIFE_SECONDS.unsigned_abs() + 300 <= aesp_saml::KEPT.as_secs());
 
 /// What a token is presented for.
@@ -184,7 +184,7 @@ pub(crate) fn check_purpose(
         Purpose::Login { bound, .. } => {
             // Cognito's access tokens have no audience, and name the client that they were given to.
             let is_of_cognito = audiences.is_empty() && claims.text("token_use") == Some("access");
-            let client = claims.text("client_id").filter(|_| is_of_cognito);
+            let client = if is_of_cognito { claims.text("client_id") } else { None };
             let for_audience =
                 provider.audiences.iter().any(|own| audiences.contains(own) || client == Some(own));
             if !for_client && !for_audience {
@@ -195,7 +195,7 @@ pub(crate) fn check_purpose(
     }
 }
 
-/// Tells what a token is that was taken for a login. Only access tokens have scopes, or are for another than the client.
+/// Returns the kind of a token that was accepted for a login. Only access tokens have scopes, or are for another than the client.
 pub(crate) fn kind(claims: &Claims, provider: &Provider) -> TokenKind {
     let has_scopes = ["scope", "scp"].iter().any(|name| claims.get(name).is_some());
     if has_scopes || !claims.audiences().contains(&provider.client_id) {

@@ -18,7 +18,7 @@ struct Document {
     token_endpoint_auth_method: Option<String>,
 }
 
-/// Tells whether a client id is meant as an address. Those that registration gives have no colon.
+/// Returns whether a client id is meant as an address. Those that registration gives have no colon.
 #[must_use]
 pub fn names_document(client_id: &str) -> bool {
     client_id.contains(':')

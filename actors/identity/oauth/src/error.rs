@@ -2,7 +2,7 @@ use std::fmt;
 
 use serde_json::{Value, json};
 
-/// What an OAuth client is told of a refusal.
+/// A refusal as it is returned to an OAuth client.
 ///
 /// Source: RFC 6749 §4.1.2.1 and §5.2, RFC 7591 §3.2.2, RFC 8707 §2.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

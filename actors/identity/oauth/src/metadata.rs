@@ -1,6 +1,6 @@
 use serde_json::{Value, json};
 
-/// Returns what the server says of itself; `documents` tells whether it fetches client ID metadata documents.
+/// Returns what the server says of itself; `documents` says whether it fetches client ID metadata documents.
 ///
 /// Source: RFC 8414 §2, RFC 9207 §3.
 #[must_use]

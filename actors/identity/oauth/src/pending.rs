@@ -9,7 +9,7 @@ const PURPOSE: &str = "pending";
 /// As long as a login at an identity provider may take.
 const LIFE: Duration = Duration::from_secs(600);
 
-/// A client's wish while the person is away, logging in at the organisation's identity provider. It travels in a cookie of that browser, so
+/// A client's request while the user logs in at the organisation's identity provider. It travels in a cookie of that browser, so
 /// that nobody else's login can be its answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pending {

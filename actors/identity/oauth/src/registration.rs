@@ -79,7 +79,7 @@ impl Registration {
         seal.open(PURPOSE, id).ok_or_else(unknown)
     }
 
-    /// Tells whether codes may be sent to this address: one that was registered, on any port where it is of the client's own machine.
+    /// Returns whether codes may be sent to this address: one that was registered, on any port where it is of the client's own machine.
     ///
     /// Source: RFC 8252 §7.3.
     #[must_use]

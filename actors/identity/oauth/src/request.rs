@@ -66,7 +66,7 @@ pub struct AuthorizationRequest {
 }
 
 impl AuthorizationRequest {
-    /// Reads a request of the client that its `client_id` names. `is_here` tells whether a resource is one of this Host.
+    /// Reads a request of the client that its `client_id` names. `is_here` returns whether a resource is one of this Host.
     ///
     /// # Errors
     /// Why not, and, once it is certain that the client is known and takes its answers there, where to say so.

@@ -8,7 +8,7 @@ use serde::{Serialize, de::DeserializeOwned};
 /// The longest sealed text that is looked at.
 const MAX_TEXT_BYTES: usize = 16 * 1024;
 
-/// Seals what the server gives away and takes back, under a key that follows from the platform's own. AES-256-GCM with random nonces.
+/// Seals what the server hands out and takes back, under a key that follows from the platform's own. AES-256-GCM with random nonces.
 pub struct Seal(RandomizedNonceKey);
 
 impl fmt::Debug for Seal {
@@ -69,8 +69,9 @@ pub(crate) mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_given_away_comes_back_as_it_was_or_not_at_all() {
-        let (seal, other) = (seal().await, seal().await);
+    async fn a_sealed_value_opens_unchanged_or_not_at_all() {
+        let other = seal().await;
+        let seal = seal().await;
         let text = seal.seal("a", &7);
         assert_eq!(seal.open("a", &text), Some(7));
         assert_ne!(seal.seal("a", &7), text);

@@ -23,7 +23,7 @@ use crate::{Acme, Issuer, Name, Order, file};
 
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// How long the server may take to convince itself, and to make a certificate.
-const PATIENCE: Duration = Duration::from_secs(60);
+const POLL_TIMEOUT: Duration = Duration::from_secs(60);
 /// The account's key and address, mode 0600.
 const ACCOUNT: &str = "acme-account.json";
 const BAD_NONCE: &str = "urn:ietf:params:acme:error:badNonce";
@@ -130,8 +130,8 @@ impl Issuer for AcmeIssuer {
             answers.lock().unwrap_or_else(PoisonError::into_inner).insert(challenge.token.clone(), answer);
             challenge.set_ready().await.map_err(failed)?;
         }
-        let patience = RetryPolicy::default().timeout(PATIENCE);
-        let status = order_there.poll_ready(&patience).await.map_err(failed)?;
+        let retry_policy = RetryPolicy::default().timeout(POLL_TIMEOUT);
+        let status = order_there.poll_ready(&retry_policy).await.map_err(failed)?;
         if status != OrderStatus::Ready {
             return Err(Failure::new(
                 Cause::Refused,
@@ -139,7 +139,7 @@ impl Issuer for AcmeIssuer {
             ));
         }
         order_there.finalize_csr(order.request.der()).await.map_err(failed)?;
-        order_there.poll_certificate(&patience).await.map_err(failed)
+        order_there.poll_certificate(&retry_policy).await.map_err(failed)
     }
 }
 

@@ -16,7 +16,7 @@ const CERTIFICATE: &[u8] = include_bytes!("fuzzing/certificate.der");
 /// Reads the bytes as everything that comes from others.
 ///
 /// # Panics
-/// If a list or a responder's word is believed that the authority did not sign: it has signed one of each.
+/// If a list or a responder's word is accepted that the authority did not sign: it has signed one of each.
 pub fn certificates(bytes: &[u8]) {
     if let Some(read) = Certificate::read(bytes) {
         assert!(!read.key_pin().is_empty());
@@ -71,10 +71,10 @@ mod tests {
                 *bytes.get_mut(at)? ^= 1;
                 Some(bytes)
             };
-            let believed = spoilt(&published).and_then(|bytes| list(&bytes));
-            assert!(believed.is_none_or(|read| read == listed), "byte {at} of the list");
-            let believed = spoilt(&answered).and_then(|bytes| word(&bytes));
-            assert!(believed.is_none_or(|read| read == said), "byte {at} of the answer");
+            let accepted = spoilt(&published).and_then(|bytes| list(&bytes));
+            assert!(accepted.is_none_or(|read| read == listed), "byte {at} of the list");
+            let accepted = spoilt(&answered).and_then(|bytes| word(&bytes));
+            assert!(accepted.is_none_or(|read| read == said), "byte {at} of the answer");
         }
     }
 }

@@ -7,7 +7,7 @@ use x509_parser::{
 
 use crate::certificate::timestamp;
 
-/// What a revocation list says, for reports and to tell a newer one from an older.
+/// What a revocation list says, for reports and to distinguish a newer one from an older.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct List {
     /// Whose certificates it is about, as text.
@@ -26,13 +26,13 @@ pub enum Unusable {
     /// It can't be read.
     #[error("it is no revocation list")]
     Damaged,
-    /// Nobody whom the node believes has signed it.
+    /// No authority that the node trusts has signed it.
     #[error("{issuer} did not sign it, or is not one of tls.client_ca")]
     Unsigned {
         /// Who should have.
         issuer: String,
     },
-    /// A file with several is believed as a whole, and only one was looked at.
+    /// A file with several is trusted as a whole, and only one was looked at.
     #[error("it is more than one revocation list")]
     Several,
     /// Another authority's: with it, what is known of the one before would be forgotten, and an old one of that could come again.
@@ -110,7 +110,7 @@ impl List {
         Ok(read)
     }
 
-    /// Tells whether it vouches for nobody any more.
+    /// Returns whether it vouches for nobody any more.
     #[must_use]
     pub fn has_ended(&self, now: Timestamp) -> bool {
         self.next_update.is_none_or(|next| next <= now)

@@ -58,14 +58,16 @@ impl Lists {
         folder.join(format!("fetched-{name}.crl"))
     }
 
-    /// Fetches what was never fetched: without it nobody can tell whose certificate holds.
+    /// Fetches what was never fetched: without it no certificate's validity is known.
     ///
     /// # Errors
     /// Which list can't be had, and why.
     pub async fn complete(&mut self, now: Timestamp) -> Result<(), Failure> {
         for source in self.sources.iter_mut().filter(|source| source.list.is_none()) {
             source.step(&self.authorities, self.every, now, &self.metrics).await;
-            if let (None, Some((why, _))) = (&source.list, &source.trouble) {
+            if source.list.is_none()
+                && let Some((why, _)) = &source.trouble
+            {
                 return Err(Failure::new(
                     Cause::Unreachable,
                     format!("no revocation list from {}: {why}", source.name),
@@ -75,20 +77,20 @@ impl Lists {
         Ok(())
     }
 
-    /// Fetches those whose time it is. Returns the URLs of the sources that are away since now, and of those that are back.
+    /// Fetches those whose time it is. Returns the URLs of the sources that have just become unavailable, and of those that are back.
     pub async fn step(&mut self, now: Timestamp) -> (Vec<String>, Vec<String>) {
-        let mut away = Vec::new();
+        let mut unavailable = Vec::new();
         let mut back = Vec::new();
         for source in self.sources.iter_mut().filter(|source| source.next <= now) {
             let before = source.trouble.is_some();
             source.step(&self.authorities, self.every, now, &self.metrics).await;
             match (before, source.trouble.is_some()) {
-                (false, true) => away.push(source.name.clone()),
+                (false, true) => unavailable.push(source.name.clone()),
                 (true, false) => back.push(source.name.clone()),
                 _ => {}
             }
         }
-        (away, back)
+        (unavailable, back)
     }
 
     /// Returns the sources.

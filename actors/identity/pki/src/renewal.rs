@@ -45,7 +45,7 @@ pub enum CertificateState {
 }
 
 impl CertificateState {
-    /// Tells how a certificate with this life stands.
+    /// Returns the status of a certificate with this validity period.
     #[must_use]
     pub fn of(from: Timestamp, until: Timestamp, now: Timestamp) -> Self {
         if until <= now {
@@ -87,7 +87,7 @@ impl Renewal {
         }
     }
 
-    /// Tells whether it is time.
+    /// Returns whether it is time.
     #[must_use]
     pub fn is_due(&self, now: Timestamp) -> bool {
         self.next <= now
@@ -105,7 +105,7 @@ impl Renewal {
         self.next
     }
 
-    /// Notes that an attempt failed; tells whether it is the first of a row.
+    /// Notes that an attempt failed; returns whether it is the first of a row.
     pub fn failed(&mut self, now: Timestamp, failure: &Failure, jitter: f64) -> bool {
         let pause = self.backoff.fail(jitter, failure.retry_after);
         let left = self.until.since(now) / 8;
@@ -135,7 +135,7 @@ mod tests {
     const START: Timestamp = Timestamp(1_800_000_000_000);
     const DAY: Duration = Duration::from_secs(86_400);
 
-    fn away() -> Failure {
+    fn unavailable() -> Failure {
         Failure::new(Cause::Unreachable, "connection refused")
     }
 
@@ -168,10 +168,10 @@ mod tests {
         let mut renewal = Renewal::new(START, START.plus(DAY * 30), 0.0);
         renewal.hasten(START.plus(DAY));
         assert!(renewal.is_due(START.plus(DAY)));
-        assert!(renewal.failed(START.plus(DAY), &away(), 1.0));
+        assert!(renewal.failed(START.plus(DAY), &unavailable(), 1.0));
         renewal.hasten(START.plus(DAY));
         assert!(!renewal.is_due(START.plus(DAY)));
-        assert!(!renewal.failed(START.plus(DAY * 2), &away(), 1.0), "told once");
+        assert!(!renewal.failed(START.plus(DAY * 2), &unavailable(), 1.0), "reported once");
         let trouble = renewal.trouble().unwrap();
         assert_eq!((trouble.failures, trouble.since), (2, START.plus(DAY)));
     }
@@ -186,7 +186,7 @@ mod tests {
             while renewal.next() < until && attempts < 10_000 {
                 let now = renewal.next();
                 prop_assert!(now > START);
-                renewal.failed(now, &away(), jitter);
+                renewal.failed(now, &unavailable(), jitter);
                 prop_assert!(renewal.next().since(now) >= FIRST / 2);
                 attempts += 1;
             }

@@ -60,7 +60,7 @@ impl Request {
         &self.key
     }
 
-    /// Refuses one that asks for names of its own: some issuers believe the request rather than who hands it in.
+    /// Refuses one that asks for names of its own: some issuers trust the request rather than who hands it in.
     ///
     /// # Errors
     /// [`BadRequest`].

@@ -30,7 +30,7 @@ pub struct Responders {
     http: Http,
     authorities: PathBuf,
     every: Duration,
-    away: WhenUnknown,
+    when_unavailable: WhenUnknown,
     clock: Arc<dyn Clock>,
     known: Mutex<HashMap<[u8; 32], Known>>,
 }
@@ -52,13 +52,13 @@ impl Responders {
             http: Http::new(&endpoint)?.bounded(ANSWER_BYTES),
             authorities: authorities.to_owned(),
             every: Duration::from_secs(config.ocsp_seconds.into()),
-            away: config.ocsp_away,
+            when_unavailable: config.ocsp_away,
             clock,
             known: Mutex::default(),
         })
     }
 
-    /// Tells whether the first certificate of a chain still holds. One that names no responder does.
+    /// Returns whether the first certificate of a chain still holds. One that names no responder does.
     ///
     /// # Errors
     /// Why it is refused, as a constant: `revoked`, `ocsp_unknown`, or `ocsp_away` where that is chosen.
@@ -86,7 +86,7 @@ impl Responders {
             }
             Err(why) => {
                 tracing::warn!(why, "failed to get certificate status from OCSP responder");
-                match (known, self.away) {
+                match (known, self.when_unavailable) {
                     // What it said last still holds, and it is left alone for a while.
                     (Some(known), _) => {
                         self.lock().insert(fingerprint, Known { asked_at: now, ..known });

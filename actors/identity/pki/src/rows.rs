@@ -12,25 +12,25 @@ use prost::Message;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
-/// A node that has told nothing for so long is gone.
+/// A node that has not reported for so long is gone.
 const FORGOTTEN: Duration = Duration::from_secs(7 * 86_400);
 
-/// What a node told, as it is shown.
+/// What a node reported, as it is shown.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct NodeReport {
     /// When.
     at: Timestamp,
     /// What.
-    #[serde(serialize_with = "encode", deserialize_with = "decode")]
-    told: NodeCertificates,
+    #[serde(rename = "told", serialize_with = "encode", deserialize_with = "decode")]
+    shown: NodeCertificates,
 }
 
 /// The newest certificate that a Runtime was given.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct RuntimeCertificate {
     /// What is shown of it; how it stands is said when it is shown.
-    #[serde(serialize_with = "encode", deserialize_with = "decode")]
-    told: EnrolledRuntime,
+    #[serde(rename = "told", serialize_with = "encode", deserialize_with = "decode")]
+    shown: EnrolledRuntime,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -64,25 +64,25 @@ fn decode<'de, M: Message + Default, D: Deserializer<'de>>(deserializer: D) -> R
     M::decode(bytes.as_slice()).map_err(de::Error::custom)
 }
 
-/// Stores what a node tells, in the place of what it told before.
+/// Stores a node's report, replacing its previous one.
 ///
 /// # Errors
 /// The store's.
-pub async fn tell(tx: &Transaction, told: NodeCertificates, at: Timestamp) -> Result<(), Error> {
-    let key = tx.blind(PLATFORM, Kind::NODE_CERTIFICATES, &told.node).await?;
-    tx.put(PLATFORM, &key, &NodeReport { at, told }).await
+pub async fn tell(tx: &Transaction, shown: NodeCertificates, at: Timestamp) -> Result<(), Error> {
+    let key = tx.blind(PLATFORM, Kind::NODE_CERTIFICATES, &shown.node).await?;
+    tx.put(PLATFORM, &key, &NodeReport { at, shown }).await
 }
 
-/// Returns what the nodes told, and forgets those that have been silent for a week.
+/// Returns the nodes' reports, and forgets those that have been silent for a week.
 ///
 /// # Errors
 /// The store's.
 pub async fn reports(tx: &Transaction, now: Timestamp) -> Result<Vec<NodeCertificates>, Error> {
     let mut reports = tx.scan_all::<NodeReport>(PLATFORM, vec![]).await?;
     reports.retain(|report| now.since(report.at) < FORGOTTEN);
-    let mut told: Vec<_> = reports.into_iter().map(|report| report.told).collect();
-    told.sort_by(|left, right| left.node.cmp(&right.node));
-    Ok(told)
+    let mut shown: Vec<_> = reports.into_iter().map(|report| report.shown).collect();
+    shown.sort_by(|left, right| left.node.cmp(&right.node));
+    Ok(shown)
 }
 
 /// Asks a node to renew its certificate before its time.
@@ -107,9 +107,9 @@ pub async fn asked_for_renewal(tx: &Transaction, node: &str) -> Result<Option<Ti
 ///
 /// # Errors
 /// The store's.
-pub async fn note_runtime(tx: &Transaction, told: EnrolledRuntime) -> Result<(), Error> {
-    let key = tx.blind(PLATFORM, Kind::RUNTIME_CERTIFICATE, &told.runtime_id).await?;
-    tx.put(PLATFORM, &key, &RuntimeCertificate { told }).await
+pub async fn note_runtime(tx: &Transaction, shown: EnrolledRuntime) -> Result<(), Error> {
+    let key = tx.blind(PLATFORM, Kind::RUNTIME_CERTIFICATE, &shown.runtime_id).await?;
+    tx.put(PLATFORM, &key, &RuntimeCertificate { shown }).await
 }
 
 /// Returns the newest certificate of each Runtime.
@@ -118,7 +118,7 @@ pub async fn note_runtime(tx: &Transaction, told: EnrolledRuntime) -> Result<(),
 /// The store's.
 pub async fn runtime_certificates(tx: &Transaction) -> Result<Vec<EnrolledRuntime>, Error> {
     let rows = tx.scan_all::<RuntimeCertificate>(PLATFORM, vec![]).await?;
-    let mut told: Vec<_> = rows.into_iter().map(|row| row.told).collect();
-    told.sort_by(|left, right| left.runtime_id.cmp(&right.runtime_id));
-    Ok(told)
+    let mut shown: Vec<_> = rows.into_iter().map(|row| row.shown).collect();
+    shown.sort_by(|left, right| left.runtime_id.cmp(&right.runtime_id));
+    Ok(shown)
 }

@@ -75,9 +75,10 @@ fn of_query(query: &str, trust: &Trust) -> Result<String, Refusal> {
         (None, Some(answer)) => ("SAMLResponse", answer),
         _ => return Err(Refusal::Malformed),
     };
-    let (Some(method), Some(signature)) = (raw("SigAlg")?, raw("Signature")?) else {
-        return Err(Refusal::Unsigned);
-    };
+    let method = raw("SigAlg")?;
+    let signature = raw("Signature")?;
+    let method = method.ok_or(Refusal::Unsigned)?;
+    let signature = signature.ok_or(Refusal::Unsigned)?;
     let relayed = raw("RelayState")?.map(|state| format!("&RelayState={state}")).unwrap_or_default();
     let text = format!("{kind}={packed}{relayed}&SigAlg={method}");
     let digest = match &*unescaped(method) {

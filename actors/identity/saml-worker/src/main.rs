@@ -16,7 +16,7 @@ use aesp_saml_worker::answer;
 use anyhow::{Context as _, ensure};
 
 fn main() -> anyhow::Result<()> {
-    // Before anything of a stranger is looked at.
+    // Before any untrusted input is read.
     confine::confine()?;
     let mut asked = Vec::new();
     std::io::stdin().lock().take(MAX_BYTES as u64 + 1).read_to_end(&mut asked)?;

@@ -31,7 +31,7 @@ pub(crate) fn read(text: &str, entity_id: &str) -> Result<Metadata, Refusal> {
             }
         }
     }
-    // Without a key anything would be believed.
+    // Without a key anything would be accepted.
     if certificates.is_empty() {
         return Err(Refusal::Unsigned);
     }

@@ -32,13 +32,13 @@ pub(crate) fn read(message: &str, trust: &Trust, keys: &[String]) -> Result<Answ
         return Err(Refusal::Several);
     }
     if sealed == 0 {
-        let believed = signed(text, &response, trust)?;
-        let (envelope, assertion) = if believed.is(PROTOCOL, "Response") {
-            (&believed, believed.need(ASSERTION, "Assertion")?)
+        let verified = signed(text, &response, trust)?;
+        let (envelope, assertion) = if verified.is(PROTOCOL, "Response") {
+            (&verified, verified.need(ASSERTION, "Assertion")?)
         } else {
-            (&response, believed.expect(ASSERTION, "Assertion")?)
+            (&response, verified.expect(ASSERTION, "Assertion")?)
         };
-        return answer((envelope, believed.is(PROTOCOL, "Response")), assertion, false);
+        return answer(envelope, verified.is(PROTOCOL, "Response"), assertion, false);
     }
     // Of an encrypted assertion the signature is around it, or within, or both.
     let around = is_signed(&response).then(|| signed(text, &response, trust)).transpose()?;
@@ -52,7 +52,7 @@ pub(crate) fn read(message: &str, trust: &Trust, keys: &[String]) -> Result<Answ
     }
     let assertion =
         if around.is_none() || is_signed(&within) { signed(text, &within, trust)? } else { within };
-    answer((envelope, around.is_some()), assertion.expect(ASSERTION, "Assertion")?, true)
+    answer(envelope, around.is_some(), assertion.expect(ASSERTION, "Assertion")?, true)
 }
 
 /// Returns the text that a form has in base64, in lines or in one.
@@ -82,7 +82,8 @@ pub(crate) fn issuer(issuer: &Element) -> Result<&str, Refusal> {
 }
 
 fn answer(
-    (envelope, is_signed): (&Element, bool),
+    envelope: &Element,
+    is_signed: bool,
     assertion: &Element,
     encrypted: bool,
 ) -> Result<Answer, Refusal> {
@@ -114,7 +115,9 @@ pub(crate) fn assertion(assertion: &Element) -> Result<Assertion, Refusal> {
     read.name_id = subject.one(ASSERTION, "NameID")?.map(name_id).transpose()?;
     for confirmation in subject.all(ASSERTION, "SubjectConfirmation") {
         let data = confirmation.one(ASSERTION, "SubjectConfirmationData")?;
-        if let Some(data) = data.filter(|_| confirmation.attribute("Method") == Some(BEARER)) {
+        if let Some(data) = data
+            && confirmation.attribute("Method") == Some(BEARER)
+        {
             if data.attribute("NotBefore").is_some() {
                 return Err(Refusal::Profile);
             }

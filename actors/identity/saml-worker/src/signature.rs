@@ -17,7 +17,7 @@ const INCLUSIVE: [&str; 2] = [
     "http://www.w3.org/TR/2001/REC-xml-c14n-20010315#WithComments",
 ];
 
-/// Returns what the provider has signed of a message: the message itself, or the assertion in it. Nothing else of it may be believed.
+/// Returns what the provider has signed of a message: the message itself, or the assertion in it. Nothing else of it may be trusted.
 pub(crate) fn signed(text: &str, message: &Element, trust: &Trust) -> Result<Element, Refusal> {
     if !is_signed(message) || trust.certificates.is_empty() {
         return Err(Refusal::Unsigned);
@@ -48,7 +48,7 @@ pub(crate) fn signed(text: &str, message: &Element, trust: &Trust) -> Result<Ele
     xml::read(xml::plain(&digested.map_err(|_| Refusal::Signature)?)?)
 }
 
-/// Tells whether anybody claims to have signed a message, or the assertion in it.
+/// Returns whether anybody claims to have signed a message, or the assertion in it.
 pub(crate) fn is_signed(message: &Element) -> bool {
     let mut parents = [message].into_iter().chain(message.all(ASSERTION, "Assertion"));
     parents.any(|parent| parent.all(SIGNATURE, "Signature").next().is_some())
@@ -85,7 +85,7 @@ fn check(
     Ok(())
 }
 
-/// Tells whether the transforms take out the signature, and then at most write the rest in exclusive canonical form.
+/// Returns whether the transforms take out the signature, and then at most write the rest in exclusive canonical form.
 ///
 /// Source: SAML Core §5.4.1, §5.4.4.
 fn are_of_the_profile(transforms: &[Element]) -> bool {

@@ -1,4 +1,4 @@
-//! What is refused before any key matters. That signatures, of real providers and of hostile ones, are told apart, the tests of
+//! What is refused before any key matters. That signatures, of real providers and of hostile ones, are distinguished, the tests of
 //! `aesp-federation` show, through the program itself.
 
 use aesp_saml_protocol::{Algorithm, Answer, Message, Question, Refusal, Trust};
@@ -54,7 +54,7 @@ fn a_provider_without_a_key_is_none() {
 }
 
 #[test]
-fn without_a_signature_nothing_is_believed() {
+fn without_a_signature_nothing_is_accepted() {
     let logout =
         "<p:LogoutRequest xmlns:p=\"urn:oasis:names:tc:SAML:2.0:protocol\" ID=\"a\" Version=\"2.0\"/>";
     for message in [Message::Form(BASE64.encode(logout.as_bytes())), Message::Query("SAMLRequest=x".into())] {

@@ -47,7 +47,9 @@ fn tag(part: &str) -> &str {
     let mut quote: Option<char> = None;
     let end = part.find(|c: char| match quote {
         Some(open) => {
-            quote = quote.filter(|_| c != open);
+            if c == open {
+                quote = None;
+            }
             false
         }
         None => {

@@ -1,4 +1,4 @@
-//! What the process that reads strangers' XML could do if somebody took it over.
+//! What the process that reads untrusted XML could do if somebody took it over.
 #![cfg(target_os = "linux")]
 
 use std::{

@@ -119,7 +119,8 @@ impl Sent<'_> {
     /// As [`check`].
     pub fn check(
         &self,
-        (issuer, destination): (&str, &str),
+        issuer: &str,
+        destination: &str,
         leeway: Duration,
         now: Timestamp,
     ) -> Result<(), Refusal> {
@@ -254,7 +255,7 @@ mod tests {
             ..Logout::default()
         };
         let checked = |logout: &Logout, now| {
-            Sent::from(logout).check(("urn:idp", "https://host/logout"), Duration::from_secs(60), now)
+            Sent::from(logout).check("urn:idp", "https://host/logout", Duration::from_secs(60), now)
         };
         checked(&logout, NOW).unwrap();
         assert_eq!(checked(&logout, NOW.plus(Duration::from_secs(700))), Err(Refusal::Expired));

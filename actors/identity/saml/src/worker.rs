@@ -13,10 +13,10 @@ use crate::Error;
 
 /// How long one message may be read.
 const TIME: Duration = Duration::from_secs(5);
-/// How many are read at once, of strangers' messages and of what the Host needs itself: each takes a process.
+/// How many are read at once, of untrusted messages and of what the Host needs itself: each takes a process.
 const PLACES: usize = 4;
 /// How long one waits for a place.
-const PATIENCE: Duration = Duration::from_secs(2);
+const SLOT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The most that is kept of what a failed worker says.
 const WORDS_BYTES: u64 = 2_048;
 
@@ -29,7 +29,7 @@ struct Inner {
     program: PathBuf,
     /// For what browsers bring.
     brought: Semaphore,
-    /// For metadata and signatures, so that logins begin whatever strangers bring.
+    /// For metadata and signatures, so that logins begin whatever unauthenticated clients send.
     own: Semaphore,
 }
 
@@ -50,7 +50,7 @@ impl Worker {
             Question::Response { .. } | Question::Logout { .. } => &self.0.brought,
             Question::Metadata { .. } | Question::Sign { .. } => &self.0.own,
         };
-        let place = timeout(PATIENCE, places.acquire()).await;
+        let place = timeout(SLOT_TIMEOUT, places.acquire()).await;
         let _place = place.map_err(|_| Error::Busy)?.map_err(|error| failed(&error))?;
         let asked = Zeroizing::new(serde_json::to_vec(question).map_err(|error| failed(&error))?);
         let mut command = Command::new(&self.0.program);

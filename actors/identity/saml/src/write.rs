@@ -48,7 +48,7 @@ pub struct LogoutRequest<'a> {
     pub session: Option<&'a str>,
 }
 
-/// Tells a provider that somebody is logged out here.
+/// Notifies a provider that somebody is logged out here.
 ///
 /// Source: SAML Core §3.7.2.
 #[derive(Clone, Copy, Debug)]
@@ -185,7 +185,8 @@ impl OwnMetadata<'_> {
 #[must_use]
 pub fn redirect(
     address: &str,
-    (kind, xml): (&str, &str),
+    kind: &str,
+    xml: &str,
     relay_state: Option<&str>,
     key: Option<&Credential>,
 ) -> String {
@@ -260,7 +261,7 @@ mod tests {
 
     #[test]
     fn an_address_with_a_query_keeps_it() {
-        let address = redirect("https://idp.example/sso?tenant=1", ("SAMLRequest", "<a/>"), Some("s"), None);
+        let address = redirect("https://idp.example/sso?tenant=1", "SAMLRequest", "<a/>", Some("s"), None);
         assert!(address.starts_with("https://idp.example/sso?tenant=1&SAMLRequest="), "{address}");
         assert!(address.ends_with("&RelayState=s"));
     }

@@ -72,7 +72,7 @@ impl Filter {
         if reader.tokens.is_empty() { Ok(Self(node)) } else { Err("something follows its end".into()) }
     }
 
-    /// Tells whether a resource, or a value, matches.
+    /// Returns whether a resource, or a value, matches.
     #[must_use]
     pub fn matches(&self, value: &Value) -> bool {
         self.0.matches(value)

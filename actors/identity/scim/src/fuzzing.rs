@@ -17,7 +17,7 @@ pub fn filter(bytes: &[u8]) {
     }
 }
 
-/// Changes a resource as a stranger says.
+/// Changes a resource by an untrusted patch.
 pub fn change(bytes: &[u8]) {
     let Ok(request) = serde_json::from_slice::<Value>(bytes) else { return };
     let before = serde_json::json!({ "userName": "alice", "emails": [{ "value": "a@x", "type": "work", "primary": true }] });

@@ -80,7 +80,9 @@ fn at(schema: &Schema, resource: &mut Value, change: Change, path: &str, value: 
         return Ok(());
     }
     let Path { target, filter } = Path::parse(schema, path).map_err(Error::Path)?;
-    if let (Some(id), None, Value::Object(values)) = (target.extension, target.attribute, value)
+    if let Some(id) = target.extension
+        && target.attribute.is_none()
+        && let Value::Object(values) = value
         && change != Change::Remove
     {
         // An empty name would lead here again.

@@ -37,7 +37,7 @@ impl Schema {
         within(self.attributes, behind(self.id).unwrap_or(name), None).or_else(of_extension)
     }
 
-    /// Tells whether a path leads into a schema that the Host does not have, such as an organisation's own extension.
+    /// Returns whether a path leads into a schema that the Host does not have, such as an organisation's own extension.
     pub(crate) fn is_foreign(&self, path: &str) -> bool {
         let begins = |id: &str| path.get(..id.len()).is_some_and(|start| start.eq_ignore_ascii_case(id));
         begins("urn:") && !begins(self.id) && !self.extension.is_some_and(|(id, _)| begins(id))
@@ -80,8 +80,9 @@ impl Path {
         let attribute = target.attribute.filter(|one| one.many && target.part.is_none());
         let attribute = attribute.ok_or("only an attribute with many values has a filter")?;
         let end = rest.iter().rposition(|token| *token == Token::CloseBracket);
-        let (Some(Token::OpenBracket), Some(end)) = (rest.first(), end) else {
-            return Err("the filter stands in brackets".into());
+        let end = match end {
+            Some(end) if rest.first() == Some(&Token::OpenBracket) => end,
+            _ => return Err("the filter stands in brackets".into()),
         };
         let filter = crate::Filter::of_values(attribute, &rest[1..end])?;
         target.part = match &rest[end + 1..] {

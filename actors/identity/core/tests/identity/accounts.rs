@@ -59,7 +59,7 @@ async fn of_many_that_take_a_name_at_once_one_wins() {
 }
 
 #[tokio::test]
-async fn every_change_of_rights_bumps_the_revision() {
+async fn every_permission_change_bumps_the_revision() {
     let world = World::new().await;
     let mut last = world.revision(world.acme).await;
     let (principal, key) = world.account(world.acme, "agent").await.unwrap();
@@ -153,7 +153,7 @@ async fn there_is_one_first_administrator() {
     assert!(matches!(create().await, Err(Error::AlreadyInitialised)));
     world.revoke(TenantId::PLATFORM, administrator.id).await.unwrap();
     let again = create().await.unwrap_err();
-    assert_eq!(again.code(), ErrorCode::StateConflict, "a revoked administrator does not reopen the door");
+    assert_eq!(again.code(), ErrorCode::StateConflict, "a revoked administrator does not allow it again");
 }
 
 #[tokio::test]

@@ -24,7 +24,7 @@ fn kinds_are_not_mistaken_for_each_other() {
     let api_key = ApiKey::new(tenant, id, secret.clone()).reveal();
     let token = RefreshToken::new(tenant, id, secret).reveal();
     assert!(matches!(token.parse::<ApiKey>(), Err(MalformedCredential::Prefix { .. })));
-    // Even with the prefix exchanged, the checksum tells.
+    // Even with the prefix exchanged, the checksum does not match.
     let renamed = api_key.replace("aesp_", "aespr_");
     assert!(matches!(renamed.parse::<RefreshToken>(), Err(MalformedCredential::Checksum { .. })));
 }

@@ -42,7 +42,7 @@ async fn every_failed_login_looks_the_same() {
 }
 
 #[tokio::test]
-async fn a_typing_error_is_told_from_a_wrong_key() {
+async fn a_typing_error_is_distinguished_from_a_wrong_key() {
     let text = "aesp_".to_owned() + &"0".repeat(109);
     let error = aesp_proto::Error::from(Error::from(text.parse::<ApiKey>().unwrap_err()));
     assert_eq!(error.code(), ErrorCode::InvalidRequest);

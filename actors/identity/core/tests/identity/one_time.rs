@@ -90,7 +90,7 @@ async fn a_key_alone_is_not_enough_once_codes_count() {
 }
 
 #[tokio::test]
-async fn codes_can_not_be_guessed_and_strangers_lock_nobody_out() {
+async fn codes_can_not_be_guessed_and_unauthenticated_clients_lock_nobody_out() {
     let world = World::new().await;
     let (ann, key) = world.account(world.acme, "ann").await.unwrap();
     let app = world.enroll(&ann).await.unwrap();

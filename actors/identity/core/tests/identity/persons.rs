@@ -115,7 +115,7 @@ async fn a_disabled_person_loses_everything_and_may_come_back() {
     assert!(matches!(snapshot.check(&claims), Err(Error::Token(Refusal::Revoked))), "old tokens stay dead");
     assert!(matches!(world.refresh(&grant.refresh_token).await, Err(Error::Credentials(Refusal::Revoked))));
     let next = granted(world.refresh(&back.refresh_token).await.unwrap());
-    assert_eq!(next.proof, Some(proof()), "a refresh proves nothing anew");
+    assert_eq!(next.proof, Some(proof()), "a refresh is not a new authentication");
 
     world.revoke(world.acme, back.principal.id).await.unwrap();
     let error = world.login_person(world.acme, &ann, proof()).await.unwrap_err();
@@ -142,7 +142,7 @@ async fn what_a_taken_name_means_is_the_administrators_choice() {
     let refused = world.provision(world.acme, &twin, OnTakenName::Join).await;
     assert!(matches!(refused, Err(Error::NameOfAnother)), "one system has two of them");
 
-    // Whoever one of its systems turns away is out.
+    // A user whom any one of its systems deactivates is locked out.
     let gone = Person { active: false, ..ldap };
     let out = world.provision(world.acme, &gone, OnTakenName::Join).await.unwrap();
     assert_eq!(out.change(), Change::Disabled);
@@ -205,10 +205,10 @@ async fn who_acts_for_another_does_so_as_long_as_both_may() {
     let again =
         tokens.issue_delegated(&claims, (&agent, None), &TokenStyle::default(), &world.entropy, world.now());
     assert!(matches!(again, Err(Error::Token(Refusal::Type))), "no chains");
-    let (stranger, _) = world.account(world.globex, "agent").await.unwrap();
+    let (of_other_tenant, _) = world.account(world.globex, "agent").await.unwrap();
     let across = tokens.issue_delegated(
         &own.claims,
-        (&stranger, None),
+        (&of_other_tenant, None),
         &TokenStyle::default(),
         &world.entropy,
         world.now(),

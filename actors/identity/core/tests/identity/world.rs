@@ -185,7 +185,7 @@ impl World {
                 let now = world.now();
                 let on_taken = OnTakenName::Refuse;
                 let person = aesp_identity::provision(tx, tenant, &person, on_taken, entropy, now).await?;
-                aesp_identity::login_person(tx, &person, (proof, None), entropy, now, lifetime()).await
+                aesp_identity::login_person(tx, &person, proof, None, entropy, now, lifetime()).await
             })
         })
         .await

@@ -15,7 +15,7 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use super::{ALIVE, News, listing, reconcile::Schedule, tell};
+use super::{ALIVE, News, listing, reconcile::Schedule, send_update};
 use crate::{
     Settings, ber,
     budget::Reading,
@@ -43,12 +43,12 @@ pub(super) async fn follow(
     cookie: Vec<u8>,
     news: &mpsc::Sender<News>,
 ) -> Result<Infallible, Failure> {
-    // Changes are told of whole domains only.
+    // Changes are reported for whole domains only.
     let domain = server.text("defaultNamingContext").ok_or_else(garbled)?;
     let changed = Notify::new();
     let notified = notified(ldap, domain, &changed);
-    let told = changes(connection, settings, domain, cookie, &changed, news);
-    let (never, _) = try_join!(told, notified)?;
+    let reading_changes = changes(connection, settings, domain, cookie, &changed, news);
+    let (never, _) = try_join!(reading_changes, notified)?;
     Ok(never)
 }
 
@@ -60,7 +60,7 @@ async fn notified(mut ldap: Ldap, domain: &str, changed: &Notify) -> Result<Infa
     while messages.next().await.map_err(failure)?.is_some() {
         changed.notify_one();
     }
-    Err(Failure::new(Cause::Unreachable, "it does not tell of changes any more"))
+    Err(Failure::new(Cause::Unreachable, "it no longer reports changes"))
 }
 
 async fn changes(
@@ -87,7 +87,7 @@ async fn changes(
         // Begun before everything is read, so that nothing slips through between.
         cookie = asked.since(connection, cookie).await?.1;
     }
-    tell(news, News::Mode("dirsync")).await?;
+    send_update(news, News::Mode("dirsync")).await?;
     loop {
         let due = schedule.due(Instant::now());
         let began = Instant::now();
@@ -102,8 +102,8 @@ async fn changes(
         }
         asked.read(connection, found, news).await?;
         cookie = next;
-        tell(news, News::Cookie(Sort::Users, cookie.clone())).await?;
-        tell(news, News::Current).await?;
+        send_update(news, News::Cookie(Sort::Users, cookie.clone())).await?;
+        send_update(news, News::Current).await?;
         if schedule.due(Instant::now()).is_empty() && timeout(ALIVE, changed.notified()).await.is_ok() {
             tokio::time::sleep(GATHER).await;
         }
@@ -181,7 +181,7 @@ impl Asked<'_> {
         Ok(SORTS.into_iter().filter(|sort| has_group && self.settings.filters_by_group(*sort)).collect())
     }
 
-    /// Tells how what has changed is now.
+    /// Sends the current state of the changed entries.
     async fn read(
         &self,
         connection: &mut Connection,
@@ -191,7 +191,7 @@ impl Asked<'_> {
         let text = |id: &[u8]| guid(id).ok_or_else(garbled);
         let (deleted, changed): (Vec<_>, Vec<_>) = changed.into_iter().partition(|(_, deleted)| *deleted);
         for (id, _) in deleted {
-            tell(news, News::Gone(text(&id)?)).await?;
+            send_update(news, News::Gone(text(&id)?)).await?;
         }
         for some in changed.chunks(ENTRIES) {
             let mut left = some.iter().map(|(id, _)| text(id)).collect::<Result<Vec<_>, _>>()?;
@@ -209,13 +209,13 @@ impl Asked<'_> {
                 for entry in connection.search(&search).await?.entries {
                     if let Some((id, record)) = self.settings.record(sort, entry).await? {
                         left.retain(|one| *one != id);
-                        tell(news, News::Put(id, record)).await?;
+                        send_update(news, News::Put(id, record)).await?;
                     }
                 }
             }
-            // Moved away, or nothing that counts any more.
+            // Moved out of scope, or nothing that counts any more.
             for id in left {
-                tell(news, News::Gone(id)).await?;
+                send_update(news, News::Gone(id)).await?;
             }
         }
         Ok(())

@@ -4,7 +4,7 @@ use aesp_outbound::Failure;
 use ldap3::Scope;
 use tokio::sync::mpsc;
 
-use super::{News, tell};
+use super::{News, send_update};
 use crate::{
     Settings, ber,
     budget::Reading,
@@ -15,7 +15,7 @@ use crate::{
 /// Entries a page.
 const PAGE: i32 = 500;
 
-/// Tells of every user and every group.
+/// Sends every user and every group.
 pub(super) async fn all(
     connection: &mut Connection,
     settings: &Settings,
@@ -24,7 +24,7 @@ pub(super) async fn all(
     of(&[Sort::Users, Sort::Groups], connection, settings, news).await
 }
 
-/// Tells of every entry of some sorts.
+/// Sends every entry of some sorts.
 pub(super) async fn of(
     sorts: &[Sort],
     connection: &mut Connection,
@@ -54,14 +54,14 @@ pub(super) async fn of(
             for entry in found.entries {
                 if let Some((id, record)) = settings.record(sort, entry).await? {
                     named.insert(id.clone());
-                    tell(news, News::Put(id, record)).await?;
+                    send_update(news, News::Put(id, record)).await?;
                 }
             }
             if cookie.is_empty() {
                 break;
             }
         }
-        tell(news, News::Whole(sort, named)).await?;
+        send_update(news, News::Whole(sort, named)).await?;
     }
     Ok(())
 }

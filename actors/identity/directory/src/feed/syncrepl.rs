@@ -14,7 +14,7 @@ use ldap3::{
 };
 use tokio::{sync::mpsc, time::sleep};
 
-use super::{ALIVE, Cookies, News, tell};
+use super::{ALIVE, Cookies, News, send_update};
 use crate::{
     Settings,
     ber::{self, EntryState, SyncInfo},
@@ -25,7 +25,7 @@ use crate::{
     record::uuid,
 };
 
-/// The cookie is too old, or of another server: everything must be told anew.
+/// The cookie is too old, or of another server: everything must be read again.
 const REFRESH_REQUIRED: u32 = 4096;
 
 pub(super) async fn follow(
@@ -35,13 +35,13 @@ pub(super) async fn follow(
     from: Cookies,
     news: &mpsc::Sender<News>,
 ) -> Result<Infallible, Failure> {
-    tell(news, News::Mode("syncrepl")).await?;
+    send_update(news, News::Mode("syncrepl")).await?;
     let refreshed = AtomicUsize::new(0);
-    let telling = |sort: Sort, cookie: Vec<u8>| {
+    let follow_sort = |sort: Sort, cookie: Vec<u8>| {
         let ldap = ldap.clone();
         let refreshed = &refreshed;
         let whole = cookie.is_empty();
-        let telling = Telling {
+        let search = SyncSearch {
             settings,
             sort,
             news,
@@ -51,10 +51,10 @@ pub(super) async fn follow(
             named: HashSet::new(),
             reading: Reading::default(),
         };
-        telling.run(ldap, cookie)
+        search.run(ldap, cookie)
     };
-    let users = telling(Sort::Users, from.users);
-    let groups = telling(Sort::Groups, from.groups);
+    let users = follow_sort(Sort::Users, from.users);
+    let groups = follow_sort(Sort::Groups, from.groups);
     let (never, _, _) = try_join!(users, groups, alive(connection, &refreshed, news))?;
     Ok(never)
 }
@@ -69,27 +69,27 @@ async fn alive(
         sleep(ALIVE).await;
         connection.greet().await?;
         if refreshed.load(Ordering::Acquire) == 2 {
-            tell(news, News::Current).await?;
+            send_update(news, News::Current).await?;
         }
     }
 }
 
-struct Telling<'a> {
+struct SyncSearch<'a> {
     settings: &'a Settings,
     sort: Sort,
     news: &'a mpsc::Sender<News>,
-    /// How many sorts were told whole.
+    /// How many sorts have finished their refresh phase.
     refreshed: &'a AtomicUsize,
     /// Whether it began from nothing.
     whole: bool,
-    /// Until changes are told as they happen.
+    /// Whether it is still in the refresh phase, after which changes are reported as they happen.
     refreshing: bool,
     /// What was named until then.
     named: HashSet<String>,
     reading: Reading,
 }
 
-impl Telling<'_> {
+impl SyncSearch<'_> {
     async fn run(mut self, mut ldap: Ldap, cookie: Vec<u8>) -> Result<Infallible, Failure> {
         let cookie = (!cookie.is_empty()).then_some(cookie);
         let request = SyncRequest { mode: RefreshMode::RefreshAndPersist, cookie, reload_hint: false };
@@ -108,8 +108,8 @@ impl Telling<'_> {
         }
         let result = messages.finish().await;
         if result.rc == REFRESH_REQUIRED {
-            tell(self.news, News::Cookie(self.sort, Vec::new())).await?;
-            return Err(Failure::new(Cause::Busy, "it wants to tell everything anew"));
+            send_update(self.news, News::Cookie(self.sort, Vec::new())).await?;
+            return Err(Failure::new(Cause::Busy, "it requires a full refresh"));
         }
         Err(Failure::new(
             if result.rc == 0 { Cause::Unreachable } else { Cause::Refused },
@@ -126,10 +126,10 @@ impl Telling<'_> {
             self.reading.entries(1)?;
             self.named.insert(id.clone());
         }
-        let told = match state.state {
+        let update = match state.state {
             EntryState::Present => None,
             EntryState::Deleted => Some(News::Gone(id)),
-            EntryState::Told => {
+            EntryState::Changed => {
                 let entry = Entry::read(message.0).ok_or_else(garbled)?;
                 Some(match self.settings.record(self.sort, entry).await? {
                     Some((_, record)) => News::Put(id, record),
@@ -137,8 +137,8 @@ impl Telling<'_> {
                 })
             }
         };
-        if let Some(told) = told {
-            tell(self.news, told).await?;
+        if let Some(update) = update {
+            send_update(self.news, update).await?;
         }
         self.cookie(state.cookie).await
     }
@@ -149,7 +149,7 @@ impl Telling<'_> {
             SyncInfo::Ids { cookie, deleted, ids } => {
                 for id in ids.iter().map(|id| uuid(id)) {
                     if deleted {
-                        tell(self.news, News::Gone(id)).await?;
+                        send_update(self.news, News::Gone(id)).await?;
                     } else {
                         self.reading.entries(1)?;
                         self.named.insert(id);
@@ -160,7 +160,7 @@ impl Telling<'_> {
             SyncInfo::Phase { cookie, whole, last } => {
                 let named = std::mem::take(&mut self.named);
                 if whole || (last && self.whole) {
-                    tell(self.news, News::Whole(self.sort, named)).await?;
+                    send_update(self.news, News::Whole(self.sort, named)).await?;
                     self.whole = false;
                 }
                 self.cookie(cookie).await?;
@@ -168,7 +168,7 @@ impl Telling<'_> {
                     && std::mem::take(&mut self.refreshing)
                     && self.refreshed.fetch_add(1, Ordering::AcqRel) == 1
                 {
-                    tell(self.news, News::Current).await?;
+                    send_update(self.news, News::Current).await?;
                 }
                 Ok(())
             }
@@ -177,7 +177,7 @@ impl Telling<'_> {
 
     async fn cookie(&self, cookie: Option<Vec<u8>>) -> Result<(), Failure> {
         match cookie {
-            Some(cookie) => tell(self.news, News::Cookie(self.sort, cookie)).await,
+            Some(cookie) => send_update(self.news, News::Cookie(self.sort, cookie)).await,
             None => Ok(()),
         }
     }

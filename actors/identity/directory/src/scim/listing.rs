@@ -69,7 +69,7 @@ pub(super) async fn find(
                 let rows = tx.scan::<GroupRow>(tenant, scan).await?;
                 found.extend(rows.into_iter().map(|(id, row)| (id, group(ScimId(id), &row, &request.base))));
             }
-            after = found.last().filter(|_| found.len() == ROWS).map(|(id, _)| encode(id));
+            after = if found.len() == ROWS { found.last().map(|(id, _)| encode(id)) } else { None };
             found.into_iter().for_each(|(_, resource)| take(resource));
             if after.is_none() {
                 break;

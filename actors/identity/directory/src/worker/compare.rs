@@ -31,14 +31,14 @@ const EVERYBODY: Duration = Duration::from_secs(60);
 /// What the comparisons so far have left.
 #[derive(Default)]
 pub(super) struct Compared {
-    /// Who could not be compared until the groups were told anew.
+    /// Users whose comparison waits until the groups have been read again.
     pub(super) put_off: HashSet<String>,
     /// What people would become who wait for the brake.
     losses: HashMap<String, Person>,
     /// When everybody is compared next: at the latest when the first account ends by itself.
     good_until: Timestamp,
-    /// Whether the directory counted as away.
-    away: bool,
+    /// Whether the directory counted as unavailable.
+    unavailable: bool,
 }
 
 impl Worker {
@@ -47,18 +47,18 @@ impl Worker {
         let now = self.now();
         let stay = Duration::from_secs(self.directory.settings.offline_seconds.into());
         let seen = self.state.current_at.max(self.directory.applied_at);
-        let away = !self.current && now.since(seen) >= stay;
-        if !self.current && !away {
+        let unavailable = !self.current && now.since(seen) >= stay;
+        if !self.current && !unavailable {
             return Ok(());
         }
         let mut changes = Vec::new();
-        for (number, id) in self.due(away, now).await?.into_iter().enumerate() {
+        for (number, id) in self.due(unavailable, now).await?.into_iter().enumerate() {
             if number % PEOPLE == PEOPLE - 1 {
                 yield_now().await;
             }
-            changes.extend(self.compare_one(id, away, now));
+            changes.extend(self.compare_one(id, unavailable, now));
         }
-        if !away {
+        if !unavailable {
             changes.extend(self.joining(now));
         }
         let accepted = self.directory.accepted_at > self.state.accepted_at;
@@ -84,15 +84,15 @@ impl Worker {
     }
 
     /// Returns the ids of those who may not be what the directory says.
-    async fn due(&mut self, away: bool, now: Timestamp) -> Result<HashSet<String>, Error> {
+    async fn due(&mut self, unavailable: bool, now: Timestamp) -> Result<HashSet<String>, Error> {
         let written =
             self.people.catch_up(&self.work.wiring.store, self.tenant, &self.directory.name).await?;
         self.state.people = self.people.known.len() as u64;
         let mut due = self.mirror.take_touched();
         self.people.unmatched |= due.iter().any(|id| !self.people.known.contains_key(id));
         due.extend(written.into_iter().chain(self.compared.put_off.drain()));
-        if away != self.compared.away || now >= self.compared.good_until {
-            self.compared.away = away;
+        if unavailable != self.compared.unavailable || now >= self.compared.good_until {
+            self.compared.unavailable = unavailable;
             self.compared.good_until = now.plus(EVERYBODY);
             due.extend(self.people.known.keys().cloned());
         }
@@ -113,28 +113,28 @@ impl Worker {
     }
 
     /// Returns what somebody becomes at once; a loss is noted for the brake instead.
-    fn compare_one(&mut self, id: String, away: bool, now: Timestamp) -> Option<Person> {
+    fn compare_one(&mut self, id: String, unavailable: bool, now: Timestamp) -> Option<Person> {
         self.compared.losses.remove(&id);
         let known = self.people.known.get(&id)?;
         if let Some(end) = self.mirror.end_of(&id).filter(|end| now < *end) {
             self.compared.good_until = self.compared.good_until.min(end);
         }
         let nested = self.directory.settings.nested != Nested::Direct;
-        let told = self.mirror.person(&self.directory.name, &id, nested, now);
-        // Which groups it is in is known once they were told anew.
-        if !away && self.moved.contains(&id) && told.as_ref().is_some_and(|person| person.active) {
+        let reported = self.mirror.person(&self.directory.name, &id, nested, now);
+        // Which groups it is in is known only after they have been read again.
+        if !unavailable && self.moved.contains(&id) && reported.as_ref().is_some_and(|person| person.active) {
             return None;
         }
-        let vanished = told.is_none();
-        let wanted = match told {
-            Some(person) if !away => bounded(person),
+        let vanished = reported.is_none();
+        let wanted = match reported {
+            Some(person) if !unavailable => bounded(person),
             // What it was in says nothing about who may come back.
             _ => Person { active: false, ..known.clone() },
         };
         if wanted == *known {
             return None;
         }
-        if !away && (vanished || (wanted.active && !known.groups.is_subset(&wanted.groups))) {
+        if !unavailable && (vanished || (wanted.active && !known.groups.is_subset(&wanted.groups))) {
             self.compared.losses.insert(id, wanted);
             return None;
         }
@@ -154,7 +154,7 @@ impl Worker {
             let people = Arc::clone(&people);
             Box::pin(async move {
                 fence.check(tx).await?;
-                let mut turned_away = Vec::new();
+                let mut deactivated = Vec::new();
                 let mut events = Vec::new();
                 for person in people.iter() {
                     let Some((change, event)) =
@@ -162,19 +162,21 @@ impl Worker {
                     else {
                         continue;
                     };
-                    turned_away.extend(event.principal.filter(|_| change == Change::Disabled));
+                    if change == Change::Disabled {
+                        deactivated.extend(event.principal);
+                    }
                     events.push(event);
                 }
-                Ok::<_, Error>(((events.len(), turned_away), events))
+                Ok::<_, Error>(((events.len(), deactivated), events))
             })
         });
-        let (changed, turned_away) = provided.await?;
+        let (changed, deactivated) = provided.await?;
         self.work.wiring.metrics.people.inc_by(changed as u64);
         info!(tenant = %self.tenant, directory = %self.directory.name, changed, "updated principals from directory");
         if changed > 0
-            && let Err(error) = self.settle.settle(tenant, turned_away).await
+            && let Err(error) = self.settle.settle(tenant, deactivated).await
         {
-            // The rights are taken all the same: every node applies them by itself, or serves no more.
+            // The permissions are revoked anyway: every node applies the change by itself, or stops serving.
             warn!(%tenant, %error, "failed to apply directory changes on every node");
         }
         Ok(())

@@ -50,7 +50,7 @@ async fn follows(world: &mut World, ldap: &Ldap, changes: Changes) {
     ldap.change(&changes.rename).await.unwrap();
     times.push(world.until("bob has another name", "robert", in_group).await);
 
-    // The home dies, and changes happen meanwhile.
+    // The owner node dies, and changes happen meanwhile.
     world.stop();
     ldap.change(&changes.disable).await.unwrap();
     let before = world.principal("alice").await;
@@ -80,7 +80,7 @@ async fn people_lose_within_seconds_what_openldap_takes_from_them() {
     let changes = Changes {
         join: member(&format!("cn=agents,{GROUPS}"), "add", &format!("uid=bob,{PEOPLE}")),
         leave: member(&format!("cn=agents,{GROUPS}"), "delete", &alice),
-        // The server keeps the group's members up to date, and tells nobody of that.
+        // The server keeps the group's members up to date, and does not report that.
         rename: format!("dn: uid=bob,{PEOPLE}\nchangetype: modrdn\nnewrdn: uid=robert\ndeleteoldrdn: 1\n"),
         disable: lock("add: pwdAccountLockedTime\npwdAccountLockedTime: 000001010000Z"),
         enable: lock("delete: pwdAccountLockedTime"),
@@ -158,7 +158,7 @@ async fn while_no_server_answers_people_stay_for_the_time_that_is_declared() {
     world.until_state("everything is known", |state| state.users == 1).await;
     world.log_in("alice").await;
     ldap.kill().await.unwrap();
-    world.until_state("it is away", |state| !state.trouble.is_empty()).await;
+    world.until_state("it is unavailable", |state| !state.trouble.is_empty()).await;
     assert!(world.principal("alice").await.is_active());
     let stayed = world.until("alice is shut out", "alice", |one| !one.is_active()).await;
     assert!(stayed > Duration::from_secs(5), "{stayed:?}");
@@ -169,7 +169,7 @@ async fn while_no_server_answers_people_stay_for_the_time_that_is_declared() {
 }
 
 #[tokio::test]
-async fn an_account_ends_on_time_though_the_directory_tells_nothing_then() {
+async fn an_account_ends_on_time_though_the_directory_reports_nothing_then() {
     let ldap = match Ldap::active_directory().await {
         Ok(ldap) => ldap,
         Err(error) => return skip(&error.to_string()),
@@ -206,7 +206,7 @@ async fn a_group_of_a_hundred_thousand_is_kept_and_who_leaves_it_is_found() {
     for name in ["alice", "bob"] {
         assert!(world.log_in(name).await.contains("corp:all"));
     }
-    // Another home reads it from its row.
+    // Another owner node reads it from its row.
     world.follow().await;
     ldap.change(&member(&format!("cn=all,{GROUPS}"), "delete", &format!("uid=alice,{PEOPLE}")))
         .await

@@ -94,8 +94,8 @@ async fn openldap_says_who_somebody_is_and_in_which_groups() {
     for machine in 10..19 {
         assert!(node.log_in(tenant, "alice", "wrong", at(machine)).await.is_err());
     }
-    let stranger = node.log_in(tenant, "alice", PASSWORD, at(2)).await;
-    assert!(matches!(stranger, Err(Error::Refused(Refusal::Locked))));
+    let from_new_address = node.log_in(tenant, "alice", PASSWORD, at(2)).await;
+    assert!(matches!(from_new_address, Err(Error::Refused(Refusal::Locked))));
     node.log_in(tenant, "alice", PASSWORD, at(1)).await.expect("her usual address");
 }
 
@@ -262,7 +262,10 @@ async fn active_directory_says_who_somebody_is_and_why_not() {
 /// Samba maps no certificates to accounts, so OpenLDAP, where anybody may read, stands in for a domain controller that has bound by one.
 #[tokio::test]
 async fn over_ldaps_active_directory_is_not_asked_for_an_external_bind() {
-    let (Ok(open), Ok(samba)) = (Ldap::open("").await, Ldap::active_directory().await) else {
+    let Ok(open) = Ldap::open("").await else {
+        return skip("OpenLDAP or Samba is not installed");
+    };
+    let Ok(samba) = Ldap::active_directory().await else {
         return skip("OpenLDAP or Samba is not installed");
     };
     // A certificate of an authority that neither knows: EXTERNAL would be refused.

@@ -104,7 +104,10 @@ async fn sync_finds_the_groups_of_any_name() {
 
 #[tokio::test]
 async fn active_directory_splits_at_its_domain_beside_an_openldap_that_does_not() {
-    let (Ok(samba), Ok(open)) = (Ldap::active_directory().await, open_ldap().await) else {
+    let Ok(samba) = Ldap::active_directory().await else {
+        return skip("OpenLDAP or Samba is not installed");
+    };
+    let Ok(open) = open_ldap().await else {
         return skip("OpenLDAP or Samba is not installed");
     };
     let name = "o'neil (ext) #1";

@@ -18,7 +18,7 @@ use crate::ldap::{Ldap, PASSWORD};
 /// How long a change in a directory may take to be known here.
 pub(crate) const SOON: Duration = Duration::from_secs(5);
 /// How long anything may take on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// There are no other nodes, and no sessions.
 struct Alone;
@@ -30,7 +30,7 @@ impl Settle for Alone {
     }
 }
 
-/// A tenant with a directory, and a node that is its home.
+/// A tenant with a directory, and a node that owns it.
 pub(crate) struct World {
     store: Store,
     recorder: Recorder,
@@ -39,7 +39,7 @@ pub(crate) struct World {
     tenant: TenantId,
     pub(crate) directories: Directories,
     following: CancellationToken,
-    _duty: aesp_audit::Writers,
+    _writers: aesp_audit::Writers,
 }
 
 impl Drop for World {
@@ -60,10 +60,10 @@ impl World {
         let ownership = Ownership::all(Incarnation(1), &epochs);
         let started =
             Recorder::start(store.clone(), Arc::new(SystemClock), entropy.clone(), Options::default());
-        let (recorder, duty) = started.await.unwrap();
+        let (recorder, writers) = started.await.unwrap();
         let directories = Self::directories(&store, &recorder, &ownership, &entropy);
         let following = CancellationToken::new();
-        Self { store, recorder, ownership, entropy, tenant, directories, following, _duty: duty }
+        Self { store, recorder, ownership, entropy, tenant, directories, following, _writers: writers }
     }
 
     fn directories(
@@ -176,7 +176,7 @@ impl World {
                 return began.elapsed();
             }
             assert!(
-                began.elapsed() < PATIENCE,
+                began.elapsed() < TIMEOUT,
                 "waited in vain: {what}: {principal:?}: {:?}",
                 self.state("corp").await
             );
@@ -202,7 +202,7 @@ impl World {
             if is(&state) {
                 return state;
             }
-            assert!(began.elapsed() < PATIENCE, "waited in vain: {what}: {state:?}");
+            assert!(began.elapsed() < TIMEOUT, "waited in vain: {what}: {state:?}");
             sleep(Duration::from_millis(20)).await;
         }
     }

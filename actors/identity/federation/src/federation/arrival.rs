@@ -92,7 +92,9 @@ impl Federation {
         let given = client.tokens(known, fields).await?;
         let id_token = given.id_token.ok_or(Refusal::Malformed)?;
         let mut claims = self.verified(client, &id_token, Purpose::Answer { nonce }).await?;
-        if let Some(access) = given.access_token.filter(|_| client.provider.userinfo) {
+        if let Some(access) = given.access_token
+            && client.provider.userinfo
+        {
             let more = client.userinfo(known, &access).await?;
             if more.text("sub") != claims.text("sub") {
                 return Err(Refusal::Nobody.into());

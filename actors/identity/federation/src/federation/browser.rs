@@ -49,14 +49,14 @@ impl Federation {
     ) -> Result<Begun, Error> {
         let (client, keys) = self.choose(tenant, named).await?;
         if client.party.is_some() {
-            return self.begin_saml(tenant, &client, &keys, (redirect_uri, code_challenge)).await;
+            return self.begin_saml(tenant, &client, &keys, redirect_uri, code_challenge).await;
         }
         let known = client.known().await?;
         let endpoint = known.metadata.authorization_endpoint.as_deref();
         let endpoint = endpoint.ok_or(Error::NotOffered("logins in a browser"))?;
         let provider = &client.provider;
         let Wiring { entropy, clock, .. } = &self.0.wiring;
-        let attempt = Attempt::begin(&keys, provider, (redirect_uri, code_challenge), entropy, clock.now());
+        let attempt = Attempt::begin(&keys, provider, redirect_uri, code_challenge, entropy, clock.now());
         let mut address = url(endpoint).ok_or(Error::NotOffered("logins in a browser"))?;
         address.query_pairs_mut().extend_pairs([
             ("response_type", "code"),
@@ -99,7 +99,8 @@ impl Federation {
         let attempt = Attempt::resume(
             &keys,
             provider,
-            (answered.redirect_uri, answered.code_verifier),
+            answered.redirect_uri,
+            answered.code_verifier,
             answered.state,
             now,
         )?;

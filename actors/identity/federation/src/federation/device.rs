@@ -64,8 +64,9 @@ impl Federation {
         if let Some(address) = begun.remove("verification_url") {
             begun.entry("verification_uri").or_insert(address);
         }
-        let garbled =
-            |error| client.away(Failure::new(Cause::Garbled, format!("its answer can't be read: {error}")));
+        let garbled = |error| {
+            client.unavailable(Failure::new(Cause::Garbled, format!("its answer can't be read: {error}")))
+        };
         let begun: DeviceLogin = serde_json::from_value(begun.into()).map_err(garbled)?;
         if url(&begun.verification_uri).is_none() {
             let failure = Failure::new(Cause::Garbled, "it sends people to an address that may not be used");

@@ -79,7 +79,7 @@ fn verification(
     known: &Known,
     now: Timestamp,
 ) -> Vec<TokenStep> {
-    let access_issuer = known.metadata.access_token_issuer.as_deref().filter(|_| provider.is_adfs());
+    let access_issuer = if provider.is_adfs() { known.metadata.access_token_issuer.as_deref() } else { None };
     let purpose = Purpose::Login { bound: None, access_issuer };
     let claim = |name| shown(claims, &ClaimPath::known(name));
     let header = decode_header(token).map_or("the header can't be read".into(), |header| {

@@ -61,7 +61,7 @@ impl Federation {
                 &claims,
                 if signed { kind(&claims, provider) } else { TokenKind::Access },
             )?;
-            // Nobody could tell a token without a date from one of before a logout, unless the provider has just been asked.
+            // A token without a date may have been issued before a logout, unless the provider has just been asked.
             let at = time(&claims, "iat")?.or((!signed).then_some(now)).ok_or(Refusal::Malformed)?;
             arrival.statement =
                 arrival.statement.map(|statement| Statement { at, reusable: true, ..statement });
@@ -84,7 +84,7 @@ impl Federation {
         if let Some(at) = providers.iter().position(|provider| provider.is_issuer(issuer)) {
             return self.client(tenant, providers.swap_remove(at)).map(Some);
         }
-        let mut away = None;
+        let mut outage = None;
         for provider in providers.into_iter().filter(Provider::is_adfs) {
             let client = self.client(tenant, provider)?;
             match client.known().await {
@@ -92,10 +92,10 @@ impl Federation {
                     return Ok(Some(client));
                 }
                 Ok(_) => {}
-                Err(error) => away = Some(error),
+                Err(error) => outage = Some(error),
             }
         }
-        away.map_or(Ok(None), Err)
+        outage.map_or(Ok(None), Err)
     }
 
     /// Source: RFC 7662 §2.

@@ -98,7 +98,8 @@ pub(crate) async fn take(
     tx: &Transaction,
     tenant: TenantId,
     code: &Code,
-    (source, state): (&SourceName, &str),
+    source: &SourceName,
+    state: &str,
     now: Timestamp,
 ) -> Result<Waiting, Error> {
     let key = code.key(tx, tenant).await?;
@@ -113,7 +114,8 @@ pub(crate) async fn take(
 pub(crate) async fn unused(
     tx: &Transaction,
     tenant: TenantId,
-    (source, id): (&SourceName, &str),
+    source: &SourceName,
+    id: &str,
     issued: Timestamp,
 ) -> Result<(Timestamp, Blind), Error> {
     // The same message was always issued at the same time.
@@ -129,11 +131,12 @@ pub(crate) async fn unused(
 pub(crate) async fn use_once(
     tx: &Transaction,
     tenant: TenantId,
-    message: (&SourceName, &str),
+    source: &SourceName,
+    id: &str,
     issued: Timestamp,
     now: Timestamp,
 ) -> Result<(), Error> {
-    let key = unused(tx, tenant, message, issued).await?;
+    let key = unused(tx, tenant, source, id, issued).await?;
     tx.delete_before::<Used>(tenant, &encode(&now))?;
     Ok(tx.put(tenant, &key, &Used {}).await?)
 }

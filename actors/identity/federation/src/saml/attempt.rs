@@ -11,11 +11,11 @@ const RELAYED: usize = 80;
 const BEGUN: usize = 12;
 /// Bytes that only the Host can make.
 const PROOF: usize = 12;
-/// Letters of both in base64url.
+/// Length of both in base64url.
 const STATE: usize = (BEGUN + PROOF) / 3 * 4;
 const SEAL: usize = PROOF / 3 * 4;
 /// What stands in place of an address where somebody logs out. It is none.
-const LOGOUT: (&str, &str) = ("logout", "");
+const LOGOUT: &str = "logout";
 
 /// A login that somebody has begun at a SAML provider.
 ///
@@ -41,7 +41,9 @@ impl Attempt {
     pub(crate) fn begin(
         keys: &TenantKeys,
         provider: &Provider,
-        (address, (redirect_uri, challenge)): (&str, (&str, &str)),
+        address: &str,
+        redirect_uri: &str,
+        challenge: &str,
         entropy: &Entropy,
         now: Timestamp,
     ) -> Result<Self, Error> {
@@ -53,7 +55,7 @@ impl Attempt {
             )
         })?;
         let begun = begun(entropy, now)?;
-        let state = state(keys, provider, (redirect_uri, challenge), &begun);
+        let state = state(keys, provider, redirect_uri, challenge, &begun);
         let seal = derived(keys, provider, "seal", &[&state, short]);
         Ok(Self::of(keys, provider, address, &format!("{state}{}{short}", BASE64URL_NOPAD.encode(&seal))))
     }
@@ -65,7 +67,8 @@ impl Attempt {
     pub(crate) fn returned(
         keys: &TenantKeys,
         provider: &Provider,
-        (address, relay_state): (&str, &str),
+        address: &str,
+        relay_state: &str,
         now: Timestamp,
     ) -> Result<Self, Refusal> {
         let (state, rest) = relay_state.split_at_checked(STATE).ok_or(Refusal::Attempt)?;
@@ -83,12 +86,13 @@ impl Attempt {
     pub(crate) fn resume(
         keys: &TenantKeys,
         provider: &Provider,
-        (redirect_uri, secret): (&str, &str),
+        redirect_uri: &str,
+        secret: &str,
         shown: &str,
         now: Timestamp,
     ) -> Result<(), Refusal> {
         let begun = in_time(shown, now)?;
-        let expected = state(keys, provider, (redirect_uri, &code_challenge(secret)), &begun);
+        let expected = state(keys, provider, redirect_uri, &code_challenge(secret), &begun);
         verify_slices_are_equal(expected.as_bytes(), shown.as_bytes()).map_err(|_| Refusal::Attempt)
     }
 
@@ -122,7 +126,7 @@ pub(crate) fn logout_request(
     entropy: &Entropy,
     now: Timestamp,
 ) -> Result<String, Refusal> {
-    Ok(format!("_{}", state(keys, provider, LOGOUT, &begun(entropy, now)?)))
+    Ok(format!("_{}", state(keys, provider, LOGOUT, "", &begun(entropy, now)?)))
 }
 
 /// Checks that the Host has made a request of this name within minutes.
@@ -136,7 +140,7 @@ pub(crate) fn check_logout_request(
     now: Timestamp,
 ) -> Result<(), Refusal> {
     let shown = name.strip_prefix('_').ok_or(Refusal::Attempt)?;
-    let expected = state(keys, provider, LOGOUT, &in_time(shown, now)?);
+    let expected = state(keys, provider, LOGOUT, "", &in_time(shown, now)?);
     verify_slices_are_equal(expected.as_bytes(), shown.as_bytes()).map_err(|_| Refusal::Attempt)
 }
 
@@ -150,8 +154,11 @@ fn begun(entropy: &Entropy, now: Timestamp) -> Result<Vec<u8>, Refusal> {
 /// Returns what was drawn for a login that is not over.
 fn in_time(state: &str, now: Timestamp) -> Result<Vec<u8>, Refusal> {
     let mut bytes = BASE64URL_NOPAD.decode(state.as_bytes()).map_err(|_| Refusal::Attempt)?;
+    if bytes.len() != BEGUN + PROOF {
+        return Err(Refusal::Attempt);
+    }
     let ends = bytes.first_chunk::<4>().map(|ends| i64::from(u32::from_be_bytes(*ends)) * 1_000);
-    let ends = ends.filter(|_| bytes.len() == BEGUN + PROOF).map(Timestamp).ok_or(Refusal::Attempt)?;
+    let ends = ends.map(Timestamp).ok_or(Refusal::Attempt)?;
     // What ends too late was not begun here.
     if now >= ends || ends > now.plus(LIFE * 2) {
         return Err(Refusal::Attempt);
@@ -163,7 +170,8 @@ fn in_time(state: &str, now: Timestamp) -> Result<Vec<u8>, Refusal> {
 fn state(
     keys: &TenantKeys,
     provider: &Provider,
-    (redirect_uri, challenge): (&str, &str),
+    redirect_uri: &str,
+    challenge: &str,
     begun: &[u8],
 ) -> String {
     let drawn = BASE64URL_NOPAD.encode(begun);
@@ -201,10 +209,11 @@ mod tests {
         let secret = code_verifier(&Entropy::from_seed(2));
         let callback = format!("{HOST}/oauth/callback");
         for back in ["http://127.0.0.1:65535/callback", &callback] {
-            let addressed = (HOST, (back, &*code_challenge(&secret)));
-            let begun = Attempt::begin(&keys, &provider, addressed, &Entropy::from_seed(1), NOW).unwrap();
+            let challenge = code_challenge(&secret);
+            let begun = Attempt::begin(&keys, &provider, HOST, back, &challenge, &Entropy::from_seed(1), NOW)
+                .unwrap();
             assert!(begun.relay_state.len() <= RELAYED, "{}", begun.relay_state);
-            let returned = |relayed: &str, now| Attempt::returned(&keys, &provider, (HOST, relayed), now);
+            let returned = |relayed: &str, now| Attempt::returned(&keys, &provider, HOST, relayed, now);
             assert_eq!(returned(&begun.relay_state, NOW).unwrap(), begun);
             assert!(begun.back(&[("code", "c")]).unwrap().starts_with(&format!("{back}?code=c&state=")));
             assert_eq!(returned(&begun.relay_state, NOW.plus(LIFE)), Err(Refusal::Attempt));
@@ -212,9 +221,8 @@ mod tests {
             for relayed in ["", "ä", &elsewhere, &begun.relay_state[1..], &"ä".repeat(40)] {
                 assert_eq!(returned(relayed, NOW), Err(Refusal::Attempt), "{relayed}");
             }
-            let resumed = |back: &str, secret: &str| {
-                Attempt::resume(&keys, &provider, (back, secret), &begun.state, NOW)
-            };
+            let resumed =
+                |back: &str, secret: &str| Attempt::resume(&keys, &provider, back, secret, &begun.state, NOW);
             resumed(back, &secret).unwrap();
             assert_eq!(
                 resumed(back, "another"),
@@ -229,14 +237,16 @@ mod tests {
         let login = Attempt::begin(
             &keys,
             &provider,
-            (HOST, (&callback, &*code_challenge(&secret))),
+            HOST,
+            &callback,
+            &code_challenge(&secret),
             &Entropy::from_seed(3),
             NOW,
         );
         assert_eq!(known(&format!("_{}", login.unwrap().state), NOW), Err(Refusal::Attempt));
 
         let long = format!("http://127.0.0.1:1/{}", "x".repeat(40));
-        let refused = Attempt::begin(&keys, &provider, (HOST, (&long, "")), &Entropy::from_seed(1), NOW);
+        let refused = Attempt::begin(&keys, &provider, HOST, &long, "", &Entropy::from_seed(1), NOW);
         assert!(matches!(refused, Err(crate::Error::Invalid(_))));
     }
 }

@@ -42,7 +42,9 @@ pub(crate) fn claims(assertion: &Assertion, id_attribute: Option<&str>) -> Resul
     }
     // What has the very name of the claim comes first.
     for (name, claim) in SAME {
-        if let Some(value) = claims.get(name).cloned().filter(|_| !claims.contains_key(claim)) {
+        if let Some(value) = claims.get(name).cloned()
+            && !claims.contains_key(claim)
+        {
             claims.insert(claim.to_owned(), value);
         }
     }

@@ -52,7 +52,7 @@ impl LoggedOut {
     /// [`Error::Refused`] if it has counted before; the store's.
     pub async fn count(&self, tx: &Transaction, tenant: TenantId, now: Timestamp) -> Result<(), Error> {
         let (id, issued) = &self.message;
-        use_once(tx, tenant, (&self.source, id), *issued, now).await?;
+        use_once(tx, tenant, &self.source, id, *issued, now).await?;
         Ok(aesp_identity::void_statements(tx, tenant, &self.source, &self.external_id, *issued).await?)
     }
 }
@@ -89,8 +89,11 @@ impl Federation {
         let at = At::new(tenant, &client)?;
         let reference: Reference = serde_json::from_str(&login.reference).map_err(|_| at.garbled())?;
         let known = self.known(&at).await?;
-        // Nobody believes a logout that is not signed (Profiles §4.4.4.1).
-        let Some(endpoint) = known.logout.as_ref().filter(|_| !at.party.settings.keys.is_empty()) else {
+        // No provider accepts a logout that is not signed (Profiles §4.4.4.1).
+        if at.party.settings.keys.is_empty() {
+            return Ok(None);
+        }
+        let Some(endpoint) = known.logout.as_ref() else {
             return Ok(None);
         };
         let now = self.now();
@@ -103,7 +106,7 @@ impl Federation {
             name_id: &reference.name_id,
             session: reference.session.as_deref(),
         };
-        self.sent(&at, endpoint, (Purpose::Logout, &id, &request.to_xml()), None).await.map(Some)
+        self.sent(&at, endpoint, Purpose::Logout, &id, &request.to_xml(), None).await.map(Some)
     }
 
     async fn left_there(
@@ -126,7 +129,7 @@ impl Federation {
         let looked = self.store().run::<_, Error, _>(move |tx| {
             let name = name.clone();
             let id = id.clone();
-            Box::pin(async move { unused(tx, tenant, (&name, &id), issued).await })
+            Box::pin(async move { unused(tx, tenant, &name, &id, issued).await })
         });
         looked.await?;
         let answered = match &known.logged_out {
@@ -136,8 +139,7 @@ impl Federation {
                 let issuer = provider.client_id.as_str();
                 let destination = endpoint.address.as_str();
                 let xml = LogoutAnswer { id: &id, request, at: now, issuer, destination }.to_xml();
-                let message = (Purpose::LoggedOut, id.as_str(), xml.as_str());
-                Some(self.sent(at, endpoint, message, relay_state).await?)
+                Some(self.sent(at, endpoint, Purpose::LoggedOut, &id, &xml, relay_state).await?)
             }
             None => None,
         };
@@ -159,7 +161,7 @@ impl Federation {
     fn check_sent(&self, at: &At<'_>, sent: Sent<'_>) -> Result<(), Error> {
         let provider = &at.client.provider;
         let leeway = Duration::from_secs(provider.leeway_seconds);
-        let checked = sent.check((&provider.issuer, &self.place(at, "/logout")), leeway, self.now());
+        let checked = sent.check(&provider.issuer, &self.place(at, "/logout"), leeway, self.now());
         Ok(checked.map_err(Refusal::Saml)?)
     }
 }

@@ -79,14 +79,16 @@ impl Federation {
         &self,
         at: &At<'_>,
         endpoint: &Endpoint,
-        (purpose, id, xml): (Purpose, &str, &str),
+        purpose: Purpose,
+        id: &str,
+        xml: &str,
         relay_state: Option<&str>,
     ) -> Result<String, Error> {
         if !endpoint.form {
-            let own = at.party.credentials().await.map_err(|failure| at.client.away(failure))?;
-            return Ok(redirect(&endpoint.address, (purpose.parameter(), xml), relay_state, own.first()));
+            let own = at.party.credentials().await.map_err(|failure| at.client.unavailable(failure))?;
+            return Ok(redirect(&endpoint.address, purpose.parameter(), xml, relay_state, own.first()));
         }
-        let own = at.party.secrets().await.map_err(|failure| at.client.away(failure))?;
+        let own = at.party.secrets().await.map_err(|failure| at.client.unavailable(failure))?;
         let message = match own.first() {
             Some(key) => self.signed(at, &unsigned(xml, id), key.expose()).await?,
             None => xml.to_owned(),
@@ -102,7 +104,7 @@ impl Federation {
 
     async fn signed(&self, at: &At<'_>, xml: &str, key: &str) -> Result<String, Error> {
         let answer = self.worker().ask(&Question::Sign { xml: xml.to_owned(), key: key.to_owned() }).await;
-        match answer.map_err(|error| at.client.away(party::failure(&error)))? {
+        match answer.map_err(|error| at.client.unavailable(party::failure(&error)))? {
             Answer::Signed(xml) => Ok(xml),
             _ => Err(at.garbled()),
         }

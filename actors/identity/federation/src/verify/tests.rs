@@ -86,10 +86,10 @@ fn a_token_of_a_kubernetes_service_account_is_a_programs_if_it_is_for_the_host()
     });
     let (provider, keys, key) = world();
     let token = signed(key, &header.to_string(), &claims.to_string());
-    let believed = verify(&token, provider, keys, LOGIN, NOW).unwrap();
+    let accepted = verify(&token, provider, keys, LOGIN, NOW).unwrap();
     let mut mapping = provider.mapping.clone();
     mapping.groups = "/kubernetes.io/namespace".parse().unwrap();
-    let program = mapping.person(&"k8s".parse().unwrap(), &believed).unwrap();
+    let program = mapping.person(&"k8s".parse().unwrap(), &accepted).unwrap();
     assert!(program.machine && program.groups().eq(["k8s:billing"]), "{program:?}");
     let for_the_cluster = with(claims, "aud", json!(["https://kubernetes.default.svc"]));
     assert_eq!(check(&header, &for_the_cluster, LOGIN), Err(Refusal::Audience));
@@ -206,9 +206,9 @@ fn a_public_key_is_no_shared_secret() {
 }
 
 proptest! {
-    /// Whatever is combined: a token is believed exactly if everything about it is right.
+    /// Whatever is combined: a token is accepted exactly if everything about it is right.
     #[test]
-    fn a_token_is_believed_if_everything_is_right(
+    fn a_token_is_accepted_if_everything_is_right(
         issuer in prop::sample::select(vec![ISSUER, "https://evil.example"]),
         audiences in prop::collection::btree_set(prop::sample::select(vec!["aesp", "urn:aesp", "x"]), 0..3),
         party in prop::sample::select(vec![None, Some("aesp"), Some("x")]),
@@ -217,19 +217,19 @@ proptest! {
         begins in -200_i64..200,
         answer: bool,
     ) {
-        let mut told = json!({ "iss": issuer, "aud": audiences, "sub": "a", "exp": seconds() + ends, "nbf": seconds() + begins });
+        let mut payload = json!({ "iss": issuer, "aud": audiences, "sub": "a", "exp": seconds() + ends, "nbf": seconds() + begins });
         if let Some(party) = party {
-            told["azp"] = json!(party);
+            payload["azp"] = json!(party);
         }
         if let Some(nonce) = nonce {
-            told["nonce"] = json!(nonce);
+            payload["nonce"] = json!(nonce);
         }
         let for_client = audiences.contains("aesp") && party.map_or(audiences.len() == 1, |party| party == "aesp");
         let right = issuer == ISSUER
             && ends > -60
             && begins <= 60
             && if answer { for_client && nonce == Some("n") } else { for_client || audiences.contains("urn:aesp") };
-        let believed = check(&header(), &told, if answer { ANSWER } else { LOGIN });
-        prop_assert_eq!(believed.is_ok(), right, "{:?}: {}", believed, told);
+        let accepted = check(&header(), &payload, if answer { ANSWER } else { LOGIN });
+        prop_assert_eq!(accepted.is_ok(), right, "{:?}: {}", accepted, payload);
     }
 }

@@ -9,13 +9,13 @@ use tokio::time::Instant;
 use crate::{TENANT, World, idp, refusal};
 
 #[tokio::test]
-async fn keys_are_followed_and_kept_while_the_provider_is_away() {
+async fn keys_are_followed_and_kept_while_the_provider_is_unavailable() {
     let Some(mut world) = World::new().await else { return };
     let first = world.idp.program_token("svc").await.unwrap();
     world.federation.token(TENANT, &first, None, None).await.unwrap();
     world.idp.tell("/__rotate", &Value::Null).await.unwrap();
     let second = world.idp.program_token("svc").await.unwrap();
-    // For a second after the last reading nobody asks again, whatever keys strangers make up.
+    // For a second after the last reading nobody asks again, whatever keys unauthenticated clients make up.
     let until = Instant::now() + Duration::from_secs(5);
     while let Err(error) = world.federation.token(TENANT, &second, None, None).await {
         assert!(matches!(error, Error::Refused(Refusal::UnknownKey)) && Instant::now() < until, "{error:?}");
@@ -27,9 +27,9 @@ async fn keys_are_followed_and_kept_while_the_provider_is_away() {
     world.federation.token(TENANT, &second, None, None).await.unwrap();
     let new = world.federation.begin_device(TENANT, None).await.map(drop).unwrap_err();
     assert!(matches!(&new, Error::Away { failure, .. } if failure.cause == Cause::Unreachable), "{new:?}");
-    let told = aesp_proto::Error::from(new);
-    assert_eq!(told.code(), ErrorCode::ServiceUnavailable);
-    assert!(told.retry_delay().is_some() && told.remediation().is_some());
+    let public_error = aesp_proto::Error::from(new);
+    assert_eq!(public_error.code(), ErrorCode::ServiceUnavailable);
+    assert!(public_error.retry_delay().is_some() && public_error.remediation().is_some());
 }
 
 #[tokio::test]
@@ -53,8 +53,8 @@ async fn other_tenants_and_audiences_are_refused() {
     let Some(world) = World::with(|provider| provider.audiences.clear()).await else { return };
     let token = world.idp.program_token("svc").await.unwrap();
     assert_eq!(refusal(world.federation.token(TENANT, &token, None, None).await), Refusal::Audience);
-    let stranger = TenantId::from_bytes([9; 16]);
-    let nowhere = world.federation.token(stranger, &token, None, None).await;
+    let unknown_tenant = TenantId::from_bytes([9; 16]);
+    let nowhere = world.federation.token(unknown_tenant, &token, None, None).await;
     assert!(matches!(nowhere, Err(Error::Unknown)), "{nowhere:?}");
 }
 

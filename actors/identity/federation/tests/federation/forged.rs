@@ -205,19 +205,19 @@ impl Forged {
             .replace("</ds:Signature>", &format!("<ds:Object>{assertion}</ds:Object></ds:Signature>"));
         let wrapping = forged.replace("</saml:Issuer>", &format!("</saml:Issuer>{moved}"));
         let borrowed = forged.replace("</saml:Issuer>", &format!("</saml:Issuer>{signature}"));
-        let stranger = self.key.with_file_name("stranger.key");
+        let untrusted_key = self.key.with_file_name("untrusted.key");
         let generated =
             rcgen::KeyPair::generate_rsa_for(&rcgen::PKCS_RSA_SHA256, rcgen::RsaKeySize::_2048).unwrap();
-        std::fs::write(&stranger, generated.serialize_pem()).unwrap();
+        std::fs::write(&untrusted_key, generated.serialize_pem()).unwrap();
         let program = "<ds:Transform Algorithm=\"http://www.w3.org/TR/1999/REC-xslt-19991116\"/>";
         let by_program =
             forged.replace("</saml:Issuer>", &format!("</saml:Issuer>{}", template("_f", SHA256, program)));
         let documents = [
             ("not signed", "unsigned", self.response(&good, &forged)),
             ("changed after it was signed", "signature", signed.replace("id-of-eve", "id-of-ann")),
-            ("of a stranger's key", "signature", {
+            ("of an untrusted key", "signature", {
                 let xml = self.response(&good, &self.assertion(&good, "_a", Some(SHA256)));
-                self.sign(&xml, &stranger).await
+                self.sign(&xml, &untrusted_key).await
             }),
             (
                 "a second assertion before",

@@ -16,12 +16,12 @@ impl World {
     /// Logs a person in as a browser does, up to the address that it is sent to.
     async fn answer(&self, begun: &Begun, person: &str) -> (String, String, String) {
         let back = self.idp.browse(&begun.address, person).await.unwrap();
-        let told = |name: &str| {
+        let parameter = |name: &str| {
             let mut pairs = back.query_pairs();
             pairs.find(|(key, _)| key == name).unwrap_or_else(|| panic!("{back}")).1.into_owned()
         };
         assert!(back.as_str().starts_with(BACK), "{back}");
-        (told("state"), told("code"), told("iss"))
+        (parameter("state"), parameter("code"), parameter("iss"))
     }
 
     async fn finish(&self, (state, code, issuer): &(String, String, String)) -> Result<Arrival, Error> {

@@ -93,13 +93,13 @@ impl World {
             Taken::Back(address) => address.parse::<reqwest::Url>().unwrap(),
             Taken::Code(code) => reqwest::Url::parse_with_params("http://none/", [("code", code)]).unwrap(),
         };
-        let told = |name: &str| {
+        let parameter = |name: &str| {
             let found = address.query_pairs().find(|(key, _)| key == name);
             found.map(|pair| pair.1.into_owned()).unwrap_or_default()
         };
-        let state = told("state");
-        let code = told("code");
-        let issuer = told("iss");
+        let state = parameter("state");
+        let code = parameter("code");
+        let issuer = parameter("iss");
         let redirect_uri = if state.is_empty() { "" } else { BACK };
         let answered =
             Answered { redirect_uri, state: &state, code: &code, issuer: &issuer, code_verifier: secret };
@@ -165,7 +165,7 @@ async fn keys_of_both_sides_change_and_what_is_signed_and_encrypted_is_understoo
     world.log_in("ann").await.unwrap();
     world.idp.rotate().unwrap();
     let known = async {
-        // The metadata is read at most once a second, whatever strangers sign.
+        // The metadata is read at most once a second, whatever unauthenticated clients sign.
         while world.log_in("ann").await.is_err() {}
     };
     tokio::time::timeout(Duration::from_secs(10), known).await.unwrap();
@@ -212,7 +212,7 @@ async fn who_begins_at_the_provider_comes_in_only_where_that_is_wanted() {
 }
 
 #[tokio::test]
-async fn a_logout_there_is_believed_once_and_answered() {
+async fn a_logout_there_is_accepted_once_and_answered() {
     let Some(world) = World::new(with_key).await else { return };
     let sent = world.idp.log_out(&world.place("/logout"), AUDIENCE, "ann").await.unwrap();
     let relayed = sent.query_pairs().find(|(name, _)| name == "RelayState").unwrap().1.into_owned();
@@ -278,7 +278,7 @@ async fn a_provider_that_takes_forms_only_gets_signed_ones() {
     assert_eq!(refusal(world.federation.saml_form(TENANT, &idp(), "for=x").await), Refusal::Attempt);
 }
 
-/// What would let a stranger in, or another person, or the right one at the wrong place or time. All is signed by the provider's own key
+/// What would let an unauthenticated client in, or another person, or the right one at the wrong place or time. All is signed by the provider's own key
 /// where nothing else is said.
 #[tokio::test]
 async fn hostile_responses_let_nobody_in() {

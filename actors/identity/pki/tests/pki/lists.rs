@@ -44,10 +44,10 @@ async fn a_revocation_list_is_fetched_checked_and_kept() {
     assert_eq!(fetched.sources()[0].list().unwrap().revoked, 1);
     let file = std::fs::read(Lists::file(folder.path(), &url)).unwrap();
 
-    // Its source may go: what is known stays, here and after a restart, and both are told once.
+    // Its source may go: what is known stays, here and after a restart, and both are reported once.
     bao.kill().await.unwrap();
-    let (away, _) = fetched.step(now.plus(Duration::from_secs(3))).await;
-    assert_eq!(away, [format!("{}/…", bao.address())]);
+    let (unavailable, _) = fetched.step(now.plus(Duration::from_secs(3))).await;
+    assert_eq!(unavailable, [format!("{}/…", bao.address())]);
     let mut restarted = lists(&url, folder.path());
     restarted.complete(now).await.unwrap();
     assert_eq!(restarted.sources()[0].list().unwrap().revoked, 1);

@@ -49,11 +49,11 @@ async fn a_certificate_has_the_key_and_the_names_that_were_asked_for_or_there_is
     let node = "spiffe://aesp.local/node/n1";
     let refused = obtain(&*issuer, &order(&[node], request(&[])), now).await.unwrap_err();
     assert_eq!(refused.cause, Cause::Refused, "{refused}");
-    // One that believes requests makes the certificate of whoever is asked for there: it is not handed on.
-    let believing =
+    // One that trusts requests makes the certificate of whoever is asked for there: it is not handed on.
+    let trusting =
         ["write", "pki/roles/aesp-runtime", "allow_any_name=true", "key_type=any", "require_cn=false"];
     let all = ["allowed_uri_sans=*", "use_csr_sans=true", "use_csr_common_name=false"];
-    bao.run(&[&believing[..], &all].concat()).await.unwrap();
+    bao.run(&[&trusting[..], &all].concat()).await.unwrap();
     let garbled = obtain(&*issuer, &order(&[runtime], request(&[node])), now).await.unwrap_err();
     assert_eq!(garbled.cause, Cause::Garbled, "{garbled}");
     assert!(garbled.why.contains(node) && garbled.why.contains(runtime), "{garbled}");
@@ -65,7 +65,7 @@ async fn a_certificate_has_the_key_and_the_names_that_were_asked_for_or_there_is
 }
 
 #[tokio::test]
-async fn the_nodes_certificate_is_renewed_in_its_file_and_outlives_an_issuer_that_is_away() {
+async fn the_nodes_certificate_is_renewed_in_its_file_and_outlives_an_issuer_outage() {
     let Some((mut bao, _)) = openbao().await else { return };
     let issuer = issuer(&bao).await;
     let folder = tempfile::tempdir().unwrap();

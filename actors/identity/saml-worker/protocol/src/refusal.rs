@@ -1,6 +1,6 @@
 use serde::{Deserialize, Serialize};
 
-/// Why the worker believes nothing of what it was shown.
+/// Why the worker rejects what it was shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
 pub enum Refusal {
@@ -27,7 +27,7 @@ pub enum Refusal {
     /// The signature is none of the provider's keys'.
     #[error("the message's signature is wrong")]
     Signature,
-    /// It can't be decrypted with the keys that there are, or is encrypted in a way that strangers could undo.
+    /// It can't be decrypted with the keys that there are, or is encrypted in a way that attackers could undo.
     #[error("the assertion can't be decrypted")]
     Encryption,
 }
