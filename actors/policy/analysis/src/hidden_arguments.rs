@@ -57,7 +57,7 @@ impl TenantJob for Check {
     }
 }
 
-/// Records an event for each such policy of a tenant; tells whether there is any.
+/// Records an event for each such policy of a tenant; returns whether there is any.
 async fn report(analyser: &Analyser, recorder: &Recorder, tenant: TenantId) -> Result<bool, Error> {
     match analyser.store.run(move |tx| Box::pin(aesp_policy::has_lenient_policies(tx, tenant))).await {
         Ok(true) => {}

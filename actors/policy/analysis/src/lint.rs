@@ -81,7 +81,7 @@ impl Analyser {
         asked: &LintPoliciesRequest,
         now: Timestamp,
     ) -> Result<Vec<PolicyFinding>, Error> {
-        Ok(unused_rights(view, &self.used(view.id, asked).await?, now))
+        Ok(unused_permissions(view, &self.used(view.id, asked).await?, now))
     }
 
     /// Counts who called which tool, over the whole range.
@@ -162,13 +162,13 @@ pub fn flaws(view: &TenantView, policies: &[Policy], now: Timestamp) -> Vec<Poli
     hidden.chain(findings).collect()
 }
 
-/// Tells whether a policy is about calls of tools, perhaps among others. Only calls are on record with all that is needed to decide again.
+/// Returns whether a policy is about calls of tools, perhaps among others. Only calls are on record with all that is needed to decide again.
 fn decides_calls(policy: &Policy) -> bool {
     policy.active.is_some() && (policy.text.contains("\"tool.") || !policy.text.contains("AESP::Action"))
 }
 
 /// Finds roles whose holders don't use the tools that it gives them.
-fn unused_rights(view: &TenantView, used: &Used, now: Timestamp) -> Vec<PolicyFinding> {
+fn unused_permissions(view: &TenantView, used: &Used, now: Timestamp) -> Vec<PolicyFinding> {
     let mut holders = BTreeMap::<String, Vec<PrincipalId>>::new();
     for principal in view.identity.principals().filter(|one| one.is_active()) {
         for role in view.policy.roles_of(principal.id, now) {
@@ -182,7 +182,7 @@ fn unused_rights(view: &TenantView, used: &Used, now: Timestamp) -> Vec<PolicyFi
         let given = given.filter(|contract| aesp_governance::grants_tool(role, contract));
         let given: Vec<_> = given.map(|contract| contract.name().to_owned()).collect();
         if !given.is_empty() {
-            found.extend(unused_of(view, role, (holders, &given), used));
+            found.extend(unused_of(view, role, holders, &given, used));
         }
     }
     found
@@ -191,7 +191,8 @@ fn unused_rights(view: &TenantView, used: &Used, now: Timestamp) -> Vec<PolicyFi
 fn unused_of(
     view: &TenantView,
     role: &Role,
-    (holders, given): (&[PrincipalId], &[String]),
+    holders: &[PrincipalId],
+    given: &[String],
     used: &Used,
 ) -> Vec<PolicyFinding> {
     let calls = |who: &PrincipalId, tool: &String| used.contains(&(*who, tool.clone()));

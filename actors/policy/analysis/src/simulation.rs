@@ -36,7 +36,7 @@ const PAGE: usize = 1_000;
 /// Decisions after which others get their turn on the thread.
 const TURN: u64 = 64;
 
-/// A call as it was decided, as far as the record tells.
+/// A call as it was decided, as far as the record shows.
 pub(super) struct Call {
     own: Question,
     /// The same for whom it was made, if that was another: both must be permitted.
@@ -47,7 +47,7 @@ pub(super) struct Call {
     content: Option<Value>,
     at: Timestamp,
     event: String,
-    /// Whether it was begun, as far as the record tells.
+    /// Whether it was begun, as far as the record shows.
     begun: bool,
 }
 
@@ -305,9 +305,10 @@ impl Call {
 
     /// Adds it to what its session did, if it was made and would be again.
     pub(super) fn note(&self, past: &mut Option<History>, verdict: Verdict) {
-        let Some(history) = past.as_mut().filter(|_| self.begun && verdict == Verdict::Permit) else {
+        if !self.begun || verdict != Verdict::Permit {
             return;
-        };
+        }
+        let Some(history) = past.as_mut() else { return };
         let act = Act::of(CallName::new(&self.event, &[0; 32]), &self.own.as_request().resource);
         if let Some(next) = act.and_then(|act| history.with(&act, self.at).ok()) {
             *history = next;
@@ -321,7 +322,7 @@ impl Call {
 }
 
 impl Analyser {
-    /// Decides the calls in a range of time again: by the rights of `view`, and by `then`.
+    /// Decides the calls in a range of time again: by the permissions of `view`, and by `then`.
     ///
     /// # Errors
     /// `INVALID_REQUEST` for too many calls; `STATE_CONFLICT` if erasure has left nothing to decide.

@@ -119,7 +119,7 @@ pub async fn activate(
     by: PrincipalId,
     now: Timestamp,
 ) -> Result<StoredContract, Error> {
-    let (key, mut row) = serve(tx, owner, (name, version), expected, by, now).await?;
+    let (key, mut row) = serve(tx, owner, name, version, expected, by, now).await?;
     row.share = None;
     row.deprecated = None;
     tx.put(owner, &key, &row).await?;
@@ -144,7 +144,7 @@ pub async fn introduce(
     if !(1..=99).contains(&percent) {
         return Err(Error::InvalidContract("the share of the sessions is from 1 to 99 percent".into()));
     }
-    let (key, mut row) = serve(tx, owner, (name, version), expected, by, now).await?;
+    let (key, mut row) = serve(tx, owner, name, version, expected, by, now).await?;
     let default = tx.get::<DefaultVersion>(owner, &key.0).await?;
     if default.is_none_or(|default| default.version == row.content.version) {
         return Err(Error::InvalidContract(
@@ -161,7 +161,8 @@ pub async fn introduce(
 async fn serve(
     tx: &Transaction,
     owner: TenantId,
-    (name, version): (&str, &str),
+    name: &str,
+    version: &str,
     expected: Option<&[u8]>,
     by: PrincipalId,
     now: Timestamp,

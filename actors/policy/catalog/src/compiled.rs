@@ -91,7 +91,7 @@ impl Compiled {
         &self.contract
     }
 
-    /// Tells whether a Runtime registered it itself, for one session.
+    /// Returns whether a Runtime registered it itself, for one session.
     #[must_use]
     pub fn is_development(&self) -> bool {
         self.contract.is_development()

@@ -179,7 +179,7 @@ impl Contract {
         self.content.chunk.as_ref()
     }
 
-    /// Tells whether results may be streamed.
+    /// Returns whether results may be streamed.
     #[must_use]
     pub fn supports_streaming(&self) -> bool {
         self.content.chunk.is_some()
@@ -275,7 +275,7 @@ impl Contract {
         self.traits().map(|traits| traits.kind).unwrap_or_default()
     }
 
-    /// Tells whether another contract says the same of the same tool, whoever is offered it.
+    /// Returns whether another contract says the same of the same tool, whoever is offered it.
     #[must_use]
     pub fn is_same_tool(&self, other: &Self) -> bool {
         let alone = |contract: &Self| Content { offered_to: BTreeSet::new(), ..contract.content.clone() };
@@ -294,7 +294,7 @@ impl Contract {
         self.digest
     }
 
-    /// Tells whether a Runtime registered it itself, for one session.
+    /// Returns whether a Runtime registered it itself, for one session.
     #[must_use]
     pub fn is_development(&self) -> bool {
         self.development

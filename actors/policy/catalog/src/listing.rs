@@ -137,9 +137,9 @@ impl Listings {
         let last = slot.clone().filter(|index| index.built.elapsed() < INDEX_LIFE);
         let mark = last.as_ref().map(|index| index.mark);
         let changes = store.run(move |tx| Box::pin(tx.changes_since(owner, mark))).await?;
-        let mut index = match last.filter(|_| !changes.is_everything()) {
-            Some(last) => Index { mark: changes.mark(), ..last },
-            None => Index {
+        let mut index = match last {
+            Some(last) if !changes.is_everything() => Index { mark: changes.mark(), ..last },
+            _ => Index {
                 versions: RedBlackTreeMapSync::new_sync(),
                 mark: changes.mark(),
                 built: Instant::now(),

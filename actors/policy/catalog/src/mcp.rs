@@ -12,15 +12,15 @@ use crate::{
     import::{Import, MAX_IMPORT_BYTES, MAX_TOOLS, cautious},
 };
 
-/// How long a client is told of changes before it must be permitted anew.
+/// How long a client is notified of changes before it must be authorised again.
 const SUBSCRIBED_MS: u32 = 600_000;
 /// Builds, crawls and reports take minutes.
 const TIMEOUT_MS: u32 = 300_000;
 const TITLE_CHARACTERS: usize = 250;
 
 /// Reads the result of `tools/list` (JSON; the whole JSON-RPC answer will do), which may have the server's `prompts`, `resources`,
-/// `resourceTemplates` and `capabilities` beside its tools, and `clientCapabilities`, which say what it was told that it may ask. Each becomes a draft of `version` whose name starts with `prefix`, or is refused with the
-/// reason.
+/// `resourceTemplates` and `capabilities` beside its tools, and `clientCapabilities`, which say what the server may ask of its client.
+/// Each becomes a draft of `version` whose name starts with `prefix`, or is refused with the reason.
 ///
 /// The annotations of a tool are the server's own claims, which is one reason why these are drafts; where there are none it counts
 /// as non-idempotent and of high risk. Results are what a bridge returns: for a tool `content`, and `structuredContent` by the
@@ -194,7 +194,7 @@ fn prompt(listed: &Listed<'_>, version: &str, completion: Option<String>) -> v1:
     });
     let traits = v1::ContractTraits {
         kind: v1::ContractKind::Prompt.into(),
-        completed_by: completion.filter(|_| !arguments.is_empty()).unwrap_or_default(),
+        completed_by: if arguments.is_empty() { String::new() } else { completion.unwrap_or_default() },
         ..traits(listed)
     };
     v1::ContractDraft { traits: Some(traits), ..readable(listed, version, &parameters, &result) }
@@ -223,7 +223,11 @@ fn resource(
         kind: v1::ContractKind::Resource.into(),
         uri: listed.original.to_owned(),
         mime_type: said(listed.described, "mimeType").to_owned(),
-        completed_by: completion.filter(|_| listed.original.contains('{')).unwrap_or_default(),
+        completed_by: if listed.original.contains('{') {
+            completion.unwrap_or_default()
+        } else {
+            String::new()
+        },
         ..traits(listed)
     };
     let draft = v1::ContractDraft { traits: Some(traits), ..readable(listed, version, &parameters, &result) };

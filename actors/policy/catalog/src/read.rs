@@ -44,7 +44,7 @@ pub async fn highest_draft(tx: &Transaction, owner: TenantId, name: &str) -> Res
     drafts.max_by(|a, b| a.content.version.cmp(&b.content.version)).ok_or(Error::NotFound)
 }
 
-/// Tells whether a tenant has any version of this name, or the platform offers it one.
+/// Returns whether a tenant has any version of this name, or the platform offers it one.
 ///
 /// # Errors
 /// [`Error::Store`].

@@ -46,9 +46,11 @@ pub async fn import_draft(
             "inputSchema": contract.parameters(),
             "outputSchema": contract.result()["required"].get(1).map(|_| output),
         });
-        return Err(match difference(&stored, &entry.to_string()).filter(|_| contract.shape().is_some()) {
-            Some(differences) => Error::ToolChanged { name, version, differences },
-            None => Error::VersionTaken { name, version },
+        return Err(match difference(&stored, &entry.to_string()) {
+            Some(differences) if contract.shape().is_some() => {
+                Error::ToolChanged { name, version, differences }
+            }
+            _ => Error::VersionTaken { name, version },
         });
     }
     // A reviewer may have named another credential.

@@ -180,7 +180,7 @@ impl StoredContract {
             Some((who, when)) => (who.to_string(), when.0),
             None => (String::new(), 0),
         };
-        let deprecated = self.deprecated.as_ref().filter(|_| self.status == Status::Active);
+        let deprecated = if self.status == Status::Active { self.deprecated.as_ref() } else { None };
         let status =
             if deprecated.is_some() { v1::ContractStatus::Deprecated } else { self.status.to_wire() };
         v1::EnterpriseToolContract {

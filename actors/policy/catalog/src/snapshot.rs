@@ -137,19 +137,19 @@ impl Snapshot {
         found.filter(listed).take(limit).cloned().collect()
     }
 
-    /// Tells whether the contract proposes values for another one. Clients call it for that, and models are not shown it.
+    /// Returns whether the contract proposes values for another one. Clients call it for that, and models are not shown it.
     #[must_use]
     pub fn completes(&self, name: &str) -> bool {
         self.completers.contains_key(name)
     }
 
-    /// Tells whether some sessions get another version of the name than others.
+    /// Returns whether some sessions get another version of the name than others.
     #[must_use]
     pub fn is_introduced(&self, name: &str) -> bool {
         self.names.get(name).is_some_and(|served| served.versions().introduced.is_some())
     }
 
-    /// Tells whether the time of a deprecated version is over.
+    /// Returns whether the time of a deprecated version is over.
     #[must_use]
     pub fn is_due(&self, now: Timestamp) -> bool {
         self.due(now).next().is_some()
@@ -183,7 +183,7 @@ impl Snapshot {
         self.history.position()
     }
 
-    /// Returns the names under which anything has changed since an earlier snapshot; nothing if that is too long ago to tell.
+    /// Returns the names under which anything has changed since an earlier snapshot; nothing if that snapshot is too old.
     #[must_use]
     pub fn changed_since(&self, position: u64) -> Option<BTreeSet<&str>> {
         self.history.since(position)

@@ -55,7 +55,7 @@ pub struct Traits {
     /// What it may ask of its caller.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub may_ask: Vec<Asking>,
-    /// Which of the caller's own credentials goes with each call; with `audience:NAME`, a token that tells NAME who calls.
+    /// Which of the caller's own credentials goes with each call; with `audience:NAME`, a token that identifies the caller to NAME.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub credential: String,
     /// Of an imported contract: the other members of the MCP server's list entry, as a JSON object.

@@ -56,13 +56,16 @@ impl Uris {
         Ok(Self::Template { pattern, reserved, literal: literal + rest.len() })
     }
 
-    /// Tells whether a URI is one of them. What leaves its folder once somebody decodes it is none.
+    /// Returns whether a URI is one of them. What leaves its folder once somebody decodes it is none.
     pub(crate) fn has(&self, uri: &str) -> bool {
         let (pattern, reserved) = match self {
             Self::One(one) => return one == uri,
             Self::Template { pattern, reserved, .. } => (pattern, reserved),
         };
-        let Some(found) = pattern.captures(uri).filter(|_| uri.len() <= MAX_URI_BYTES) else { return false };
+        if uri.len() > MAX_URI_BYTES {
+            return false;
+        }
+        let Some(found) = pattern.captures(uri) else { return false };
         let leaves = decoded(uri)
             .is_none_or(|plain| plain.split(['/', '\\', '?', '#']).any(|part| matches!(part, "." | "..")));
         let fits = |(value, any): (regex::Match<'_>, &bool)| {
@@ -115,7 +118,7 @@ fn expansion(expression: &str) -> Option<(String, bool)> {
     })
 }
 
-/// Tells whether a URI is the one that a contract names, or one of its template.
+/// Returns whether a URI is the one that a contract names, or one of its template.
 #[must_use]
 pub fn has_uri(uris: &str, uri: &str) -> bool {
     Uris::parse(uris).is_ok_and(|uris| uris.has(uri))

@@ -94,7 +94,7 @@ fn check(listed: &v1::PolicyVisible, parameters: Parameters<'_>) -> Result<Visib
     Ok(Visible { path: path.clone(), cedar_type, redacted: listed.redacted })
 }
 
-/// Tells whether the schema's own type, if it has one, can be given as the Cedar type. Where it has none, a document that does
+/// Returns whether the schema's own type, if it has one, can be given as the Cedar type. Where it has none, a document that does
 /// not fit is refused when it comes.
 fn suits(schema: &Value, cedar_type: CedarType) -> bool {
     let Some(declared) = schema.get("type").and_then(Value::as_str) else { return true };
@@ -108,7 +108,7 @@ fn suits(schema: &Value, cedar_type: CedarType) -> bool {
 }
 
 impl Contract {
-    /// Tells whether the records of its calls have any of their arguments for policies.
+    /// Returns whether the records of its calls have any of their arguments for policies.
     #[must_use]
     pub fn records_arguments(&self) -> bool {
         self.policy_visible().iter().any(|visible| !visible.redacted)
@@ -120,7 +120,7 @@ impl Contract {
         Parameters(self.parameters()).declared(pointer)
     }
 
-    /// Tells whether the [default](default_visible) would show an argument.
+    /// Returns whether the [default](default_visible) would show an argument.
     #[must_use]
     pub fn shows_by_default(&self, pointer: &str) -> bool {
         let room = MAX_VISIBLE.saturating_sub(self.policy_visible().len());

@@ -19,7 +19,7 @@ pub(crate) fn warnings(policy: &Policy) -> Vec<String> {
     policy.annotations().filter_map(|(key, _)| warning(policy, key)).collect()
 }
 
-/// Tells whether an obligation asks for masking.
+/// Returns whether an obligation asks for masking.
 pub(crate) fn is_mask(obligation: &str) -> bool {
     obligation.split_once(':').is_some_and(|(verb, _)| choice::matches(verb.trim(), "mask"))
 }
@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slips_are_told_from_other_words() {
+    fn typos_are_distinguished_from_other_words() {
         for key in ["obligation", "OBLIGATION", "obligations", "olbigation", "obigation", "Mask"] {
             assert_eq!(meant(key), Some(OBLIGATION), "{key}");
         }

@@ -90,7 +90,7 @@ pub async fn set_roles(
     }
     let added: Vec<_> = roles.iter().filter(|role| !held.iter().any(|held| held.role == **role)).collect();
     if added.is_empty() {
-        // Rights are taken only, which must be possible on a full disk.
+        // This only removes permissions, which must be possible on a full disk.
         tx.use_reserve();
     }
     for role in added {

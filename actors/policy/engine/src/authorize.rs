@@ -120,12 +120,12 @@ fn decide(snapshot: &Snapshot, request: &Request<'_>, mut basis: Basis, lot: Lot
     };
     let extended = extracted.for_cedar(request);
     let extended = extended.as_ref().unwrap_or(request);
-    // Cedar is told what its policies read, and nothing if it has none to evaluate.
+    // Cedar is given only what its policies read, and nothing if it has none to evaluate.
     let for_cedar = candidates.iter().filter(|entry| entry.residual.is_some() && entry.engine.is_none());
     let needs = for_cedar.map(|entry| entry.needs).reduce(BitOr::bitor);
     let key = needs.and_then(|needs| Key::of(snapshot, extended, &roles, &candidates, needs));
     let known = key.as_ref().and_then(|key| snapshot.cache.get(key));
-    let needs = needs.filter(|_| known.is_none());
+    let needs = if known.is_none() { needs } else { None };
     let slice = needs.map(|needs| Slice::new(snapshot, extended, action, parties, needs));
     let slice = match slice.transpose() {
         Ok(slice) => slice,
@@ -161,8 +161,8 @@ fn tenants_allow(snapshot: &Snapshot, request: &Request<'_>, action: &Action) ->
     if action.platform_only && !operator {
         return false;
     }
-    let home = request.resource.tenant() == request.tenant;
-    home || (operator && (!action.home_only || request.on_behalf_of.is_some()))
+    let is_own_tenant = request.resource.tenant() == request.tenant;
+    is_own_tenant || (operator && (!action.own_tenant_only || request.on_behalf_of.is_some()))
 }
 
 fn fits(target: Target, resource: &Resource<'_>) -> bool {
@@ -235,7 +235,7 @@ fn combine<'a>(
         return Ok(permits);
     }
     basis.policies = sources(&forbids);
-    let liftable = remedies(&forbids).filter(|_| !permits.is_empty());
+    let liftable = if permits.is_empty() { None } else { remedies(&forbids) };
     Err(forbidden(&forbids, liftable, || demand(&forbids), basis.clone()))
 }
 
@@ -252,7 +252,7 @@ fn within_guard_rails(candidates: &[&Entry], case: &Case<'_>, basis: &mut Basis)
     deny(basis.clone(), ErrorCode::PolicyViolation, reason)
 }
 
-/// Tells whether somebody has approved what all of the forbids want approved.
+/// Returns whether somebody has approved what all of the forbids want approved.
 fn is_approved(forbids: &[&Entry], request: &Request<'_>) -> bool {
     !request.context.approved.is_empty()
         && forbids.iter().all(|entry| matches!(entry.remedy, Some(Remedy::Approval(_))))

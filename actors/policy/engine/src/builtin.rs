@@ -93,7 +93,7 @@ fn of_every_tenant() -> Vec<Role> {
         ),
         role(
             "provisioner",
-            "Tells of the tenant's people and their groups, by SCIM; for an identity provider.",
+            "Provisions the tenant's users and their groups, by SCIM; for an identity provider.",
             vec![grant(["scim.read", "scim.write"], &["*"])],
         ),
         role(
@@ -101,35 +101,39 @@ fn of_every_tenant() -> Vec<Role> {
             "Asks what others may do, by AuthZEN; for a gateway or an application.",
             vec![grant(["authorization.evaluate", "authorization.search"], &["*"])],
         ),
-        role(
-            "agent",
-            "Has sessions of its own, may ask for access, and may act for people who give it their tokens; which tools it may call, other roles say.",
-            vec![
-                grant(
-                    [
-                        "session.create",
-                        "authentication.exchange",
-                        "authentication.enroll",
-                        "credential.*",
-                        "access.request",
-                    ],
-                    &["*"],
-                ),
-                grant(
-                    [
-                        "session.read",
-                        "session.renew",
-                        "session.destroy",
-                        "tool.list",
-                        "tool.cancel",
-                        "tool.outcome",
-                        "tool.log_result",
-                    ],
-                    &["session:own"],
-                ),
-            ],
-        ),
+        agent(),
     ]
+}
+
+fn agent() -> Role {
+    role(
+        "agent",
+        "Has sessions of its own, may ask for access, and may act for people who give it their tokens; which tools it may call, other roles say.",
+        vec![
+            grant(
+                [
+                    "session.create",
+                    "authentication.exchange",
+                    "authentication.enroll",
+                    "credential.*",
+                    "access.request",
+                ],
+                &["*"],
+            ),
+            grant(
+                [
+                    "session.read",
+                    "session.renew",
+                    "session.destroy",
+                    "tool.list",
+                    "tool.cancel",
+                    "tool.outcome",
+                    "tool.log_result",
+                ],
+                &["session:own"],
+            ),
+        ],
+    )
 }
 
 /// Returns every action but calling tools, handling data, and overriding the rules, which is for those who are named.

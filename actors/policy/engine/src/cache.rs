@@ -11,7 +11,7 @@ use std::{
 
 use crate::{
     Context, Request, Snapshot,
-    entities::{need_of, strangers},
+    entities::{need_of, other_principals},
     index::Entry,
     needs::Needs,
     snapshot::RoleName,
@@ -92,7 +92,7 @@ impl Key {
         } = context;
         // The roles of others end with time, too.
         let passes = needs.intersects(Needs::NOW | Needs::HISTORY)
-            || (needs.contains(Needs::PRINCIPALS) && !strangers(request).is_empty());
+            || (needs.contains(Needs::PRINCIPALS) && !other_principals(request).is_empty());
         // Nobody knows what other engines look at.
         let opaque = candidates.iter().any(|entry| entry.engine.is_some());
         let too_many = candidates.len() > Holding::BITS as usize;

@@ -16,7 +16,7 @@ pub struct Canary {
 }
 
 impl Canary {
-    /// Tells whether a request is among those that the version is tried with.
+    /// Returns whether a request is among those that the version is tried with.
     #[must_use]
     pub fn takes(&self, policy: TokenId, principal: PrincipalId, session: Option<SessionId>) -> bool {
         if self.principals.contains(&principal) {

@@ -202,7 +202,7 @@ const TESTED: TokenId = TokenId::from_bytes([0; 16]);
 const TENANT: TenantId = TenantId::from_bytes([1; 16]);
 const EPOCH: Timestamp = Timestamp(1_767_225_600_000);
 
-/// Returns the rights of a tenant with nothing but the policy, in which each question's principal has its roles.
+/// Returns the snapshot of a tenant with nothing but the policy, in which each question's principal has its roles.
 fn alone(policy: StoredPolicy, cases: &[Case], questions: &[Question]) -> Result<Snapshot, Error> {
     let names: BTreeSet<&String> = cases.iter().flat_map(|case| &case.roles).collect();
     let bare = |name: &&String| Role {

@@ -37,7 +37,7 @@ impl Condition {
         Ok(Self(entry.clone()))
     }
 
-    /// Tells whether it holds for a request, whose principal has `roles` anyway. One that can't be answered does not.
+    /// Returns whether it holds for a request, whose principal has `roles` anyway. One that can't be answered does not.
     pub(crate) fn holds(
         &self,
         snapshot: &Snapshot,

@@ -94,7 +94,7 @@ impl Verdict {
 pub struct Basis {
     /// Names the decision in the audit log and in the client's error.
     pub decision: DecisionId,
-    /// The revision of the tenant's rights that decided.
+    /// The revision of the tenant's permissions that decided.
     pub revision: Revision,
     /// The roles that the principal had, inherited ones included.
     pub roles: Vec<Arc<str>>,
@@ -181,7 +181,7 @@ impl Permit {
         self.basis.decision
     }
 
-    /// Returns the revision of the rights that decided; an older permit than the node's applied revision is asked for anew.
+    /// Returns the revision of the permissions that decided; an older permit than the node's applied revision must be requested again.
     #[must_use]
     pub fn revision(&self) -> Revision {
         self.basis.revision
@@ -284,7 +284,7 @@ impl Denied {
         self.basis.decision
     }
 
-    /// Returns the revision of the rights that decided.
+    /// Returns the revision of the permissions that decided.
     #[must_use]
     pub fn revision(&self) -> Revision {
         self.basis.revision

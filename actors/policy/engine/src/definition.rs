@@ -72,7 +72,7 @@ pub(crate) fn rules(text: &str) -> usize {
     serde_json::from_str::<Definition>(text).map_or(0, |definition| definition.applies_to.len())
 }
 
-/// Tells whether a policy's text is a `PolicyDefinition`, and not Cedar, which never begins so.
+/// Returns whether a policy's text is a `PolicyDefinition`, and not Cedar, which never begins so.
 #[must_use]
 pub fn is_definition(text: &str) -> bool {
     text.trim_start().starts_with('{')
@@ -125,7 +125,7 @@ impl Rule {
                 needs.set(Needs::LABELS, cel.reads_labels);
                 Ok((Arc::new(cel), needs))
             }
-            // So one that is away can lock no administrator out, and one that is taken over can give nothing.
+            // So one that is unavailable can lock no administrator out, and one that is taken over can give nothing.
             (None, Some(_)) if self.effect != Effect::Deny || self.actions != [INVOKE] => Err(format!(
                 r#"a rule with a decision_point has the effect DENY and the actions ["{INVOKE}"]"#
             )),

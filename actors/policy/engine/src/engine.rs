@@ -29,13 +29,13 @@ const TIME_LIMIT: Duration = Duration::from_millis(100);
 
 /// A language of conditions, or somebody who is asked.
 pub(crate) trait Engine: Debug + Send + Sync {
-    /// Tells whether the condition of a policy holds in a case that is within its scope; or why that can't be said.
+    /// Returns whether the condition of a policy holds in a case that is within its scope; or why that can't be said.
     fn holds(&self, entry: &Entry, case: &Case<'_>) -> Result<bool, String>;
 
     /// Returns the arguments that the condition of a policy reads: of any tool, or those that matter for this one.
     fn reads(&self, entry: &Entry, tool: Option<&Resource<'_>>) -> Reads;
 
-    /// Tells whether somebody else is asked: then only about what all other engines let pass.
+    /// Returns whether somebody else is asked: then only about what all other engines let pass.
     fn is_remote(&self) -> bool {
         false
     }

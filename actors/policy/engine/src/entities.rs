@@ -122,7 +122,11 @@ impl Slice {
         if needs.contains(Needs::PRINCIPALS) {
             let subject = snapshot.subject(request.principal);
             slice.push(person(principal, request.principal_kind, request.tenant, subject, needs));
-            slice.extend(strangers(request).into_iter().map(|who| stranger(snapshot, request, who, needs)));
+            slice.extend(
+                other_principals(request)
+                    .into_iter()
+                    .map(|(who, tenant)| other_principal(snapshot, request, who, tenant, needs)),
+            );
         }
         if needs.contains(Needs::RESOURCE) {
             slice.push(resource.into_entity(needs, attributes(&request.resource, needs), []));
@@ -157,7 +161,7 @@ impl Slice {
 }
 
 /// Returns the principals that the request names beside the one that asks.
-pub(crate) fn strangers(request: &Request<'_>) -> HashSet<(PrincipalId, TenantId)> {
+pub(crate) fn other_principals(request: &Request<'_>) -> HashSet<(PrincipalId, TenantId)> {
     let mut found = HashSet::new();
     if let Resource::Session { owner, tenant, .. } = &request.resource {
         found.insert((*owner, *tenant));
@@ -172,15 +176,16 @@ pub(crate) fn strangers(request: &Request<'_>) -> HashSet<(PrincipalId, TenantId
 fn person(who: Lineage, kind: &str, tenant: TenantId, subject: Option<&Subject>, needs: Needs) -> Entity {
     let attributes =
         [("kind", kind.into()), ("tenant", reference(&vocabulary().tenant, &tenant.to_string()))];
-    let told = subject.into_iter().flat_map(|subject| &subject.attributes);
-    who.into_entity(needs, attributes, told.map(|(name, value)| (name.as_str(), value.as_str().into())))
+    let tags = subject.into_iter().flat_map(|subject| &subject.attributes);
+    who.into_entity(needs, attributes, tags.map(|(name, value)| (name.as_str(), value.as_str().into())))
 }
 
 /// Returns a principal that the request names but that does not ask. Its roles and groups are known only if it is of the same tenant.
-fn stranger(
+fn other_principal(
     snapshot: &Snapshot,
     request: &Request<'_>,
-    (who, tenant): (PrincipalId, TenantId),
+    who: PrincipalId,
+    tenant: TenantId,
     needs: Needs,
 ) -> Entity {
     let (lineage, subject) = if tenant == snapshot.tenant() {

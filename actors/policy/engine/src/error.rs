@@ -53,7 +53,7 @@ pub enum Error {
     /// Leave it: the role is made by the Host.
     #[error("the role {0:?} is built in and can't be changed")]
     BuiltIn(String),
-    /// Take the role away first from whoever has or inherits it.
+    /// First remove the role from whoever has or inherits it.
     #[error("the role {role:?} is still {how}")]
     InUse {
         /// The role.
@@ -64,7 +64,7 @@ pub enum Error {
     /// Inherit from others: the roles would inherit from themselves.
     #[error("the role {0:?} would inherit from itself")]
     Cycle(String),
-    /// Take one of the roles away first, or leave it: nobody may have both.
+    /// Remove one of the roles first, or leave it: nobody may have both.
     #[error("nobody may have the roles {} together ({separation}: {reason})", .roles.join(" and "))]
     Separated {
         /// The separation of duty that says so.
@@ -111,7 +111,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same request may succeed later, unchanged.
+    /// Returns whether the same request may succeed later, unchanged.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         matches!(self, Self::Store(error) if error.is_retryable())

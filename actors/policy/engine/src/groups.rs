@@ -27,7 +27,7 @@ pub struct GroupAssignment {
 }
 
 impl GroupAssignment {
-    /// Tells whether the assignment counts at `now`.
+    /// Returns whether the assignment counts at `now`.
     #[must_use]
     pub fn holds(&self, now: Timestamp) -> bool {
         self.expires_at.is_none_or(|end| now < end)

@@ -186,7 +186,7 @@ impl History {
         self.version
     }
 
-    /// Tells whether the call is among the last ones.
+    /// Returns whether the call is among the last ones.
     #[must_use]
     pub fn knows(&self, name: CallName) -> bool {
         self.recent.iter().any(|recent| recent.name == name)
@@ -362,7 +362,9 @@ mod tests {
             gaps in proptest::collection::vec(0_i64..40_000_000, 0..40),
             after in 0_i64..100_000_000,
         ) {
-            let (mut history, mut now, mut calls) = (History::default(), 1_000_000, Vec::new());
+            let mut history = History::default();
+            let mut now = 1_000_000;
+            let mut calls = Vec::new();
             for (number, gap) in gaps.into_iter().enumerate() {
                 now += gap;
                 calls.push(now);

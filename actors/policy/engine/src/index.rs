@@ -24,7 +24,7 @@ use crate::{
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
     pub(crate) policy: Policy,
-    /// Tells it from every other of this process, other versions of it included.
+    /// Distinguishes it from every other of this process, other versions of it included.
     pub(crate) serial: u64,
     /// `role:NAME` or the policy's id.
     pub(crate) source: Arc<str>,
@@ -80,7 +80,7 @@ impl Entry {
                 note("step_up").map(Remedy::StepUp).or_else(|| note("approval").map(Remedy::Approval))
             }
         };
-        let reason = note("reason").filter(|_| policy.effect() == Effect::Forbid);
+        let reason = if policy.effect() == Effect::Forbid { note("reason") } else { None };
         Self {
             serial: SERIALS.fetch_add(1, Ordering::Relaxed),
             obligations,
@@ -118,23 +118,23 @@ impl Entry {
         resource_of(&self.policy)
     }
 
-    /// Tells whether somebody else is asked about it.
+    /// Returns whether somebody else is asked about it.
     pub(crate) fn is_remote(&self) -> bool {
         self.engine.as_ref().is_some_and(|engine| engine.is_remote())
     }
 
-    /// Tells whether it has no condition: its scope decides alone.
+    /// Returns whether it has no condition: its scope decides alone.
     pub(crate) fn is_unconditional(&self) -> bool {
         self.engine.is_none() && self.policy.as_ref().non_scope_constraints().is_none()
     }
 
-    /// Tells whether it applies to every request that the index leads to it.
+    /// Returns whether it applies to every request that the index leads to it.
     pub(crate) fn is_settled(&self) -> bool {
         self.engine.is_none() && self.residual.is_none()
     }
 }
 
-/// Tells whether a policy's scope asks no more than the look-up does.
+/// Returns whether a policy's scope asks no more than the look-up does.
 fn index_decides_scope(policy: &Policy) -> bool {
     let names = vocabulary();
     let principal = match policy.principal_constraint() {
@@ -277,7 +277,7 @@ impl Index {
         tried.chain([&self.places]).flat_map(|places| places.readers(tool)).collect()
     }
 
-    /// Tells whether a version in shadow is tried with these.
+    /// Returns whether a version in shadow is tried with these.
     pub(crate) fn shadows(&self, lot: Lot) -> bool {
         self.trials.iter().any(|trial| trial.canary.shadow && trial.takes(lot))
     }

@@ -134,8 +134,8 @@ pub async fn propose_policy(
         policy.description.clone_from(&proposal.description);
     }
     let number = proposal.version_after(latest)?;
-    let said = (&*proposal.text, &*proposal.tests, &*proposal.comment);
-    let version = PolicyVersion::new(number, said, tested, change)?;
+    let version =
+        PolicyVersion::new(number, &proposal.text, &proposal.tests, &proposal.comment, tested, change)?;
     tx.put(tenant, &PolicyVersion::key(policy.id, &version.version), &version).await?;
     if versions.len() >= MAX_VERSIONS {
         forget_oldest(tx, tenant, &policy, &versions).await?;

@@ -196,7 +196,7 @@ fn missing(entry: &Entry, known: &Known<'_>, held: &HashSet<&str>) -> Option<Str
     nothing.map(|uid| format!("no tool in service is {uid}"))
 }
 
-/// Tells whether a rule permits more than anybody can have in mind who reads it.
+/// Returns whether a rule permits more than anybody can have in mind who reads it.
 fn too_wide(entry: &Entry) -> Option<Flaw> {
     if !entry.is_unconditional() || entry.policy.effect() != Effect::Permit {
         return None;

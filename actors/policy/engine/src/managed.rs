@@ -58,7 +58,7 @@ pub struct Change {
 }
 
 impl Policy {
-    /// Tells whether a step back takes it out of force: a version decides, no other is tried, and none did before.
+    /// Returns whether a step back takes it out of force: a version decides, no other is tried, and none did before.
     #[must_use]
     pub fn has_nothing_before(&self) -> bool {
         self.active.is_some() && self.canary.is_none() && self.before.is_empty()
@@ -175,7 +175,9 @@ impl PolicyVersion {
     /// Makes a version of what was tested. Failed tests make it a draft.
     pub(crate) fn new(
         version: Version,
-        (text, tests, comment): (&str, &str, &str),
+        text: &str,
+        tests: &str,
+        comment: &str,
         tested: &Tested,
         change: Change,
     ) -> Result<Self, Error> {
@@ -200,7 +202,7 @@ impl PolicyVersion {
             tests: String::new(),
             comment: String::new(),
             steps: vec![Step { stage: Stage::Active, at: policy.created_at, by: policy.created_by }],
-            // It is validated anew.
+            // It is validated again.
             schema: 0,
             simulated: false,
             shadowed: false,

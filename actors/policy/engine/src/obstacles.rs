@@ -22,10 +22,8 @@ const MAX_RULES: usize = 10;
 /// none, the permits that do not. Only for who may read policies.
 #[must_use]
 pub fn obstacles(snapshot: &Snapshot, request: &Request<'_>, decision: &Decision) -> Vec<String> {
-    let (Decision::Denied(denied), Some((index, action))) = (decision, vocabulary().action(request.action))
-    else {
-        return Vec::new();
-    };
+    let Decision::Denied(denied) = decision else { return Vec::new() };
+    let Some((index, action)) = vocabulary().action(request.action) else { return Vec::new() };
     let (effect, verb) = match denied.code {
         ErrorCode::PolicyViolation => (Effect::Forbid, "forbids it as long as this holds"),
         ErrorCode::InsufficientPermissions => (Effect::Permit, "would grant it if this held"),

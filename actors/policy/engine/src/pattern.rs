@@ -6,7 +6,7 @@ use crate::{enumerations::CLASSIFICATIONS, role::Extent};
 
 const MAX_NAME_BYTES: usize = 64;
 
-/// Tells whether a contract can have this name: a letter or underscore, then at most 63 letters, digits, underscores or hyphens.
+/// Returns whether a contract can have this name: a letter or underscore, then at most 63 letters, digits, underscores or hyphens.
 #[must_use]
 pub fn is_tool_name(name: &str) -> bool {
     let first = name.bytes().next().is_some_and(|b| b.is_ascii_alphabetic() || b == b'_');

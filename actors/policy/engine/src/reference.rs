@@ -96,7 +96,7 @@ impl Reference {
         Self::new(NameKind::Provider, group.split_once(':').map_or(group, |(source, _)| source))
     }
 
-    /// Tells whether it names `existing`, which is of its kind.
+    /// Returns whether it names `existing`, which is of its kind.
     #[must_use]
     pub fn matches(&self, existing: &str) -> bool {
         match self.name.strip_suffix('*') {

@@ -121,7 +121,7 @@ impl Extent {
         }
     }
 
-    /// Returns the policy that permits a role these actions on it. It is built, not parsed: Cedar's lexer makes its automaton anew
+    /// Returns the policy that permits a role these actions on it. It is built, not parsed: Cedar's lexer rebuilds its automaton
     /// for every text, which costs more than all else that a role does.
     fn permit(&self, id: PolicyId, role: &EntityUid, actions: &[String]) -> Result<Policy, Error> {
         let names = vocabulary();
@@ -292,7 +292,7 @@ impl Role {
     /// Reads a resource of one of its grants.
     fn extent(&self, resource: &str) -> Result<Extent, Error> {
         let extent = resource.parse()?;
-        let prefix = pattern::prefix(resource).filter(|_| self.prefixes.contains(resource));
+        let prefix = if self.prefixes.contains(resource) { pattern::prefix(resource) } else { None };
         Ok(prefix.map_or(extent, |prefix| Extent::Prefix(prefix.to_owned())))
     }
 

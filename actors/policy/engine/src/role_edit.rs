@@ -40,7 +40,7 @@ impl RoleEdit {
         Ok(())
     }
 
-    /// Returns the roles that it changes or gives to somebody: the role, those that it inherits anew, and all its heirs.
+    /// Returns the roles that it changes or gives to somebody: the role, those that it newly inherits, and all its heirs.
     ///
     /// # Errors
     /// As [`apply`](Self::apply).
@@ -52,7 +52,7 @@ impl RoleEdit {
         Ok(concerned)
     }
 
-    /// Checks it against the stored roles, and returns those that the role inherits anew.
+    /// Checks it against the stored roles, and returns those that the role newly inherits.
     async fn check(&self, tx: &Transaction, tenant: TenantId) -> Result<BTreeSet<String>, Error> {
         self.after.check()?;
         self.after.check_patterns(Some(&self.before))?;

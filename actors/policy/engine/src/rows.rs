@@ -47,7 +47,7 @@ pub struct Origin {
 }
 
 impl Assignment {
-    /// Tells whether the assignment counts at `now`.
+    /// Returns whether the assignment counts at `now`.
     #[must_use]
     pub fn holds(&self, now: Timestamp) -> bool {
         self.expires_at.is_none_or(|end| now < end)
@@ -160,7 +160,7 @@ impl StoredPolicy {
     }
 }
 
-/// Tells whether a policy of an earlier release that may read arguments decides in a tenant. Cheaper than loading its snapshot.
+/// Returns whether a policy of an earlier release that may read arguments decides in a tenant. Cheaper than loading its snapshot.
 ///
 /// # Errors
 /// [`Error::Store`].

@@ -39,7 +39,7 @@ pub(crate) const PLATFORM_ONLY: [&str; 26] = [
 ];
 
 /// Actions that nobody does in another tenant but on behalf of one of its principals, operators of the platform included.
-pub(crate) const HOME_ONLY: [&str; 5] =
+pub(crate) const OWN_TENANT_ONLY: [&str; 5] =
     ["privacy.export", "session.create", "session.renew", "tool.invoke", "tool.log_result"];
 
 /// An action's place in [`Vocabulary::actions`].
@@ -62,7 +62,7 @@ pub(crate) struct Action {
     pub(crate) uid: EntityUid,
     pub(crate) target: Target,
     pub(crate) platform_only: bool,
-    pub(crate) home_only: bool,
+    pub(crate) own_tenant_only: bool,
     /// With its groups as ancestors.
     pub(crate) entity: Entity,
 }
@@ -123,7 +123,7 @@ impl Vocabulary {
                 let ancestors = entities.ancestors(uid).into_iter().flatten().cloned().collect();
                 Action {
                     platform_only: PLATFORM_ONLY.contains(&name.as_str()),
-                    home_only: target == Target::Data || HOME_ONLY.contains(&name.as_str()),
+                    own_tenant_only: target == Target::Data || OWN_TENANT_ONLY.contains(&name.as_str()),
                     entity: Entity::new_no_attrs(uid.clone(), ancestors),
                     uid: uid.clone(),
                     name,
@@ -223,7 +223,7 @@ mod tests {
 
     #[test]
     fn the_lists_of_special_actions_name_real_ones() {
-        for name in PLATFORM_ONLY.iter().chain(&HOME_ONLY) {
+        for name in PLATFORM_ONLY.iter().chain(&OWN_TENANT_ONLY) {
             assert!(vocabulary().action(name).is_some(), "{name}");
         }
     }

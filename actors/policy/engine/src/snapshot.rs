@@ -25,7 +25,7 @@ use crate::{
     schema::{Action, uid, vocabulary},
 };
 
-/// All rights within a tenant at one revision, ready to decide. Immutable; shared by everyone on the node. The next one shares with
+/// All permissions within a tenant at one revision, ready to decide. Immutable; shared by everyone on the node. The next one shares with
 /// it what has not changed.
 #[derive(Clone, Debug)]
 pub struct Snapshot {
@@ -77,7 +77,7 @@ struct Given<'a> {
 }
 
 impl Snapshot {
-    /// Returns these rights in an environment: `context.environment` of policies.
+    /// Returns this snapshot in an environment: `context.environment` of policies.
     #[must_use]
     pub fn in_environment(self, environment: &str) -> Self {
         Self { environment: environment.into(), ..self }
@@ -89,7 +89,7 @@ impl Snapshot {
         &self.environment
     }
 
-    /// Returns these rights with the tenant's budget in a state: `context.budget` of policies.
+    /// Returns this snapshot with the tenant's budget in a state: `context.budget` of policies.
     #[must_use]
     pub fn with_budget(self, state: &str) -> Self {
         Self { budget: state.into(), ..self }
@@ -101,37 +101,37 @@ impl Snapshot {
         &self.budget
     }
 
-    /// Returns these rights with every condition evaluated for every decision. They decide the same, more slowly.
+    /// Returns this snapshot with every condition evaluated for every decision. It decides the same, more slowly.
     #[must_use]
     pub fn without_cache(self) -> Self {
         Self { cache: Cache::off(), ..self }
     }
 
-    /// Tells whether any policy leaves something to a remote decision point. Otherwise nobody has to be asked.
+    /// Returns whether any policy leaves something to a remote decision point. Otherwise nobody has to be asked.
     #[must_use]
     pub fn asks_others(&self) -> bool {
         self.index.counts.remote > 0
     }
 
-    /// Returns whose rights these are.
+    /// Returns the tenant that this snapshot belongs to.
     #[must_use]
     pub fn tenant(&self) -> TenantId {
         self.tenant
     }
 
-    /// Returns the revision that these rights hold at.
+    /// Returns the revision that this snapshot holds at.
     #[must_use]
     pub fn revision(&self) -> Revision {
         self.revision
     }
 
-    /// Tells whether any policy looks at what sessions did. Otherwise nobody needs to know.
+    /// Returns whether any policy looks at what sessions did. Otherwise nobody needs to know.
     #[must_use]
     pub fn looks_back(&self) -> bool {
         self.index.counts.history > 0
     }
 
-    /// Tells whether any policy reads the labels of data. Then calls are scanned, also where the tenant masks nothing.
+    /// Returns whether any policy reads the labels of data. Then calls are scanned, also where the tenant masks nothing.
     #[must_use]
     pub fn reads_labels(&self) -> bool {
         self.index.counts.labels > 0
@@ -158,10 +158,13 @@ impl Snapshot {
         separations.iter().filter_map(move |separation| separation.broken(principal, &held))
     }
 
-    /// Tells whether a principal would have roles that must not be together, had it this one, too.
+    /// Returns whether a principal would have roles that must not be together, had it this one, too.
     #[must_use]
     pub fn conflict_with(&self, principal: PrincipalId, role: &str, now: Timestamp) -> Option<Conflict> {
-        let added = self.roles.get(role).filter(|_| !self.separations.is_empty())?;
+        if self.separations.is_empty() {
+            return None;
+        }
+        let added = self.roles.get(role)?;
         let held = self.every(principal, now).map(|given| given.role).chain([added]);
         let held: BTreeSet<&str> = held.flat_map(|role| &role.closure).map(|role| &*role.name).collect();
         self.separations.iter().find_map(|separation| separation.broken(principal, &held))

@@ -35,9 +35,9 @@ pub(crate) fn link(set: &PolicySet, text: &str) -> Result<Vec<Policy>, String> {
 }
 
 fn fill(template: &Template, name: &str, link: &str) -> Result<Policy, Box<dyn Error>> {
-    let values = match link.rsplit_once(" on ").filter(|_| template.slots().count() == 2) {
-        Some((who, what)) => HashMap::from([slot(who)?, slot(what)?]),
-        None => HashMap::from([slot(link)?]),
+    let values = match link.rsplit_once(" on ") {
+        Some((who, what)) if template.slots().count() == 2 => HashMap::from([slot(who)?, slot(what)?]),
+        _ => HashMap::from([slot(link)?]),
     };
     let id = PolicyId::new(format!("{}.{name}", template.id()));
     let mut set = PolicySet::new();

@@ -119,7 +119,8 @@ impl Approval {
         id: ApprovalId,
         artifact: Artifact,
         requester: PrincipalId,
-        (workflow, stages): (String, Vec<Stage>),
+        workflow: String,
+        stages: Vec<Stage>,
         requested_at: Timestamp,
         expires_at: Timestamp,
     ) -> Self {
@@ -172,7 +173,7 @@ impl Approval {
         }
     }
 
-    /// Tells whether it waits for this person, who is all of these.
+    /// Returns whether it waits for this person, who is all of these.
     #[must_use]
     pub fn awaits(&self, who: PrincipalId, holds: &BTreeSet<Approver>, now: Timestamp) -> bool {
         let State::Pending { stage, since } = self.state else { return false };

@@ -93,7 +93,7 @@ pub struct Artifact {
     pub sort: Sort,
     /// What conditions of workflows name: the tool, the role, the setting, the policy or the workflow.
     pub name: String,
-    /// Tells it from all others of its sort, for people too.
+    /// Distinguishes it from all others of its sort, for people too.
     pub id: String,
     /// Of its whole content: what was approved is what is done.
     pub digest: [u8; 32],

@@ -10,11 +10,11 @@ use crate::Error;
 
 /// The longest that one lasts.
 const LONGEST: Duration = Duration::from_secs(3_600);
-/// How long its review may wait before that is told.
+/// How long its review may wait before it is reported as overdue.
 const REVIEWED_WITHIN: Duration = Duration::from_secs(3 * 24 * 3_600);
 const MAX_LISTED: usize = 20;
 
-/// What an emergency may allow. Nothing here touches the record, the exceptions themselves, keys, or gives lasting rights.
+/// What an emergency may allow. Nothing here touches the record, the exceptions themselves, keys, or gives lasting permissions.
 const POSSIBLE: [&str; 25] = [
     "config.read",
     "config.write",
@@ -124,8 +124,10 @@ impl Override {
         id: OverrideId,
         holder: PrincipalId,
         scope: Scope,
-        (reason, ticket): (&str, &str),
-        (now, lasts): (Timestamp, Duration),
+        reason: &str,
+        ticket: &str,
+        now: Timestamp,
+        lasts: Duration,
     ) -> Result<Self, Error> {
         scope.check()?;
         let invalid = |what: &str| Err(Error::Invalid(what.to_owned()));
@@ -150,13 +152,13 @@ impl Override {
         })
     }
 
-    /// Tells whether it is in force.
+    /// Returns whether it is in force.
     #[must_use]
     pub fn holds(&self, now: Timestamp) -> bool {
         self.ended.is_none() && now < self.until
     }
 
-    /// Tells whether it allows this at `now`.
+    /// Returns whether it allows this at `now`.
     #[must_use]
     pub fn allows(&self, who: PrincipalId, action: &str, resource: &Resource<'_>, now: Timestamp) -> bool {
         self.holder == who && self.holds(now) && self.scope.covers(action, resource)
@@ -225,8 +227,17 @@ mod tests {
 
     fn begun() -> Override {
         let scope = scope(&["config.write", "tool.invoke"], &["restart"]);
-        let lasts = (Timestamp(0), Duration::from_secs(600));
-        Override::begin(OverrideId::from_bytes([1; 16]), person(1), scope, ("fire", "INC-1"), lasts).unwrap()
+        let lasts = Duration::from_secs(600);
+        Override::begin(
+            OverrideId::from_bytes([1; 16]),
+            person(1),
+            scope,
+            "fire",
+            "INC-1",
+            Timestamp(0),
+            lasts,
+        )
+        .unwrap()
     }
 
     fn tool(name: &str) -> Resource<'_> {
@@ -280,10 +291,12 @@ mod tests {
         fn what_is_over_allows_nothing_and_is_reviewed_once_by_another(
             steps in proptest::collection::vec((0_i64..3 * MINUTE, 0_u8..3, 1_u8..3), 1..20),
         ) {
-            let (mut own, mut now) = (begun(), 0);
+            let mut own = begun();
+            let mut now = 0;
             for (passed, what, by) in steps {
                 now += passed;
-                let (before, at) = (own.clone(), Timestamp(now));
+                let before = own.clone();
+                let at = Timestamp(now);
                 match what {
                     0 => prop_assert_eq!(own.end(Some(person(by)), at).is_ok(), before.ended.is_none()),
                     1 => {

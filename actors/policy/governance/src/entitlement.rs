@@ -91,7 +91,7 @@ impl fmt::Display for Entitlement {
     }
 }
 
-/// Tells whether a role itself, and not only what it inherits, grants calls of a tool.
+/// Returns whether a role itself, and not only what it inherits, grants calls of a tool.
 #[must_use]
 pub fn grants_tool(role: &Role, contract: &Contract) -> bool {
     invokes(role, contract.name(), Some(contract))
@@ -115,7 +115,7 @@ fn covers(resource: &str, tool: &str, contract: Option<&Contract>) -> bool {
     }
 }
 
-/// Tells whether a name is like those of the roles that give one tool to who asked for it.
+/// Returns whether a name is like those of the roles that give one tool to who asked for it.
 #[must_use]
 pub fn is_role_of_tool(name: &str) -> bool {
     name.starts_with(PREFIX)
@@ -139,7 +139,7 @@ pub(crate) fn role_of_tool(tool: &str) -> Role {
     }
 }
 
-/// Tells whether two roles give the same under the same name.
+/// Returns whether two roles give the same under the same name.
 pub(crate) fn is_same(a: &Role, b: &Role) -> bool {
     (&a.name, &a.inherits, &a.grants) == (&b.name, &b.inherits, &b.grants)
 }

@@ -11,7 +11,7 @@ pub enum Error {
     /// Have its security tests run first: the workflow wants them passed, for exactly this contract.
     #[error("the security tests of {0} have not passed")]
     Untested(String),
-    /// Ask anew: this request has ended.
+    /// Ask again: this request has ended.
     #[error("the request is {} already", .0.as_str())]
     Settled(Status),
     /// Have somebody else decide.
@@ -44,7 +44,7 @@ pub enum Error {
     /// Leave it: there is nothing to ask for.
     #[error("the account has it already, with no expiry")]
     HasIt,
-    /// Reject the request, and have it asked for anew: since it was made, something about the tool or role has changed.
+    /// Reject the request, and have it asked for again: since it was made, something about the tool or role has changed.
     #[error("the required approvers or the subject changed after the request was made")]
     Outdated,
     /// Begin another: nothing is decided in this review any more.
@@ -106,7 +106,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same request may succeed later, unchanged.
+    /// Returns whether the same request may succeed later, unchanged.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {

@@ -49,7 +49,7 @@ pub use entitlement::{Entitlement, grants_tool, is_role_of_tool};
 pub use error::Error;
 pub use holders::{Holder, Who, holders};
 pub use link::Link;
-pub use notices::{Notice, note_told, notices};
+pub use notices::{Notice, note_notified, notices};
 pub use overrides::{
     Emergency, Lapse, Overrides, are_overrides_due, begin_override, end_override, list_overrides,
     review_override, sweep_overrides,

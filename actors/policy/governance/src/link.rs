@@ -111,7 +111,8 @@ mod tests {
                 })
                 .await
         };
-        let (keys, others) = (keys().await.unwrap(), keys().await.unwrap());
+        let others = keys().await.unwrap();
+        let keys = keys().await.unwrap();
         let link = Link {
             tenant: TenantId::PLATFORM,
             approval: ApprovalId::from_bytes([1; 16]),

@@ -7,11 +7,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::Error;
 
-/// A request whose approvers are to be told that it is their turn.
+/// A request whose approvers must be notified that it is their turn.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Notice {
-    /// Who knows already.
-    pub told: Vec<PrincipalId>,
+    /// The approvers who have been notified.
+    #[serde(rename = "told")]
+    pub notified: Vec<PrincipalId>,
     /// When it became their turn: the next stage has a notice of its own.
     #[serde(default)]
     pub asked_at: Timestamp,
@@ -23,18 +24,18 @@ impl Row for Notice {
     type Key = (TenantId, ApprovalId);
 }
 
-/// Has whoever's turn it is be told.
-pub(crate) async fn ask_to_tell(
+/// Queues a notification for the approvers of the current stage.
+pub(crate) async fn queue_notice(
     tx: &Transaction,
     tenant: TenantId,
     id: ApprovalId,
     now: Timestamp,
 ) -> Result<(), Error> {
-    let notice = Notice { told: Vec::new(), asked_at: now };
+    let notice = Notice { notified: Vec::new(), asked_at: now };
     Ok(tx.put_over_whole(TenantId::PLATFORM, &(tenant, id), &notice).await?)
 }
 
-/// Returns the requests whose approvers are to be told.
+/// Returns the requests whose approvers must be notified.
 ///
 /// # Errors
 /// [`Error::Store`].
@@ -43,11 +44,11 @@ pub async fn notices(tx: &Transaction) -> Result<Vec<((TenantId, ApprovalId), No
     Ok(rows.into_iter().map(|(key, found)| (key, found.row.unwrap_or_default())).collect())
 }
 
-/// Notes who knows of a request; nobody more is to be told if these are `all`. A notice that was asked for since stays as it is.
+/// Records who has been notified of a request, or deletes the notice if `all` have been. A notice that was queued since stays as it is.
 ///
 /// # Errors
 /// [`Error::Store`].
-pub async fn note_told(
+pub async fn note_notified(
     tx: &Transaction,
     tenant: TenantId,
     id: ApprovalId,

@@ -53,7 +53,7 @@ impl Overrides {
         self.0.iter().find(|one| one.allows(who, action, resource, now)).map(|one| one.id)
     }
 
-    /// Tells whether the time of one is over, so that it must be ended.
+    /// Returns whether the time of one is over, so that it must be ended.
     #[must_use]
     pub fn is_due(&self, now: Timestamp) -> bool {
         self.0.iter().any(|one| !one.holds(now))
@@ -95,9 +95,9 @@ pub async fn begin_override(
     wanted: &Emergency,
     now: Timestamp,
 ) -> Result<Override, Error> {
-    let said = (wanted.reason.as_str(), wanted.ticket.as_str());
     let scope = wanted.scope.clone();
-    let begun = Override::begin(wanted.id, wanted.holder, scope, said, (now, wanted.lasts))?;
+    let begun =
+        Override::begin(wanted.id, wanted.holder, scope, &wanted.reason, &wanted.ticket, now, wanted.lasts)?;
     if let Some(other) = open(tx, tenant).await?.into_iter().find(|one| one.holder == wanted.holder) {
         return Err(Error::Unreviewed(other.id));
     }
@@ -179,7 +179,7 @@ pub enum Lapse {
     Unreviewed,
 }
 
-/// Tells whether [`sweep_overrides`] would find something.
+/// Returns whether [`sweep_overrides`] would find something.
 ///
 /// # Errors
 /// [`Error::Store`].

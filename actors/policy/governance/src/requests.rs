@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::{
     Approval, Approver, Artifact, Decider, Error, Sort, Stage, Status, Verdict,
-    notices::ask_to_tell,
+    notices::queue_notice,
     rejections::note_decision,
     report_of,
     rows::{ContentRow, OpenRow, SubjectRow},
@@ -163,8 +163,8 @@ pub(crate) async fn file(
     }
     let latest = now.plus(demand.expires_after);
     let expires_at = wish.until.map_or(latest, |until| until.min(latest));
-    let stages = (demand.workflow, demand.stages);
-    let mut approval = Approval::new(id, artifact.clone(), requester, stages, now, expires_at);
+    let mut approval =
+        Approval::new(id, artifact.clone(), requester, demand.workflow, demand.stages, now, expires_at);
     approval.on_behalf_of = wish.on_behalf_of;
     approval.justification.clone_from(&wish.justification);
     approval.metadata.clone_from(&wish.metadata);
@@ -172,7 +172,7 @@ pub(crate) async fn file(
     tx.put(tenant, &id, &ContentRow { json: content.to_string() }).await?;
     let subject = tx.blind(tenant, Kind::APPROVAL_SUBJECT, &artifact.subject()).await?;
     tx.put(tenant, &subject, &SubjectRow { approval: id }).await?;
-    ask_to_tell(tx, tenant, id, now).await?;
+    queue_notice(tx, tenant, id, now).await?;
     Ok(approval)
 }
 
@@ -189,7 +189,7 @@ async fn check_tested(
     Ok(())
 }
 
-/// Tells whether everybody who must agree by now is among those who were asked.
+/// Returns whether everybody who must agree by now is among those who were asked.
 pub(crate) fn covers(approval: &Approval, demand: &Demand) -> bool {
     demand.stages.iter().all(|stage| approval.stages.contains(stage))
 }
@@ -256,7 +256,7 @@ pub async fn decide(
     put(tx, tenant, &approval, now).await?;
     note_decision(tx, tenant, &approval, now).await?;
     if approval.status(now) == Status::Pending && approval.stage() != stage {
-        ask_to_tell(tx, tenant, id, now).await?;
+        queue_notice(tx, tenant, id, now).await?;
     }
     Ok(approval)
 }
@@ -308,7 +308,7 @@ pub async fn history(
     let scan = Scan { after, limit: MAX_LOOKED_AT, reverse: true, ..Scan::default() };
     let rows = tx.scan::<Approval>(tenant, scan).await?;
     let full = rows.len() == MAX_LOOKED_AT;
-    let last = rows.last().map(|(id, _)| *id).filter(|_| full);
+    let last = if full { rows.last().map(|(id, _)| *id) } else { None };
     let mut found: Vec<_> = rows.into_iter().map(|(_, row)| row).filter(wanted).take(limit + 1).collect();
     if found.len() > limit {
         found.truncate(limit);

@@ -12,8 +12,8 @@ const SHORTEST: Duration = Duration::from_secs(1);
 const LONGEST: Duration = Duration::from_secs(366 * 24 * 3_600);
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 const MAX_TEXT_BYTES: usize = 1_000;
-/// The pause after reviewers could not be told.
-const PAUSE: Duration = Duration::from_secs(300);
+/// The backoff after reviewers could not be notified.
+const BACKOFF: Duration = Duration::from_secs(300);
 
 /// What somebody wants reviewed, by whom, and until when.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,7 +59,7 @@ pub struct AccessReview {
     pub ended: Option<(Timestamp, Option<PrincipalId>)>,
     /// Whether the next one has begun.
     pub(crate) repeated: bool,
-    /// When the reviewers are told, again, that it waits for them.
+    /// When the reviewers are next reminded of it.
     #[serde(default)]
     remind_at: Option<Timestamp>,
     /// How many accesses are of which outcome.
@@ -160,7 +160,8 @@ impl AccessReview {
     pub(crate) fn begin(
         id: ReviewId,
         plan: Plan,
-        (by, after): (Option<PrincipalId>, Option<ReviewId>),
+        by: Option<PrincipalId>,
+        after: Option<ReviewId>,
         accesses: usize,
         now: Timestamp,
     ) -> Self {
@@ -178,7 +179,7 @@ impl AccessReview {
         self.begun_at.plus(self.plan.lasts)
     }
 
-    /// Tells whether it was ended before its time.
+    /// Returns whether it was ended before its time.
     #[must_use]
     pub fn was_cancelled(&self) -> bool {
         matches!(self.ended, Some((_, Some(_))))
@@ -195,15 +196,16 @@ impl AccessReview {
         }
     }
 
-    /// Returns when the reviewers are to be told that it waits for them, if they are.
+    /// Returns when the reviewers are next reminded of it, if ever.
     pub(crate) fn remind_at(&self) -> Option<Timestamp> {
-        self.remind_at.filter(|_| self.ended.is_none())
+        if self.ended.is_none() { self.remind_at } else { None }
     }
 
-    /// Notes whether they were told. They are once more when three quarters of the time are over, and tried again where it failed.
-    pub(crate) fn note_reminded(&mut self, told: bool, now: Timestamp) {
+    /// Schedules the next reminder: when three quarters of the time are over if the reviewers were notified, else after a backoff.
+    pub(crate) fn note_reminded(&mut self, notified: bool, now: Timestamp) {
         let late = self.begun_at.plus(self.plan.lasts * 3 / 4);
-        self.remind_at = if told { Some(late).filter(|late| now < *late) } else { Some(now.plus(PAUSE)) };
+        self.remind_at =
+            if notified { Some(late).filter(|late| now < *late) } else { Some(now.plus(BACKOFF)) };
     }
 
     /// Takes a reviewer's decision on an access. What it does to the access itself is the caller's to do, before.
@@ -284,7 +286,7 @@ mod tests {
     #[test]
     fn reviewers_decide_once_in_time_and_not_for_themselves() {
         let id = ReviewId::from_bytes([1; 16]);
-        let mut review = AccessReview::begin(id, plan(30), (None, None), 2, NOW);
+        let mut review = AccessReview::begin(id, plan(30), None, None, 2, NOW);
         let mut theirs = item(Who::Principal(person(2)));
         let group = item(Who::Group("okta:pay".into()));
         let reviewer = decider(1, &["role:finance", "group:okta:pay"]);
@@ -313,12 +315,12 @@ mod tests {
     }
 
     #[test]
-    fn reviewers_are_told_at_once_and_again_before_it_is_too_late() {
-        let mut review = AccessReview::begin(ReviewId::from_bytes([1; 16]), plan(0), (None, None), 1, NOW);
+    fn reviewers_are_notified_at_once_and_again_before_it_is_too_late() {
+        let mut review = AccessReview::begin(ReviewId::from_bytes([1; 16]), plan(0), None, None, 1, NOW);
         assert_eq!(review.remind_at(), Some(NOW));
         review.note_reminded(false, NOW);
-        assert_eq!(review.remind_at(), Some(NOW.plus(PAUSE)), "nobody could be told");
-        review.note_reminded(true, NOW.plus(PAUSE));
+        assert_eq!(review.remind_at(), Some(NOW.plus(BACKOFF)), "nobody could be notified");
+        review.note_reminded(true, NOW.plus(BACKOFF));
         let late = NOW.plus(DAY * 3 / 4);
         assert_eq!(review.remind_at(), Some(late));
         review.note_reminded(true, late);

@@ -30,7 +30,7 @@ impl Row for ReviewItem {
     type Key = (ReviewId, u32);
 }
 
-/// When something is to be done about the reviews of a tenant. It lies under the platform, where every home finds it.
+/// When something is to be done about the reviews of a tenant. It lies under the platform, where every owner node finds it.
 #[derive(Debug, Serialize, Deserialize)]
 struct DueRow {
     at: Timestamp,
@@ -60,7 +60,7 @@ pub async fn begin_review(
     if open.iter().filter(|one| one.next_step_at().is_some()).count() >= MAX_OPEN {
         return Err(Error::TooMany(MAX_OPEN));
     }
-    let review = begin(tx, tenant, id, plan.clone(), (Some(by), None), (alive, now)).await?;
+    let review = begin(tx, tenant, id, plan.clone(), Some(by), None, alive, now).await?;
     note_due(tx, tenant, now).await?;
     Ok(review)
 }
@@ -70,8 +70,10 @@ async fn begin(
     tenant: TenantId,
     id: ReviewId,
     mut plan: Plan,
-    origin: (Option<PrincipalId>, Option<ReviewId>),
-    (alive, now): (Alive<'_>, Timestamp),
+    by: Option<PrincipalId>,
+    after: Option<ReviewId>,
+    alive: Alive<'_>,
+    now: Timestamp,
 ) -> Result<AccessReview, Error> {
     plan.check()?;
     if plan.reviewers.is_empty() {
@@ -85,7 +87,7 @@ async fn begin(
         let text = format!("{} have it, and one review is about {MAX_ITEMS} at most", found.len());
         return Err(Error::Invalid(text));
     }
-    let review = AccessReview::begin(id, plan, origin, found.len(), now);
+    let review = AccessReview::begin(id, plan, by, after, found.len(), now);
     for (number, holder) in (0..).zip(found) {
         tx.put(tenant, &(id, number), &ReviewItem { number, holder, outcome: None }).await?;
     }
@@ -198,7 +200,7 @@ pub async fn due_reviews(tx: &Transaction, now: Timestamp) -> Result<Vec<TenantI
     Ok(due.map(|(tenant, _)| tenant).collect())
 }
 
-/// Returns the tenant's reviews whose reviewers are to be told at `now` that they are waited for.
+/// Returns the tenant's reviews whose reviewers are due a reminder at `now`.
 ///
 /// # Errors
 /// [`Error::Store`].
@@ -211,7 +213,7 @@ pub async fn reminders(
     Ok(all.filter(|one| one.remind_at().is_some_and(|at| at <= now)).collect())
 }
 
-/// Notes whether the reviewers were told.
+/// Notes whether the reviewers were notified.
 ///
 /// # Errors
 /// [`Error::Unknown`].
@@ -219,11 +221,11 @@ pub async fn note_reminded(
     tx: &Transaction,
     tenant: TenantId,
     id: ReviewId,
-    told: bool,
+    notified: bool,
     now: Timestamp,
 ) -> Result<(), Error> {
     let mut review = get_review(tx, tenant, id).await?;
-    review.note_reminded(told, now);
+    review.note_reminded(notified, now);
     tx.put(tenant, &id, &review).await?;
     note_due(tx, tenant, now).await
 }
@@ -251,7 +253,7 @@ pub struct Lapsed {
 
 /// Does what is due: takes back or reports what nobody confirmed in time, and begins the next review of a series.
 ///
-/// INVARIANT: called under the fence of the tenant's home, so that nothing is taken twice.
+/// INVARIANT: called under the fence of the tenant's owner node, so that nothing is taken twice.
 ///
 /// # Errors
 /// [`Error::Store`].
@@ -259,7 +261,8 @@ pub async fn lapse_reviews(
     tx: &Transaction,
     tenant: TenantId,
     entropy: &Entropy,
-    (alive, now): (Alive<'_>, Timestamp),
+    alive: Alive<'_>,
+    now: Timestamp,
 ) -> Result<Lapsed, Error> {
     tx.use_reserve();
     let mut done = Lapsed::default();
@@ -275,8 +278,7 @@ pub async fn lapse_reviews(
             review.repeated = true;
             tx.put(tenant, &review.id, &review).await?;
             let id = ReviewId::timed(now, entropy);
-            let next =
-                begin(tx, tenant, id, review.plan.clone(), (None, Some(review.id)), (alive, now)).await;
+            let next = begin(tx, tenant, id, review.plan.clone(), None, Some(review.id), alive, now).await;
             match next {
                 Ok(next) => done.begun.push(next),
                 // The tool or role is gone, or too many have it: the series ends, and who reads the report sees no next one.
@@ -293,7 +295,7 @@ pub async fn lapse_reviews(
                 done.more = true;
                 break;
             }
-            let outcome = lapse(tx, tenant, &review, &item.holder, (alive, now)).await?;
+            let outcome = lapse(tx, tenant, &review, &item.holder, alive, now).await?;
             review.settle(&mut item, outcome);
             put(tx, tenant, &review, &item).await?;
             done.items.push((review.clone(), item));
@@ -315,7 +317,8 @@ async fn lapse(
     tenant: TenantId,
     review: &AccessReview,
     holder: &Holder,
-    (alive, now): (Alive<'_>, Timestamp),
+    alive: Alive<'_>,
+    now: Timestamp,
 ) -> Result<Outcome, Error> {
     let outcome = |fate, reason: &str| Outcome { fate, by: None, at: now, reason: reason.to_owned() };
     let Some(given_at) = held(tx, tenant, holder, now).await? else {
@@ -334,7 +337,7 @@ async fn lapse(
         );
         return Ok(outcome(Fate::Reported, &reason));
     }
-    if is_last_administrator(tx, tenant, holder, (alive, now)).await? {
+    if is_last_administrator(tx, tenant, holder, alive, now).await? {
         return Ok(outcome(Fate::Reported, "nobody confirmed it, and nobody else administers the tenant"));
     }
     take(tx, tenant, holder).await?;
@@ -375,7 +378,8 @@ async fn is_last_administrator(
     tx: &Transaction,
     tenant: TenantId,
     holder: &Holder,
-    (alive, now): (Alive<'_>, Timestamp),
+    alive: Alive<'_>,
+    now: Timestamp,
 ) -> Result<bool, Error> {
     let role = &holder.role;
     if administrators(tenant) != crate::Approver::Role(role.clone()) {

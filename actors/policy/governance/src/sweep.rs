@@ -5,7 +5,7 @@ use aesp_storage::{Kind, Scan, Transaction};
 
 use crate::{
     AccessRequest, Approval, Error, Rejection,
-    notices::ask_to_tell,
+    notices::queue_notice,
     rejections,
     requests::{MAX_OPEN, open_requests, put},
     rows::{ContentRow, SubjectRow},
@@ -25,7 +25,7 @@ pub enum Happening {
     Expired,
 }
 
-/// Tells whether [`sweep`] would find something.
+/// Returns whether [`sweep`] would find something.
 ///
 /// # Errors
 /// [`Error::Store`].
@@ -61,7 +61,7 @@ pub async fn sweep(
         };
         put(tx, tenant, &approval, now).await?;
         if what == Happening::Escalated {
-            ask_to_tell(tx, tenant, approval.id, now).await?;
+            queue_notice(tx, tenant, approval.id, now).await?;
         }
         happened.push((approval, what));
     }

@@ -163,7 +163,7 @@ async fn what_others_must_approve_by_now_is_not_approved() {
         })
     };
     assert!(assign(artifact.clone()).await.is_err());
-    assert_eq!(ask(2, artifact.clone()).await.unwrap().id, id(2), "it is asked for anew");
+    assert_eq!(ask(2, artifact.clone()).await.unwrap().id, id(2), "it is asked for again");
     approve(&store, id(2), approver(3, &["role:security"])).await.unwrap();
     let other = Artifact::change(Sort::Role, "admin", "ada admin", b"{\"for\":\"ever\"}");
     assert!(assign(other).await.is_err(), "another content is another thing");

@@ -87,7 +87,7 @@ pub enum Approver {
 }
 
 impl Condition {
-    /// Tells whether the artefact is such a one.
+    /// Returns whether the artefact is such a one.
     #[must_use]
     pub fn holds(&self, artifact: &Artifact) -> bool {
         let named = |name: &String| match name.strip_suffix('*') {
@@ -123,7 +123,7 @@ impl Stage {
         }
     }
 
-    /// Tells whether somebody who is all of these may decide in it, `began` being when its turn came.
+    /// Returns whether somebody who is all of these may decide in it, `began` being when its turn came.
     pub(crate) fn admits(&self, held: &BTreeSet<Approver>, began: Timestamp, now: Timestamp) -> bool {
         let late = || self.escalated(began, now).is_some_and(|others| !others.is_disjoint(held));
         self.approvers.is_empty() || !self.approvers.is_disjoint(held) || late()
@@ -137,7 +137,7 @@ impl Stage {
 }
 
 impl Workflow {
-    /// Tells whether it is demanded for the artefact.
+    /// Returns whether it is demanded for the artefact.
     #[must_use]
     pub fn demands(&self, artifact: &Artifact) -> bool {
         // Who guards all settings guards those of budgets, too.

@@ -48,7 +48,7 @@ fn any_of(phrases: &[&str]) -> Regex {
     ascii(&format!("(?:{})", phrases.join(")|(?:")))
 }
 
-/// Tells whether a text has a phrase of prompt injections.
+/// Returns whether a text has a phrase of prompt injections.
 pub(crate) fn is_injection(text: &str) -> bool {
     INJECTION.is_match(text.as_bytes())
 }

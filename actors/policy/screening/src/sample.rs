@@ -33,8 +33,9 @@ struct Sampler<'a> {
 
 impl Sampler<'_> {
     fn of(&self, schema: &Value, depth: usize) -> Value {
-        let Some(keywords) = schema.as_object().filter(|_| depth < MAX_DEPTH) else {
-            return json!("example");
+        let keywords = match schema.as_object() {
+            Some(keywords) if depth < MAX_DEPTH => keywords,
+            _ => return json!("example"),
         };
         let first = |word: &str| keywords.get(word).and_then(Value::as_array).and_then(|all| all.first());
         if let Some(said) = keywords.get("const").or(keywords.get("default")) {

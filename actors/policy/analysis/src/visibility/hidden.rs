@@ -121,7 +121,8 @@ fn explain(spot: &BlindSpot, declared: Declared, contract: &Contract, view: &Ten
             (invisible, expose(Some(spot.read_as.first().copied().unwrap_or(CedarType::String))))
         }
         (None, Declared::As(real)) if spot.read_as.is_empty() || spot.read_as.contains(&real) => {
-            (invisible, expose(Some(real).filter(|_| !contract.shows_by_default(&spot.pointer))))
+            let needs_type = !contract.shows_by_default(&spot.pointer);
+            (invisible, expose(needs_type.then_some(real)))
         }
         (None, Declared::As(real)) => {
             (format!(" as {read_as}{invisible} and declares as {}", real.as_str()), retype(real))

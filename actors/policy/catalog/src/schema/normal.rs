@@ -63,7 +63,8 @@ struct Scope {
 
 impl Scope {
     fn id<'a>(&self, keywords: &'a Map<String, Value>) -> Option<&'a str> {
-        keywords.get("$id").or(keywords.get("id").filter(|_| self.draft == Some(4)))?.as_str()
+        let draft4_id = if self.draft == Some(4) { keywords.get("id") } else { None };
+        keywords.get("$id").or(draft4_id)?.as_str()
     }
 
     fn enter(&self, schema: &Value) -> Result<Self, String> {
@@ -129,6 +130,26 @@ pub(super) fn normalise(root: &Value) -> Result<Normal, String> {
     Ok(Normal { schema, ..rewriter.normal })
 }
 
+/// Returns whether the subschemas of a keyword apply to the value itself, and not to values in it.
+fn applies_in_place(keyword: &str) -> bool {
+    matches!(
+        keyword,
+        "not" | "if" | "then" | "else" | "allOf" | "anyOf" | "oneOf" | "dependentSchemas" | "dependencies"
+    )
+}
+
+/// Turns draft 4's boolean `exclusiveMinimum` and `exclusiveMaximum` into the numbers of later drafts.
+fn rewrite_exclusive_bounds(out: &mut Map<String, Value>) {
+    for (bound, exclusive) in [("minimum", "exclusiveMinimum"), ("maximum", "exclusiveMaximum")] {
+        if let Some(is_exclusive) = out.get(exclusive).and_then(Value::as_bool) {
+            out.remove(exclusive);
+            if is_exclusive && let Some(limit) = out.remove(bound) {
+                out.insert(exclusive.to_owned(), limit);
+            }
+        }
+    }
+}
+
 impl Rewriter<'_> {
     /// Rewrites the schema at the JSON pointer `at`, which is `node` of the graph.
     fn rewrite(&mut self, schema: &Value, at: &str, scope: &Scope, node: usize) -> Result<Value, String> {
@@ -162,18 +183,7 @@ impl Rewriter<'_> {
                 "additionalItems" if tuple => "items",
                 other => other,
             };
-            let in_place = matches!(
-                keyword,
-                "not"
-                    | "if"
-                    | "then"
-                    | "else"
-                    | "allOf"
-                    | "anyOf"
-                    | "oneOf"
-                    | "dependentSchemas"
-                    | "dependencies"
-            );
+            let in_place = applies_in_place(keyword);
             let child = |this: &mut Self, schema: &Value, at: &str| {
                 let child = this.add(node, in_place)?;
                 this.rewrite(schema, at, scope, child)
@@ -204,20 +214,7 @@ impl Rewriter<'_> {
                     let named = value
                         .as_object()
                         .ok_or_else(|| wrong(&format!("{keyword} is an object of schemas")))?;
-                    let mut members = Map::new();
-                    for (name, one) in named {
-                        let one = match one {
-                            Value::Array(_) if keyword == "dependencies" => json!({ "required": one }),
-                            _ => child(self, one, &format!("{place}/{}", escape(name)))?,
-                        };
-                        let name = if keyword == "patternProperties" {
-                            self.name_pattern(name)
-                        } else {
-                            Ok(name.clone())
-                        };
-                        members.insert(name.map_err(|error| wrong(&error))?, one);
-                    }
-                    members.into()
+                    self.rewrite_members(keyword, named, at, &place, scope, node)?
                 }
                 "pattern" => {
                     let text = value.as_str().ok_or_else(|| wrong("pattern is a string"))?;
@@ -233,15 +230,34 @@ impl Rewriter<'_> {
             };
             out.insert(keyword.to_owned(), rewritten);
         }
-        for (bound, exclusive) in [("minimum", "exclusiveMinimum"), ("maximum", "exclusiveMaximum")] {
-            if let Some(is_exclusive) = out.get(exclusive).and_then(Value::as_bool) {
-                out.remove(exclusive);
-                if is_exclusive && let Some(limit) = out.remove(bound) {
-                    out.insert(exclusive.to_owned(), limit);
-                }
-            }
-        }
+        rewrite_exclusive_bounds(&mut out);
         Ok(out.into())
+    }
+
+    /// Rewrites the named subschemas under `keyword`, at the JSON pointer `place`, of the schema at `at`.
+    fn rewrite_members(
+        &mut self,
+        keyword: &str,
+        named: &Map<String, Value>,
+        at: &str,
+        place: &str,
+        scope: &Scope,
+        node: usize,
+    ) -> Result<Value, String> {
+        let mut members = Map::new();
+        for (name, one) in named {
+            let one = match one {
+                Value::Array(_) if keyword == "dependencies" => json!({ "required": one }),
+                _ => {
+                    let child = self.add(node, applies_in_place(keyword))?;
+                    self.rewrite(one, &format!("{place}/{}", escape(name)), scope, child)?
+                }
+            };
+            let name =
+                if keyword == "patternProperties" { self.name_pattern(name) } else { Ok(name.clone()) };
+            members.insert(name.map_err(|error| format!("at {}: {error}", shown(at)))?, one);
+        }
+        Ok(members.into())
     }
 
     /// Adds a subschema of `parent`, which applies to the same value or to values in it.

@@ -45,7 +45,8 @@ impl Update {
         for changes in last.changes(tx).await? {
             let contracts = changes.keys::<StoredContract>()?;
             let defaults = changes.keys::<DefaultVersion>()?;
-            let (Some(contracts), Some(defaults)) = (contracts, defaults) else { return Ok(None) };
+            let Some(contracts) = contracts else { return Ok(None) };
+            let Some(defaults) = defaults else { return Ok(None) };
             if contracts.len() > PAGE_ROWS {
                 return Ok(None);
             }

@@ -55,7 +55,9 @@ impl<'a> Parameters<'a> {
         let mut found = Vec::new();
         let mut steps = 0;
         let mut open = VecDeque::from([(String::new(), vec![self.0], Vec::<&Value>::new())]);
-        while let Some((pointer, schemas, mut around)) = open.pop_front().filter(|_| steps < MAX_STEPS) {
+        while let Some((pointer, schemas, mut around)) = open.pop_front()
+            && steps < MAX_STEPS
+        {
             let mut schemas = self.expand(schemas);
             steps += schemas.len() + around.len();
             if let Declared::As(cedar_type) = self.type_of(&schemas)

@@ -30,7 +30,7 @@ pub struct BlindSpot {
 }
 
 impl Snapshot {
-    /// Tells whether any policy reads arguments.
+    /// Returns whether any policy reads arguments.
     #[must_use]
     pub fn reads_arguments(&self) -> bool {
         self.index.counts.arguments > 0

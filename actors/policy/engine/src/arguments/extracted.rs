@@ -30,7 +30,10 @@ impl Extracted {
         let decides =
             |entry: &Entry| request.context.emergency.is_none() || entry.source.starts_with(GUARD_RAIL);
         for &entry in candidates {
-            let Some(reads) = entry.reads.as_deref().filter(|_| decides(entry)) else { continue };
+            let Some(reads) = entry.reads.as_deref() else { continue };
+            if !decides(entry) {
+                continue;
+            }
             for visible in call.visible.iter().filter(|visible| visible.redacted && reads.includes(visible)) {
                 if let Some(value) = call.given(&visible.path)
                     && !extracted.give(request, entry, visible, value)
@@ -39,7 +42,7 @@ impl Extracted {
                     return Err((entry, unfit(visible)));
                 }
             }
-            if let Some(pointer) = hidden(request, call, (entry, reads), candidates) {
+            if let Some(pointer) = hidden(request, call, entry, reads, candidates) {
                 let why = format!(
                     "a policy reads the argument {pointer:?}, which this version of the contract doesn't make visible to it"
                 );
@@ -55,12 +58,12 @@ impl Extracted {
         Some(Request { context: Context { arguments, ..request.context.clone() }, ..request.clone() })
     }
 
-    /// Tells whether a policy was given any.
+    /// Returns whether a policy was given any.
     pub(crate) fn reached(&self, entry: &Entry) -> bool {
         self.readers.contains(&entry.serial)
     }
 
-    /// Gives a value to a policy's engine; tells whether that could be done.
+    /// Gives a value to a policy's engine; returns whether that could be done.
     fn give(&mut self, request: &Request<'_>, entry: &Entry, visible: &Visible, value: &Value) -> bool {
         let path = visible.path.clone();
         let converted = visible.cedar_type.convert(value);
@@ -85,7 +88,8 @@ impl Extracted {
 fn hidden<'a>(
     request: &Request<'_>,
     call: CallArguments<'_>,
-    (entry, reads): (&Entry, &'a Reads),
+    entry: &Entry,
+    reads: &'a Reads,
     candidates: &[&Entry],
 ) -> Option<&'a String> {
     // One rule of a policy may read an argument as an integer, and another as a decimal.

@@ -34,7 +34,7 @@ impl Reads {
     }
 }
 
-/// Tells whether a condition that expects one of these types finds an argument that is shown so.
+/// Returns whether a condition that expects one of these types finds an argument that is shown so.
 pub(super) fn finds(expected: Needs, shown: Option<CedarType>) -> bool {
     shown.is_some_and(|shown| expected.is_empty() || expected.contains(shown.need()))
 }

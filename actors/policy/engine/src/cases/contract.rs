@@ -30,8 +30,10 @@ impl Case {
         made_up: &Question,
         contracts: Contracts<'_>,
     ) -> Result<Option<Call>, String> {
-        let is_tool = matches!(made_up.resource, OwnedResource::Tool(_));
-        let Some((tool, visible)) = contracts(&self.tool, self.version.as_deref()).filter(|_| is_tool) else {
+        if !matches!(made_up.resource, OwnedResource::Tool(_)) {
+            return Ok(None);
+        }
+        let Some((tool, visible)) = contracts(&self.tool, self.version.as_deref()) else {
             return Ok(None);
         };
         self.agrees_with(&tool)?;
@@ -69,7 +71,10 @@ impl Case {
 
 /// Returns the place of a pointer in a document, making the objects on the way.
 fn place<'a>(document: &'a mut Value, pointer: &str) -> Option<&'a mut Value> {
-    pointer.strip_prefix('/').filter(|_| pointer.len() <= 200)?.split('/').try_fold(document, |at, token| {
+    if pointer.len() > 200 {
+        return None;
+    }
+    pointer.strip_prefix('/')?.split('/').try_fold(document, |at, token| {
         let name = token.replace("~1", "/").replace("~0", "~");
         Some(at.as_object_mut()?.entry(name).or_insert_with(|| Map::new().into()))
     })

@@ -35,9 +35,11 @@ impl Engine for Cedar {
     }
 
     fn reads(&self, entry: &Entry, tool: Option<&Resource<'_>>) -> Reads {
-        let residual = entry.residual.as_deref().filter(|_| entry.needs.intersects(Needs::HOLDERS));
-        let Some(residual) = residual else { return Reads::default() };
-        let tool = tool.filter(|_| entry.needs.contains(Needs::RESOURCE));
+        if !entry.needs.intersects(Needs::HOLDERS) {
+            return Reads::default();
+        }
+        let Some(residual) = entry.residual.as_deref() else { return Reads::default() };
+        let tool = if entry.needs.contains(Needs::RESOURCE) { tool } else { None };
         let slice = tool.and_then(|tool| Slice::of_resource(tool).ok());
         fold(residual, entry, slice.as_ref().map(Slice::evaluator).as_ref()).reads()
     }
@@ -54,8 +56,12 @@ fn fold(condition: &Expr, entry: &Entry, tool: Option<&Evaluator<'_>>) -> Folded
             part(test_expr).choose(part(then_expr), part(else_expr))
         }
         _ => {
-            let tool = tool.filter(|_| is_about_tool(condition));
-            let value = tool.and_then(|tool| tool.interpret(condition, entry.policy.as_ref().env()).ok());
+            let value = match tool {
+                Some(tool) if is_about_tool(condition) => {
+                    tool.interpret(condition, entry.policy.as_ref().env()).ok()
+                }
+                _ => None,
+            };
             match value.map(|value| value.value) {
                 Some(ValueKind::Lit(Literal::Bool(truth))) => Folded::Known(truth),
                 _ => Folded::Open(reads(condition)),

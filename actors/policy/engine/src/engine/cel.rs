@@ -40,7 +40,7 @@ const MAX_DEPTH: u16 = 16;
 const OF_DETECTOR: [&str; 2] = ["labels", "dataClassification"];
 /// The parser recurses with the text before its depth is known. Only what it touches of this is memory.
 const PARSER_STACK_BYTES: usize = 64 << 20;
-/// The largest compiled pattern: it is compiled anew each time that it is used.
+/// The largest compiled pattern: it is compiled again each time that it is used.
 const MAX_PATTERN_BYTES: usize = 200_000;
 const FUNCTIONS: [&str; 10] =
     ["size", "contains", "startsWith", "endsWith", "matches", "int", "uint", "double", "string", "bool"];
@@ -83,7 +83,7 @@ impl Cel {
         })
     }
 
-    /// Tells whether it reads what the session did before.
+    /// Returns whether it reads what the session did before.
     pub(crate) fn looks_back(&self) -> bool {
         self.variables.contains("history")
     }
@@ -111,7 +111,8 @@ impl Engine for Cel {
     }
 
     fn reads(&self, _: &Entry, tool: Option<&Resource<'_>>) -> Reads {
-        let tool = tool.filter(|_| self.variables.contains("resource")).map(|tool| {
+        let tool = if self.variables.contains("resource") { tool } else { None };
+        let tool = tool.map(|tool| {
             let mut context = Context::with_env(Arc::clone(&STANDARD));
             context.add_variable_from_value("resource", value(&facts::resource(tool)));
             context
@@ -231,7 +232,7 @@ impl Check {
     }
 }
 
-/// Tells whether a value is there without being built, so that loops within loops can't make it grow.
+/// Returns whether a value is there without being built, so that loops within loops can't make it grow.
 fn is_given(expression: &IdedExpr) -> bool {
     match &expression.expr {
         Expr::Ident(_) => true,

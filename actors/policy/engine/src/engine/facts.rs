@@ -80,24 +80,24 @@ pub(super) fn of(case: &Case<'_>) -> Result<Value, String> {
 }
 
 pub(super) fn resource(resource: &Resource<'_>) -> Value {
-    let (kind, id, mut told) = match *resource {
+    let (kind, id, mut attributes) = match *resource {
         Resource::Tenant(id) => ("tenant", id.to_string(), json!({})),
         Resource::Session { id, owner, .. } => {
             ("session", id.to_string(), json!({ "owner": owner.to_string() }))
         }
         Resource::Data { data, .. } => ("data", data.classification.clone(), json!(data)),
         Resource::Tool { name, version, effects, risk, classification, tags, development, .. } => {
-            let told = json!({
+            let attributes = json!({
                 "name": name, "version": version, "effects": effects, "risk": risk,
                 "classification": classification, "tags": tags, "development": development,
             });
-            ("tool", name.to_owned(), told)
+            ("tool", name.to_owned(), attributes)
         }
     };
-    told["type"] = kind.into();
-    told["id"] = id.into();
-    told["tenant"] = resource.tenant().to_string().into();
-    told
+    attributes["type"] = kind.into();
+    attributes["id"] = id.into();
+    attributes["tenant"] = resource.tenant().to_string().into();
+    attributes
 }
 
 fn history(past: &History, case: &Case<'_>) -> Value {

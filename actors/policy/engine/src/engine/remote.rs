@@ -107,7 +107,9 @@ fn evaluation(facts: &Value, listed: Option<&BTreeSet<String>>) -> Value {
     let mut context = facts["context"].as_object().cloned().unwrap_or_default();
     context.retain(|name, _| !["now", "hour", "weekday"].contains(&name.as_str()));
     let mut arguments = context.remove("arguments").unwrap_or_default();
-    if let (Some(arguments), Some(listed)) = (arguments.as_object_mut(), listed) {
+    if let Some(arguments) = arguments.as_object_mut()
+        && let Some(listed) = listed
+    {
         arguments.retain(|pointer, _| listed.contains(pointer));
     }
     resource["visibleArguments"] = arguments;

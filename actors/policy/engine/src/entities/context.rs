@@ -59,16 +59,22 @@ pub(super) fn of(
     if needs.contains(Needs::ENVIRONMENT) {
         put("environment", snapshot.environment().into());
     }
-    if let Some(ip) = given.source_ip.filter(|_| needs.contains(Needs::SOURCE_IP)) {
+    if let Some(ip) = given.source_ip
+        && needs.contains(Needs::SOURCE_IP)
+    {
         put("sourceIp", extension(&RestrictedExpression::new_ip(ip.to_string()))?);
     }
-    if let Some(session) = given.session.filter(|_| needs.contains(Needs::SESSION)) {
+    if let Some(session) = given.session
+        && needs.contains(Needs::SESSION)
+    {
         put("session", session.to_string().into());
     }
     if let Some(origin) = request.on_behalf_of {
         put("onBehalfOf", reference(&vocabulary().principal, &origin.to_string()));
     }
-    if let Some(proof) = given.authentication.filter(|_| needs.contains(Needs::AUTHENTICATION)) {
+    if let Some(proof) = given.authentication
+        && needs.contains(Needs::AUTHENTICATION)
+    {
         let always = [("at", datetime(proof.at)?), ("amr", set(proof.amr))];
         let acr = proof.acr.map(|acr| ("acr", acr.into()));
         put("authentication", Value::record(always.into_iter().chain(acr), None));

@@ -37,7 +37,7 @@ impl<K: Eq + Hash, V> Default for Level<K, V> {
 }
 
 impl<K: Eq + Hash + Clone, V: Clone + Default> Level<K, V> {
-    /// Changes the value of a key, which is there only while `change` says that it holds something. Tells whether any does.
+    /// Changes the value of a key, which is there only while `change` says that it holds something. Returns whether any does.
     fn change(&mut self, key: Option<K>, change: impl FnOnce(&mut V) -> bool) -> bool {
         let Some(key) = key else {
             if !change(self.any.get_or_insert_default()) {

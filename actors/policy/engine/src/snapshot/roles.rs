@@ -66,7 +66,7 @@ impl Snapshot {
         Ok(())
     }
 
-    /// Returns these rights as they would be, were this the role of its name.
+    /// Returns this snapshot as it would be, were this the role of its name.
     ///
     /// # Errors
     /// [`Error::BuiltIn`], [`Error::Invalid`], [`Error::NoSuchRole`] or [`Error::Cycle`].

@@ -55,7 +55,7 @@ impl Update {
             let held = try_join_all(reads).await?;
             assignments.extend(principals.into_iter().zip(held));
         }
-        // The platform's own rights are not within them, so that a wrong one can be mended.
+        // The platform's own permissions are not within them, so that a wrong one can be mended.
         let rails = if tenant == TenantId::PLATFORM {
             Vec::new()
         } else {
@@ -75,7 +75,7 @@ impl Update {
 }
 
 impl Snapshot {
-    /// Returns the rights of a tenant that has nothing but the built-in roles.
+    /// Returns the snapshot of a tenant that has nothing but the built-in roles.
     ///
     /// # Panics
     /// Never: the built-in roles are tested.
@@ -109,7 +109,7 @@ impl Snapshot {
         Self { tenant, ..shared.clone() }
     }
 
-    /// Returns the rights after what has changed since. What other systems say anew of principals comes from the caller, read in the
+    /// Returns the snapshot after what has changed since. What other systems now say of principals comes from the caller, read in the
     /// same transaction; `None` where they say nothing any more.
     ///
     /// # Errors
@@ -163,7 +163,7 @@ impl Snapshot {
         snapshot.updated(update, parts.subjects.into_iter().map(|(id, subject)| (id, Some(subject))))
     }
 
-    /// Returns these rights as they would be with another version of a policy, or another policy, in force for everybody.
+    /// Returns this snapshot as it would be with another version of a policy, or another policy, in force for everybody.
     #[must_use]
     pub fn with_policy(&self, policy: &StoredPolicy) -> Self {
         let mut then = self.clone();
@@ -172,7 +172,7 @@ impl Snapshot {
         then
     }
 
-    /// Returns these rights as they would be without a policy.
+    /// Returns this snapshot as it would be without a policy.
     #[must_use]
     pub fn without_policy(&self, id: TokenId) -> Self {
         let mut then = self.clone();
@@ -181,7 +181,7 @@ impl Snapshot {
         then
     }
 
-    /// Returns these rights as they would be, had a principal not been given a role itself.
+    /// Returns this snapshot as it would be, had a principal not been given a role itself.
     #[must_use]
     pub fn without_assignment(&self, principal: PrincipalId, role: &str) -> Self {
         let mut held = self.assignments.get(&principal).cloned().unwrap_or_default();
@@ -191,7 +191,7 @@ impl Snapshot {
         then
     }
 
-    /// Returns these rights as they would be, had a group not been given a role.
+    /// Returns this snapshot as it would be, had a group not been given a role.
     #[must_use]
     pub fn without_group_assignment(&self, group: &str, role: &str) -> Self {
         let mut then = self.clone();

@@ -55,8 +55,8 @@ fn decide(snapshot: &Snapshot, facts: u32) -> String {
     format!("{:?}", ask(snapshot, &call))
 }
 
-/// Returns rights with a policy for each head and condition.
-fn rights<'a>(rules: impl IntoIterator<Item = (&'a str, &'a str)>) -> Snapshot {
+/// Returns a snapshot with a policy for each head and condition.
+fn snapshot_with<'a>(rules: impl IntoIterator<Item = (&'a str, &'a str)>) -> Snapshot {
     let policies = rules.into_iter().zip(1..).map(|((head, condition), number)| {
         let scope = r#"(principal, action == AESP::Action::"tool.invoke", resource)"#;
         policy(number, &format!("{head}{scope} when {{ {condition} }};"))
@@ -69,7 +69,7 @@ fn rights<'a>(rules: impl IntoIterator<Item = (&'a str, &'a str)>) -> Snapshot {
 #[test]
 fn whatever_a_condition_looks_at_is_in_the_key() {
     for condition in CONDITIONS {
-        let cached = rights([("permit", condition)]);
+        let cached = snapshot_with([("permit", condition)]);
         let plain = cached.clone().without_cache();
         let mut permitted = std::collections::BTreeSet::new();
         for facts in [0, u32::MAX].into_iter().flat_map(|all| (0..=FACTS).map(move |fact| all ^ (1 << fact)))
@@ -85,7 +85,7 @@ fn whatever_a_condition_looks_at_is_in_the_key() {
 
 #[test]
 fn what_no_condition_looks_at_is_not_in_the_key() {
-    let cached = rights([("permit", "context.depth > 0")]);
+    let cached = snapshot_with([("permit", "context.depth > 0")]);
     // All but on whose behalf it is, and the depth.
     (0..FACTS).filter(|fact| ![9, 10].contains(fact)).for_each(|fact| drop(decide(&cached, 1 << fact)));
     assert_eq!(cached.cache.len(), 1);
@@ -95,7 +95,7 @@ fn what_no_condition_looks_at_is_not_in_the_key() {
 fn long_arguments_are_not_taken_for_each_other() {
     let ends_well =
         r#"context.arguments.strings.hasTag("/s") && context.arguments.strings.getTag("/s") like "*y""#;
-    let cached = rights([("permit", ends_well)]);
+    let cached = snapshot_with([("permit", ends_well)]);
     for (length, end) in (400..600).flat_map(|length| [(length, "y"), (length, "n")]) {
         let arguments = PolicyArguments::from([("/s".into(), PolicyValue::String("x".repeat(length) + end))]);
         assert_eq!(
@@ -108,7 +108,8 @@ fn long_arguments_are_not_taken_for_each_other() {
 
 #[test]
 fn another_budget_or_environment_is_another_question() {
-    let cached = rights([("permit", r#"context.budget == "WITHIN" && context.environment == "PRODUCTION""#)]);
+    let cached =
+        snapshot_with([("permit", r#"context.budget == "WITHIN" && context.environment == "PRODUCTION""#)]);
     assert!(decide(&cached, 0).starts_with("Permit"));
     let cached = cached.with_budget("EXCEEDED");
     assert!(decide(&cached, 0).starts_with("Denied"));
@@ -125,7 +126,7 @@ proptest! {
         turns in proptest::collection::vec(0..=FACTS, 40),
     ) {
         let heads = [r#"@obligation("mask") permit"#, r#"@approval("owner") forbid"#, "permit", "forbid"];
-        let cached = rights(heads.into_iter().zip(conditions));
+        let cached = snapshot_with(heads.into_iter().zip(conditions));
         let plain = cached.clone().without_cache();
         for turn in turns {
             facts ^= 1 << turn;

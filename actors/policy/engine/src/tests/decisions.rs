@@ -381,11 +381,15 @@ fn a_denial_is_explained_by_the_conditions_in_its_way() {
         permit(principal in AESP::Role::"theirs", action, resource) when { context.depth == 2 };
         forbid(principal, action, resource) when { context.depth == 3 };
         forbid(principal, action, resource) when { context.depth == 4 };"#;
-    let rights = snapshot(vec![role("mine", &[], &[])], vec![assigned(1, "mine")], vec![policy(1, text)]);
+    let permissions =
+        snapshot(vec![role("mine", &[], &[])], vec![assigned(1, "mine")], vec![policy(1, text)]);
     let mut asked = request(1, "tool.invoke", tool("t", &[], &[]));
     for (depth, verb, condition) in [(0, "would grant", "== 1"), (3, "forbids", "== 3")] {
         asked.context.depth = depth;
-        let told = crate::obstacles(&rights, &asked, &ask(&rights, &asked));
-        assert!(matches!(&told[..], [one] if one.contains(verb) && one.contains(condition)), "{told:?}");
+        let obstacles = crate::obstacles(&permissions, &asked, &ask(&permissions, &asked));
+        assert!(
+            matches!(&obstacles[..], [one] if one.contains(verb) && one.contains(condition)),
+            "{obstacles:?}"
+        );
     }
 }

@@ -142,7 +142,7 @@ fn a_decision_point_is_asked_last_and_nothing_is_permitted_without_its_yes() {
     let body: Value = serde_json::from_str(&inquiry.body).unwrap();
     assert_eq!([&body["action"]["name"], &body["resource"]["id"]], ["tool.invoke", "pay"]);
     for (answer, verdict) in
-        [(Err("away".into()), Verdict::Deny), (Ok(false), Verdict::Deny), (Ok(true), Verdict::Permit)]
+        [(Err("unavailable".into()), Verdict::Deny), (Ok(false), Verdict::Deny), (Ok(true), Verdict::Permit)]
     {
         inquiries.answer(inquiry.clone(), answer);
         assert_eq!(decide(&both, "pay", &inquiries).verdict(), verdict);

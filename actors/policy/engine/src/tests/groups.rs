@@ -1,4 +1,4 @@
-//! Roles and policies by the groups and attributes that other systems tell.
+//! Roles and policies by the groups and attributes that other systems report.
 
 use std::collections::HashMap;
 
@@ -52,8 +52,8 @@ fn members_of_a_group_have_its_roles_and_nobody_else() {
     let permission = &snapshot.effective(principal(1), NOW)[0];
     assert_eq!(permission.group, "okta:eng");
     let origins = snapshot.origins(principal(1), NOW);
-    let told: Vec<_> = origins.iter().map(|o| (&*o.role, &*o.inherited_by, &*o.group)).collect();
-    assert_eq!(told, [("agent", "git", "okta:eng"), ("git", "", "okta:eng")]);
+    let reported: Vec<_> = origins.iter().map(|o| (&*o.role, &*o.inherited_by, &*o.group)).collect();
+    assert_eq!(reported, [("agent", "git", "okta:eng"), ("git", "", "okta:eng")]);
 }
 
 #[test]

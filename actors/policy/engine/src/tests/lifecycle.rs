@@ -64,7 +64,7 @@ async fn stages(store: &Store) -> Vec<Stage> {
     versions.expect("listed").iter().map(PolicyVersion::stage).collect()
 }
 
-/// Tells which of the tools `mail` and `time` principals 1 and 2 may call, all of whom may call everything by their roles.
+/// Returns which of the tools `mail` and `time` principals 1 and 2 may call, all of whom may call everything by their roles.
 async fn may(store: &Store) -> [bool; 4] {
     let parts = load(store).await;
     let ask = |who, what| {

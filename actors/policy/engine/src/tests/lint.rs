@@ -14,9 +14,13 @@ fn found(snapshot: &Snapshot) -> Vec<(String, Flaw)> {
 
 fn flaws(text: &str) -> Vec<&'static str> {
     let roles = vec![role("user", &[], &[(&["tool.invoke"], &["tool:read"])])];
-    let rights = snapshot(roles, vec![assigned(1, "user")], vec![policy(1, text)]);
+    let permissions = snapshot(roles, vec![assigned(1, "user")], vec![policy(1, text)]);
     let id = TokenId::from_bytes([1; 16]).to_string();
-    found(&rights).into_iter().filter(|(source, _)| *source == id).map(|(_, flaw)| flaw.as_str()).collect()
+    found(&permissions)
+        .into_iter()
+        .filter(|(source, _)| *source == id)
+        .map(|(_, flaw)| flaw.as_str())
+        .collect()
 }
 
 #[test]
@@ -27,9 +31,9 @@ fn roles_that_nobody_has_are_found_and_those_that_somebody_inherits_are_not() {
         role("heir", &["parent"], &[]),
         role("parent", &[], &[(&["tool.invoke"], &["tool:read"])]),
     ];
-    let rights = snapshot(roles, vec![assigned(1, "heir"), assigned(9, "left")], vec![]);
+    let permissions = snapshot(roles, vec![assigned(1, "heir"), assigned(9, "left")], vec![]);
     let expected = ["role:left", "role:unheld"].map(|name| (name.to_owned(), Flaw::NobodyHasIt));
-    assert_eq!(found(&rights), expected);
+    assert_eq!(found(&permissions), expected);
 }
 
 #[test]
@@ -68,6 +72,7 @@ fn what_gives_more_than_it_says_is_found() {
     assert_eq!(flaws(r#"permit (principal in AESP::Role::"user", action, resource);"#), ["gives-every-tool"]);
     let narrow = r#"permit (principal, action, resource) when { resource == AESP::Tool::"pay" };"#;
     assert_eq!(flaws(narrow), [""; 0]);
-    let rights = snapshot(vec![role("all", &[], &[(&["tool.*"], &["*"])])], vec![assigned(1, "all")], vec![]);
-    assert_eq!(found(&rights), [("role:all".to_owned(), Flaw::EveryTool)]);
+    let permissions =
+        snapshot(vec![role("all", &[], &[(&["tool.*"], &["*"])])], vec![assigned(1, "all")], vec![]);
+    assert_eq!(found(&permissions), [("role:all".to_owned(), Flaw::EveryTool)]);
 }

@@ -51,9 +51,11 @@ fn roles() -> impl Strategy<Value = Vec<Role>> {
     );
     proptest::collection::vec(one, 4).prop_map(|drawn| {
         let made = drawn.into_iter().enumerate().map(|(number, (grants, parents))| {
-            let parents =
-                parents.iter().filter(|_| number > 0).map(|parent| format!("r{}", parent.index(number)));
-            let parents: BTreeSet<String> = parents.collect();
+            let parents: BTreeSet<String> = if number == 0 {
+                BTreeSet::new()
+            } else {
+                parents.iter().map(|parent| format!("r{}", parent.index(number))).collect()
+            };
             let mut made = role(&format!("r{number}"), &[], &[]);
             made.inherits = parents.into_iter().collect();
             made.grants = grants
@@ -173,7 +175,8 @@ proptest! {
     fn a_forbid_never_permits_more(roles in roles(), held in assignments(), permits in policies(&PERMITS), forbids in policies(&FORBIDS), more in select(FORBIDS.to_vec()), asked in asked()) {
         let before = [permits, forbids].concat();
         let after = [before.clone(), vec![more]].concat();
-        let (before, after) = (snapshot(roles.clone(), held.clone(), stored(&before)), snapshot(roles, held, stored(&after)));
+        let before = snapshot(roles.clone(), held.clone(), stored(&before));
+        let after = snapshot(roles, held, stored(&after));
         prop_assert!(permitted(&decide(&before, &asked)) || !permitted(&decide(&after, &asked)));
     }
 

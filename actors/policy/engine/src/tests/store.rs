@@ -76,7 +76,7 @@ async fn follow(store: &Store, last: Snapshot, mark: Option<Mark>) -> Arc<Loaded
 }
 
 #[tokio::test]
-async fn rights_survive_the_store_and_every_change_bumps_the_revision() {
+async fn permissions_survive_the_store_and_every_change_bumps_the_revision() {
     let store = store().await;
     let git = role("git", &["agent"], &[(&["tool.invoke"], &["tool:git_log"])]);
     let first = load(&store).await;

@@ -3,7 +3,7 @@
 use super::*;
 use crate::{GroupAssignment, Separation, Subject};
 
-const FROM_HOME: &str = r#"context has sourceIp && context.sourceIp.isInRange(ip("192.0.2.0/24"))"#;
+const FROM_OWN_NETWORK: &str = r#"context has sourceIp && context.sourceIp.isInRange(ip("192.0.2.0/24"))"#;
 
 fn separation(roles: &[&str]) -> Separation {
     let roles = roles.iter().map(|&role| role.to_owned()).collect();
@@ -16,7 +16,7 @@ fn calls(name: &str) -> Role {
 
 #[test]
 fn a_role_counts_only_where_its_condition_holds() {
-    let given = Assignment { condition: Some(FROM_HOME.into()), ..assigned(1, "caller") };
+    let given = Assignment { condition: Some(FROM_OWN_NETWORK.into()), ..assigned(1, "caller") };
     let heir = role("heir", &["caller"], &[]);
     let snapshot = snapshot(vec![calls("caller"), heir], vec![given], vec![]);
     let mut asked = request(1, "tool.invoke", tool("t", &[], &[]));
@@ -29,13 +29,13 @@ fn a_role_counts_only_where_its_condition_holds() {
     // It is shown with its condition, and gives nothing that can be handed on.
     assert_eq!(snapshot.roles_of(principal(1), NOW), Vec::<String>::new());
     assert_eq!(snapshot.possible_roles_of(principal(1), NOW), ["caller"]);
-    assert_eq!(snapshot.effective(principal(1), NOW)[0].condition, FROM_HOME);
+    assert_eq!(snapshot.effective(principal(1), NOW)[0].condition, FROM_OWN_NETWORK);
 }
 
 #[test]
 fn a_condition_is_one_expression_that_every_operation_can_answer() {
     let check = crate::condition::check;
-    assert!(check(FROM_HOME).is_ok());
+    assert!(check(FROM_OWN_NETWORK).is_ok());
     assert!(check(r#"context has authentication && context.authentication.amr.contains("otp")"#).is_ok());
     for wrong in [
         "",

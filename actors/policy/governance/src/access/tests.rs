@@ -112,7 +112,7 @@ async fn whoever_must_agree_to_a_role_must_agree_here_and_who_comes_later_too() 
     // A workflow for access decides instead of the owners, or with them.
     demand_workflow(&store, ACME, workflow("access", &["access"], &["owners"])).await;
     let asked = ask(&store, 2).await.unwrap();
-    assert_eq!(asked.id, id(2), "what was asked of others is asked for anew");
+    assert_eq!(asked.id, id(2), "what was asked of others is asked for again");
     assert_eq!(asked.stages[0].approvers, ["role:treasury".parse().unwrap()].into());
     assert_eq!(asked.stages.len(), 2);
 }
@@ -167,7 +167,7 @@ async fn lapse(store: &Store, now: Timestamp) -> Lapsed {
             if due_reviews(tx, now).await?.is_empty() {
                 return Ok(Lapsed::default());
             }
-            Ok(lapse_reviews(tx, ACME, &entropy, (&|_| true, now)).await?)
+            Ok(lapse_reviews(tx, ACME, &entropy, &|_| true, now).await?)
         })
     })
     .await
@@ -244,7 +244,7 @@ async fn what_was_asked_for_is_removed_with_its_request() {
 }
 
 #[tokio::test]
-async fn the_next_stage_is_told_though_the_first_decides_while_its_letters_go_out() {
+async fn the_next_stage_is_notified_though_the_first_decides_while_its_notifications_go_out() {
     let store = owned().await;
     demand_workflow(&store, ACME, workflow("roles", &["role"], &["role:security"])).await;
     ask(&store, 1).await.unwrap();
@@ -253,10 +253,10 @@ async fn the_next_stage_is_told_though_the_first_decides_while_its_letters_go_ou
         all.await.unwrap().pop().map(|(_, notice)| notice)
     };
     let note = async |notice: &crate::Notice, all| {
-        let notice = crate::Notice { told: vec![person(2)], ..*notice };
+        let notice = crate::Notice { notified: vec![person(2)], ..*notice };
         let noted = run(&store, move |tx| {
             let notice = notice.clone();
-            Box::pin(async move { Ok(crate::note_told(tx, ACME, id(1), &notice, all).await?) })
+            Box::pin(async move { Ok(crate::note_notified(tx, ACME, id(1), &notice, all).await?) })
         });
         noted.await.unwrap();
     };

@@ -7,7 +7,7 @@ use super::*;
 use crate::{Condition, Sort};
 
 const LIFE: i64 = 1_000;
-const PATIENCE: i64 = 100;
+const ESCALATION_MS: i64 = 100;
 
 fn person(number: u8) -> PrincipalId {
     PrincipalId::from_bytes([number; 16])
@@ -35,20 +35,20 @@ fn roles(number: u8) -> BTreeSet<Approver> {
 
 fn stage(role: &str, quorum: u32) -> Stage {
     let named = |name: &str| BTreeSet::from([Approver::Role(name.to_owned())]);
-    let patience = Duration::from_millis(PATIENCE.unsigned_abs());
+    let escalation_delay = Duration::from_millis(ESCALATION_MS.unsigned_abs());
     Stage {
         name: role.to_owned(),
         approvers: named(role),
         quorum,
         when: Condition::default(),
-        escalation: Some((patience, named("c"))),
+        escalation: Some((escalation_delay, named("c"))),
     }
 }
 
 fn asked(requester: u8, stages: Vec<Stage>) -> Approval {
     let id = ApprovalId::from_bytes([9; 16]);
     let from = Timestamp(0);
-    Approval::new(id, artifact(), person(requester), ("w".into(), stages), from, Timestamp(LIFE))
+    Approval::new(id, artifact(), person(requester), "w".into(), stages, from, Timestamp(LIFE))
 }
 
 #[derive(Clone, Debug)]
@@ -79,7 +79,8 @@ proptest! {
     ) {
         let stages: Vec<_> = quorums.iter().zip(["a", "b"]).map(|(quorum, role)| stage(role, *quorum)).collect();
         let mut approval = asked(requester, stages.clone());
-        let (mut now, mut taken) = (0, 0_u32);
+        let mut now = 0;
+        let mut taken = 0_u32;
         for (passed, step) in steps {
             now += passed;
             let before = (approval.clone(), approval.status(Timestamp(now)));
@@ -135,9 +136,9 @@ fn others_may_decide_when_nobody_has() {
     let mut approval = asked(0, vec![stage("a", 1)]);
     let other = Decider { principal: person(6), on_behalf_of: None, holds: roles(6), stands_for: vec![] };
     let mut decide = |at| approval.decide(Timestamp(at), &other, Verdict::Approve, Default::default());
-    assert!(matches!(decide(PATIENCE - 1), Err(Error::NotApprover)));
-    decide(PATIENCE).unwrap();
-    assert_eq!(approval.status(Timestamp(PATIENCE)), Status::Approved);
+    assert!(matches!(decide(ESCALATION_MS - 1), Err(Error::NotApprover)));
+    decide(ESCALATION_MS).unwrap();
+    assert_eq!(approval.status(Timestamp(ESCALATION_MS)), Status::Approved);
     assert_eq!(approval.status(Timestamp(LIFE)), Status::Expired, "nobody used it in time");
 }
 

@@ -19,9 +19,9 @@ use super::{Wiring, recipients::recipients};
 use crate::{Approval, Link, Notice, TenantView, Verdict};
 
 const SCHEDULE: Schedule = Schedule::new("approval-notifications", Duration::from_secs(1)).optional();
-/// The pause after a letter was not taken.
-const PAUSE: Duration = Duration::from_secs(30);
-/// People who are told of one request.
+/// The backoff after a notification was not delivered.
+const BACKOFF: Duration = Duration::from_secs(30);
+/// The most people who are notified of one request.
 const MOST: usize = 50;
 
 struct Notifier {
@@ -53,9 +53,9 @@ impl TenantJob for Notifier {
     async fn run(&mut self, tenant: TenantId, fence: Fence) -> Result<(), JobError> {
         let mut done = Ok(());
         for (id, notice) in self.waiting.remove(&tenant).unwrap_or_default() {
-            let all = self.tell(tenant, fence, id, notice).await;
+            let all = self.notify(tenant, fence, id, notice).await;
             if !matches!(all, Ok(true)) {
-                self.later.insert(id, Instant::now() + PAUSE);
+                self.later.insert(id, Instant::now() + BACKOFF);
             }
             done = done.and(all.map(drop));
         }
@@ -64,8 +64,8 @@ impl TenantJob for Notifier {
 }
 
 impl Notifier {
-    /// Tells everybody whose turn it is, and returns whether nobody is left.
-    async fn tell(
+    /// Notifies everybody whose turn it is, and returns whether nobody is left.
+    async fn notify(
         &self,
         tenant: TenantId,
         fence: Fence,
@@ -93,7 +93,7 @@ impl Notifier {
         };
         let mut left = false;
         for (person, address) in self.approvers(&view, &approval, now).await? {
-            if notice.told.contains(&person.id) {
+            if notice.notified.contains(&person.id) {
                 continue;
             }
             let links = [Verdict::Approve, Verdict::Reject].map(|verdict| {
@@ -102,28 +102,28 @@ impl Notifier {
                 let link = Link { tenant, approval: id, approver: person.id, stage, verdict, expires_at };
                 format!("{}/approvals/{}", self.wiring.base_url, link.sign(&keys))
             });
-            let letter = letter(&view, &approval, address, &links);
-            match self.wiring.alerts.write(&self.wiring.receiver, &letter).await {
-                Ok(()) => notice.told.push(person.id),
+            let message = notification(&view, &approval, address, &links);
+            match self.wiring.alerts.write(&self.wiring.receiver, &message).await {
+                Ok(()) => notice.notified.push(person.id),
                 // Nobody's mail is taken for want of one address.
                 Err(failure) if failure.cause == Cause::Content => {
                     warn!(%tenant, approval = %id, approver = %person.id, %failure, "failed to notify approver; will not retry");
-                    notice.told.push(person.id);
+                    notice.notified.push(person.id);
                 }
                 Err(failure) => {
                     left = true;
                     warn!(%tenant, approval = %id, %failure, "failed to notify an approver; will retry");
-                    if is_away(&failure) {
+                    if is_unavailable(&failure) {
                         break;
                     }
                 }
             }
         }
-        info!(%tenant, approval = %id, people = notice.told.len(), "notified approvers of a request");
+        info!(%tenant, approval = %id, people = notice.notified.len(), "notified approvers of a request");
         self.settle(tenant, fence, id, notice, !left).await
     }
 
-    /// Notes who knows; returns whether nobody is left to be told.
+    /// Records who has been notified; returns whether nobody is left.
     async fn settle(
         &self,
         tenant: TenantId,
@@ -136,7 +136,7 @@ impl Notifier {
             let notice = notice.clone();
             Box::pin(async move {
                 fence.check(tx).await?;
-                Ok::<_, Error>(crate::note_told(tx, tenant, id, &notice, all).await?)
+                Ok::<_, Error>(crate::note_notified(tx, tenant, id, &notice, all).await?)
             })
         });
         noted.await?;
@@ -161,12 +161,12 @@ impl Notifier {
     }
 }
 
-/// Tells whether the next letter would wait as long, and in vain.
-pub(crate) fn is_away(failure: &Failure) -> bool {
+/// Returns whether the receiver is unreachable or slow, so that the next notification would fail too.
+pub(crate) fn is_unavailable(failure: &Failure) -> bool {
     matches!(failure.cause, Cause::Unreachable | Cause::Slow)
 }
 
-fn letter(
+fn notification(
     view: &TenantView,
     approval: &Approval,
     to: String,
@@ -182,7 +182,7 @@ fn letter(
     let text = format!(
         "{requester} asks in {tenant} for the approval of this {sort}:\n\n    {thing}\n\nWhy: {why}\nUntil: {until}\n\n\
          Approve: {approve}\n\nReject: {reject}\n\n\
-         Each link shows you what it is about, and asks you once more. The links are for you alone: do not pass this letter on.\n\
+         Each link shows you what it is about, and asks you once more. The links are for you alone: do not pass this message on.\n\
          aesp approval show {} shows the same.\n",
         approval.id
     );

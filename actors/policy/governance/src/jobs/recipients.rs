@@ -35,7 +35,7 @@ pub(crate) async fn recipients<'a>(
     Ok(known.filter_map(|(one, own)| Some((one, email_address(one, own.as_ref())?.0))).collect())
 }
 
-/// Tells whether somebody may do such a thing at all, as far as that can be told beforehand.
+/// Returns whether somebody may do such a thing at all, as far as that can be known beforehand.
 fn may(wiring: &Wiring, view: &TenantView, principal: &Principal, action: &str, now: Timestamp) -> bool {
     let tenant = view.id;
     let question = Request {

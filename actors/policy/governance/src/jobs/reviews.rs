@@ -17,7 +17,7 @@ use async_trait::async_trait;
 use serde_json::json;
 use tracing::{info, warn};
 
-use super::{Wiring, notifications::is_away, recipients::recipients};
+use super::{Wiring, notifications::is_unavailable, recipients::recipients};
 use crate::{AccessReview, Lapsed, ReviewItem, TenantView, Unconfirmed, Who};
 
 const PERIOD: Duration = Duration::from_secs(1);
@@ -84,7 +84,7 @@ async fn lapse(wiring: &Wiring, view: &TenantView, fence: Fence) -> Result<(), E
             Box::pin(async move {
                 fence.check(tx).await?;
                 let alive = |who: PrincipalId| view.identity.active(who).is_some();
-                let lapsed = crate::lapse_reviews(tx, tenant, &entropy, (&alive, now)).await?;
+                let lapsed = crate::lapse_reviews(tx, tenant, &entropy, &alive, now).await?;
                 let events = events(&entropy, tenant, &lapsed);
                 Ok::<_, Error>((lapsed, events))
             })
@@ -101,7 +101,7 @@ async fn lapse(wiring: &Wiring, view: &TenantView, fence: Fence) -> Result<(), E
     }
 }
 
-/// Has the reviewers told who are waited for, on record, so that rules for alerts can tell others.
+/// Reminds the reviewers of open reviews, and records an audit event so that alert rules can notify others.
 async fn remind(wiring: &Wiring, view: &TenantView, fence: Fence) -> Result<(), Error> {
     let tenant = view.id;
     let now = wiring.clock.now();
@@ -109,23 +109,23 @@ async fn remind(wiring: &Wiring, view: &TenantView, fence: Fence) -> Result<(), 
         .store
         .run(move |tx| Box::pin(async move { Ok::<_, Error>(crate::reminders(tx, tenant, now).await?) }));
     for review in waiting.await? {
-        let told = tell(wiring, view, &review, now).await?;
+        let notified = notify(wiring, view, &review, now).await?;
         let id = review.id;
-        let events = told.map(|told| {
+        let events = notified.map(|notified| {
             let action = actions::REVIEW_REMIND;
             let mut event =
                 Event::new(&wiring.entropy, tenant, EventType::SystemEvent, action, Outcome::Success);
             event.details.resource = format!("review:{id} of {}", review.plan.entitlement);
             event.details.fields =
-                vec![("open".into(), review.counts.open.to_string()), ("told".into(), told.to_string())];
+                vec![("open".into(), review.counts.open.to_string()), ("told".into(), notified.to_string())];
             event
         });
         let noted = wiring.recorder.record_for(tenant, move |tx| {
             let events = Vec::from_iter(events.clone());
             Box::pin(async move {
                 fence.check(tx).await?;
-                let told = !events.is_empty();
-                Ok::<_, Error>((crate::note_reminded(tx, tenant, id, told, now).await?, events))
+                let notified = !events.is_empty();
+                Ok::<_, Error>((crate::note_reminded(tx, tenant, id, notified, now).await?, events))
             })
         });
         noted.await?;
@@ -133,8 +133,8 @@ async fn remind(wiring: &Wiring, view: &TenantView, fence: Fence) -> Result<(), 
     Ok(())
 }
 
-/// Writes to the reviewers, and returns to how many; nothing if none of the letters was taken.
-async fn tell(
+/// Notifies the reviewers and returns how many; `None` if every delivery failed.
+async fn notify(
     wiring: &Wiring,
     view: &TenantView,
     review: &AccessReview,
@@ -148,25 +148,25 @@ async fn tell(
     };
     let people = view.identity.principals().map(|one| &**one).filter(reviews).collect();
     let people = recipients(wiring, view, &actions::REVIEW_DECIDE, people, now).await?;
-    let mut told = 0;
+    let mut notified = 0;
     let mut refused = false;
     for (person, address) in people {
-        match wiring.alerts.write(&wiring.receiver, &letter(view, review, address)).await {
-            Ok(()) => told += 1,
+        match wiring.alerts.write(&wiring.receiver, &notification(view, review, address)).await {
+            Ok(()) => notified += 1,
             Err(failure) => {
                 refused = true;
                 warn!(tenant = %view.id, review = %review.id, reviewer = %person.id, %failure, "failed to notify reviewer");
-                // Only while nobody knows are all written to again soon.
-                if told == 0 && is_away(&failure) {
+                // Everybody is retried soon only if nobody has been notified, so stop early only then.
+                if notified == 0 && is_unavailable(&failure) {
                     break;
                 }
             }
         }
     }
-    Ok((told > 0 || !refused).then_some(told))
+    Ok((notified > 0 || !refused).then_some(notified))
 }
 
-fn letter(view: &TenantView, review: &AccessReview, to: String) -> DirectMessage {
+fn notification(view: &TenantView, review: &AccessReview, to: String) -> DirectMessage {
     let tenant = &view.name;
     let what = &review.plan.entitlement;
     let id = review.id;

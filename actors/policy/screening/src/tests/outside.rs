@@ -58,7 +58,7 @@ async fn destinations_are_compared_with_those_that_the_contract_declares() {
 }
 
 #[tokio::test]
-async fn a_tool_that_goes_where_it_is_sent_is_seen_though_its_answer_tells_nothing() {
+async fn a_tool_that_goes_where_it_is_sent_is_seen_though_its_answer_reveals_nothing() {
     let fetch = |arguments: &Value| {
         if let Some(port) = arguments["link"].as_str().unwrap().strip_prefix("http://127.0.0.1:") {
             std::net::TcpStream::connect(("127.0.0.1", port.trim_end_matches('/').parse().unwrap())).unwrap();

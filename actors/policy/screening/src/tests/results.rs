@@ -243,7 +243,8 @@ proptest! {
     fn any_text_is_screened(
         text in "(\\PC{0,9}|-----BEGIN PRIVATE KEY-----|[A-Za-z0-9+/]{50}| AKIA[A-Z2-7]{16} |\u{1f3f4}|[\u{e0000}-\u{e007f}]){0,20}"
     ) {
-        let (plain, prompt) = (screen(&text, false), screen(&text, true));
+        let plain = screen(&text, false);
+        let prompt = screen(&text, true);
         prop_assert_eq!(plain.certain, prompt.certain);
     }
 }

@@ -62,7 +62,7 @@ fn collect(expression: &IdedExpr, expected: Needs, reads: &mut Reads) {
 /// Returns the pointer of `'/a' in context.arguments`.
 fn asked_for(call: &CallExpr) -> Option<&str> {
     let [key, map] = call.args.as_slice() else { return None };
-    text(key).filter(|_| call.func_name == IN && is_arguments(map))
+    if call.func_name == IN && is_arguments(map) { text(key) } else { None }
 }
 
 /// Returns the types that make sense for an operand; none where that is not plain.
