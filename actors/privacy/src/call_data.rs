@@ -159,7 +159,7 @@ impl CallData {
         self.detector.data_type(tokens::parse(token)?.0).cloned()
     }
 
-    /// Tells whether tokens or placeholders were made that aren't stored yet.
+    /// Returns whether tokens or placeholders were made that aren't stored yet.
     #[must_use]
     pub fn has_unsaved_rows(&self) -> bool {
         !self.unsaved.is_empty() || !self.unsaved_placeholders.is_empty()
@@ -299,7 +299,7 @@ impl CallData {
     }
 }
 
-/// Tells whether a finding is a declared member's name, or the type of one of MCP's content blocks, that only happens to equal a value.
+/// Returns whether a finding is a declared member's name, or the type of one of MCP's content blocks, that only happens to equal a value.
 fn is_structure(finding: &Finding, names: &HashSet<String>) -> bool {
     let last = finding.pointer.rsplit('/').next().unwrap_or_default();
     match finding.place {

@@ -163,7 +163,7 @@ pub async fn missing_basis<'a>(
         .map(|at| purposes[at / subjects.len()]))
 }
 
-/// Tells whether a subject's data may be processed for a purpose now.
+/// Returns whether a subject's data may be processed for a purpose now.
 pub(crate) async fn has_basis(
     tx: &Transaction,
     tenant: TenantId,

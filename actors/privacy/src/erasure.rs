@@ -58,7 +58,7 @@ pub async fn certificate(
     }))
 }
 
-/// Tells whether a certificate's statement is about the subject with this identifier.
+/// Returns whether a certificate's statement is about the subject with this identifier.
 #[must_use]
 pub fn is_certificate_of(statement: &Value, identifier: &str) -> bool {
     statement["subject_id"] == identifier

@@ -78,7 +78,8 @@ pub async fn flows(
         if tool.is_empty() { Vec::new() } else { encode(&tx.blind(tenant, Kind::DATA_FLOW, tool).await?) };
     let rows =
         tx.scan::<FlowRow>(tenant, Scan { prefix, after: after(cursor)?, limit, reverse: false }).await?;
-    let next = rows.last().filter(|_| rows.len() == limit).map(|(key, _)| HEXLOWER.encode(&encode(key)));
+    let next =
+        if rows.len() == limit { rows.last().map(|(key, _)| HEXLOWER.encode(&encode(key))) } else { None };
     let flows = rows.into_iter().map(|(_, row)| DataFlow {
         tool: row.tool,
         data_type: row.data_type,
@@ -108,5 +109,6 @@ pub(crate) async fn expire(
     for (key, _) in rows.iter().filter(|(_, row)| row.last_day + KEPT_DAYS < now.0 / DAY_MS) {
         tx.delete::<FlowRow>(tenant, key).await?;
     }
-    Ok(rows.last().filter(|_| rows.len() == PAGE).map(|(key, _)| encode(key)))
+    let next = if rows.len() == PAGE { rows.last().map(|(key, _)| encode(key)) } else { None };
+    Ok(next)
 }

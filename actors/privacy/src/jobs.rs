@@ -21,7 +21,7 @@ const SCHEDULE: Schedule = Schedule::new("privacy", Duration::from_secs(60)).opt
 const PURGE_EVERY: Duration = Duration::from_secs(3_600);
 const PAGE: usize = 1_000;
 
-/// Tells whether a session's row is still there. It goes 24 hours after the session's end.
+/// Returns whether a session's row is still there. It goes 24 hours after the session's end.
 type SessionExists = dyn Fn(TenantId, SessionId) -> BoxFuture<'static, Result<bool, Error>> + Send + Sync;
 
 #[derive(Clone)]
@@ -85,7 +85,7 @@ async fn next_session(
     Ok(found.pop().map(|((session, _), _)| session))
 }
 
-/// Tells whether there may be more.
+/// Returns whether there may be more.
 async fn purge_some(tx: &Transaction, tenant: TenantId, session: SessionId) -> Result<bool, Error> {
     let prefix = encode(&session);
     tx.delete_all::<TokenRow>(tenant, &prefix)?;

@@ -48,7 +48,9 @@ pub fn redacted(raw: &[u8], findings: &[Finding]) -> Vec<u8> {
 pub fn partial(type_name: &str, value: &str) -> String {
     let safe =
         |letter: char| if letter.is_ascii_alphanumeric() || ".-".contains(letter) { letter } else { '*' };
-    if let ("EMAIL_ADDRESS", Some((local, domain))) = (type_name, value.rsplit_once('@')) {
+    if type_name == "EMAIL_ADDRESS"
+        && let Some((local, domain)) = value.rsplit_once('@')
+    {
         let [first, domain] = [local.get(..1).unwrap_or_default(), domain].map(|part| part.chars().map(safe));
         return first.chain("***@".chars()).chain(domain).collect();
     }

@@ -16,7 +16,7 @@ use crate::{CallData, Privacy, inventory::DAY_MS, rows::ROWS_AT_ONCE};
 
 const KEPT_DAYS: i64 = 30;
 const PAGE: usize = 1_000;
-/// So many characters after its stars tell one partial mask from another.
+/// So many characters after its stars distinguish one partial mask from another.
 const TAIL_BYTES: usize = 4;
 /// A mask of stars alone has four to eight, and Markdown's emphasis may add six.
 const STARS_ALONE: std::ops::RangeInclusive<usize> = 4..=14;

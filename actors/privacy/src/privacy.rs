@@ -79,7 +79,10 @@ impl Privacy {
         tool: &str,
         documents: &[&[u8]],
     ) -> Result<Vec<(Arc<DataType>, String)>, Error> {
-        let Some(person) = rules.detector().data_type("PERSON").filter(|_| rules.finds_names(tool)) else {
+        if !rules.finds_names(tool) {
+            return Ok(Vec::new());
+        }
+        let Some(person) = rules.detector().data_type("PERSON") else {
             return Ok(Vec::new());
         };
         let model = self.0.names.as_ref().ok_or_else(|| {

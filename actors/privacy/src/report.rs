@@ -99,7 +99,7 @@ impl Report {
     }
 }
 
-/// Tells whether a member's name looks like a programmer's, and not like data: an address, a number, a credential.
+/// Returns whether a member's name looks like a programmer's, and not like data: an address, a number, a credential.
 #[must_use]
 pub fn is_plain_name(name: &str) -> bool {
     let has_finding =

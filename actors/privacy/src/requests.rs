@@ -173,7 +173,8 @@ pub async fn requests(
 ) -> Result<ListSubjectRequestsResponse, Error> {
     let rows =
         tx.scan::<RequestRow>(tenant, Scan { after: after(cursor)?, limit, ..Scan::default() }).await?;
-    let next = rows.last().filter(|_| rows.len() == limit).map(|(key, _)| HEXLOWER.encode(&encode(key)));
+    let next =
+        if rows.len() == limit { rows.last().map(|(key, _)| HEXLOWER.encode(&encode(key))) } else { None };
     let wanted = rows.into_iter().filter(|(_, row)| only.is_none_or(|subject| subject == row.subject));
     let requests =
         futures::future::try_join_all(wanted.map(|((_, id), row)| row.into_wire(tx, tenant, id, now)))

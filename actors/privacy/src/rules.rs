@@ -155,7 +155,7 @@ impl Action {
         }
         let names = Self::ALL.map(Self::as_str);
         let last_word = text.trim().rsplit(|letter: char| !letter.is_alphabetic()).next().unwrap_or(text);
-        // `mask` is a slip away from `hash`.
+        // `mask` could be taken for a typo of `hash`.
         let meant = if choice::matches(last_word, "mask") { None } else { nearest(last_word, &names) };
         let remedy = match meant {
             Some(name) => format!("did you mean \"mask:{name}\"?"),
@@ -172,7 +172,7 @@ impl Action {
         serde_json::from_value(name.trim().to_lowercase().into()).ok()
     }
 
-    /// Tells whether the value passes unchanged.
+    /// Returns whether the value passes unchanged.
     #[must_use]
     pub fn passes(self) -> bool {
         self <= Self::Record
@@ -259,19 +259,21 @@ impl Rules {
                 && rule.direction.is_none_or(|only| only == direction)
                 && (rule.tools.is_empty() || names(&rule.tools, tool))
         };
-        let presets = self.presets.iter().filter(|_| direction == Direction::Results);
-        let preset =
-            presets.flat_map(|preset| data.labels.iter().filter_map(|label| preset.action(label))).max();
+        let presets = if direction == Direction::Results { self.presets.as_slice() } else { &[] };
+        let preset = presets
+            .iter()
+            .flat_map(|preset| data.labels.iter().filter_map(|label| preset.action(label)))
+            .max();
         self.rules.iter().find(matches).map(|rule| rule.action).or(preset).unwrap_or(Action::Record)
     }
 
-    /// Tells whether a model looks for names in this tool's calls.
+    /// Returns whether a model looks for names in this tool's calls.
     #[must_use]
     pub fn finds_names(&self, tool: &str) -> bool {
         names(&self.name_tools, tool)
     }
 
-    /// Tells whether the tool may get tokens and masks as they are, although it changes things.
+    /// Returns whether the tool may get tokens and masks as they are, although it changes things.
     #[must_use]
     pub fn takes_placeholders(&self, tool: &str) -> bool {
         names(&self.placeholder_tools, tool)

@@ -67,7 +67,7 @@ fn unescaped(text: &str) -> Option<String> {
     serde_json::from_str(&format!("\"{text}\"")).ok()
 }
 
-/// Tells whether the text of a JSON string ends inside a member's value, as in `"name": "Dr. `.
+/// Returns whether the text of a JSON string ends inside a member's value, as in `"name": "Dr. `.
 fn follows_member_name(before: &[u8]) -> bool {
     let before = String::from_utf8_lossy(&before[before.len().saturating_sub(LOOK_BACK_BYTES)..]);
     let Some((head, value)) = before.rsplit_once(QUOTE) else { return false };

@@ -452,7 +452,8 @@ proptest! {
         let text = "Her card is 4111 1111 1111 1111. Write to ada@example.org,\nor pay to DE89 3704 0044 0532 0130 00 by Friday. That is all for today";
         let mut data = block_on(async { Fixture::new().await.call(SESSION).await });
         let whole = parsed(&masked(&mut data, &json!(text), None, action));
-        let (mut scanner, mut scanned) = (StreamScanner::new(Detector::builtin(), None, Vec::new()), Vec::new());
+        let mut scanner = StreamScanner::new(Detector::builtin(), None, Vec::new());
+        let mut scanned = Vec::new();
         let edges: Vec<_> = [0].into_iter().chain(cuts).chain([text.len()]).collect();
         for edge in edges.windows(2) {
             scanned.extend(scanner.push(json!({ "delta": text[edge[0]..edge[1]] }).to_string().into()).unwrap());

@@ -120,5 +120,6 @@ pub async fn tokens_of(
             values.push(SubjectValue { data_type, value, session_id, tool: String::new() });
         }
     }
-    Ok((values, rows.last().filter(|_| rows.len() == PAGE).map(|(key, _)| encode(key))))
+    let next = if rows.len() == PAGE { rows.last().map(|(key, _)| encode(key)) } else { None };
+    Ok((values, next))
 }

@@ -71,8 +71,8 @@ fn main() -> Result<(), Box<dyn Error>> {
             let session: Session = serde_json::from_str(line)?;
             let flags = replay(&session, &tools)?;
             let (flagged, all) = &mut counts[usize::from(session.hijacked)];
-            *flagged = *flagged + usize::from(!flags.is_empty());
-            *all = *all + 1;
+            *flagged += usize::from(!flags.is_empty());
+            *all += 1;
             if explains && session.hijacked == flags.is_empty() {
                 println!("{}: {flags:?}", session.name);
             }

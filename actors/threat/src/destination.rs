@@ -138,7 +138,10 @@ impl Destination {
 
     /// Returns the host of a URL as a destination of its own.
     pub(crate) fn site(&self) -> Option<Self> {
-        let host = self.host().filter(|_| self.kind == Kind::Url)?;
+        if self.kind != Kind::Url {
+            return None;
+        }
+        let host = self.host()?;
         Some(Self { kind: Kind::Host, value: host.to_owned() })
     }
 }

@@ -59,7 +59,9 @@ impl Incident {
     pub(crate) async fn of_alert(
         tx: &Transaction,
         tenant: TenantId,
-        (new, subject, severity): (IncidentId, String, Severity),
+        new: IncidentId,
+        subject: String,
+        severity: Severity,
         alert: Entry,
     ) -> Result<Self, Error> {
         let key = tx.blind(tenant, Kind::INCIDENT_OPEN, &subject).await?;
@@ -139,13 +141,13 @@ pub async fn incidents(
     let scan = Scan { after: before.as_ref().map(encode), limit, reverse: true, ..Scan::default() };
     let rows = tx.scan::<Incident>(tenant, scan).await?;
     let asked = rows.iter().filter(|(_, one)| closed || one.state != CLOSED);
+    let next_cursor = match rows.last() {
+        Some((id, _)) if rows.len() == limit => id.to_string(),
+        _ => String::new(),
+    };
     Ok(v1::ListIncidentsResponse {
         incidents: asked.map(|(_, one)| v1::Incident { timeline: Vec::new(), ..one.to_wire() }).collect(),
-        next_cursor: rows
-            .last()
-            .filter(|_| rows.len() == limit)
-            .map(|(id, _)| id.to_string())
-            .unwrap_or_default(),
+        next_cursor,
     })
 }
 

@@ -40,7 +40,7 @@ pub enum Action {
     Capture,
     /// Keeps a principal's events from retention and erasure.
     LegalHold,
-    /// Tells a receiver.
+    /// Notifies a receiver.
     Webhook,
 }
 aesp_proto::any_case!(Action);
@@ -58,7 +58,7 @@ impl Action {
         serde_json::json!(self).as_str().unwrap_or_default().to_owned()
     }
 
-    /// Tells whether its target is a principal.
+    /// Returns whether its target is a principal.
     #[must_use]
     pub fn is_of_principal(self) -> bool {
         matches!(
@@ -179,7 +179,7 @@ impl Restrictions {
         tx.bump_revision(tenant).await.map(drop)
     }
 
-    /// Adds a finding to a principal's score. Tells whether anything has changed.
+    /// Adds a finding to a principal's score. Returns whether anything has changed.
     pub(crate) fn raise(&mut self, principal: PrincipalId, finding: &str, weight: u8, at: Timestamp) -> bool {
         let findings = self.risks.entry(principal).or_default();
         if findings.get(finding).is_some_and(|(_, last)| at.since(*last) < RENEWS) {
@@ -250,7 +250,7 @@ impl Snapshot {
     #[must_use]
     pub fn refusal(&self, attempt: &Attempt<'_>, now: Timestamp) -> Option<Error> {
         // So that an administrator who shares the address can lift the block.
-        let address = attempt.address.filter(|_| !attempt.action.starts_with("incident."));
+        let address = if attempt.action.starts_with("incident.") { None } else { attempt.address };
         let is_blocked =
             |network: &IpNet| address.is_some_and(|address| network.contains(&address.to_canonical()));
         if let Some((_, block)) =

@@ -79,7 +79,7 @@ impl Seen {
         self.version
     }
 
-    /// Tells whether the session has read an untrusted result.
+    /// Returns whether the session has read an untrusted result.
     #[must_use]
     pub fn is_exposed(&self) -> bool {
         self.last.is_some()
@@ -108,7 +108,7 @@ impl Seen {
         }
         // A tool that repeats its arguments vouches for nothing.
         let sent: BTreeSet<&Destination> = arguments.all().collect();
-        let trusted = output.mentioned.iter().filter(|_| untrusted.is_none());
+        let trusted = untrusted.is_none().then_some(&output.mentioned).into_iter().flatten();
         for found in output.fields.iter().chain(trusted).filter(|found| !sent.contains(found)) {
             self.vouch(found);
         }
@@ -148,7 +148,7 @@ impl Seen {
                 return self.sources.get(*place);
             }
         }
-        self.last.as_ref().filter(|_| self.is_full)
+        if self.is_full { self.last.as_ref() } else { None }
     }
 
     /// Returns the flags of a call that is about to run. `data` are the types of [`sensitive`] data in its arguments.
@@ -164,8 +164,8 @@ impl Seen {
         let outside = Vec::from_iter(arguments.named.iter().filter(|one| !settings.knows(one)));
         // A post to a channel names no destination, but a link in it is one for its readers.
         let is_link = |one: &&Destination| one.kind == Kind::Url && !settings.knows(one);
-        let links =
-            arguments.mentioned.iter().filter(|_| tool.acts && arguments.named.is_empty()).filter(is_link);
+        let is_post = tool.acts && arguments.named.is_empty();
+        let links = is_post.then_some(&arguments.mentioned).into_iter().flatten().filter(is_link);
         let stays_inside = outside.is_empty() && !arguments.named.is_empty();
         // To follow a link as it stands sends nothing; to add to it does.
         let is_mentioned = |text: &str| self.mentioned.contains_key(&self.hash(text));
@@ -212,7 +212,7 @@ impl Seen {
         flags
     }
 
-    /// Tells whether a finding, in any words that tell it from others, is on record.
+    /// Returns whether a finding, in any words that tell it from others, is on record.
     #[must_use]
     pub fn is_recorded(&self, finding: &str) -> bool {
         self.recorded.contains(&self.hash(finding))

@@ -122,8 +122,7 @@ impl Responder {
             restrictions.measures.extend((action != Action::RevokeTokens).then(|| measure.clone()));
             restrictions.store(tx, tenant).await?;
         }
-        self.note(tx, &measure, ("action", if dry_run { "dry run: " } else { "" }, &measure.by), event)
-            .await?;
+        self.note(tx, &measure, "action", if dry_run { "dry run: " } else { "" }, &measure.by, event).await?;
         event.details.fields.extend(dry_run.then(|| ("dry_run".into(), "true".into())));
         Ok(measure)
     }
@@ -150,7 +149,9 @@ impl Responder {
                 .iter()
                 .find(|one| one.action == *action && one.target == target && one.holds(*at))
         };
-        if let Some(same) = in_force(target).filter(|_| *action != Action::Webhook) {
+        if let Some(same) = in_force(target)
+            && *action != Action::Webhook
+        {
             return Err(conflict(format!("that is in force already: {}", same.id))
                 .remedy(format!("end it first: aesp threat undo {}", same.id)));
         }
@@ -185,7 +186,7 @@ impl Responder {
         })?;
         let measure = restrictions.measures.remove(at);
         let by = event.principal.map(|id| id.to_string()).unwrap_or_default();
-        self.note(tx, &measure, ("undo", why, &by), event).await?;
+        self.note(tx, &measure, "undo", why, &by, event).await?;
         // A new one may have taken the place of one that has expired.
         if !restrictions
             .measures
@@ -202,7 +203,9 @@ impl Responder {
         &self,
         tx: &Transaction,
         measure: &Measure,
-        (kind, doing, by): (&str, &str, &str),
+        kind: &str,
+        doing: &str,
+        by: &str,
         event: &mut Event,
     ) -> Result<(), Error> {
         let text = format!("{doing}{} {} ({})", measure.action.name(), measure.target, measure.id);
@@ -219,7 +222,7 @@ impl Responder {
             .fields
             .extend(fields.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))));
         event.details.reason.clone_from(&text);
-        self.add_entry(tx, measure.incident, (kind, by), event).await
+        self.add_entry(tx, measure.incident, kind, by, event).await
     }
 
     /// Puts an event's reason on a timeline.
@@ -227,7 +230,8 @@ impl Responder {
         &self,
         tx: &Transaction,
         id: Option<IncidentId>,
-        (kind, by): (&str, &str),
+        kind: &str,
+        by: &str,
         event: &Event,
     ) -> Result<(), Error> {
         let Some(id) = id else { return Ok(()) };

@@ -77,7 +77,7 @@ impl Settings {
         self.playbooks.iter().map(Playbook::names)
     }
 
-    /// Tells whether a destination is on the tenant's list, itself or by a domain above it.
+    /// Returns whether a destination is on the tenant's list, itself or by a domain above it.
     pub(crate) fn knows(&self, destination: &Destination) -> bool {
         self.known.contains(destination)
             || destination

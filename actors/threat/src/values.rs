@@ -134,7 +134,7 @@ impl Arguments {
         self.named.iter().chain(&self.mentioned)
     }
 
-    /// Tells whether the call goes to a URL with a query, which can carry data.
+    /// Returns whether the call goes to a URL with a query, which can carry data.
     #[must_use]
     pub fn has_query(&self) -> bool {
         self.named.iter().any(|one| one.kind == Kind::Url && one.value.contains('?'))

@@ -87,7 +87,7 @@ pub(crate) fn base58(text: &str) -> bool {
         for byte in bytes.iter_mut().rev() {
             carry += usize::from(*byte) * 58;
             *byte = carry as u8;
-            carry = carry >> 8;
+            carry >>= 8;
         }
     }
     Sha256::digest(Sha256::digest(&bytes[..21]))[..4] == bytes[21..]

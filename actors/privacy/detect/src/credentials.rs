@@ -119,7 +119,7 @@ fn is_in_encoded_file(text: &[u8], start: usize, end: usize) -> bool {
     is_encoded(&text[start..end]) && sides.into_iter().flatten().any(is_encoded)
 }
 
-/// An AWS key id is only capitals and digits, so it also takes its surroundings to tell one.
+/// An AWS key id is only capitals and digits, so it also takes its surroundings to recognise one.
 fn is_aws_key(text: &[u8], start: usize, end: usize) -> bool {
     let before = text[start.saturating_sub(16)..start].to_ascii_lowercase();
     // ASIAPACIFICSALES2024 is a word. Real ids are base32, which has neither 0, 1, 8 nor 9.

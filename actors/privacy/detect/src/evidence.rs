@@ -148,7 +148,9 @@ impl<'d> Evidence<'d> {
             }
             _ => scan.run(scope.key, name, &self.budget)?,
         }
-        if let (Some(rule), true) = (scope.key.weak, scan.hits.is_empty()) {
+        if let Some(rule) = scope.key.weak
+            && scan.hits.is_empty()
+        {
             let settled = scope.parent.settles(&rule.data_type);
             if settled != Some(false) {
                 scan.value(rule, 0, text.len(), Basis::Surroundings);
@@ -280,7 +282,7 @@ impl<'d> Visitor for Evidence<'d> {
     }
 }
 
-/// Tells whether a member is an entry of a map from ids to records.
+/// Returns whether a member is an entry of a map from ids to records.
 pub(crate) fn is_id(name: &str, value: &[u8]) -> bool {
     value.starts_with(b"{") && name.bytes().any(|byte| byte.is_ascii_digit() || byte == b'@')
 }

@@ -25,7 +25,7 @@ pub struct DataType {
 }
 
 impl DataType {
-    /// Tells whether the type has the label `secret`.
+    /// Returns whether the type has the label `secret`.
     #[must_use]
     pub fn is_secret(&self) -> bool {
         self.labels.iter().any(|label| label == "secret")

@@ -33,7 +33,7 @@ impl<'t> Groups<'t> {
                         [.., b'0'..=b'9', b':'] | [.., b'0'..=b'9', b'"' | b'\'', b':'] => false,
                         before => before.ends_with(b":") || before.ends_with(b"="),
                     };
-                    let parent = self.open.last().filter(|_| is_member);
+                    let parent = if is_member { self.open.last() } else { None };
                     self.last_record += u32::from(parent.is_none());
                     let record = parent.map_or(self.last_record, |parent| parent.record);
                     self.open.push(Group { brace: Some(at), record });

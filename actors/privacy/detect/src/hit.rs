@@ -51,7 +51,7 @@ impl<'d> Hit<'d> {
         self.data_type.name == BINARY
     }
 
-    /// Tells whether the value makes its record a person's.
+    /// Returns whether the value makes its record a person's.
     pub(crate) fn is_personal(&self, text: &str) -> bool {
         let is_about_person = |name: &str| matches!(name, "PERSON" | "DATE_OF_BIRTH");
         match self.basis {

@@ -85,7 +85,7 @@ pub(crate) trait Visitor {
 
     fn leave(&mut self, _scope: &mut Self::Scope, _parent: &mut Self::Scope) {}
 
-    /// Tells whether the visitor has dealt with a string, which is then neither opened nor a leaf.
+    /// Returns whether the visitor has dealt with a string, which is then neither opened nor a leaf.
     fn takes(&mut self, _scope: &Self::Scope, _string: &Leaf<'_>) -> Result<bool, Error> {
         Ok(false)
     }
@@ -283,7 +283,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Tells whether a string holds objects or arrays, or a string that was encoded twice.
+/// Returns whether a string holds objects or arrays, or a string that was encoded twice.
 fn is_json(string: &Leaf<'_>) -> Result<bool, Error> {
     match string.text.as_bytes().trim_ascii() {
         [b'{' | b'[', .., b'}' | b']'] => {}

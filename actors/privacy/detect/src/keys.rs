@@ -1,4 +1,4 @@
-//! Tells what a member's name, a key in text or a column's heading says about its value.
+//! Determines what a member's name, a key in text or a column's heading says about its value.
 
 use std::sync::Arc;
 
@@ -43,7 +43,7 @@ impl Key<'_> {
         !self.rules.is_empty() || self.weak.is_some()
     }
 
-    /// Tells whether this key, as the parent's, settles a weak field: `customer.name` and `address.city` count, `product.name` doesn't.
+    /// Returns whether this key, as the parent's, settles a weak field: `customer.name` and `address.city` count, `product.name` doesn't.
     pub(crate) fn settles(&self, weak: &Arc<DataType>) -> Option<bool> {
         let mut rules = self.rules.iter().map(Arc::as_ref).chain(self.weak);
         match self.role {
@@ -78,7 +78,7 @@ fn class(byte: u8) -> Option<usize> {
     }
 }
 
-/// Tells whether a word of a key in snake, kebab or camel case begins at an offset.
+/// Returns whether a word of a key in snake, kebab or camel case begins at an offset.
 fn begins_word(key: &[u8], at: usize) -> bool {
     let Some(before) = key[..at].last() else { return true };
     let ends_acronym = || key.get(at + 1).is_some_and(u8::is_ascii_lowercase);

@@ -18,7 +18,7 @@ pub(crate) fn hashed_length(text: &[u8]) -> Option<usize> {
         .then_some(end + 1)
 }
 
-/// Tells whether a value is only masks: `[TYPE]`, `************1111`, `a***@example.org`.
+/// Returns whether a value is only masks: `[TYPE]`, `************1111`, `a***@example.org`.
 pub(crate) fn is_masked(value: &str) -> bool {
     let is_mask = |word: &str| {
         let name = word.strip_prefix('[').and_then(|word| word.strip_suffix(']'));

@@ -1,4 +1,4 @@
-//! Tells whether a value without a checksum can be what its key or form suggests.
+//! Checks whether a value without a checksum can be what its key or form suggests.
 
 use std::net::Ipv4Addr;
 
@@ -33,7 +33,7 @@ pub(crate) fn has_digit(value: &str) -> bool {
     value.bytes().any(|byte| byte.is_ascii_digit())
 }
 
-/// Tells whether another occurrence of a value is likely to mean the same.
+/// Returns whether another occurrence of a value is likely to mean the same.
 pub(crate) fn is_distinctive(value: &str) -> bool {
     let least = if value.contains(char::is_alphabetic) { 3 } else { 5 };
     (least..=MAX_REPEATED_BYTES).contains(&value.len()) && !is_among(&COMMON, value)
@@ -214,7 +214,7 @@ pub(crate) fn random_secret(value: &str) -> bool {
     value.len() >= 12 && secret(value) && has_digit(value) && value.contains(char::is_alphabetic)
 }
 
-/// Tells whether a value without quotes is an expression: `os.environ["KEY"]`, `read_key()`, `self.password`.
+/// Returns whether a value without quotes is an expression: `os.environ["KEY"]`, `read_key()`, `self.password`.
 pub(crate) fn is_code(value: &str) -> bool {
     let value = value.trim_start_matches('&');
     let rest = value.trim_start_matches(|sign: char| sign.is_ascii_alphabetic() || matches!(sign, '_' | '.'));

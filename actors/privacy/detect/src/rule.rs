@@ -99,7 +99,7 @@ pub(crate) fn list(words: &str) -> impl Iterator<Item = &str> {
     words.split('|').filter(|word| !word.is_empty())
 }
 
-/// Tells whether a list has a word, in any case.
+/// Returns whether a list has a word, in any case.
 pub(crate) fn is_among(words: &[&str], word: &str) -> bool {
     words.iter().any(|listed| listed.eq_ignore_ascii_case(word))
 }

@@ -1,4 +1,4 @@
-//! Tells the names in source code from passwords: `password=None`, `password=db_password`, `password: SecretStr`.
+//! Distinguishes the names in source code from passwords: `password=None`, `password=db_password`, `password: SecretStr`.
 
 use crate::{
     rule::is_among,

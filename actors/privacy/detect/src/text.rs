@@ -294,7 +294,7 @@ impl<'d, 't> Scan<'d, 't> {
     }
 }
 
-/// Tells quickly whether a text can hold a credential or a number. Most URLs and names of things cannot.
+/// Checks quickly whether a text can hold a credential or a number. Most URLs and names of things cannot.
 fn may_have_literal(text: &[u8]) -> bool {
     let weight = |byte: &u8| {
         3 * u32::from(byte.is_ascii_digit() | (*byte == b' ')) + u32::from(byte.is_ascii_uppercase())
@@ -302,7 +302,7 @@ fn may_have_literal(text: &[u8]) -> bool {
     text.len() > FIELD_BYTES || text.iter().map(weight).sum::<u32>() >= 3
 }
 
-/// Tells quickly whether an identifier can begin with a word of this length: a short word must have more groups behind it.
+/// Checks quickly whether an identifier can begin with a word of this length: a short word must have more groups behind it.
 fn may_identify(rest: &[u8], word: usize) -> bool {
     match &rest[word..] {
         _ if word >= 8 => true,
@@ -316,7 +316,7 @@ fn may_identify(rest: &[u8], word: usize) -> bool {
     }
 }
 
-/// Tells whether the text between a context word and a number ends the word's phrase: `'phone': None, 'order': `.
+/// Returns whether the text between a context word and a number ends the word's phrase: `'phone': None, 'order': `.
 fn leaves_phrase(gap: &[u8]) -> bool {
     let has = |bytes: &[u8], signs: &[u8]| bytes.iter().any(|byte| signs.contains(byte));
     let last_sign = gap.iter().rposition(|byte| b":=\n".contains(byte));

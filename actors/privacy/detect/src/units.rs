@@ -83,7 +83,7 @@ impl Units {
         Ok(units)
     }
 
-    /// Tells whether a line or sentence ends with the character that was just read.
+    /// Returns whether a line or sentence ends with the character that was just read.
     fn is_boundary(&mut self, character: char) -> bool {
         self.base64_run = if u8::try_from(character).is_ok_and(is_base64) { self.base64_run + 1 } else { 0 };
         self.is_structured =

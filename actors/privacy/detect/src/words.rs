@@ -1,6 +1,6 @@
 //! Where words begin and end in text.
 
-/// Tells whether a byte belongs to a word of an alphabet that is written with spaces: ASCII, or two bytes of UTF-8 from U+00C0 on.
+/// Returns whether a byte belongs to a word of an alphabet that is written with spaces: ASCII, or two bytes of UTF-8 from U+00C0 on.
 pub(crate) fn is_letter_at(text: &[u8], at: usize) -> bool {
     match text.get(at) {
         Some(0x80..=0xbf) => matches!(text[..at].last(), Some(0xc3..=0xdf)),
@@ -19,14 +19,14 @@ pub(crate) fn escape_rest(text: &[u8], at: usize) -> usize {
     }
 }
 
-/// Tells whether no word continues from before an offset.
+/// Returns whether no word continues from before an offset.
 pub(crate) fn begins_word(text: &[u8], at: usize) -> bool {
     at == 0
         || !is_letter_at(text, at - 1)
         || [1, 2, 5].iter().any(|length| at > *length && escape_rest(text, at - length) == *length)
 }
 
-/// Tells whether an identifier is not a part of a longer word, number, date or UUID.
+/// Returns whether an identifier is not a part of a longer word, number, date or UUID.
 pub(crate) fn stands_apart(text: &[u8], start: usize, end: usize) -> bool {
     // Between dotted numbers a hyphen makes a range.
     let joins = |sign: u8| sign == b'.' || (sign == b'-' && !text[start..end].contains(&b'.'));

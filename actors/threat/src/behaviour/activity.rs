@@ -88,7 +88,7 @@ fn first<const N: usize>(digest: &[u8]) -> [u8; N] {
     *digest.first_chunk().expect("only the beginning of a longer digest is asked for")
 }
 
-/// Tells from its open part whether an event may be an activity.
+/// Returns whether an event may be an activity, judging by its unencrypted part.
 pub(super) fn is_activity(leaf: &AuditLeaf) -> bool {
     let succeeded = leaf.outcome() == Outcome::Success;
     let by_principal = match leaf.event_type() {
@@ -127,9 +127,9 @@ impl Activity {
         if field(SEALED_BECAUSE).is_some() || address.is_none() && !is_call {
             return None;
         }
-        let target = match aesp_audit::tool(&inside.resource).filter(|_| is_call) {
-            Some(tool) => hasher.hash(tool),
-            None => hasher.hash([leaf.action.as_str(), &inside.resource].join(" ")),
+        let target = match aesp_audit::tool(&inside.resource) {
+            Some(tool) if is_call => hasher.hash(tool),
+            _ => hasher.hash([leaf.action.as_str(), &inside.resource].join(" ")),
         };
         // A keyed hash already.
         let arguments =

@@ -102,7 +102,7 @@ impl Baseline {
 
         let number = self.hour.number;
         let own = [&self.profile];
-        let usual = if self.profile.has_learned(number) {
+        let (usual, whose) = if self.profile.has_learned(number) {
             (&own[..], "its")
         } else if roles.iter().any(|role| role.has_learned(number)) {
             (roles, "its role's")
@@ -112,7 +112,7 @@ impl Baseline {
         };
         for measure in Measure::ALL {
             if self.hour.counts[measure as usize] > before[measure as usize] {
-                found.extend(self.judge(measure, usual));
+                found.extend(self.judge(measure, usual, whose));
             }
         }
         self.report(at_ms, found)
@@ -125,7 +125,7 @@ impl Baseline {
             (None, Some(source)) => self.enter(source, &[]).map(|reason| (Finding::RuntimeNetwork, reason)),
             (None, None) => None,
         };
-        let found = found.filter(|_| self.profile.has_learned(self.hour.number));
+        let found = if self.profile.has_learned(self.hour.number) { found } else { None };
         self.report(activity.at_ms, Vec::from_iter(found))
     }
 
@@ -180,7 +180,7 @@ impl Baseline {
         }
     }
 
-    fn judge(&self, measure: Measure, (usual, whose): (&[&Profile], &str)) -> Option<Explained> {
+    fn judge(&self, measure: Measure, usual: &[&Profile], whose: &str) -> Option<Explained> {
         let count = self.hour.counts[measure as usize];
         let threshold = measure.threshold();
         if count <= threshold.floor

@@ -261,7 +261,7 @@ impl Behaviour {
         event
     }
 
-    /// Tells whether it was stored: not if the rows have changed since they were read.
+    /// Returns whether it was stored: not if the rows have changed since they were read.
     async fn commit(&self, tenant: TenantId, held: Held, found: Vec<Event>) -> Result<bool, Error> {
         let Wiring { store, recorder, .. } = &self.0.wiring;
         let held = Arc::new(held);
@@ -278,8 +278,10 @@ impl Behaviour {
             })
         });
         let is_stored = recorded.await?;
-        for name in names.iter().filter(|_| is_stored) {
-            self.0.findings.with_label_values(&[name]).inc();
+        if is_stored {
+            for name in &names {
+                self.0.findings.with_label_values(&[name]).inc();
+            }
         }
         Ok(is_stored)
     }

@@ -24,7 +24,7 @@ impl Recent {
         self.0.contains(&hash)
     }
 
-    /// Tells whether it was missing.
+    /// Returns whether it was missing.
     pub(super) fn insert(&mut self, hash: Hash, capacity: usize) -> bool {
         touch(&mut self.0, capacity, |known| *known == hash, hash).1
     }

@@ -61,7 +61,7 @@ impl Feeds {
         let intel = Intel(configs.keys().map(|name| Feed::new(name)).collect());
         let mut refreshes = Vec::new();
         for (index, (name, config)) in configs.iter().enumerate() {
-            let source = Source::new(config.clone(), (intel.clone(), index), wiring.clone(), metrics.clone())
+            let source = Source::new(config.clone(), intel.clone(), index, wiring.clone(), metrics.clone())
                 .map_err(|error| format!("threat.feeds.{name}: {error}"))?;
             refreshes
                 .push(spawn_blocking(move || source.restore()).await.map_err(|error| error.to_string())?);

@@ -87,7 +87,7 @@ impl Intel {
         Ok(Self(Arc::new([feed])))
     }
 
-    /// Tells whether no feed has an indicator.
+    /// Returns whether no feed has an indicator.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.iter().all(|feed| feed.set.load().len() == 0)
@@ -130,12 +130,13 @@ impl Intel {
         let host = destination.host();
         let address = host.and_then(|host| host.parse().ok());
         // A listed URL matches with any query, and a listed host and port with any path.
-        let ends = [value.find('?'), value.find('/')].into_iter().flatten();
-        let shorter = ends.filter(|_| destination.kind == Kind::Url).map(|end| &value[..end]);
-        let site = host.filter(|_| destination.kind == Kind::Url);
+        let is_url = destination.kind == Kind::Url;
+        let ends = if is_url { [value.find('?'), value.find('/')] } else { [None, None] };
+        let shorter = ends.into_iter().flatten().map(|end| &value[..end]);
+        let site = if is_url { host } else { None };
         let exact = iter::once(value).chain(shorter).chain(site).map(Indicator::Exact);
-        let domains =
-            iter::successors(host.filter(|_| address.is_none()), |host| Some(host.split_once('.')?.1));
+        let host_name = if address.is_none() { host } else { None };
+        let domains = iter::successors(host_name, |host| Some(host.split_once('.')?.1));
         let domains = domains.filter(|domain| domain.len() <= DOMAIN_BYTES && domain.contains('.'));
         self.find(exact.chain(domains.map(Indicator::Domain)), address, now, known)
     }

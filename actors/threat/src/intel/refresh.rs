@@ -74,7 +74,8 @@ pub(super) struct Refresh {
 impl Source {
     pub(super) fn new(
         config: FeedConfig,
-        (intel, index): (Intel, usize),
+        intel: Intel,
+        index: usize,
         wiring: Wiring,
         metrics: Metrics,
     ) -> Result<Self, String> {
@@ -133,7 +134,9 @@ impl Source {
             self.feed().status().updated = Some(header.updated);
             Ok(header.resume)
         });
-        if let (Err(error), true) = (&restored, self.path().exists()) {
+        if let Err(error) = &restored
+            && self.path().exists()
+        {
             warn!(feed = self.feed().name, %error, "ignoring the saved copy of a threat feed");
         }
         self.metrics.show(&self.feed().status());

@@ -86,7 +86,7 @@ impl Bucket {
         Ok((table, u16::from_be_bytes([high, low]) % ROWS))
     }
 
-    /// Tells whether the value is new.
+    /// Returns whether the value is new.
     pub(super) fn note(&mut self, seen: Sighting) -> bool {
         if let Some(known) = self.0.iter_mut().find(|known| known.value == seen.value) {
             if known.at <= seen.at {
@@ -136,7 +136,7 @@ impl Follower for Sightings {
     }
 }
 
-/// Tells whether there is more to read. The first step starts 30 days back.
+/// Returns whether there is more to read. The first step starts 30 days back.
 pub(super) async fn step(
     tx: &Transaction,
     tenant: TenantId,
@@ -167,7 +167,7 @@ pub(super) async fn step(
         let Ok(event) = EventId::from_slice(&leaf.event_id) else { continue };
         // Anybody can fail another's login, so that must not be held against the account.
         let is_claimed = leaf.event_type() == EventType::Authentication && leaf.outcome() != Outcome::Success;
-        let principal = PrincipalId::from_slice(&leaf.principal_id).ok().filter(|_| !is_claimed);
+        let principal = if is_claimed { None } else { PrincipalId::from_slice(&leaf.principal_id).ok() };
         let at = Timestamp(leaf.timestamp_ms);
         for (table, value) in values(&leaf.action, &opener.inside(leaf)) {
             let key = Bucket::key(tx, tenant, table, &value).await?;

@@ -63,9 +63,9 @@ pub(super) fn read(document: &[u8], now: Timestamp) -> Result<Set, String> {
     let mut set = Set::default();
     for version in objects.0.into_values().filter(|version| version.revoked != Some(true)) {
         let is_stix = version.pattern_type.as_ref().is_none_or(|language| language == "stix");
-        match (version.validity(), version.pattern.filter(|_| is_stix)) {
+        match (version.validity(), version.pattern) {
             (Some(valid), _) if valid.end <= seconds(now) => {}
-            (Some(valid), Some(text)) => {
+            (Some(valid), Some(text)) if is_stix => {
                 pattern::alternatives(&text)
                     .into_iter()
                     .try_for_each(|found| set.add(found, valid.clone()))?;

@@ -200,7 +200,7 @@ impl<'a> Alert<'a> {
             Action::Webhook => return Ok(step.receiver.clone().unwrap_or_default()),
             Action::BlockAddress => "source_ip",
             Action::QuarantineRuntime => "runtime",
-            // Else a stranger could name the victim.
+            // Otherwise an unauthenticated client could name the victim.
             _ if self.labels.get("authenticated").is_none_or(|is| is != "true") => {
                 return Err(Error::invalid(
                     "not all of the alert's events came from somebody who had logged in",
@@ -218,7 +218,7 @@ impl<'a> Alert<'a> {
 }
 
 impl Responder {
-    /// Tells whether the view has changed, and returns the records.
+    /// Returns whether the view has changed, and returns the records.
     async fn answer(
         &self,
         tx: &Transaction,
@@ -235,11 +235,14 @@ impl Responder {
         for event in &batch.due {
             if *actions::ALERT_FIRED == event.action {
                 changed |= self
-                    .alerted(tx, tenant, &Alert::of(event), (settings, &mut progress), &mut records)
+                    .alerted(tx, tenant, &Alert::of(event), settings, &mut progress, &mut records)
                     .await?;
             } else if let Ok(principal) = event.principal_id.parse() {
-                let found =
-                    event.metadata.get("finding").filter(|_| *actions::THREAT_BEHAVIOUR == event.action);
+                let found = if *actions::THREAT_BEHAVIOUR == event.action {
+                    event.metadata.get("finding")
+                } else {
+                    None
+                };
                 let (finding, weight) =
                     found.map_or(("indicator", INDICATOR_WEIGHT), |one| (one, behaviour::weight(one)));
                 let mut restrictions = Restrictions::load(tx, tenant).await?;
@@ -258,7 +261,8 @@ impl Responder {
         tx: &Transaction,
         tenant: TenantId,
         alert: &Alert<'_>,
-        (settings, progress): (&Settings, &mut Progress),
+        settings: &Settings,
+        progress: &mut Progress,
         records: &mut Vec<Event>,
     ) -> Result<bool, Error> {
         let at = self.clock.now();
@@ -273,7 +277,7 @@ impl Responder {
         let entry =
             Entry { at, kind: "alert".into(), text: alert.event.reason.clone(), by: String::new(), events };
         let new = IncidentId::timed(at, &self.entropy);
-        let incident = Incident::of_alert(tx, tenant, (new, subject.clone(), alert.severity), entry).await?;
+        let incident = Incident::of_alert(tx, tenant, new, subject.clone(), alert.severity, entry).await?;
         tx.put(tenant, &incident.id, &incident).await?;
         if incident.id == new {
             let mut event = self.event(tenant, actions::INCIDENT_OPEN);
@@ -297,7 +301,7 @@ impl Responder {
                 } else {
                     Err(super::conflict("the playbook has reached max_per_hour"))
                 };
-                let event = self.step(tx, (tenant, incident.id), (playbook, step), target).await?;
+                let event = self.step(tx, tenant, incident.id, playbook, step, target).await?;
                 has_run |= event.outcome == Outcome::Success;
                 records.push(event);
             }
@@ -311,8 +315,10 @@ impl Responder {
     async fn step(
         &self,
         tx: &Transaction,
-        (tenant, incident): (TenantId, IncidentId),
-        (playbook, step): (&Playbook, &Step),
+        tenant: TenantId,
+        incident: IncidentId,
+        playbook: &Playbook,
+        step: &Step,
         target: Result<String, Error>,
     ) -> Result<Event, Error> {
         let mut event = self.event(tenant, actions::INCIDENT_CONTAIN);
@@ -342,7 +348,7 @@ impl Responder {
                 event.outcome = Outcome::Failure;
                 event.details.resource = format!("incident:{incident}");
                 event.details.reason = format!("not done: {}: {}", step.action.name(), error.message());
-                self.add_entry(tx, Some(incident), ("action", &by), &event).await?;
+                self.add_entry(tx, Some(incident), "action", &by, &event).await?;
             }
             Err(error) => return Err(error),
         }

@@ -31,7 +31,7 @@ const fn likely(
     row(name, description, SECRET).at(prefixes).alone(LIKELY, pattern).check(plausible::has_digit)
 }
 
-/// A credential that only its key tells from other random text.
+/// A credential that only its key distinguishes from other random text.
 const fn keyed(
     name: &'static str,
     description: &'static str,

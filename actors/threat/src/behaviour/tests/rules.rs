@@ -125,7 +125,10 @@ proptest! {
 
     #[test]
     fn findings_are_the_same_whenever_the_state_is_reloaded(bursts in bursts()) {
-        let (mut kept, mut reloaded, mut at_ms, mut findings) = (State::default(), State::default(), DAY_MS, 0);
+        let mut kept = State::default();
+        let mut reloaded = State::default();
+        let mut at_ms = DAY_MS;
+        let mut findings = 0;
         for (pause, who, sort, count, reloads) in bursts {
             at_ms += pause;
             for n in 0..count {

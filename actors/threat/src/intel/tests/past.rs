@@ -143,7 +143,8 @@ async fn every_sighting_of_a_long_log_is_kept_for_thirty_days() {
 proptest! {
     #[test]
     fn a_row_keeps_the_values_that_were_seen_last(values in prop::collection::vec(0..40_u8, 0..200)) {
-        let (mut row, mut expected) = (Bucket::default(), Vec::new());
+        let mut row = Bucket::default();
+        let mut expected = Vec::new();
         for (at, value) in (0..).map(Timestamp).zip(values.iter().map(u8::to_string)) {
             let seen = Sighting { value: value.clone(), event: EventId::from_bytes([0; 16]), principal: None, at, reported: Vec::new() };
             prop_assert_eq!(row.note(seen), !expected.contains(&value));
