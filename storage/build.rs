@@ -1,4 +1,4 @@
-//! Builds the loader of the FoundationDB client library, and tells the contract test suite whether a test cluster is available.
+//! Builds the loader of the FoundationDB client library, and signals to the contract test suite whether a test cluster is available.
 
 fn main() {
     println!("cargo:rerun-if-changed=src/engine/fdb/forward.c");

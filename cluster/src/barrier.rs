@@ -14,14 +14,14 @@ use crate::{
 };
 
 impl Cluster {
-    /// Returns when no node can act on rights that ended before this call: every node that lives has applied them, by its own
+    /// Returns when no node can act on permissions that ended before this call: every node that lives has applied them, by its own
     /// word over a link or in its row, and the others are dead. Commit the change first and apply it here, then call this.
     ///
     /// Takes milliseconds between nodes that are connected, up to a quarter of a lease for a node that is cut off from its peers
     /// but not from the store, and a lease and a half for one that is cut off from the store.
     ///
     /// # Errors
-    /// [`BarrierError`]: the change is committed, but some node may still act on the old rights.
+    /// [`BarrierError`]: the change is committed, but some node may still act on the old permissions.
     pub async fn barrier(&self) -> Result<(), BarrierError> {
         let inner = self.inner();
         let began = Instant::now();
@@ -41,7 +41,7 @@ impl Cluster {
 impl Inner {
     async fn pass_barrier(&self) -> Result<(), BarrierError> {
         // The end of the log and the nodes come from one snapshot, which is after the caller's commit.
-        let Census { nodes, rights: position } = Census::take(&self.context.store).await?;
+        let Census { nodes, permissions: position } = Census::take(&self.context.store).await?;
         let mut waiting = lagging(&nodes, position);
         let wire = self.service.get().and_then(|service| service.wire.as_ref());
         let mut asked: FuturesUnordered<_> = waiting
@@ -101,13 +101,13 @@ impl Drop for Waits<'_> {
 ///
 /// INVARIANT R1: a look from before the change knows neither who joined since nor who is dead.
 fn strike(waiting: &mut BTreeSet<Incarnation>, view: &View, position: PermissionsPosition) {
-    if view.rights >= position {
+    if view.permissions >= position {
         let lagging = lagging(&view.nodes, position);
         waiting.retain(|node| lagging.contains(node));
     }
 }
 
-/// Returns the nodes that may still act on rights from before `position`. One that is joining acts on none, and before it does it
+/// Returns the nodes that may still act on permissions from before `position`. One that is joining acts on none, and before it does it
 /// applies what was committed until then.
 fn lagging(nodes: &BTreeMap<Incarnation, Node>, position: PermissionsPosition) -> BTreeSet<Incarnation> {
     let lags = |node: &Node| {
@@ -124,10 +124,10 @@ mod tests {
     #[test]
     fn a_look_from_before_the_change_strikes_nobody_off() {
         let everybody = BTreeSet::from([Incarnation(1), Incarnation(2)]);
-        let look = |rights| View {
+        let look = |permissions| View {
             nodes: BTreeMap::new(),
             shards: Vec::new(),
-            rights: PermissionsPosition(rights),
+            permissions: PermissionsPosition(permissions),
             refused: Default::default(),
         };
         let mut waiting = everybody.clone();

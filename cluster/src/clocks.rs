@@ -32,7 +32,7 @@ impl Clocks {
         self.readings.retain(|node, _| lives(*node));
     }
 
-    /// Tells whether a node's clock has been read.
+    /// Returns whether a node's clock has been read.
     pub(crate) fn knows(&self, node: Incarnation) -> bool {
         self.readings.contains_key(&node)
     }

@@ -72,7 +72,7 @@ pub(crate) enum Intent {
 
 /// What the node does for its cluster.
 pub(crate) struct Service {
-    pub(crate) duties: Arc<dyn NodeHooks>,
+    pub(crate) hooks: Arc<dyn NodeHooks>,
     pub(crate) wire: Option<Arc<dyn Wire>>,
 }
 
@@ -99,7 +99,7 @@ pub(crate) struct Inner {
     pub(crate) lease: Lease,
     pub(crate) ownership: Ownership,
     pub(crate) holdings: Mutex<Holdings>,
-    /// One a shard: its duties come one after the other.
+    /// One for each shard, so that its hooks run one after the other.
     pub(crate) chains: Vec<tokio::sync::Mutex<()>>,
     pub(crate) eyes: Mutex<Observations>,
     pub(crate) peers: watch::Sender<Arc<[Peer]>>,
@@ -120,7 +120,7 @@ pub(crate) struct Inner {
 
 impl Cluster {
     /// Joins the cluster of the store: takes an incarnation, writes its row as `joining`, and begins to renew it. The row comes
-    /// first: whatever rights are loaded after this has returned are fresh enough, and changes from then on are applied by
+    /// first: whatever permissions are loaded after this has returned are fresh enough, and changes from then on are applied by
     /// [`NodeHooks::apply`] once the node serves.
     ///
     /// Waits up to 1.25 leases and a little for the end of a killed predecessor of the same name.
@@ -201,16 +201,16 @@ impl Cluster {
         there.unwrap_or(Distance::Far)
     }
 
-    /// Begins to serve: takes this node's share of the shards, applies changed rights, declares silent nodes dead. Called once,
-    /// when the node can do its duties; later calls do nothing.
-    pub fn serve(&self, duties: Arc<dyn NodeHooks>, links: Option<Links>) {
-        self.serve_over(duties, links.map(|links| Arc::new(links) as Arc<dyn Wire>));
+    /// Begins to serve: takes this node's share of the shards, applies changed permissions, declares silent nodes dead. Called once,
+    /// when the node's hooks can run; later calls do nothing.
+    pub fn serve(&self, hooks: Arc<dyn NodeHooks>, links: Option<Links>) {
+        self.serve_over(hooks, links.map(|links| Arc::new(links) as Arc<dyn Wire>));
     }
 
     /// As [`Cluster::serve`], over any network.
-    pub fn serve_over(&self, duties: Arc<dyn NodeHooks>, wire: Option<Arc<dyn Wire>>) {
+    pub fn serve_over(&self, hooks: Arc<dyn NodeHooks>, wire: Option<Arc<dyn Wire>>) {
         let inner = self.inner();
-        if inner.service.set(Service { duties, wire }).is_err() {
+        if inner.service.set(Service { hooks, wire }).is_err() {
             return;
         }
         inner.intent.send_if_modified(|intent| {
@@ -222,12 +222,12 @@ impl Cluster {
         });
         let (ended, hand_overs) = mpsc::unbounded_channel();
         inner.spawn(Arc::clone(inner).keep_applying());
-        inner.spawn(Arc::clone(inner).follow_rights());
+        inner.spawn(Arc::clone(inner).follow_permissions());
         inner.spawn(Arc::clone(inner).steer(ended, hand_overs));
         inner.wakes.renew.notify_one();
     }
 
-    /// Tells whether the node is ready for clients: its lease is held, its clock is right, and it has its share of the shards
+    /// Returns whether the node is ready for clients: its lease is held, its clock is right, and it has its share of the shards
     /// (or drains).
     ///
     /// # Errors
@@ -272,7 +272,7 @@ impl Inner {
         self.eyes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns what this node tells of itself. One whose clock is off has others take its shards.
+    /// Returns what this node announces about itself. One whose clock is off has others take its shards.
     pub(crate) fn state(&self) -> MemberState {
         match *self.intent.borrow() {
             Intent::Join => MemberState::Joining,
@@ -301,7 +301,7 @@ impl Inner {
         Ok(())
     }
 
-    /// Changes what is in this node's hands: first everybody can see it, then the duties hear of it.
+    /// Changes what is in this node's hands: first everybody can see it, then the hooks are called.
     pub(crate) fn change<T>(self: &Arc<Self>, change: impl FnOnce(&mut Holdings) -> (Vec<Change>, T)) -> T {
         let (changes, out) = {
             let mut holdings = self.holdings();
@@ -313,7 +313,7 @@ impl Inner {
             self.context.metrics.shards.set(i64::try_from(holdings.count()).unwrap_or(i64::MAX));
             (changes, out)
         };
-        let Some(Service { duties, .. }) = self.service.get() else { return out };
+        let Some(Service { hooks, .. }) = self.service.get() else { return out };
         // At once, and first: what arrives does so in tasks of its own, which look whether it is still there.
         let lost = changes.iter().filter_map(|change| match change {
             Change::Lose(shard) => Some(*shard),
@@ -321,7 +321,7 @@ impl Inner {
         });
         let lost: Vec<ShardId> = lost.collect();
         if !lost.is_empty() {
-            duties.lose(&lost);
+            hooks.lose(&lost);
         }
         for change in changes {
             if let Change::Arrive(shard, epoch) = change {
@@ -332,16 +332,16 @@ impl Inner {
     }
 
     async fn arrive(self: Arc<Self>, shard: ShardId, epoch: aesp_proto::Epoch) {
-        let Some(Service { duties, .. }) = self.service.get() else { return };
+        let Some(Service { hooks, .. }) = self.service.get() else { return };
         let _turn = self.chains[usize::from(shard.0)].lock().await;
         if !self.holdings().holds(shard, epoch) {
             return;
         }
-        duties.arrive(shard).await;
+        hooks.arrive(shard).await;
         self.context.metrics.arrived.inc();
         // It may have been lost meanwhile, and what has just begun must end all the same.
         if !self.holdings().has(shard, epoch) {
-            duties.lose(&[shard]);
+            hooks.lose(&[shard]);
         }
     }
 

@@ -10,7 +10,7 @@ use crate::{Locality, Metrics, ObserveNotices, gossip::Gossip, peer::Peers};
 pub struct Context {
     /// The store, which is the truth about the cluster.
     pub store: Store,
-    /// Tells the wall-clock time that renewals carry.
+    /// Returns the wall-clock time that renewals carry.
     pub clock: Arc<dyn Clock>,
     /// Draws the cluster's id, and jitters pauses.
     pub entropy: Entropy,
@@ -61,7 +61,7 @@ impl Options {
 /// How a node reaches the others. Hints travel here; nothing that comes over it decides who owns what.
 #[derive(Clone)]
 pub struct Links {
-    /// Tells the others how this node is, and hears who is probably alive.
+    /// Announces this node's state to the others, and learns who is probably alive.
     pub gossip: Arc<Gossip>,
     /// Carries changes and their acknowledgements.
     pub peers: Peers,

@@ -71,7 +71,7 @@ impl JoinError {
         }
     }
 
-    /// Tells whether the same node may join later.
+    /// Returns whether the same node may join later.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {
@@ -100,7 +100,7 @@ impl BarrierError {
         ErrorCode::ServiceUnavailable
     }
 
-    /// Tells whether the barrier may be called again.
+    /// Returns whether the barrier may be called again.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         matches!(self, Self::Store(_))
@@ -136,7 +136,7 @@ impl RemoveError {
         }
     }
 
-    /// Tells whether the same request may succeed later.
+    /// Returns whether the same request may succeed later.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {

@@ -23,7 +23,7 @@ struct Slot {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
-    Away,
+    NotHeld,
     Held,
     Leaving {
         /// Whether nothing of it runs here any more.
@@ -31,7 +31,7 @@ enum Stage {
     },
 }
 
-/// What the node's duties are to hear.
+/// A change that the node's hooks are notified of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
     /// The shard is held since this epoch.
@@ -42,7 +42,7 @@ pub(crate) enum Change {
 
 impl Holdings {
     pub(crate) fn new(own: Incarnation) -> Self {
-        let slot = Slot { row: ShardRow::default(), stage: Stage::Away };
+        let slot = Slot { row: ShardRow::default(), stage: Stage::NotHeld };
         Self { own, slots: vec![slot; usize::from(SHARDS)], able: false }
     }
 
@@ -57,10 +57,10 @@ impl Holdings {
                 continue;
             }
             if row != slot.row {
-                changes.extend(slot.put_away(shard));
+                changes.extend(slot.release(shard));
                 slot.row = row;
             }
-            if able && slot.stage == Stage::Away && row.owner == Some(own) {
+            if able && slot.stage == Stage::NotHeld && row.owner == Some(own) {
                 slot.stage = Stage::Held;
                 changes.push(Change::Arrive(shard, row.epoch));
             }
@@ -70,7 +70,7 @@ impl Holdings {
 
     /// Notes that the row of a shard makes no sense: nobody can write under it, so nobody begins anything.
     pub(crate) fn hide(&mut self, shard: ShardId) -> Option<Change> {
-        self.slots.get_mut(usize::from(shard.0))?.put_away(shard)
+        self.slots.get_mut(usize::from(shard.0))?.release(shard)
     }
 
     /// Lets this node act, from the next shard that it sees on.
@@ -78,7 +78,7 @@ impl Holdings {
         self.able = true;
     }
 
-    /// Tells whether this node may act.
+    /// Returns whether this node may act.
     pub(crate) fn is_able(&self) -> bool {
         self.able
     }
@@ -87,7 +87,7 @@ impl Holdings {
     pub(crate) fn disable(&mut self) -> Vec<Change> {
         self.able = false;
         let slots = self.slots.iter_mut().zip(0..);
-        slots.filter_map(|(slot, shard)| slot.put_away(ShardId(shard))).collect()
+        slots.filter_map(|(slot, shard)| slot.release(ShardId(shard))).collect()
     }
 
     /// Begins to hand a shard over; returns its epoch. None if it is not held.
@@ -121,21 +121,21 @@ impl Holdings {
         None
     }
 
-    /// Tells whether a shard is held since an epoch, and not leaving.
+    /// Returns whether a shard is held since an epoch, and not leaving.
     pub(crate) fn holds(&self, shard: ShardId, epoch: Epoch) -> bool {
         let slot = self.slots.get(usize::from(shard.0));
         slot.is_some_and(|slot| slot.stage == Stage::Held && slot.row.epoch == epoch)
     }
 
-    /// Tells whether a shard is held or leaving since an epoch.
+    /// Returns whether a shard is held or leaving since an epoch.
     pub(crate) fn has(&self, shard: ShardId, epoch: Epoch) -> bool {
         let slot = self.slots.get(usize::from(shard.0));
-        slot.is_some_and(|slot| slot.stage != Stage::Away && slot.row.epoch == epoch)
+        slot.is_some_and(|slot| slot.stage != Stage::NotHeld && slot.row.epoch == epoch)
     }
 
     /// Returns how many shards are held or leaving.
     pub(crate) fn count(&self) -> usize {
-        self.slots.iter().filter(|slot| slot.stage != Stage::Away).count()
+        self.slots.iter().filter(|slot| slot.stage != Stage::NotHeld).count()
     }
 
     /// Returns how many shards are leaving.
@@ -147,7 +147,7 @@ impl Holdings {
     pub(crate) fn shards(&self) -> Arc<[Shard]> {
         let shard = |slot: &Slot| {
             let held = match slot.stage {
-                Stage::Away => Held::No,
+                Stage::NotHeld => Held::No,
                 Stage::Held => Held::Yes,
                 Stage::Leaving { .. } => Held::Leaving,
             };
@@ -158,10 +158,10 @@ impl Holdings {
 }
 
 impl Slot {
-    fn put_away(&mut self, shard: ShardId) -> Option<Change> {
-        match std::mem::replace(&mut self.stage, Stage::Away) {
+    fn release(&mut self, shard: ShardId) -> Option<Change> {
+        match std::mem::replace(&mut self.stage, Stage::NotHeld) {
             // What has ended by itself needs no cancelling.
-            Stage::Away | Stage::Leaving { ended: true } => None,
+            Stage::NotHeld | Stage::Leaving { ended: true } => None,
             Stage::Held | Stage::Leaving { ended: false } => Some(Change::Lose(shard)),
         }
     }
@@ -235,7 +235,8 @@ mod tests {
             steps in prop::collection::vec((0_u8..7, 0_u64..3, 0_u64..12), 1..80),
         ) {
             let mut holdings = Holdings::new(OWN);
-            let (mut known, mut arrived) = (row(0, 0), false);
+            let mut known = row(0, 0);
+            let mut arrived = false;
             for (step, owner, epoch) in steps {
                 let changes = match step {
                     0..=2 => {

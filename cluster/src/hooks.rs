@@ -5,7 +5,7 @@ use async_trait::async_trait;
 
 use crate::Load;
 
-/// Whose rights changed.
+/// Whose permissions changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Changed {
     /// Perhaps anybody's: those of the platform, or more than the log still knows.
@@ -18,7 +18,7 @@ pub enum Changed {
 /// while another one runs and ends what that one does.
 #[async_trait]
 pub trait NodeHooks: Send + Sync + 'static {
-    /// Makes changed rights hold here: when it returns, nothing begins on an old right. Called again until it succeeds; as long
+    /// Makes changed permissions hold here: when it returns, nothing begins on an old permission. Called again until it succeeds; as long
     /// as it does not, the node's lease is not extended.
     async fn apply(&self, changed: &Changed) -> Result<(), aesp_proto::Error>;
 
@@ -33,6 +33,6 @@ pub trait NodeHooks: Send + Sync + 'static {
     /// Must not wait. May be called more than once for a shard.
     fn lose(&self, shards: &[ShardId]);
 
-    /// Tells how busy the node is. Must not wait.
+    /// Returns how busy the node is. Must not wait.
     fn load(&self) -> Load;
 }

@@ -44,21 +44,21 @@ enum Obstacle {
     OtherCluster,
 }
 
-/// Tells whether none of the rows names a secret of this node. One that does is enough: a member that was forgotten in a rotation
+/// Returns whether none of the rows names a secret of this node. One that does is enough: a member that was forgotten in a rotation
 /// must not keep the others from starting again.
-fn is_stranger<'a>(rows: impl Iterator<Item = &'a NodeRow>, options: &Options) -> bool {
+fn has_no_common_secret<'a>(rows: impl Iterator<Item = &'a NodeRow>, options: &Options) -> bool {
     !rows.flat_map(|row| &row.fingerprints).any(|known| options.fingerprints.contains(known))
 }
 
 impl Obstacle {
-    fn find(row: &NodeRow, options: &Options, stranger: bool) -> Option<Self> {
+    fn find(row: &NodeRow, options: &Options, foreign: bool) -> Option<Self> {
         if row.name == options.name {
             Some(Self::SameName)
         } else if options.endpoint.is_empty() {
             Some(Self::Clustered)
         } else if row.endpoint.is_empty() {
             Some(Self::Lone)
-        } else if stranger && !row.fingerprints.is_empty() {
+        } else if foreign && !row.fingerprints.is_empty() {
             Some(Self::OtherCluster)
         } else {
             None
@@ -106,7 +106,7 @@ impl Cluster {
             eyes: Mutex::new(eyes),
             peers: watch::Sender::new(joined.view.peers()),
             views: watch::Sender::new(Arc::new(joined.view)),
-            applied: watch::Sender::new(joined.rights),
+            applied: watch::Sender::new(joined.permissions),
             waiting: watch::Sender::new(0),
             intent: watch::Sender::new(Intent::Join),
             skew: watch::Sender::new(Skew::default()),
@@ -141,7 +141,7 @@ struct Joining<'a> {
 
 struct Joined {
     id: String,
-    rights: PermissionsPosition,
+    permissions: PermissionsPosition,
     view: View,
 }
 
@@ -159,10 +159,10 @@ impl Joining<'_> {
             if self.is_clear(&view, now).await? {
                 let waited = now.saturating_sub(first);
                 if self.clock_is_right(&view, now, waited)?
-                    && let Some((id, rights)) = self.commit().await?
+                    && let Some((id, permissions)) = self.commit().await?
                 {
                     let (view, _) = self.look().await?;
-                    return Ok(Joined { id, rights, view });
+                    return Ok(Joined { id, permissions, view });
                 }
             }
             sleep(self.options.lease / 8).await;
@@ -176,12 +176,12 @@ impl Joining<'_> {
         Ok((view, now))
     }
 
-    /// Tells whether nothing stands in the way. Nodes that do and are silent for too long are declared dead.
+    /// Returns whether nothing stands in the way. Nodes that do and are silent for too long are declared dead.
     async fn is_clear(&mut self, view: &View, now: Duration) -> Result<bool, JoinError> {
         let mut clear = true;
-        let stranger = is_stranger(view.rows().map(|(_, row)| row), self.options);
+        let foreign = has_no_common_secret(view.rows().map(|(_, row)| row), self.options);
         for (node, row) in view.rows() {
-            let Some(obstacle) = Obstacle::find(row, self.options, stranger) else { continue };
+            let Some(obstacle) = Obstacle::find(row, self.options, foreign) else { continue };
             clear = false;
             if self.eyes.observer.lives(node) {
                 let name = row.name.clone();
@@ -199,7 +199,7 @@ impl Joining<'_> {
         }
         for (node, bytes) in self.eyes.observer.silent(now) {
             let Some(row) = view.row(node) else { continue };
-            if Obstacle::find(row, self.options, stranger).is_some() {
+            if Obstacle::find(row, self.options, foreign).is_some() {
                 let at = self.context.clock.now();
                 if declare_dead(&self.context.store, node, &bytes, self.own, at).await? {
                     self.context.metrics.deaths.inc();
@@ -210,7 +210,7 @@ impl Joining<'_> {
         Ok(false)
     }
 
-    /// Tells whether this node's clock is close enough to the members'; false as long as they have to be read.
+    /// Returns whether this node's clock is close enough to the members'; false as long as they have to be read.
     fn clock_is_right(&self, view: &View, now: Duration, waited: Duration) -> Result<bool, JoinError> {
         let unread =
             view.rows().any(|(node, row)| row.state != MemberState::Joining && !self.eyes.clocks.knows(node));
@@ -258,7 +258,7 @@ impl Joining<'_> {
     }
 }
 
-/// Returns the cluster's id and the end of the log of rights, or nothing if somebody stands in the way.
+/// Returns the cluster's id and the end of the log of changed permissions, or nothing if somebody stands in the way.
 async fn write(
     store: &Store,
     own: Incarnation,
@@ -272,8 +272,8 @@ async fn write(
                 // With a conflict: of two that want to join at once, one sees the other.
                 let others = tx.find_all::<NodeRow>(TenantId::PLATFORM).await?;
                 let mut rows = others.iter().filter_map(|(_, found)| found.row.as_ref().ok());
-                let stranger = is_stranger(rows.clone(), options);
-                if rows.any(|other| Obstacle::find(other, options, stranger).is_some()) {
+                let foreign = has_no_common_secret(rows.clone(), options);
+                if rows.any(|other| Obstacle::find(other, options, foreign).is_some()) {
                     return Ok(None);
                 }
                 let key = ID.to_owned();
@@ -285,11 +285,11 @@ async fn write(
                         setting.value
                     }
                 };
-                let rights = tx.rights_position().await?;
-                let row = NodeRow { applied: rights, ..row.clone() };
+                let permissions = tx.rights_position().await?;
+                let row = NodeRow { applied: permissions, ..row.clone() };
                 tx.put(TenantId::PLATFORM, &own, &row).await?;
-                tx.tell_cluster()?;
-                Ok(Some((id, rights)))
+                tx.notify_cluster()?;
+                Ok(Some((id, permissions)))
             })
         })
         .await

@@ -31,7 +31,7 @@ enum Life {
     Lives,
     /// It was given back.
     Left,
-    /// It was taken away.
+    /// It was revoked.
     Over,
 }
 
@@ -47,7 +47,7 @@ impl Lease {
         until.saturating_sub(self.0.steady.now())
     }
 
-    /// Tells whether the node may act.
+    /// Returns whether the node may act.
     #[must_use]
     pub fn is_held(&self) -> bool {
         !self.remaining().is_zero()
@@ -61,7 +61,7 @@ impl Lease {
         life.wait_for(|life| *life == Life::Over).await.ok();
     }
 
-    /// Tells whether this incarnation is over for ever.
+    /// Returns whether this incarnation is over for ever.
     pub(crate) fn is_over(&self) -> bool {
         *self.0.life.borrow() == Life::Over
     }
@@ -82,7 +82,7 @@ impl Lease {
         self.finish(Life::Left);
     }
 
-    /// Takes the lease away for ever. Returns whether it lived until now.
+    /// Revokes the lease for ever. Returns whether it lived until now.
     pub(crate) fn end(&self) -> bool {
         self.finish(Life::Over)
     }

@@ -22,7 +22,7 @@ pub struct Metrics {
     /// By `outcome`: `passed`, `failed`.
     pub(crate) barriers: IntCounterVec,
     pub(crate) barrier_seconds: Histogram,
-    pub(crate) rights_behind: IntGauge,
+    pub(crate) permissions_behind: IntGauge,
     pub(crate) apply_failures: IntCounter,
     pub(crate) skew_ms: IntGauge,
     pub(crate) damaged_rows: IntGauge,
@@ -52,7 +52,7 @@ impl Metrics {
             Box::new(metrics.handover_seconds.clone()),
             Box::new(metrics.barriers.clone()),
             Box::new(metrics.barrier_seconds.clone()),
-            Box::new(metrics.rights_behind.clone()),
+            Box::new(metrics.permissions_behind.clone()),
             Box::new(metrics.apply_failures.clone()),
             Box::new(metrics.skew_ms.clone()),
             Box::new(metrics.damaged_rows.clone()),
@@ -96,7 +96,7 @@ impl Metrics {
                 "aesp_cluster_barrier_seconds",
                 "Time until all nodes applied a permission change.",
             )?,
-            rights_behind: IntGauge::new(
+            permissions_behind: IntGauge::new(
                 "aesp_cluster_rights_behind",
                 "Permission changes not yet applied here.",
             )?,

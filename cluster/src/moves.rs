@@ -61,7 +61,7 @@ async fn bury(tx: &Transaction, node: Incarnation, dead: &DeadRow) -> Result<(),
     tx.delete::<NodeRow>(PLATFORM, &node).await?;
     tx.delete::<Setting>(PLATFORM, &drain_order(node)).await?;
     tx.put(PLATFORM, &node, dead).await?;
-    tx.tell_cluster()
+    tx.notify_cluster()
 }
 
 /// Takes shards that nobody living owns; returns those that are this node's now. Nothing is taken if this node is dead.
@@ -91,7 +91,7 @@ pub(crate) async fn take(store: &Store, own: Incarnation, shards: &[ShardId]) ->
                     taken.push(Taken { shard, row: next, from: row.owner });
                 }
                 if !taken.is_empty() {
-                    tx.tell_cluster()?;
+                    tx.notify_cluster()?;
                 }
                 Ok(taken)
             })
@@ -138,7 +138,7 @@ pub(crate) async fn hand_over(store: &Store, own: Incarnation, ended: &[Ended]) 
                     out.moved.push((shard, next));
                 }
                 if !out.moved.is_empty() {
-                    tx.tell_cluster()?;
+                    tx.notify_cluster()?;
                 }
                 Ok(out)
             })
@@ -146,7 +146,7 @@ pub(crate) async fn hand_over(store: &Store, own: Incarnation, ended: &[Ended]) 
         .await
 }
 
-/// Tells whether a node is over for ever. Every node had its row before it owned anything.
+/// Returns whether a node is over for ever. Every node had its row before it owned anything.
 async fn is_gone(tx: &Transaction, node: Incarnation) -> Result<bool, Error> {
     Ok(tx.find::<NodeRow>(PLATFORM, &node).await?.is_none())
 }

@@ -21,7 +21,7 @@ impl Observations {
             let row = seen.row.as_ref();
             let renewed = self.observer.look(*node, &seen.bytes, row.map(NodeRow::lease), now);
             // A row that was there before the first look may be as old as it likes.
-            if let Some(row) = row.filter(|_| renewed) {
+            if renewed && let Some(row) = row {
                 self.clocks.read(*node, row.wall, now);
             }
         }

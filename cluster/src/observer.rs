@@ -16,7 +16,7 @@ pub(crate) struct Observer {
 #[derive(Debug)]
 struct Seen {
     bytes: Bytes,
-    /// When these bytes were seen first, or when the observer began anew.
+    /// When these bytes were seen first, or when the observer restarted.
     since: Duration,
     /// When these bytes were seen first.
     first: Duration,
@@ -59,7 +59,7 @@ impl Observer {
         self.nodes.retain(|node, _| lives(*node));
     }
 
-    /// Begins anew: the observer itself was late, so that others may have been kept from renewing by the same cause.
+    /// Restarts the observation: the observer itself was late, so that others may have been kept from renewing by the same cause.
     pub(crate) fn restart(&mut self, now: Duration) {
         for seen in self.nodes.values_mut() {
             seen.since = now;
@@ -73,7 +73,7 @@ impl Observer {
         nodes.map(|(node, seen)| (*node, seen.bytes.clone())).collect()
     }
 
-    /// Tells whether a node renews its lease before this observer's eyes. Once may have been its last act.
+    /// Returns whether a node renews its lease before this observer's eyes. Once may have been its last act.
     pub(crate) fn lives(&self, node: Incarnation) -> bool {
         self.nodes.get(&node).is_some_and(|seen| seen.renewals > 1)
     }
@@ -83,7 +83,7 @@ impl Observer {
         self.nodes.get(&node).map(|seen| now.saturating_sub(seen.first))
     }
 
-    /// Tells whether a node's lease must be over by what was seen.
+    /// Returns whether a node's lease must be over by what was seen.
     pub(crate) fn is_overdue(&self, node: Incarnation, now: Duration) -> bool {
         self.nodes.get(&node).is_some_and(|seen| now.saturating_sub(seen.first) >= seen.lease)
     }
@@ -121,12 +121,12 @@ mod tests {
     }
 
     #[test]
-    fn an_observer_that_was_late_begins_anew() {
+    fn an_observer_that_was_late_restarts() {
         let mut observer = Observer::default();
         observer.look(NODE, &Bytes::new(), Some(LEASE), at(0));
         observer.restart(at(60_000));
         assert!(observer.silent(at(62_499)).is_empty());
-        assert_eq!(observer.age(NODE, at(62_499)), Some(at(62_499)), "the age is told as it is");
+        assert_eq!(observer.age(NODE, at(62_499)), Some(at(62_499)), "the age is reported as it is");
         assert_eq!(observer.silent(at(62_500)).len(), 1);
     }
 
@@ -153,7 +153,9 @@ mod tests {
             looks in prop::collection::vec(1_u64..900, 1..120),
         ) {
             // When a renewal began, and when its row can be seen.
-            let (mut began, mut visible, mut rows) = (0, 0, vec![(0_u64, 0_u64)]);
+            let mut began = 0;
+            let mut visible = 0;
+            let mut rows = vec![(0_u64, 0_u64)];
             for (pause, delay) in renewals {
                 began = visible.max(began + pause);
                 visible = began + delay;

@@ -78,7 +78,7 @@ impl Cluster {
     pub async fn rebalance(&self) -> Result<usize, Error> {
         let inner = self.inner();
         let misplaced = self.misplaced().await?;
-        inner.context.store.run(|tx| Box::pin(async move { tx.tell_cluster() })).await?;
+        inner.context.store.run(|tx| Box::pin(async move { tx.notify_cluster() })).await?;
         inner.wakes.look.notify_one();
         Ok(misplaced)
     }
@@ -108,7 +108,8 @@ impl Cluster {
             return Err(RemoveError::Unknown(node));
         }
         let silent = inner.eyes().observer.silent(now).into_iter().find(|(silent, _)| *silent == node);
-        if let Some((_, seen)) = silent.filter(|_| node != inner.own)
+        if let Some((_, seen)) = silent
+            && node != inner.own
             && declare_dead(store, node, &seen, inner.own, inner.wall()).await?
         {
             inner.context.metrics.deaths.inc();
@@ -140,7 +141,7 @@ impl Cluster {
             *shards.entry(owner).or_default() += 1;
         }
         let out = view.nodes.keys().map(|node| {
-            let alive = heard.as_ref().filter(|_| *node != inner.own);
+            let alive = if *node == inner.own { None } else { heard.as_ref() };
             NodeStatus {
                 shards: shards.get(node).copied().unwrap_or_default(),
                 alive: alive.map(|heard| heard.get(node).copied().unwrap_or(false)),
@@ -169,7 +170,7 @@ impl Inner {
             shards: 0,
             lease_age_ms: u64::try_from(age.as_millis()).unwrap_or(u64::MAX),
             lease_ms: row.map_or(0, |row| row.lease_ms),
-            behind: view.rights.0.saturating_sub(applied),
+            behind: view.permissions.0.saturating_sub(applied),
             load: row.map(|row| row.load).unwrap_or_default(),
             version: row.map(|row| row.version.clone()).unwrap_or_default(),
             endpoint: row.map(|row| row.endpoint.clone()).unwrap_or_default(),
@@ -192,7 +193,7 @@ async fn order_drain(store: &Store, node: Incarnation) -> Result<(), Error> {
                 }
                 let order = Setting { value: MemberState::Draining.name().to_owned() };
                 tx.put(TenantId::PLATFORM, &drain_order(node), &order).await?;
-                tx.tell_cluster()
+                tx.notify_cluster()
             })
         })
         .await

@@ -92,7 +92,7 @@ impl Ownership {
         Ok(Fence { shard, epoch: seen.epoch })
     }
 
-    /// Tells whether this node may begin anything at all.
+    /// Returns whether this node may begin anything at all.
     #[must_use]
     pub fn holds_any(&self) -> bool {
         self.may_act() && self.shards.borrow().iter().any(|shard| shard.held == Held::Yes)
@@ -109,7 +109,7 @@ impl Ownership {
     #[must_use]
     pub fn shard(&self, shard: ShardId) -> Shard {
         let seen = self.shards.borrow()[usize::from(shard.0)];
-        // The lease is asked at each act: a process that was stopped finds out here, before anybody tells it.
+        // The lease is asked at each act: a process that was stopped finds out here, before any peer notifies it.
         if seen.held == Held::No || self.may_act() { seen } else { Shard { held: Held::No, ..seen } }
     }
 

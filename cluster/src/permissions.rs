@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_proto::{ErrorCode, Incarnation};
-use aesp_storage::{PermissionsPosition, PermissionsSince, cluster_changes_key, rights_key};
+use aesp_storage::{PermissionsPosition, PermissionsSince, cluster_changes_key, permissions_key};
 use bytes::Bytes;
 use futures::{StreamExt, stream, stream::BoxStream};
 use tokio::{
@@ -13,7 +13,7 @@ use tokio::{
 
 use crate::{Changed, Cluster, cluster::Inner, peer::Topic};
 
-/// After what time a store or a duty that failed is asked again.
+/// How long to wait before retrying a failed store read or hook.
 const RETRY: Duration = Duration::from_millis(100);
 
 /// What travels about a change: the place in the log, 8 bytes, big-endian; what follows is of a newer release.
@@ -70,7 +70,7 @@ impl Cluster {
 }
 
 impl Inner {
-    /// Returns when rights up to `position` hold here.
+    /// Returns when permissions up to `position` hold here.
     async fn hold(&self, position: PermissionsPosition) -> Result<Bytes, aesp_proto::Error> {
         self.wakes.apply.notify_one();
         let mut applied = self.applied.subscribe();
@@ -83,7 +83,7 @@ impl Inner {
         }
     }
 
-    /// Applies changed rights, as soon as it hears of them.
+    /// Applies changed permissions, as soon as it hears of them.
     pub(crate) async fn keep_applying(self: Arc<Self>) {
         loop {
             tokio::select! {
@@ -104,8 +104,9 @@ impl Inner {
     /// Applies everything that is in the log now; false if something failed.
     async fn apply(&self) -> bool {
         let from = *self.applied.borrow();
-        // INVARIANT R1: the place is read before the rights are, so they are at least as new as it says.
-        let since = self.context.store.run(move |tx| Box::pin(async move { tx.rights_since(from).await }));
+        // INVARIANT R1: the place is read before the permissions are, so they are at least as new as it says.
+        let since =
+            self.context.store.run(move |tx| Box::pin(async move { tx.permissions_since(from).await }));
         let PermissionsSince { position, tenants } = match since.await {
             Ok(since) => since,
             Err(error) => {
@@ -114,26 +115,26 @@ impl Inner {
             }
         };
         if position == from {
-            self.context.metrics.rights_behind.set(0);
+            self.context.metrics.permissions_behind.set(0);
             return true;
         }
         let behind = position.0.saturating_sub(from.0);
-        self.context.metrics.rights_behind.set(i64::try_from(behind).unwrap_or(i64::MAX));
+        self.context.metrics.permissions_behind.set(i64::try_from(behind).unwrap_or(i64::MAX));
         let Some(service) = self.service.get() else { return true };
         let changed = tenants.map_or(Changed::Everything, Changed::Tenants);
-        if let Err(error) = service.duties.apply(&changed).await {
+        if let Err(error) = service.hooks.apply(&changed).await {
             tracing::warn!(%error, "failed to apply permission changes; lease not extended");
             self.context.metrics.apply_failures.inc();
             return false;
         }
         self.applied.send_replace(position);
-        self.context.metrics.rights_behind.set(0);
+        self.context.metrics.permissions_behind.set(0);
         true
     }
 
     /// Follows the end of the log.
-    pub(crate) async fn follow_rights(self: Arc<Self>) {
-        self.follow(rights_key(), &self.wakes.apply).await;
+    pub(crate) async fn follow_permissions(self: Arc<Self>) {
+        self.follow(permissions_key(), &self.wakes.apply).await;
     }
 
     /// Follows what happens to nodes and shards.

@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leaver_gives_to_others_and_gives_up_only_when_it_is_told_to() {
+    fn a_leaver_gives_to_others_and_gives_up_only_on_demand() {
         let shards: Vec<_> = (0..SHARDS).map(|shard| placed(shard, Some(1), false)).collect();
         let leaving = plan(Incarnation(1), Part::Leaving, &members(2..=3), &shards);
         assert_eq!(leaving.hand_over.len(), usize::from(SHARDS));

@@ -46,7 +46,8 @@ proptest! {
             }
         }
         // The others share what was lost by their nodes: a zone that is to expect enough of it gets something.
-        let (moved, nodes) = (heirs.values().sum::<usize>(), left.iter().map(Vec::len).sum::<usize>());
+        let moved = heirs.values().sum::<usize>();
+        let nodes = left.iter().map(Vec::len).sum::<usize>();
         for (zone, members) in left.iter().enumerate() {
             prop_assert!(heirs.contains_key(&zone) || moved * members.len() < 20 * nodes, "{heirs:?}");
         }
@@ -70,7 +71,8 @@ proptest! {
         for zone in &zones {
             let own = owners.iter().filter(|owner| zone.iter().any(|member| member.node == **owner)).count();
             let share = zone.len() as f64 / all.len() as f64;
-            let (mean, deviation) = (256.0 * share, (256.0 * share * (1.0 - share)).sqrt());
+            let mean = 256.0 * share;
+            let deviation = (256.0 * share * (1.0 - share)).sqrt();
             prop_assert!((own as f64 - mean).abs() <= 5.0 * deviation, "{} of {} expected", own, mean);
         }
     }

@@ -21,8 +21,8 @@ pub(crate) struct View {
     pub(crate) nodes: BTreeMap<Incarnation, Node>,
     /// In the order of the shards; none for a row that makes no sense.
     pub(crate) shards: Vec<Option<ShardRow>>,
-    /// The end of the log of changed rights.
-    pub(crate) rights: PermissionsPosition,
+    /// The end of the log of changed permissions.
+    pub(crate) permissions: PermissionsPosition,
     pub(crate) refused: RefusedJoins,
 }
 
@@ -30,8 +30,8 @@ pub(crate) struct View {
 #[derive(Debug)]
 pub(crate) struct Census {
     pub(crate) nodes: BTreeMap<Incarnation, Node>,
-    /// The end of the log of changed rights.
-    pub(crate) rights: PermissionsPosition,
+    /// The end of the log of changed permissions.
+    pub(crate) permissions: PermissionsPosition,
 }
 
 impl Census {
@@ -40,8 +40,8 @@ impl Census {
         let read = store.run(|tx| {
             Box::pin(async move {
                 let nodes = tx.glance_all::<NodeRow>(TenantId::PLATFORM);
-                let (nodes, rights) = try_join(nodes, tx.glance_rights_position()).await?;
-                Ok(Self { nodes: named(nodes), rights })
+                let (nodes, permissions) = try_join(nodes, tx.glance_rights_position()).await?;
+                Ok(Self { nodes: named(nodes), permissions })
             })
         });
         read.await
@@ -64,12 +64,12 @@ impl View {
 
     async fn read(tx: &Transaction) -> Result<Self, aesp_storage::Error> {
         let nodes = tx.glance_all::<NodeRow>(TenantId::PLATFORM);
-        let (nodes, shards, rights, refused) =
+        let (nodes, shards, permissions, refused) =
             try_join4(nodes, tx.shard_rows(), tx.glance_rights_position(), RefusedJoins::read(tx)).await?;
         Ok(Self {
             nodes: named(nodes),
             shards: shards.into_iter().map(Result::ok).collect(),
-            rights,
+            permissions,
             refused,
         })
     }

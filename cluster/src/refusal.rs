@@ -8,9 +8,9 @@ use std::{
 use prometheus::IntCounterVec;
 use tokio::time::Instant;
 
-/// How often repeated refusals of one kind from one place are told.
+/// How often repeated refusals of one kind from one address are reported.
 const INTERVAL: Duration = Duration::from_secs(10);
-/// Places that are told apart; what comes from more of them is told without its place.
+/// Most addresses that are tracked separately; refusals from further ones are reported without an address.
 const PLACES: usize = 128;
 
 /// Something that was sent by who may not be, or no longer is, a node of this cluster.
@@ -26,7 +26,7 @@ pub struct Refusal {
     pub count: u64,
 }
 
-/// What strangers can reach of a cluster.
+/// The parts of a cluster that unauthenticated clients can reach.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Surface {
     /// Datagrams of the gossip.
@@ -52,7 +52,7 @@ pub trait ObserveRefusals: Send + Sync + 'static {
     fn refused(&self, refusal: Refusal);
 }
 
-/// Counts every refusal, and tells the observer as often as [`ObserveRefusals`] says.
+/// Counts every refusal, and notifies the observer as often as [`ObserveRefusals`] says.
 #[derive(Clone)]
 pub(crate) struct Refusals {
     surface: Surface,
@@ -68,17 +68,17 @@ impl Refusals {
 
     pub(crate) fn note(&self, reason: &'static str, from: Option<IpAddr>) {
         self.counter.with_label_values(&[reason]).inc();
-        let told = self.lock().note(Instant::now(), reason, from);
-        self.tell(told);
+        let reports = self.lock().note(Instant::now(), reason, from);
+        self.report(reports);
     }
 
-    /// Tells what has been held back for long enough; called every second or so.
+    /// Reports what has been held back for long enough; called every second or so.
     pub(crate) fn flush(&self) {
-        let told = self.lock().flush(Instant::now());
-        self.tell(told);
+        let reports = self.lock().flush(Instant::now());
+        self.report(reports);
     }
 
-    fn tell(&self, reports: impl IntoIterator<Item = Report>) {
+    fn report(&self, reports: impl IntoIterator<Item = Report>) {
         for Report { reason, from, count } in reports {
             tracing::warn!(
                 surface = self.surface.name(),
@@ -108,21 +108,21 @@ struct Report {
 struct Tally(HashMap<(&'static str, Option<IpAddr>), Held>);
 
 struct Held {
-    told: Instant,
+    reported: Instant,
     count: u64,
 }
 
 impl Tally {
     fn note(&mut self, now: Instant, reason: &'static str, from: Option<IpAddr>) -> Option<Report> {
         let known = self.0.contains_key(&(reason, from));
-        let from = from.filter(|_| known || self.0.len() < PLACES);
+        let from = if known || self.0.len() < PLACES { from } else { None };
         match self.0.get_mut(&(reason, from)) {
             Some(held) => {
                 held.count += 1;
                 None
             }
             None => {
-                self.0.insert((reason, from), Held { told: now, count: 0 });
+                self.0.insert((reason, from), Held { reported: now, count: 0 });
                 Some(Report { reason, from, count: 1 })
             }
         }
@@ -131,11 +131,11 @@ impl Tally {
     fn flush(&mut self, now: Instant) -> Vec<Report> {
         let mut reports = Vec::new();
         self.0.retain(|&(reason, from), held| {
-            if now.duration_since(held.told) < INTERVAL {
+            if now.duration_since(held.reported) < INTERVAL {
                 return true;
             }
             let count = std::mem::take(&mut held.count);
-            held.told = now;
+            held.reported = now;
             if count > 0 {
                 reports.push(Report { reason, from, count });
             }
@@ -153,12 +153,13 @@ mod tests {
 
     proptest! {
         #[test]
-        fn every_refusal_is_told_once_in_the_sum(
+        fn every_refusal_is_reported_once_in_the_sum(
             steps in prop::collection::vec((0_u8..=255, 0_usize..3, 0_u64..4_000), 1..600),
         ) {
             const REASONS: [&str; 3] = ["forged", "replayed", "truncated"];
-            let (mut tally, mut now) = (Tally::default(), Instant::now());
-            let mut told = HashMap::<&str, u64>::new();
+            let mut tally = Tally::default();
+            let mut now = Instant::now();
+            let mut reported = HashMap::<&str, u64>::new();
             let mut sent = HashMap::<&str, u64>::new();
             let mut reports = 0_usize;
             let start = now;
@@ -168,7 +169,7 @@ mod tests {
                 *sent.entry(REASONS[reason]).or_default() += 1;
                 let at_once = tally.note(now, REASONS[reason], from);
                 for report in at_once.into_iter().chain(tally.flush(now)) {
-                    *told.entry(report.reason).or_default() += report.count;
+                    *reported.entry(report.reason).or_default() += report.count;
                     reports += 1;
                 }
                 prop_assert!(tally.0.len() <= PLACES + REASONS.len());
@@ -176,9 +177,9 @@ mod tests {
             let rounds = usize::try_from((now - start).as_secs() / INTERVAL.as_secs()).unwrap() + 2;
             prop_assert!(reports <= rounds * (PLACES + REASONS.len()));
             for report in tally.flush(now + INTERVAL) {
-                *told.entry(report.reason).or_default() += report.count;
+                *reported.entry(report.reason).or_default() += report.count;
             }
-            prop_assert_eq!(told, sent);
+            prop_assert_eq!(reported, sent);
         }
     }
 }

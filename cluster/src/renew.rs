@@ -29,7 +29,7 @@ struct Beats {
     confirmed: u64,
     /// The last one that was tried.
     attempted: u64,
-    /// Where the log of rights ended when the renewal before looked: what must be applied for the next one.
+    /// Where the log of changed permissions ended when the renewal before looked: what must be applied for the next one.
     demanded: PermissionsPosition,
     /// Where it ended when the row said first that this node serves: what must be applied before the node acts at all.
     admission: Option<PermissionsPosition>,
@@ -49,18 +49,18 @@ struct Attempt {
     valid: RangeInclusive<u64>,
     demanded: Option<PermissionsPosition>,
     entering: bool,
-    tell: bool,
+    notify: bool,
 }
 
 /// What became of it.
 enum Written {
     Renewed {
-        rights: PermissionsPosition,
+        permissions: PermissionsPosition,
         drain: bool,
     },
-    /// Rights that were there at the last renewal are not applied yet.
+    /// Permissions that were there at the last renewal are not applied yet.
     Behind {
-        rights: PermissionsPosition,
+        permissions: PermissionsPosition,
     },
     /// This incarnation is dead.
     Gone,
@@ -123,13 +123,13 @@ impl Inner {
         let written = timeout(self.options.lease, write(&self.context.store, &attempt)).await;
         let ended = self.now();
         self.context.metrics.renewal_seconds.observe(ended.saturating_sub(began).as_secs_f64());
-        let rights = match written {
-            Ok(Ok(Written::Renewed { rights, drain })) => {
+        let permissions = match written {
+            Ok(Ok(Written::Renewed { permissions, drain })) => {
                 beats.confirmed = beats.attempted;
                 beats.state = state;
                 beats.behind = false;
                 if entering {
-                    beats.admission = Some(rights);
+                    beats.admission = Some(permissions);
                 }
                 if drain {
                     self.intent.send_if_modified(|intent| {
@@ -141,10 +141,10 @@ impl Inner {
                         ordered
                     });
                 }
-                rights
+                permissions
             }
-            Ok(Ok(Written::Behind { rights })) => {
-                beats.demanded = rights;
+            Ok(Ok(Written::Behind { permissions })) => {
+                beats.demanded = permissions;
                 beats.behind = true;
                 self.wakes.apply.notify_one();
                 return "behind";
@@ -168,8 +168,8 @@ impl Inner {
                 return "failed";
             }
         };
-        beats.demanded = rights;
-        if rights > *self.applied.borrow() {
+        beats.demanded = permissions;
+        if permissions > *self.applied.borrow() {
             self.wakes.apply.notify_one();
         }
         // Before the lease is extended: whoever judges others holds its lease and has heard of this.
@@ -190,7 +190,7 @@ impl Inner {
         beats.attempted += 1;
         let state = self.state();
         let entering = state != MemberState::Joining && beats.admission.is_none();
-        let load = self.service.get().map_or_else(Load::default, |service| service.duties.load());
+        let load = self.service.get().map_or_else(Load::default, |service| service.hooks.load());
         let row = NodeRow {
             name: self.options.name.clone(),
             beat: beats.attempted,
@@ -212,11 +212,11 @@ impl Inner {
             valid: beats.confirmed..=beats.attempted,
             demanded: beats.admission.map(|_| beats.demanded),
             entering,
-            tell: state != beats.state,
+            notify: state != beats.state,
         }
     }
 
-    /// Waits a little for rights to be applied.
+    /// Waits a little for permissions to be applied.
     async fn has_applied(&self, position: PermissionsPosition) -> bool {
         let mut applied = self.applied.subscribe();
         timeout(self.options.lease / PART, reached(&mut applied, position)).await.is_ok()
@@ -275,24 +275,24 @@ async fn write(store: &Store, attempt: &Attempt) -> Result<Written, Error> {
     store
         .run_borrowing(|tx| {
             Box::pin(async move {
-                let Attempt { own, row, valid, demanded, entering, tell } = attempt;
+                let Attempt { own, row, valid, demanded, entering, notify } = attempt;
                 let Some(found) = tx.find::<NodeRow>(PLATFORM, own).await? else { return Ok(Written::Gone) };
                 // A damaged row is still this node's to write.
                 if found.row.is_ok_and(|found| !valid.contains(&found.beat)) {
                     return Ok(Written::Contested);
                 }
                 // INVARIANT R1: a barrier that finds the row joining began before this transaction, so this sees its change.
-                let rights =
+                let permissions =
                     if *entering { tx.rights_position().await? } else { tx.glance_rights_position().await? };
                 if demanded.is_some_and(|demanded| row.applied < demanded) {
-                    return Ok(Written::Behind { rights });
+                    return Ok(Written::Behind { permissions });
                 }
                 let drain = tx.get::<Setting>(PLATFORM, &drain_order(*own)).await?.is_some();
                 tx.put(PLATFORM, own, row).await?;
-                if *tell {
-                    tx.tell_cluster()?;
+                if *notify {
+                    tx.notify_cluster()?;
                 }
-                Ok(Written::Renewed { rights, drain })
+                Ok(Written::Renewed { permissions, drain })
             })
         })
         .await

@@ -19,7 +19,7 @@ pub(crate) struct NodeRow {
     pub(crate) endpoint: String,
     pub(crate) version: String,
     pub(crate) lease_ms: u64,
-    /// Changes of rights up to here hold on the node. Says nothing while the node is joining.
+    /// Changes of permissions up to here hold on the node. Says nothing while the node is joining.
     pub(crate) applied: PermissionsPosition,
     /// What the node's wall clock showed before the renewal.
     pub(crate) wall: Timestamp,
@@ -28,10 +28,10 @@ pub(crate) struct NodeRow {
     /// in rows of releases that speak protocol 1 only.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) birth: String,
-    /// Where the node runs. Absent in rows of nodes that were not told, and of releases that don't know it.
+    /// Where the node runs. Absent in rows of nodes without a configured locality, and of releases that don't know it.
     #[serde(default, skip_serializing_if = "Locality::is_unknown")]
     pub(crate) locality: Locality,
-    /// Of the cluster's secrets that the node has. Absent in rows of lone nodes, and of releases that don't tell.
+    /// Of the cluster's secrets that the node has. Absent in rows of lone nodes, and of releases that don't report it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) fingerprints: Vec<String>,
 }

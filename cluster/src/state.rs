@@ -40,7 +40,7 @@ pub struct Load {
     pub sessions: u32,
     /// Calls that run.
     pub calls: u32,
-    /// Connections of Runtimes. Absent in gossip, and in rows of releases that don't tell.
+    /// Connections of Runtimes. Absent in gossip, and in rows of releases that don't report it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub runtimes: Option<u32>,
 }

@@ -17,7 +17,7 @@ pub struct NodeStatus {
     pub lease_age_ms: u64,
     /// The length of its lease, in milliseconds.
     pub lease_ms: u64,
-    /// How many changes of rights were committed that it is not known to have applied.
+    /// How many changes of permissions were committed that it is not known to have applied.
     pub behind: u64,
     /// How busy it said it was.
     pub load: Load,

@@ -1,6 +1,6 @@
 use std::{fmt, time::Duration};
 
-/// Tells how long the machine runs, sleep included. Measures leases: it never steps, and a process or machine that was
+/// Returns how long the machine has run, sleep included. Measures leases: it never steps, and a process or machine that was
 /// suspended notices.
 pub trait Steady: Send + Sync + fmt::Debug + 'static {
     /// Returns the time since some moment that never changes.

@@ -34,7 +34,7 @@ const HOUSEKEEPING: Duration = Duration::from_secs(30);
 const DEAD_KEPT: Duration = Duration::from_secs(24 * 3_600);
 /// How many of the dead are forgotten at once.
 const FORGOTTEN_AT_ONCE: usize = 1_000;
-/// After how long without a link a living node is told of.
+/// How long a live node may be without a link before it is reported.
 const UNREACHABLE: Duration = Duration::from_secs(10);
 
 /// While barriers wait, the store is looked at so often in the length of a lease.
@@ -44,7 +44,7 @@ const BARRIER_LOOKS: u32 = 8;
 struct Steering {
     /// How often this node's own renewal had been late.
     late: u64,
-    /// The nodes without a link, since when, and whether that was told.
+    /// The nodes without a link, since when, and whether that was reported.
     unlinked: BTreeMap<Incarnation, (Duration, bool)>,
     /// How many rows made no sense.
     damaged: usize,
@@ -146,8 +146,8 @@ impl Inner {
             }
             (changes, holdings.is_able())
         });
-        self.tell_damage(steering, view);
-        self.tell_unreachable(steering, view);
+        self.report_damage(steering, view);
+        self.report_unreachable(steering, view);
         if !able {
             return;
         }
@@ -173,7 +173,7 @@ impl Inner {
         }
     }
 
-    fn tell_damage(&self, steering: &mut Steering, view: &View) {
+    fn report_damage(&self, steering: &mut Steering, view: &View) {
         let nodes = view.nodes.iter().filter(|(_, node)| node.row.is_none());
         let shards = view.shards.iter().zip(0..).filter(|(row, _)| row.is_none());
         let damaged: Vec<String> = nodes
@@ -189,17 +189,17 @@ impl Inner {
         steering.damaged = damaged.len();
     }
 
-    /// Tells of nodes that live but have no link: nothing is decided by it, and calls to them fail.
-    fn tell_unreachable(&self, steering: &mut Steering, view: &View) {
+    /// Reports nodes that live but have no link: nothing is decided by it, and calls to them fail.
+    fn report_unreachable(&self, steering: &mut Steering, view: &View) {
         let Some(wire) = self.service.get().and_then(|service| service.wire.as_ref()) else { return };
         let now = self.now();
         let connected = wire.connected();
         let unlinked = |node: Incarnation| node != self.own && !connected.contains(&node);
         steering.unlinked.retain(|node, _| view.nodes.contains_key(node) && unlinked(*node));
         for (node, row) in view.rows().filter(|(node, _)| unlinked(*node)) {
-            let (since, told) = steering.unlinked.entry(node).or_insert((now, false));
-            if !*told && now.saturating_sub(*since) > UNREACHABLE {
-                *told = true;
+            let (since, reported) = steering.unlinked.entry(node).or_insert((now, false));
+            if !*reported && now.saturating_sub(*since) > UNREACHABLE {
+                *reported = true;
                 self.notice(Notice::NodeUnreachable { node, name: row.name.clone() });
             }
         }
@@ -292,7 +292,7 @@ impl Inner {
         let Ended { shard, epoch, .. } = leaving;
         let _turn = self.chains[usize::from(shard.0)].lock().await;
         if self.holdings().has(shard, epoch) {
-            service.duties.hand_over(shard, self.options.grace).await;
+            service.hooks.hand_over(shard, self.options.grace).await;
         }
         if self.holdings().ended(shard, epoch) {
             self.context.metrics.handover_seconds.observe(began.elapsed().as_secs_f64());
@@ -339,7 +339,7 @@ impl Inner {
         }
     }
 
-    /// Lets the others look at the store now. They believe that alone; what moved travels along for people who trace it.
+    /// Lets the others look at the store now. They trust only the store; what moved travels along for people who trace it.
     fn hint(&self, moved: impl IntoIterator<Item = (ShardId, ShardRow)>) {
         let Some(wire) = self.service.get().and_then(|service| service.wire.as_ref()) else { return };
         let payload: Vec<u8> = moved
@@ -354,7 +354,7 @@ impl Inner {
         }
     }
 
-    /// Forgets changes of rights that everybody has applied, and the long dead. The oldest node does it.
+    /// Forgets changes of permissions that everybody has applied, and the long dead. The oldest node does it.
     async fn sweep(&self, steering: &mut Steering, view: &View) {
         let now = self.now();
         if now.saturating_sub(steering.swept) < HOUSEKEEPING || view.nodes.keys().next() != Some(&self.own) {
@@ -376,7 +376,7 @@ impl Inner {
             .run(move |tx| {
                 Box::pin(async move {
                     if let Some(position) = slowest {
-                        tx.prune_rights(position)?;
+                        tx.prune_permissions(position)?;
                     }
                     let dead = tx.glance_all::<DeadRow>(TenantId::PLATFORM).await?;
                     let old =

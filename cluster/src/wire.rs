@@ -20,7 +20,7 @@ pub trait Wire: Send + Sync + 'static {
         payload: Bytes,
     ) -> BoxFuture<'static, Result<Bytes, PeerError>>;
 
-    /// Tells everybody, as far as they can be reached.
+    /// Sends a one-way message to every reachable peer.
     fn tell_all(&self, topic: Topic, payload: Bytes);
 
     /// Says how this node is.

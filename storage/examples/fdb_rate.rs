@@ -90,7 +90,7 @@ async fn main() -> Result<(), Error> {
     std::fs::remove_dir_all(&folder).map_err(|error| Error::unavailable(error.to_string()))
 }
 
-/// Measures the rows that nodes share. Changes of rights are ordered by one row, so their writers conflict; renewals of leases, which
+/// Measures the rows that nodes share. Changes of permissions are ordered by one row, so their writers conflict; renewals of leases, which
 /// look at that row and write one of their own, must not feel it.
 async fn shared_rows(store: &Store, writers: u64) -> Result<serde_json::Value, Error> {
     println!("{writers} that change rights without a pause, beside 3 that renew leases");

@@ -120,7 +120,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same transaction, of which nothing was written, may succeed later. An unknown commit is none.
+    /// Returns whether the same transaction, of which nothing was written, may succeed later. An unknown commit is none.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         matches!(
@@ -129,7 +129,7 @@ impl Error {
         )
     }
 
-    /// Tells whether it is the master key or its provider that stands in the way.
+    /// Returns whether it is the master key or its provider that stands in the way.
     #[must_use]
     pub fn is_of_keys(&self) -> bool {
         matches!(
@@ -185,8 +185,12 @@ mod tests {
         let large = aesp_proto::Error::from(Error::TooLarge { what: "row", limit_bytes: 1, actual_bytes: 2 });
         assert_eq!((large.code(), large.is_retryable()), (ErrorCode::InvalidRequest, false));
         assert!(!Error::CommitUnknown.is_retryable(), "it may have landed");
-        let away = aesp_proto::Error::from(Error::KeyProviderAway("https://vault.corp refused".into()));
-        assert!(away.message().contains("provider is unavailable") && !away.message().contains("corp"));
-        assert!(away.retry_delay() < aesp_proto::Error::from(Error::WrongMasterKey).retry_delay());
+        let provider_outage =
+            aesp_proto::Error::from(Error::KeyProviderAway("https://vault.corp refused".into()));
+        assert!(
+            provider_outage.message().contains("provider is unavailable")
+                && !provider_outage.message().contains("corp")
+        );
+        assert!(provider_outage.retry_delay() < aesp_proto::Error::from(Error::WrongMasterKey).retry_delay());
     }
 }

@@ -28,7 +28,11 @@ fn round_trip<K: RowKey>(bytes: &[u8]) {
 
 fn in_order<K: RowKey + Ord>(one: &[u8], other: &[u8]) {
     round_trip::<K>(one);
-    if let (Ok(left), Ok(right)) = (K::decode(one), K::decode(other)) {
+    let left = K::decode(one);
+    let right = K::decode(other);
+    if let Ok(left) = left
+        && let Ok(right) = right
+    {
         assert_eq!(left.cmp(&right), one.cmp(other), "keys sort as their parts do");
     }
 }

@@ -72,11 +72,11 @@ kinds! {
     SHARD = 0x0002;
     /// A tenant's keys, wrapped.
     TENANT_KEYS = 0x0003;
-    /// How often the rights within a tenant have changed.
+    /// How often the permissions within a tenant have changed.
     REVISION = 0x0004;
     /// The last incarnation number given to a node.
     INCARNATION = 0x0005;
-    /// Tells a wrong master key.
+    /// Detects a wrong master key.
     CANARY = 0x0006;
     /// A part of a row that is too long for one value.
     CHUNK = 0x0007;
@@ -84,7 +84,7 @@ kinds! {
     NODE = 0x0008;
     /// A node's incarnation that is over for ever.
     DEAD_NODE = 0x0009;
-    /// Whose rights changed, in the order of the changes.
+    /// Whose permissions changed, in the order of the changes.
     RIGHTS_CHANGE = 0x000A;
     /// What all nodes of the cluster share: its secrets and settings.
     CLUSTER = 0x000B;
@@ -220,7 +220,7 @@ kinds! {
     ANCHOR = 0x0097;
     /// A sink of audit events.
     AUDIT_SINK = 0x00A0;
-    /// How a sink fares, as a node tells it.
+    /// A node's report on the state of a sink.
     AUDIT_SINK_REPORT = 0x00A1;
     /// How far a sink has taken a tenant's events.
     AUDIT_SINK_CURSOR = 0x00A2;
@@ -240,7 +240,7 @@ kinds! {
     ALERT = 0x00B5;
     /// A silence of alerts.
     ALERT_SILENCE = 0x00B6;
-    /// What a receiver of alerts is to be told, and was told.
+    /// The pending and delivered notifications of an alert receiver.
     ALERT_NOTE = 0x00B7;
     /// A message about alerts to a receiver, and what became of it.
     ALERT_DELIVERY = 0x00B8;
@@ -270,9 +270,9 @@ kinds! {
     DIRECTORY_ENTRY = 0x00E2;
     /// That a tenant has directories.
     DIRECTORY_TENANT = 0x00E3;
-    /// A user whom an identity provider told of.
+    /// A user whom an identity provider reported.
     SCIM_USER = 0x00E8;
-    /// A group that an identity provider told of.
+    /// A group that an identity provider reported.
     SCIM_GROUP = 0x00E9;
     /// Which of them has a name.
     SCIM_NAME = 0x00EA;
@@ -302,7 +302,7 @@ kinds! {
     SAML_ARRIVAL = 0x0110;
     /// A SAML message that counts once.
     SAML_USED = 0x0111;
-    /// What a node tells of its certificates and revocation lists, by the blind index of its name.
+    /// What a node reports about its certificates and revocation lists, by the blind index of its name.
     NODE_CERTIFICATES = 0x0118;
     /// When a node was asked to renew its certificate before its time.
     CERTIFICATE_RENEWAL = 0x0119;
@@ -324,7 +324,7 @@ kinds! {
     ACCESS_REVIEW_ITEM = 0x012B;
     /// When the first review of a tenant is over, or the next one begins.
     ACCESS_REVIEW_DUE = 0x012C;
-    /// Who is to be told of a request for approval.
+    /// Who is to be notified of a request for approval.
     APPROVAL_NOTICE = 0x012D;
     /// What becomes of an account that nobody uses, or whose owner leaves.
     ACCOUNT_CARE = 0x012E;

@@ -98,7 +98,7 @@ impl FileKeyProvider {
             Ok(version)
         });
         if replaced.is_err() {
-            // A draft that stays is told by the next rotation.
+            // A leftover draft is reported by the next rotation.
             drop(fs::remove_file(&draft));
         }
         replaced
@@ -121,7 +121,7 @@ fn sync_folder(path: &Path) -> io::Result<()> {
     File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
 }
 
-/// Tells whether a file with secrets is closed to other users. Its group may read it if it belongs to root and nobody can write it, which
+/// Returns whether a file with secrets is closed to other users. Its group may read it if it belongs to root and nobody can write it, which
 /// is how Kubernetes (`fsGroup`) and systemd hand a secret to a service.
 #[must_use]
 pub fn is_private(file: &fs::Metadata) -> bool {

@@ -15,7 +15,7 @@ use crate::{Error, KeyProvider, TenantKeys, keys_row::KeysRow};
 
 /// How long unwrapped keys are held, unless somebody says otherwise.
 const LIFE: Duration = Duration::from_secs(600);
-/// A provider that was away is not asked again before that, so that what can't succeed fails at once; for one that let its callers wait,
+/// A provider that was unavailable is not asked again before that, so that what can't succeed fails at once; for one that let its callers wait,
 /// a multiple of their wait.
 const PAUSE: Duration = Duration::from_millis(500);
 const PAUSE_OF_WAITS: u32 = 4;
@@ -27,7 +27,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(10);
 /// are those. So a destroyed key is refused from the commit on, in every process that shares the store, and a
 /// transaction that used a key conflicts with its destruction.
 ///
-/// In the second half of their life keys in use are asked for again in the background. A provider that is away for less
+/// In the second half of their life keys in use are asked for again in the background. A provider that is unavailable for less
 /// than half a life is not noticed by anybody; after a whole life nothing opens any more.
 pub(crate) struct Keyring {
     pub(crate) provider: Arc<dyn KeyProvider>,
@@ -174,7 +174,7 @@ impl Keyring {
         Arc::clone(self.asking().entry(tenant).or_default())
     }
 
-    /// Returns the provider, unless it was away a moment ago.
+    /// Returns the provider, unless it was unavailable a moment ago.
     pub(crate) fn provider(&self) -> Result<Arc<dyn KeyProvider>, Error> {
         match self.just_failed() {
             Some(error) => Err(error),

@@ -111,7 +111,7 @@ impl Transaction {
         row.map(|row| row.version(&*self.shared.keyring.provider)).transpose()
     }
 
-    /// Wraps the tenant's keys under the newest version of the master key, if they are under another; tells whether they were.
+    /// Wraps the tenant's keys under the newest version of the master key, if they are under another; returns whether they were.
     /// Keys in memory go on.
     ///
     /// # Errors
@@ -129,7 +129,7 @@ impl Transaction {
         Ok(true)
     }
 
-    /// Wraps the store's canary under the newest version of the master key, if it is under another; tells whether it was.
+    /// Wraps the store's canary under the newest version of the master key, if it is under another; returns whether it was.
     ///
     /// # Errors
     /// That of the key provider or of the store.
@@ -158,7 +158,7 @@ fn canary_key() -> Vec<u8> {
 }
 
 impl Store {
-    /// Returns the tenant's keys if they are in memory. Only [`Transaction::tenant_keys`] can tell whether they still hold.
+    /// Returns the tenant's keys if they are in memory. Only [`Transaction::tenant_keys`] can confirm that they still hold.
     #[must_use]
     pub fn last_tenant_keys(&self, tenant: TenantId) -> Option<Arc<TenantKeys>> {
         self.shared.keyring.peek(tenant)
@@ -188,7 +188,7 @@ impl Store {
         self.shared.keyring.set_life(life);
     }
 
-    /// Tells how the keys are. Asks nobody.
+    /// Returns the state of the keys without asking the provider.
     #[must_use]
     pub fn key_health(&self) -> KeyHealth {
         self.shared.keyring.health()

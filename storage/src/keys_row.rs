@@ -56,7 +56,7 @@ impl KeysRow {
         name
     }
 
-    /// Tells whether these are the keys that `value` held, or that are called `name`. Every transaction asks: no digest is made.
+    /// Returns whether these are the keys that `value` held, or that are called `name`. Every transaction asks: no digest is made.
     pub(crate) fn is(&self, value: &Bytes, name: [u8; NAME_BYTES]) -> bool {
         self.value == *value || (self.form == Form::Named && self.name() == name)
     }
@@ -104,7 +104,7 @@ impl KeysRow {
         Ok([&[FIRST], wrapped.as_slice()].concat())
     }
 
-    /// Returns the row of the same keys, wrapped anew.
+    /// Returns the row of the same keys, wrapped again.
     pub(crate) async fn rewrapped(
         &self,
         plain: &PlainKeys,
@@ -126,7 +126,7 @@ impl KeysRow {
     }
 }
 
-/// Wraps what a raw row holds anew, for the provider of another store; nothing if it holds nothing that is wrapped.
+/// Wraps what a raw row holds again, for the provider of another store; nothing if it holds nothing that is wrapped.
 ///
 /// # Errors
 /// That of either provider; [`Error::Damaged`] if the row is none.

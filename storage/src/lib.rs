@@ -72,7 +72,7 @@ pub use key_file::{FileKeyProvider, is_private};
 pub use keyring::KeyHealth;
 pub use keys_row::wrap_for;
 pub use limits::{MAX_KEY_BYTES, MAX_ROW_BYTES, MAX_TRANSACTION_BYTES, MAX_VALUE_BYTES, TRANSACTION_TIME};
-pub use permissions::{PermissionsPosition, PermissionsSince, rights_key};
+pub use permissions::{PermissionsPosition, PermissionsSince, permissions_key};
 pub use position::{SHARDS, ShardRow, cluster_changes_key, revision_key, shard_of};
 pub use provider::{KeyProvider, KeyVersion};
 pub use range::Range;

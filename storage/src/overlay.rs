@@ -78,7 +78,7 @@ impl Overlay {
         self.entries.is_empty() && self.cleared.is_empty() && self.stamped.is_empty()
     }
 
-    /// Tells whether anything but removals is written.
+    /// Returns whether anything but removals is written.
     pub(crate) fn only_removes(&self) -> bool {
         self.stamped.is_empty() && self.entries.values().all(|entry| matches!(entry, Entry::Clear))
     }
@@ -227,7 +227,7 @@ impl Hidden {
         self.prefixes.insert(prefix.to_vec());
     }
 
-    /// Tells whether a stamped key may lie from `start` up to but not including `end`.
+    /// Returns whether a stamped key may lie from `start` up to but not including `end`.
     fn meets(&self, start: &[u8], end: &[u8]) -> bool {
         let may_lie_within = |prefix: &[u8]| {
             let first = [prefix, &[0; 10]].concat();

@@ -8,7 +8,7 @@ use crate::{
     key::{after, row_key},
 };
 
-/// A place in the log of changed rights: how many transactions that changed rights were committed until then.
+/// A place in the log of changed permissions: how many transactions that changed permissions were committed until then.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct PermissionsPosition(pub u64);
 
@@ -18,12 +18,12 @@ impl std::fmt::Display for PermissionsPosition {
     }
 }
 
-/// Whose rights changed after a place in the log.
+/// Whose permissions changed after a place in the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PermissionsSince {
     /// The end of the log.
     pub position: PermissionsPosition,
-    /// Whose. None if it may be anybody's: the platform's own rights changed, or the log does not reach back so far.
+    /// Whose. None if it may be anybody's: the platform's own permissions changed, or the log does not reach back so far.
     pub tenants: Option<BTreeSet<TenantId>>,
 }
 
@@ -40,9 +40,9 @@ const LISTED_TENANTS: usize = 64;
 const FOLLOWED: u64 = 1_000;
 const TENANT_BYTES: usize = 16;
 
-/// Returns the raw key that changes whenever anybody's rights do, to watch it.
+/// Returns the raw key that changes whenever anybody's permissions do, to watch it.
 #[must_use]
-pub fn rights_key() -> Vec<u8> {
+pub fn permissions_key() -> Vec<u8> {
     row_key(TenantId::PLATFORM, Kind::CLUSTER, &encode(&"rights".to_owned()))
 }
 
@@ -52,15 +52,15 @@ fn change_key(position: u64) -> Vec<u8> {
 
 impl Transaction {
     /// Adds a tenant to this transaction's entry in the log. The row is the ids of the tenants, 16 bytes each.
-    pub(crate) async fn log_rights(&self, tenant: TenantId) -> Result<(), Error> {
-        let known = self.state().rights.as_ref().map(|entry| entry.position);
+    pub(crate) async fn log_permissions(&self, tenant: TenantId) -> Result<(), Error> {
+        let known = self.state().permissions.as_ref().map(|entry| entry.position);
         let position = match known {
             Some(position) => position,
-            None => self.number(&rights_key()).await? + 1,
+            None => self.number(&permissions_key()).await? + 1,
         };
         let row = {
             let mut state = self.state();
-            let entry = state.rights.get_or_insert_with(|| Entry { position, tenants: BTreeSet::new() });
+            let entry = state.permissions.get_or_insert_with(|| Entry { position, tenants: BTreeSet::new() });
             if entry.tenants.contains(&TenantId::PLATFORM) || !entry.tenants.insert(tenant) {
                 return Ok(());
             }
@@ -69,16 +69,16 @@ impl Transaction {
             }
             entry.tenants.iter().flat_map(|tenant| *tenant.as_bytes()).collect::<Vec<u8>>()
         };
-        self.set_raw(&rights_key(), &position.to_be_bytes())?;
+        self.set_raw(&permissions_key(), &position.to_be_bytes())?;
         self.set_raw(&change_key(position), &row)
     }
 
-    /// Returns the end of the log of changed rights. A transaction that writes conflicts with every change of rights.
+    /// Returns the end of the log of changed permissions. A transaction that writes conflicts with every change of permissions.
     ///
     /// # Errors
     /// That of [`get_raw`](Self::get_raw).
     pub async fn rights_position(&self) -> Result<PermissionsPosition, Error> {
-        self.number(&rights_key()).await.map(PermissionsPosition)
+        self.number(&permissions_key()).await.map(PermissionsPosition)
     }
 
     /// As [`rights_position`](Self::rights_position), without a conflict.
@@ -86,7 +86,7 @@ impl Transaction {
     /// # Errors
     /// That of [`range_raw`](Self::range_raw).
     pub async fn glance_rights_position(&self) -> Result<PermissionsPosition, Error> {
-        let key = rights_key();
+        let key = permissions_key();
         let rows = self.range_raw(Range::new(key.as_slice(), after(&key)).snapshot(true)).await?;
         let Some((_, row)) = rows.first() else { return Ok(PermissionsPosition::default()) };
         let number = row.as_ref().try_into().map(u64::from_be_bytes);
@@ -95,11 +95,11 @@ impl Transaction {
             .map_err(|_| Error::damaged_row("the permission log's end has the wrong length"))
     }
 
-    /// Returns whose rights changed after `position`.
+    /// Returns whose permissions changed after `position`.
     ///
     /// # Errors
     /// That of [`range_raw`](Self::range_raw).
-    pub async fn rights_since(&self, position: PermissionsPosition) -> Result<PermissionsSince, Error> {
+    pub async fn permissions_since(&self, position: PermissionsPosition) -> Result<PermissionsSince, Error> {
         let end = self.rights_position().await?;
         let everybody = PermissionsSince { position: end, tenants: None };
         // A log that ends before its reader's place is another one.
@@ -124,11 +124,11 @@ impl Transaction {
         Ok(PermissionsSince { position: end, tenants })
     }
 
-    /// Forgets whose rights changed up to `position`, which everybody has applied.
+    /// Forgets whose permissions changed up to `position`, which everybody has applied.
     ///
     /// # Errors
     /// That of [`clear_range_raw`](Self::clear_range_raw).
-    pub fn prune_rights(&self, position: PermissionsPosition) -> Result<(), Error> {
+    pub fn prune_permissions(&self, position: PermissionsPosition) -> Result<(), Error> {
         self.clear_range_raw(&change_key(0), &after(&change_key(position.0)))
     }
 }
@@ -148,14 +148,14 @@ mod tests {
                     tx.bump_revision(tenant).await?;
                 }
                 let row = tx.get_raw(&change_key(1)).await?;
-                Ok::<_, Error>((tx.get_raw(&rights_key()).await?, row))
+                Ok::<_, Error>((tx.get_raw(&permissions_key()).await?, row))
             })
         });
         let (end, row) = rows.await.unwrap();
         assert_eq!(end.as_deref(), Some(&[0, 0, 0, 0, 0, 0, 0, 1][..]));
         assert_eq!(row.as_deref(), Some(&[[1; 16], [2; 16]].concat()[..]));
         let key = [&[0; 16][..], &[0, 0x0B], b"rights\x00\x01"].concat();
-        assert_eq!(rights_key(), key);
+        assert_eq!(permissions_key(), key);
         assert_eq!(change_key(258), [&[0; 16][..], &[0, 0x0A, 0, 0, 0, 0, 0, 0, 1, 2]].concat());
     }
 }

@@ -58,7 +58,7 @@ fn shard_key(shard: ShardId) -> Vec<u8> {
 }
 
 impl Transaction {
-    /// Returns how often the rights within the tenant have changed.
+    /// Returns how often the permissions within the tenant have changed.
     ///
     /// # Errors
     /// That of [`get_raw`](Self::get_raw).
@@ -66,13 +66,13 @@ impl Transaction {
         self.number(&revision_key(tenant)).await.map(Revision)
     }
 
-    /// Says that rights within the tenant change with this transaction; returns the revision that it makes. The transaction
-    /// takes one place in the log of changed rights, however many tenants it changes.
+    /// Says that permissions within the tenant change with this transaction; returns the revision that it makes. The transaction
+    /// takes one place in the log of changed permissions, however many tenants it changes.
     ///
     /// # Errors
     /// That of [`get_raw`](Self::get_raw).
     pub async fn bump_revision(&self, tenant: TenantId) -> Result<Revision, Error> {
-        self.log_rights(tenant).await?;
+        self.log_permissions(tenant).await?;
         self.track(tenant, &crate::tracking::revision_note(tenant)).await?;
         self.count_up(&revision_key(tenant)).await.map(Revision)
     }
@@ -147,7 +147,7 @@ impl Transaction {
     ///
     /// # Errors
     /// That of [`atomic_add`](Self::atomic_add).
-    pub fn tell_cluster(&self) -> Result<(), Error> {
+    pub fn notify_cluster(&self) -> Result<(), Error> {
         self.atomic_add(&cluster_changes_key(), 1)
     }
 

@@ -107,7 +107,7 @@ impl Transaction {
     }
 
     /// Sets `prefix | stamp | suffix`, where the 10 bytes of the stamp grow with every commit. Keys of one transaction
-    /// share the stamp: tell them apart by the suffix. Nothing under `prefix` can be read in this transaction any more.
+    /// share the stamp: distinguish them by the suffix. Nothing under `prefix` can be read in this transaction any more.
     ///
     /// # Errors
     /// As [`set_raw`](Self::set_raw).

@@ -119,7 +119,7 @@ impl Caching {
         transaction
     }
 
-    /// Remembers what a transaction is about to commit, and tells whether that is anything.
+    /// Remembers what a transaction is about to commit, and returns whether that is anything.
     fn note_writes(&self, tx: &Transaction) -> bool {
         let overlay = &tx.state().overlay;
         self.written().get_or_insert_default().extend(overlay.keys().cloned());

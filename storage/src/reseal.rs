@@ -15,7 +15,7 @@ use crate::{
 /// A rotation of a tenant's data key that is not over yet. Lies with the platform, in the clear: it has nothing but numbers and a key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DataKeyRotation {
-    /// The version that rows are sealed under anew.
+    /// The version that rows are sealed under again.
     pub to: u32,
     /// When it began.
     pub started_at: Timestamp,
@@ -23,7 +23,7 @@ pub struct DataKeyRotation {
     pub next: Option<Vec<u8>>,
     /// Rows that were looked at.
     pub seen: u64,
-    /// Rows that were sealed anew.
+    /// Rows that were sealed again.
     pub resealed: u64,
     /// Rows that no key of the tenant opens.
     pub unreadable: u64,
@@ -67,7 +67,7 @@ const NEVER_SEALED: [Kind; 20] = [
 const PLATFORM: TenantId = TenantId::PLATFORM;
 
 impl Transaction {
-    /// Draws a new data key for the tenant, which seals from this commit on, and notes that its old rows are to be sealed anew.
+    /// Draws a new data key for the tenant, which seals from this commit on, and notes that its old rows are to be sealed again.
     ///
     /// # Errors
     /// [`Error::KeyRotating`] if the rotation before is not over, [`Error::KeyDestroyed`], or that of the key provider.
@@ -86,7 +86,7 @@ impl Transaction {
         Ok(to)
     }
 
-    /// Seals the next rows of the tenant anew; drops the old data key after the last. Returns the rotation as it then is, or
+    /// Seals the next rows of the tenant again; drops the old data key after the last. Returns the rotation as it then is, or
     /// nothing when it is over.
     ///
     /// # Errors
@@ -133,7 +133,7 @@ impl Transaction {
         Ok(changed)
     }
 
-    /// Seals a step's rows anew and moves the rotation on; tells whether it was the last.
+    /// Seals a step's rows again and moves the rotation on; returns whether it was the last.
     async fn reseal(&self, tenant: TenantId, rotation: &mut DataKeyRotation) -> Result<bool, Error> {
         // Read in this transaction: it conflicts with the destruction of the keys and with their next rotation.
         let keys = self.tenant_keys(tenant).await?;

@@ -5,7 +5,7 @@ use aesp_proto::{Epoch, Revision, ShardId, TenantId};
 use crate::{
     Error, Kind, Range, SHARDS, ShardRow, Transaction, encode,
     key::{PREFIX_BYTES, after_prefix, row_key},
-    permissions::rights_key,
+    permissions::permissions_key,
     position::revision_key,
 };
 
@@ -41,7 +41,7 @@ impl Transaction {
         Ok(next)
     }
 
-    /// Raises the tenant's revision by `gap` and returns it. Takes no place in the log of changed rights: see
+    /// Raises the tenant's revision by `gap` and returns it. Takes no place in the log of changed permissions: see
     /// [`restart_rights`](Self::restart_rights).
     ///
     /// # Errors
@@ -58,14 +58,14 @@ impl Transaction {
         self.raise(&row_key(TenantId::PLATFORM, Kind::INCARNATION, &[]), gap).await
     }
 
-    /// Empties the log of changed rights and lets it go on `gap` places later: whoever is behind takes everything for changed.
+    /// Empties the log of changed permissions and lets it go on `gap` places later: whoever is behind takes everything for changed.
     ///
     /// # Errors
     /// That of [`get_raw`](Self::get_raw).
     pub async fn restart_rights(&self, gap: u64) -> Result<u64, Error> {
         let start = row_key(TenantId::PLATFORM, Kind::RIGHTS_CHANGE, &[]);
         self.clear_range_raw(&start, &after_prefix(&start))?;
-        self.raise(&rights_key(), gap).await
+        self.raise(&permissions_key(), gap).await
     }
 
     /// Takes every shard from its owner, and raises its epoch by `gap`.
@@ -154,7 +154,11 @@ mod tests {
                     assert_eq!(tx.raise_log_epoch(0).await?, 41, "one that is lower is not taken");
                     assert_eq!(tx.revision(tenant).await?.0, 1_001);
                     assert_eq!(tx.next_incarnation().await?, 1_002);
-                    assert_eq!(tx.rights_since(before).await?.tenants, None, "everything counts as changed");
+                    assert_eq!(
+                        tx.permissions_since(before).await?.tenants,
+                        None,
+                        "everything counts as changed"
+                    );
                     let shard = tx.shard_row(ShardId(9)).await?;
                     assert_eq!(shard, ShardRow { owner: None, epoch: Epoch(1_001) });
                     assert_eq!(tx.tenants_with_rows(Some(TenantId::PLATFORM), 10).await?, [tenant]);

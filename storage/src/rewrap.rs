@@ -11,7 +11,7 @@ pub struct MasterKeyRewrap {
     pub version: String,
     /// The last tenant that was looked at.
     pub next: Option<TenantId>,
-    /// Tenants whose keys were wrapped anew.
+    /// Tenants whose keys were wrapped again.
     pub rewrapped: u64,
     /// Tenants whose keys can't be opened.
     pub lost: u64,

@@ -49,7 +49,7 @@ impl Default for Scan {
 pub struct Found<R> {
     /// The row, or why it can't be read.
     pub row: Result<R, Error>,
-    /// Its bytes, to tell later whether it is still the same.
+    /// Its bytes, to check later whether it is still the same.
     pub bytes: Bytes,
 }
 

@@ -9,7 +9,7 @@ use crate::{
 };
 
 impl Transaction {
-    /// Tells whether a raw row of the store has the form of a sealed one and does not open. Nothing can be told of rows in the
+    /// Returns whether a raw row of the store has the form of a sealed one and does not open. Nothing can be told of rows in the
     /// clear, nor of those whose keys were destroyed.
     ///
     /// # Errors

@@ -84,7 +84,7 @@ impl Store {
         store
     }
 
-    /// Returns the same rows behind an engine that misbehaves as it is told. For chaos tests.
+    /// Returns the same rows behind an engine that misbehaves on demand. For chaos tests.
     #[must_use]
     pub fn with_faults(&self) -> (Self, Arc<FaultEngine>, Faults) {
         let (engine, faults) = FaultEngine::new(Arc::clone(&self.shared.engine));
@@ -100,7 +100,7 @@ impl Store {
     }
 
     /// Attaches something that whoever has a transaction of this store finds by its type ([`Transaction::attached`]). Only the first is
-    /// kept; tells whether this was it.
+    /// kept; returns whether this was it.
     pub fn attach<T: Send + Sync + 'static>(&self, what: Arc<T>) -> bool {
         self.shared.attached.set(what).is_ok()
     }

@@ -84,7 +84,7 @@ impl TenantKeys {
         &self.audit
     }
 
-    /// Returns what [`audit_sealer`](crate::Transaction::audit_sealer) found last. Only that can tell whether it still seals.
+    /// Returns what [`audit_sealer`](crate::Transaction::audit_sealer) found last. Only that can confirm that it still seals.
     #[must_use]
     pub fn last_audit_sealer(
         &self,

@@ -49,7 +49,7 @@ impl Changes {
         self.mark
     }
 
-    /// Tells whether these are all rows: an older copy is thrown away then, because what was deleted is not known.
+    /// Returns whether these are all rows: an older copy is thrown away then, because what was deleted is not known.
     #[must_use]
     pub fn is_everything(&self) -> bool {
         self.keys.is_none()

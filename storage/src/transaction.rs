@@ -35,8 +35,8 @@ pub(crate) struct State {
     pub(crate) destroyed: Vec<TenantId>,
     /// Rows that are known to have no chunks.
     pub(crate) whole: HashSet<Vec<u8>>,
-    /// What this transaction adds to the log of changed rights.
-    pub(crate) rights: Option<permissions::Entry>,
+    /// What this transaction adds to the log of changed permissions.
+    pub(crate) permissions: Option<permissions::Entry>,
     use_reserve: bool,
     /// Audit keys that this transaction draws.
     pub(crate) made: Made,

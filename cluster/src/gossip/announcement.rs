@@ -4,7 +4,7 @@ use chitchat::NodeState;
 
 use crate::{Load, MemberState};
 
-/// What a node tells everybody about itself. Hints: whoever has the cluster's secret could have written them.
+/// What a node announces about itself. Hints: whoever has the cluster's secret could have written them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Announcement {
     /// What it is ready for.
@@ -40,7 +40,7 @@ impl Announcement {
         .into()
     }
 
-    /// Reads what another node told; what is missing or makes no sense counts as the least.
+    /// Reads another node's announcement; what is missing or makes no sense counts as the least.
     pub(super) fn read(node: &NodeState) -> Self {
         let peers = node.get(PEERS).filter(|peers| peers.len() <= LONGEST_ENDPOINT_BYTES);
         Self {

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{ObserveRefusals, Surface, refusal::Refusals};
 
-/// Respawns that one incarnation can have are told apart by the low bits of chitchat's generation.
+/// Respawns that one incarnation can have are distinguished by the low bits of chitchat's generation.
 const LIFE_BITS: u32 = 16;
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
@@ -124,7 +124,7 @@ impl Gossip {
         self.hints.clone()
     }
 
-    /// Changes what this node tells.
+    /// Changes this node's announcement.
     pub fn announce(&self, announcement: Announcement) {
         self.own.send_if_modified(|own| {
             let changed = *own != announcement;

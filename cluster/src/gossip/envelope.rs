@@ -172,7 +172,9 @@ mod tests {
 
         #[test]
         fn while_a_secret_is_rotated_old_and_new_nodes_hear_each_other(message: Vec<u8>) {
-            let (old, both, new) = (keys(&[1], "c"), keys(&[2, 1], "c"), keys(&[2], "c"));
+            let old = keys(&[1], "c");
+            let both = keys(&[2, 1], "c");
+            let new = keys(&[2], "c");
             let by_old = seal(&old[0], "c", STAMP, &message).unwrap();
             let by_both = seal(&both[0], "c", STAMP, &message).unwrap();
             prop_assert!(opened(&both, "c", &by_old).is_ok());

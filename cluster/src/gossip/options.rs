@@ -51,6 +51,6 @@ pub struct Hint {
     pub name: String,
     /// Whether it was heard of as often as a living node is. One that is not stays in the list for about a minute.
     pub alive: bool,
-    /// What it told last.
+    /// Its last announcement.
     pub announcement: Announcement,
 }

@@ -29,7 +29,7 @@ impl Secrets {
         (!secrets.is_empty() && long).then_some(Self(secrets))
     }
 
-    /// Returns a name for each secret that gives nothing of it away.
+    /// Returns a name for each secret that reveals nothing of it.
     #[must_use]
     pub fn fingerprints(&self) -> Vec<String> {
         let salt = hkdf::Salt::new(hkdf::HKDF_SHA256, b"aesp cluster fingerprint 1");
@@ -53,7 +53,7 @@ impl fmt::Debug for Secrets {
     }
 }
 
-/// What one secret makes for one cluster: the key that seals, and two marks that tell keys and clusters apart before anything is
+/// What one secret makes for one cluster: the key that seals, and two marks that distinguish keys and clusters before anything is
 /// opened. XAES-256-GCM, because its nonces may be random for practically any number of datagrams.
 pub(super) struct ClusterKey {
     pub(super) secret_mark: [u8; MARK_BYTES],

@@ -94,13 +94,13 @@ impl Node {
     }
 
     async fn refuses(&self, reason: &str) {
-        let told = async {
+        let reported = async {
             let mut ticks = tokio::time::interval(Duration::from_millis(10));
             while !self.refused.0.lock().unwrap().iter().any(|refusal| refusal.reason == reason) {
                 ticks.tick().await;
             }
         };
-        assert!(timeout(DEADLINE, told).await.is_ok(), "{reason}: {:?}", self.refused.0.lock().unwrap());
+        assert!(timeout(DEADLINE, reported).await.is_ok(), "{reason}: {:?}", self.refused.0.lock().unwrap());
         assert!(self.metrics.rejected.with_label_values(&[reason]).get() > 0);
     }
 }
@@ -119,7 +119,7 @@ async fn cluster(count: u64) -> Vec<Node> {
 }
 
 #[tokio::test]
-async fn nodes_hear_what_others_tell_and_what_changes() {
+async fn nodes_receive_announcements_and_their_changes() {
     let nodes = cluster(3).await;
     nodes[2].hears("the first announcement", |hints| hints[0].announcement == announcement(1)).await;
     let changed = Announcement { state: MemberState::Draining, fulfilment: 77, ..announcement(1) };
@@ -155,14 +155,16 @@ async fn secrets_are_rotated_without_losing_anybody() {
         let version = 100 + u64::from(step[0]) * 10 + step.len() as u64;
         nodes[0].gossip.announce(Announcement { fulfilment: version, ..announcement(1) });
         nodes[1]
-            .hears("what was told under the next secret", |hints| hints[0].announcement.fulfilment == version)
+            .hears("what was announced under the next secret", |hints| {
+                hints[0].announcement.fulfilment == version
+            })
             .await;
         nodes[1].hears_alive(&[1]).await;
     }
 }
 
 #[tokio::test]
-async fn what_strangers_send_is_refused_counted_and_told() {
+async fn unauthenticated_datagrams_are_refused_counted_and_reported() {
     let node = Node::start(options(1, None), Arc::new(Udp)).await;
     let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let at = node.gossip.address();
@@ -189,8 +191,8 @@ async fn what_strangers_send_is_refused_counted_and_told() {
         socket.send_to(datagram, at).await.unwrap();
         node.refuses(reason).await;
     }
-    // A flood is counted exactly, and told once in the interval.
-    let told = node.refused.0.lock().unwrap().len();
+    // A flood is counted exactly, and reported once in the interval.
+    let reported = node.refused.0.lock().unwrap().len();
     for _ in 0..200 {
         socket.send_to(b"short", at).await.unwrap();
     }
@@ -201,14 +203,14 @@ async fn what_strangers_send_is_refused_counted_and_told() {
         }
     };
     timeout(DEADLINE, counted).await.expect("each is counted");
-    assert_eq!(node.refused.0.lock().unwrap().len(), told);
+    assert_eq!(node.refused.0.lock().unwrap().len(), reported);
     // Nobody is answered who has not the secret.
     let mut buffer = [0; 64];
     assert_eq!(socket.try_recv(&mut buffer).unwrap_err().kind(), io::ErrorKind::WouldBlock);
     assert!(node.gossip.hints().borrow().is_empty());
 }
 
-/// UDP whose receiving end breaks when it is told to, and whose datagrams are sent twice and in the wrong order.
+/// UDP whose receiving end breaks on demand, and whose datagrams are sent twice and in the wrong order.
 struct Faulty {
     breaks: Arc<AtomicU64>,
     disorder: bool,

@@ -7,7 +7,7 @@ const WIDTH: u64 = 1_024;
 const WORDS: usize = (WIDTH / 64) as usize;
 /// Senders that are remembered. Only who has the secret can fill this.
 const SENDERS: usize = 4_096;
-/// How far a datagram's time may be from the receiver's. What is older can't be told from a replay, because a receiver remembers
+/// How far a datagram's time may be from the receiver's. What is older can't be distinguished from a replay, because a receiver remembers
 /// senders no longer than that.
 pub(super) const FRESH: Duration = Duration::from_secs(120);
 
@@ -40,7 +40,7 @@ impl Windows {
             return Err("stale");
         }
         if !self.0.contains_key(&sender) && self.0.len() >= SENDERS {
-            // Whatever these sent is stale by now, so forgetting them opens no door.
+            // Whatever these sent is stale by now, so forgetting them lets no replay through.
             self.0.retain(|_, window| now.since(window.at) <= 2 * FRESH);
             if self.0.len() >= SENDERS {
                 return Err("too_many_senders");
@@ -101,7 +101,8 @@ mod tests {
         fn nothing_is_accepted_twice_and_what_is_little_late_once(
             steps in prop::collection::vec((0_u64..3, 0_u64..1_500, any::<bool>()), 1..400),
         ) {
-            let (mut windows, mut accepted) = (Windows::default(), HashSet::new());
+            let mut windows = Windows::default();
+            let mut accepted = HashSet::new();
             let mut highest = [0_u64; 3];
             for (sender, distance, forward) in steps {
                 let top = &mut highest[sender as usize];

@@ -25,7 +25,7 @@ pub struct Answer {
     id: u64,
     window: u32,
     events: mpsc::UnboundedReceiver<Event>,
-    /// Bytes taken that the other side has not been told of.
+    /// Bytes taken that the other side has not been notified of.
     taken: u32,
     ended: bool,
 }

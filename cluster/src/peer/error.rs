@@ -42,7 +42,7 @@ impl PeerError {
         }
     }
 
-    /// Tells whether the same request may be sent again without running twice.
+    /// Returns whether the same request may be sent again without running twice.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {

@@ -40,13 +40,16 @@ impl Identity {
 fn node_name(certificate: &X509Certificate<'_>, trust_domain: &str) -> Option<String> {
     let names = &certificate.subject_alternative_name().ok()??.value.general_names;
     let mut uris = names.iter().filter_map(|n| if let GeneralName::URI(uri) = n { Some(*uri) } else { None });
-    let (uri, None) = (uris.next()?, uris.next()) else { return None };
+    let uri = uris.next()?;
+    if uris.next().is_some() {
+        return None;
+    }
     let name = uri.strip_prefix("spiffe://")?.strip_prefix(trust_domain)?.strip_prefix("/node/")?;
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     ((1..=128).contains(&name.len()) && name.bytes().all(plain)).then(|| name.to_owned())
 }
 
-/// Tells whether a certificate may be shown by a server: it doesn't limit its use, or allows this one.
+/// Returns whether a certificate may be shown by a server: it doesn't limit its use, or allows this one.
 pub(super) fn may_serve(certificate: &CertificateDer<'_>) -> bool {
     let Ok((_, certificate)) = X509Certificate::from_der(certificate) else { return false };
     match certificate.extended_key_usage() {

@@ -172,7 +172,7 @@ impl Link {
                 Received::Request { id, topic, payload, window } => {
                     self.serve(id, topic, payload, window, service)
                 }
-                Received::Told(topic, payload) => service.told(self.peer, topic, payload),
+                Received::Message(topic, payload) => service.told(self.peer, topic, payload),
                 Received::Cancelled(server) => server.stop.abort(),
                 Received::Credit(id, bytes) => self.credited(id, bytes),
                 Received::Violation(what) => return Err(what),

@@ -153,7 +153,7 @@ impl Peers {
         Ok((link, first, inbound))
     }
 
-    /// Waits until the store tells of the incarnation, and checks that it belongs to the node that the certificate names.
+    /// Waits until the incarnation appears in the store, and checks that it belongs to the node that the certificate names.
     async fn introduced(&self, peer: Incarnation, name: &str) -> Result<Peer, &'static str> {
         let mut nodes = self.0.nodes.clone();
         let known = nodes.wait_for(|nodes| nodes.iter().any(|node| node.incarnation == peer));

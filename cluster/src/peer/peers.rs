@@ -122,16 +122,16 @@ impl Peers {
     /// # Errors
     /// [`PeerError::NotSent`]; without an error it may still be lost with the link.
     pub fn tell(&self, to: Incarnation, topic: Topic, payload: Bytes) -> Result<(), PeerError> {
-        let told = self.link(to).and_then(|link| link.tell(topic, payload));
-        self.count(topic, told.as_ref().err());
-        Ok(told?)
+        let sent = self.link(to).and_then(|link| link.tell(topic, payload));
+        self.count(topic, sent.as_ref().err());
+        Ok(sent?)
     }
 
-    /// Tells everybody that is connected and not overloaded.
+    /// Sends a one-way message to every peer that is connected and not overloaded.
     pub fn tell_all(&self, topic: Topic, payload: Bytes) {
         for link in self.0.registry.all() {
-            let told = link.tell(topic, payload.clone());
-            self.count(topic, told.as_ref().err());
+            let sent = link.tell(topic, payload.clone());
+            self.count(topic, sent.as_ref().err());
         }
     }
 
@@ -141,7 +141,7 @@ impl Peers {
         self.0.registry.connected()
     }
 
-    /// Tells whether a link to the peer is open. Answers that end with a link are dropped after it has closed.
+    /// Returns whether a link to the peer is open. Answers that end with a link are dropped after it has closed.
     #[must_use]
     pub fn is_linked(&self, to: Incarnation) -> bool {
         self.0.registry.get(to).is_some_and(|link| !link.is_closed())
@@ -213,7 +213,7 @@ impl Peers {
                     () = self.0.stop.cancelled() => return,
                     changed = nodes.changed() => {
                         if changed.is_err() {
-                            // Whoever tells of nodes is gone: what is there stays, until the stop.
+                            // The sender of the node list is gone: keep the current state until shutdown.
                             return self.0.stop.cancelled().await;
                         }
                         break;

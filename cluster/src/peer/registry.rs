@@ -48,7 +48,7 @@ impl Registry {
             Some(_) => Err(Occupied::ByNewer),
             None => {
                 links.insert(link.peer, link.clone());
-                self.tell(&links);
+                self.publish(&links);
                 Ok(())
             }
         }
@@ -58,11 +58,11 @@ impl Registry {
         let mut links = self.links.write().unwrap_or_else(|poisoned| poisoned.into_inner());
         if links.get(&link.peer).is_some_and(|other| Arc::ptr_eq(other, link)) {
             links.remove(&link.peer);
-            self.tell(&links);
+            self.publish(&links);
         }
     }
 
-    fn tell(&self, links: &BTreeMap<Incarnation, Arc<Link>>) {
+    fn publish(&self, links: &BTreeMap<Incarnation, Arc<Link>>) {
         self.connected.send_replace(links.keys().copied().collect());
     }
 

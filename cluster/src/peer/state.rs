@@ -57,7 +57,7 @@ pub(super) enum Received<C, S> {
     /// A new request; [`State::serve`] it before the next frame.
     Request { id: u64, topic: Topic, payload: Bytes, window: u32 },
     /// Something that needs no answer.
-    Told(Topic, Bytes),
+    Message(Topic, Bytes),
     /// The caller has left.
     Cancelled(S),
     /// The caller has taken some of its answer.
@@ -124,7 +124,7 @@ impl<C: Clone, S> State<C, S> {
         if self.queued_bytes + payload_bytes + FRAME_BYTES > most { Err(NotSent::Overloaded) } else { Ok(()) }
     }
 
-    /// Forgets a caller that no longer wants its answer, and tells the other side if it may know of it.
+    /// Forgets a caller that no longer wants its answer, and notifies the other side if it may know of it.
     pub(super) fn withdraw(&mut self, id: u64) {
         let Some(calling) = self.forget(id) else { return };
         // A request that was not taken yet is left out when its turn comes.
@@ -215,7 +215,7 @@ impl<C: Clone, S> State<C, S> {
             },
             Frame::Credit(PeerCredit { id, bytes }) => Received::Credit(id, bytes),
             Frame::Tell(PeerTell { topic, payload }) => match Topic::from_number(topic) {
-                Some(topic) => Received::Told(topic, payload),
+                Some(topic) => Received::Message(topic, payload),
                 // Of a newer release, which knows that an older one hears nothing of it.
                 None => Received::Nothing,
             },
@@ -330,7 +330,7 @@ fn ended(error: Option<aesp_proto::v1::EnterpriseError>, not_taken: bool) -> Res
     }
 }
 
-/// What a frame counts in the bound of the queue. Only requests and tells are counted; parts are bounded by their own
+/// What a frame counts in the bound of the queue. Only requests and one-way messages are counted; parts are bounded by their own
 /// reservation, and the rest by the number of running requests.
 fn size_of(frame: &Frame) -> usize {
     match frame {

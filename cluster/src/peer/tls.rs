@@ -70,7 +70,7 @@ impl Tls {
         Ok(Self { server: Arc::new(server), client: Arc::new(client), verifier, time })
     }
 
-    /// Tells why a chain would be refused now, if it would.
+    /// Returns why a chain would be refused now, if it would.
     pub(super) fn refusal(&self, chain: &[CertificateDer<'_>]) -> Option<&'static str> {
         let Some((end_entity, intermediates)) = chain.split_first() else { return Some("no_certificate") };
         let Some(now) = self.time.current_time() else { return Some("clock") };

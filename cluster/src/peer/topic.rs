@@ -1,4 +1,4 @@
-/// What a request or a tell is about; each is answered by one part of the Host.
+/// What a request or a one-way message is about; each is answered by one part of the Host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Topic {
     /// An agent's request, for the owner of what it is about.

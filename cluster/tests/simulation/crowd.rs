@@ -48,7 +48,7 @@ impl CountSessions for Stored {
 pub(super) struct Crowd {
     pub(super) cluster: Cluster,
     pub(super) tenants: Tenants,
-    pub(super) duties: Arc<SimHooks>,
+    pub(super) hooks: Arc<SimHooks>,
     pub(super) limits: Arc<Limits>,
     pub(super) entropy: Entropy,
 }
@@ -69,7 +69,7 @@ impl Crowd {
         let most_ms = if self.entropy.below(12) == 0 { 6_000 } else { 400 };
         let lasts = Duration::from_millis(1 + self.entropy.below(most_ms));
         let Ok(slot) = self.tenants.admit_call(&self.limits.tenant, lasts).await else { return };
-        let _slot = (!self.duties.careless.load(Ordering::SeqCst)).then_some(slot);
+        let _slot = (!self.hooks.careless.load(Ordering::SeqCst)).then_some(slot);
         if self.cluster.lease().is_held() {
             let call = self.limits.begin_call(lasts);
             self.limits.check();
@@ -88,7 +88,7 @@ impl Crowd {
 
     async fn open_session(&self, fence: Fence) {
         let Ok(slot) = self.tenants.admit_session(&self.limits.tenant).await else { return };
-        match add(&self.duties.store, fence, &sessions(), 1).await {
+        match add(&self.hooks.store, fence, &sessions(), 1).await {
             Ok(()) | Err(Error::CommitUnknown) => drop(slot),
             Err(_) => slot.unused(),
         }
@@ -97,6 +97,6 @@ impl Crowd {
 
     async fn close_session(&self, fence: Fence) {
         // If it fails, the session stays.
-        add(&self.duties.store, fence, &sessions(), -1).await.ok();
+        add(&self.hooks.store, fence, &sessions(), -1).await.ok();
     }
 }

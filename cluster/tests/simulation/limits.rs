@@ -103,7 +103,7 @@ impl Limits {
         self.used.lock().unwrap().peaks = [0; 3];
     }
 
-    /// Tells whether each quota was used to its last place since the peaks were forgotten.
+    /// Returns whether each quota was used to its last place since the peaks were forgotten.
     pub(super) fn were_reached(&self) -> bool {
         self.used.lock().unwrap().peaks == self.quotas()
     }

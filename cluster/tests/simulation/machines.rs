@@ -22,7 +22,7 @@ pub(super) struct Machines {
     programs: Arc<Mutex<BTreeMap<String, Option<BoxFuture<'static, ()>>>>>,
 }
 
-/// Returns the time since the simulation began. An `Instant` will not do: it begins anew when a machine boots.
+/// Returns the time since the simulation began. An `Instant` will not do: it begins again when a machine boots.
 pub(super) fn now() -> Duration {
     turmoil::sim_elapsed().expect("asked on a simulated machine")
 }

@@ -7,7 +7,7 @@ use aesp_proto::{Epoch, Incarnation, ShardId, TenantId};
 use aesp_storage::{Engine, Kind, MemoryEngine, SHARDS, row_key, shard_of};
 use futures::FutureExt;
 
-/// Tenants whose rights are revoked.
+/// Tenants whose permissions are revoked.
 pub(super) const TENANTS: u8 = 3;
 
 /// What must hold, whatever happens.
@@ -60,7 +60,7 @@ impl Model {
         number(self.read(key))
     }
 
-    /// Tells whether a node is not declared dead.
+    /// Returns whether a node is not declared dead.
     pub(super) fn lives(&self, node: Incarnation) -> bool {
         self.read(&row_key(TenantId::PLATFORM, Kind::NODE, &node.0.to_be_bytes())).is_some()
     }

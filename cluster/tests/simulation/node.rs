@@ -74,7 +74,7 @@ pub(super) struct Process {
     pub(super) gate: Gate,
     pub(super) engine: SimEngine,
     pub(super) store: Store,
-    pub(super) duties: Arc<SimHooks>,
+    pub(super) hooks: Arc<SimHooks>,
     /// Set when the node has joined and serves.
     pub(super) cluster: Arc<Mutex<Option<Cluster>>>,
     pub(super) ended: Arc<AtomicBool>,
@@ -105,14 +105,14 @@ impl Process {
             Arc::clone(&clock),
             common.entropy.clone(),
         );
-        let duties =
+        let hooks =
             Arc::new(SimHooks::new(store.clone(), common.entropy.clone(), Arc::clone(&common.panics)));
         let process = Self {
             name: name.to_owned(),
             gate: gate.clone(),
             engine,
             store: store.clone(),
-            duties: Arc::clone(&duties),
+            hooks: Arc::clone(&hooks),
             cluster: Arc::default(),
             ended: Arc::default(),
             failure: Arc::default(),
@@ -132,7 +132,7 @@ impl Process {
         let common = common.clone();
         let inner = gate.clone();
         gate.spawn(Box::pin(async move {
-            if let Err(error) = live(common, context, options, seams, &inner, &duties, &slot).await {
+            if let Err(error) = live(common, context, options, seams, &inner, &hooks, &slot).await {
                 *failure.lock().unwrap() = Some(error);
             }
             ended.store(true, Ordering::SeqCst);
@@ -156,32 +156,32 @@ async fn live(
     options: Options,
     seams: Seams,
     gate: &Gate,
-    duties: &Arc<SimHooks>,
+    hooks: &Arc<SimHooks>,
     slot: &Mutex<Option<Cluster>>,
 ) -> Result<(), String> {
     let name = options.name.clone();
     let alone = options.endpoint.is_empty();
     let cluster = Cluster::join_on(context, options, seams).await.map_err(|error| format!("{error:?}"))?;
     let own = cluster.own();
-    let tenants = crowd::tenants(&duties.store, cluster.clone()).await;
+    let tenants = crowd::tenants(&hooks.store, cluster.clone()).await;
     let wire = SimWire::open(&common, name, gate, cluster.clone(), tenants.clone());
     tenants.join(Arc::new(wire.clone()));
-    duties.load_rights().await.map_err(|error| error.to_string())?;
-    // Rights change between their load and the first act, too.
+    hooks.load_permissions().await.map_err(|error| error.to_string())?;
+    // Permissions change between their load and the first act, too.
     let rough = *common.rough.borrow();
     if rough && common.entropy.below(2) == 0 {
         sleep(Duration::from_millis(common.entropy.below(1_000))).await;
     }
-    duties.dawdling.subscribe().wait_for(|dawdling| !dawdling).await.ok();
-    duties.ownership.lock().unwrap().replace(cluster.ownership());
+    hooks.dawdling.subscribe().wait_for(|dawdling| !dawdling).await.ok();
+    hooks.ownership.lock().unwrap().replace(cluster.ownership());
     let wire = (!alone).then(|| Arc::new(wire) as Arc<dyn Wire>);
-    cluster.serve_over(Arc::clone(duties) as Arc<dyn NodeHooks>, wire);
+    cluster.serve_over(Arc::clone(hooks) as Arc<dyn NodeHooks>, wire);
     *slot.lock().unwrap() = Some(cluster.clone());
     let lease = cluster.lease();
     let crowd = common.limits.map(|limits| Crowd {
         cluster: cluster.clone(),
         tenants,
-        duties: Arc::clone(duties),
+        hooks: Arc::clone(hooks),
         limits,
         entropy: common.entropy.clone(),
     });
@@ -196,17 +196,19 @@ async fn live(
             if let Ok(fence) = cluster.ownership().fence(&entity) {
                 common.model.act(own, fence.shard(), fence.epoch());
                 if common.entropy.below(8) == 0 {
-                    let store = duties.store.clone();
+                    let store = hooks.store.clone();
                     let model = common.model.clone();
                     gate.spawn(Box::pin(write(store, model, fence)));
                 }
-                if let Some(crowd) = crowd.as_ref().filter(|_| common.entropy.below(2) == 0) {
+                if let Some(crowd) = &crowd
+                    && common.entropy.below(2) == 0
+                {
                     gate.spawn(Box::pin(crowd.clone().push(fence)));
                 }
             }
         }
-        if lease.is_held() || duties.hasty.load(Ordering::SeqCst) {
-            let versions = duties.rights.lock().unwrap().clone();
+        if lease.is_held() || hooks.hasty.load(Ordering::SeqCst) {
+            let versions = hooks.permissions.lock().unwrap().clone();
             for (tenant, version) in versions {
                 common.model.use_right(own, tenant, version);
             }
@@ -245,7 +247,7 @@ const BROKEN: &str = "broken on purpose";
 pub(super) struct SimHooks {
     pub(super) store: Store,
     entropy: Entropy,
-    pub(super) rights: Mutex<BTreeMap<u8, u64>>,
+    pub(super) permissions: Mutex<BTreeMap<u8, u64>>,
     ownership: Mutex<Option<Ownership>>,
     busy: Mutex<BTreeSet<ShardId>>,
     panics: Panics,
@@ -253,13 +255,13 @@ pub(super) struct SimHooks {
     pub(super) most_leaving: AtomicUsize,
     /// How often shards were lost, however many at once.
     pub(super) losses: AtomicUsize,
-    /// The node waits with its rights loaded before it serves.
+    /// The node waits with its permissions loaded before it serves.
     pub(super) dawdling: watch::Sender<bool>,
-    /// Rights can't be applied.
+    /// Permissions can't be applied.
     pub(super) stuck: AtomicBool,
-    /// Applying rights panics.
+    /// Applying permissions panics.
     pub(super) broken: AtomicBool,
-    /// A planted fault: the node acts on its rights as soon as it has them, whether it is admitted yet or not.
+    /// A planted fault: the node acts on its permissions as soon as it has them, whether it is admitted yet or not.
     pub(super) hasty: AtomicBool,
     /// A planted fault: the node gives the place of a call back before the call has ended.
     pub(super) careless: AtomicBool,
@@ -271,7 +273,7 @@ impl SimHooks {
             store,
             entropy,
             panics,
-            rights: Mutex::default(),
+            permissions: Mutex::default(),
             ownership: Mutex::default(),
             busy: Mutex::default(),
             leaving: AtomicUsize::new(0),
@@ -285,7 +287,7 @@ impl SimHooks {
         }
     }
 
-    async fn load_rights(&self) -> Result<(), aesp_storage::Error> {
+    async fn load_permissions(&self) -> Result<(), aesp_storage::Error> {
         self.read((0..TENANTS).collect()).await
     }
 
@@ -301,9 +303,9 @@ impl SimHooks {
             })
         });
         let read = read.await?;
-        let mut rights = self.rights.lock().unwrap();
+        let mut permissions = self.permissions.lock().unwrap();
         for (tenant, version) in read {
-            let known = rights.entry(tenant).or_default();
+            let known = permissions.entry(tenant).or_default();
             *known = version.max(*known);
         }
         Ok(())
@@ -315,7 +317,7 @@ impl SimHooks {
 
     fn begin(&self, shard: ShardId) {
         let first = self.busy.lock().unwrap().insert(shard);
-        self.check(first, || format!("two duties at once for shard {shard}"));
+        self.check(first, || format!("two hooks at once for shard {shard}"));
     }
 
     /// Notes a broken contract: a panic would be caught.

@@ -100,7 +100,7 @@ fn invariants_hold_for_odd_seeds() {
 fn a_node_that_runs_more_calls_than_it_has_places_is_found() {
     Machines::run(1, TICK, async |machines| {
         let world = World::new(machines, 1, &["a", "b"], true).await;
-        world.process("b").duties.careless.store(true, Ordering::SeqCst);
+        world.process("b").hooks.careless.store(true, Ordering::SeqCst);
         tokio::time::sleep(SHAKEN).await;
         let found = world.common.panics.lock().unwrap();
         assert!(

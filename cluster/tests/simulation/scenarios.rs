@@ -104,7 +104,7 @@ fn a_joining_node_takes_its_share_bit_by_bit_and_a_leaving_one_gives_all() {
         world.until("it has its share", async |world| world.rests(&["a", "b", "c"]).await).await;
         assert!((50..120).contains(&held(&world, "c")), "{}", held(&world, "c"));
         for name in ["a", "b"] {
-            let most = world.process(name).duties.most_leaving.load(Ordering::SeqCst);
+            let most = world.process(name).hooks.most_leaving.load(Ordering::SeqCst);
             assert!((1..=8).contains(&most), "{name} let {most} go at once");
         }
         let cluster = world.cluster("b");
@@ -122,7 +122,7 @@ fn a_joining_node_takes_its_share_bit_by_bit_and_a_leaving_one_gives_all() {
 fn an_outage_of_the_store_kills_nobody() {
     play(&["a", "b", "c"], async |world| {
         let lives: Vec<_> = ["a", "b", "c"].map(|name| world.own(name)).into();
-        let losses = || ["a", "b", "c"].map(|name| world.process(name).duties.losses.load(Ordering::SeqCst));
+        let losses = || ["a", "b", "c"].map(|name| world.process(name).hooks.losses.load(Ordering::SeqCst));
         let before = losses();
         for name in ["a", "b", "c"] {
             world.cut_store(name, Way::Silent, 10 * SECOND);
@@ -187,7 +187,7 @@ fn barriers_that_wait_look_at_the_store_together() {
         let snapshots = || world.process("a").engine.snapshots.load(Ordering::SeqCst);
         let bump = world.truth.run(|tx| Box::pin(async move { tx.bump_revision(TenantId::PLATFORM).await }));
         world.cut_store("c", Way::Silent, 60 * SECOND);
-        world.process("c").duties.stuck.store(true, Ordering::SeqCst);
+        world.process("c").hooks.stuck.store(true, Ordering::SeqCst);
         bump.await.unwrap();
         let a = world.cluster("a");
         let begun = Instant::now();
@@ -221,16 +221,16 @@ fn barriers_that_wait_look_at_the_store_together() {
 /// Lets c join, with a right that it has loaded revoked before it is admitted, and that it can't apply.
 async fn revoked_while_it_joins(world: &mut World, hasty: bool) {
     world.start("c");
-    let duties = Arc::clone(&world.process("c").duties);
-    duties.hasty.store(hasty, Ordering::SeqCst);
-    duties.dawdling.send_replace(true);
-    duties.stuck.store(true, Ordering::SeqCst);
-    let loaded = async |_: &World| !duties.rights.lock().unwrap().is_empty();
-    world.until("c has loaded its rights", loaded).await;
+    let hooks = Arc::clone(&world.process("c").hooks);
+    hooks.hasty.store(hasty, Ordering::SeqCst);
+    hooks.dawdling.send_replace(true);
+    hooks.stuck.store(true, Ordering::SeqCst);
+    let loaded = async |_: &World| !hooks.permissions.lock().unwrap().is_empty();
+    world.until("c has loaded its permissions", loaded).await;
     // Nobody waits for a node that is joining.
     world.revoke("a", 0);
     world.until("the barrier returns", async |world| world.common.model.barriers() == 1).await;
-    duties.dawdling.send_replace(false);
+    hooks.dawdling.send_replace(false);
 }
 
 #[test]
@@ -246,7 +246,7 @@ fn a_node_acts_on_nothing_before_what_was_revoked_while_it_joined_is_applied() {
         tokio::time::sleep(LEASE / 2).await;
         world.check();
         assert!(!world.cluster("c").lease().is_held(), "it may act on what was revoked");
-        world.process("c").duties.stuck.store(false, Ordering::SeqCst);
+        world.process("c").hooks.stuck.store(false, Ordering::SeqCst);
         world.until("c takes part", async |world| world.rests(&["a", "b", "c"]).await).await;
         world.finish();
     });
@@ -268,7 +268,7 @@ fn a_node_that_acts_before_it_is_admitted_is_found() {
 #[test]
 fn a_node_that_cannot_apply_a_change_dies_of_it() {
     play(&["a", "b"], async |world| {
-        world.process("b").duties.stuck.store(true, Ordering::SeqCst);
+        world.process("b").hooks.stuck.store(true, Ordering::SeqCst);
         let b = world.own("b");
         let bump = world.truth.run(|tx| Box::pin(async move { tx.bump_revision(TenantId::PLATFORM).await }));
         bump.await.unwrap();
@@ -362,7 +362,7 @@ fn damaged_rows_give_nothing_to_anybody() {
         let shards = world.cluster("a").ownership().shards();
         let shard = shards.iter().position(|shard| shard.owner == Some(owner)).unwrap();
         damage(&world, Kind::SHARD, &u16::try_from(shard).unwrap().to_be_bytes()).await;
-        // A lease that its node still renews is written anew.
+        // A lease that its node still renews is written again.
         damage(&world, Kind::NODE, &world.own("b").0.to_be_bytes()).await;
         tokio::time::sleep(LEASE).await;
         assert_eq!(
@@ -378,7 +378,7 @@ fn damaged_rows_give_nothing_to_anybody() {
         let ownership = world.cluster("b").ownership().shards();
         assert_eq!(ownership[shard].held, Held::No);
 
-        // One that nobody renews is believed to have the longest lease there is.
+        // One that nobody renews is assumed to have the longest lease there is.
         world.start("a");
         world.until("a is back", async |world| held(world, "a") > 50).await;
         let own = world.own("a");
@@ -409,7 +409,7 @@ fn operators_see_drain_rebalance_and_remove() {
         assert_eq!(a.rebalance().await.unwrap(), 0);
         assert!(matches!(a.remove(Incarnation(999)).await, Err(RemoveError::Unknown(_))));
 
-        // A living node is told to drain, from anywhere.
+        // A living node is asked to drain, from anywhere.
         a.remove(world.own("b")).await.unwrap();
         world.until("b is empty", async |world| held(world, "a") + held(world, "c") == 256).await;
         assert_eq!(held(&world, "b"), 0);
@@ -425,9 +425,9 @@ fn operators_see_drain_rebalance_and_remove() {
 }
 
 #[test]
-fn a_panic_in_a_duty_ends_the_incarnation() {
+fn a_panic_in_a_hook_ends_the_incarnation() {
     play(&["a", "b"], async |world| {
-        world.process("a").duties.broken.store(true, Ordering::SeqCst);
+        world.process("a").hooks.broken.store(true, Ordering::SeqCst);
         let bump = world.truth.run(|tx| Box::pin(async move { tx.bump_revision(TenantId::PLATFORM).await }));
         bump.await.unwrap();
         world.until("a has ended", async |world| world.process("a").has_ended()).await;

@@ -148,12 +148,12 @@ impl Wire for SimWire {
         self.asking.lock().unwrap().insert(id, asker);
         let sent = self.send(to, Body::Ask { id, topic: index(topic), payload: payload.into() });
         // A link hears a reset at once, and silence after two seconds.
-        let patience = Duration::from_millis(50 + self.common.entropy.below(1_950));
+        let time_limit = Duration::from_millis(50 + self.common.entropy.below(1_950));
         Box::pin(async move {
             if !sent {
                 return Err(NotSent::NoLink.into());
             }
-            let Ok(Ok(answer)) = timeout(patience, answer).await else { return Err(PeerError::Lost) };
+            let Ok(Ok(answer)) = timeout(time_limit, answer).await else { return Err(PeerError::Lost) };
             answer.map(Bytes::from).map_err(|why| PeerError::Refused(Error::internal(why)))
         })
     }

@@ -166,7 +166,7 @@ impl World {
         let Some(process) = self.processes.get(name) else { return };
         let Some(cluster) = process.cluster() else { return };
         let store = process.store.clone();
-        let duties = Arc::clone(&process.duties);
+        let hooks = Arc::clone(&process.hooks);
         let model = self.common.model.clone();
         process.gate.spawn(Box::pin(async move {
             let version = store
@@ -181,7 +181,7 @@ impl World {
                 })
                 .await;
             let Ok(version) = version else { return };
-            if duties.read(vec![number]).await.is_ok() && cluster.barrier().await.is_ok() {
+            if hooks.read(vec![number]).await.is_ok() && cluster.barrier().await.is_ok() {
                 model.revoked(number, version);
             }
         }));
@@ -198,7 +198,7 @@ impl World {
         }
     }
 
-    /// Tells whether these nodes, and no others, live, serve, and have exactly what they should have in their hands.
+    /// Returns whether these nodes, and no others, live, serve, and have exactly what they should have in their hands.
     pub(super) async fn rests(&self, names: &[&str]) -> bool {
         let clusters: Vec<_> = names.iter().filter_map(|name| self.processes.get(*name)?.cluster()).collect();
         let owned: BTreeMap<Incarnation, usize> = clusters

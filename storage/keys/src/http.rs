@@ -31,12 +31,12 @@ pub(crate) fn client(endpoint: &Endpoint) -> Result<Client, Error> {
     build(endpoint, Policy::limited(REDIRECTS))
 }
 
-/// Tells whether an address in plain HTTP does not leave this machine.
+/// Returns whether an address in plain HTTP does not leave this machine.
 pub(crate) fn is_local(address: &str) -> bool {
     aesp_http::url(address).is_some_and(|url| url.scheme() == "http")
 }
 
-/// Tells whether an address in plain HTTP leaves this machine's link at most, as that of a cloud's metadata service.
+/// Returns whether an address in plain HTTP leaves this machine's link at most, as that of a cloud's metadata service.
 pub(crate) fn is_link_local(address: &str) -> bool {
     Url::parse(address).is_ok_and(|url| url.scheme() == "http" && aesp_http::is_link_local(&url))
 }

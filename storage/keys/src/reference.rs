@@ -178,7 +178,7 @@ impl SecretRef {
         Unresolved { reference: self.clone(), why, away: false }
     }
 
-    /// Tells whether it lies on this machine.
+    /// Returns whether it lies on this machine.
     #[must_use]
     pub fn is_here(&self) -> bool {
         matches!(self, Self::File(_) | Self::Variable(_))

@@ -16,7 +16,7 @@ const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
 /// A place of secrets on another machine.
 #[async_trait]
 pub trait SecretSource: Send + Sync + 'static {
-    /// Tells whether the reference is to a secret of this place.
+    /// Returns whether the reference is to a secret of this place.
     fn has(&self, reference: &SecretRef) -> bool;
 
     /// Reads a secret.
@@ -47,7 +47,7 @@ impl Secrets {
     /// Reads a secret once.
     ///
     /// # Errors
-    /// [`Unresolved`] if it isn't there, may not be read, or its place is away or not configured.
+    /// [`Unresolved`] if it isn't there, may not be read, or its source is unavailable or not configured.
     pub async fn read(&self, reference: &SecretRef) -> Result<SecretText, Unresolved> {
         if reference.is_here() {
             return reference.read_here();

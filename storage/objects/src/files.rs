@@ -15,7 +15,7 @@ impl Files {
         Objects::open(target, true).map(Self)
     }
 
-    /// Writes a file below the target, with the target's object lock, unless it is there. Tells whether what lies there now is what was
+    /// Writes a file below the target, with the target's object lock, unless it is there. Returns whether what lies there now is what was
     /// given.
     ///
     /// # Errors

@@ -211,7 +211,7 @@ impl Objects {
         }
     }
 
-    /// Removes an object with all its versions; tells whether the object store let it.
+    /// Removes an object with all its versions; returns whether the object store let it.
     pub async fn delete(&self, name: &str) -> Result<bool, Error> {
         let path = self.path(name);
         if let Some(bucket) = self.connection.versioned().await? {
@@ -260,7 +260,7 @@ impl Failure {
     }
 }
 
-/// Tells whether the disk or the quota is at its end. Object stores say so with status 507, or 403 and a code of their own.
+/// Returns whether the disk or the quota is at its end. Object stores say so with status 507, or 403 and a code of their own.
 fn is_full(error: &object_store::Error) -> bool {
     let mut next: Option<&(dyn std::error::Error + 'static)> = Some(error);
     while let Some(error) = next {

@@ -29,7 +29,7 @@ pub struct Target {
     environment: Arc<Environment>,
     tls12: bool,
     lock_days: Option<u32>,
-    patience: Duration,
+    timeout: Duration,
 }
 
 type Newest = dyn Fn() -> BoxFuture<'static, Result<Credentials, Error>> + Send + Sync;
@@ -58,7 +58,7 @@ pub struct Credentials {
 }
 
 /// The longest silence of an object store within a request.
-const PATIENCE: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 
 const DEFAULT_REGION: &str = "us-east-1";
 
@@ -117,7 +117,7 @@ impl Target {
             environment: Arc::new(|name| std::env::var(name).ok()),
             tls12,
             lock_days: None,
-            patience: PATIENCE,
+            timeout: TIMEOUT,
         })
     }
 
@@ -160,8 +160,8 @@ impl Target {
 
     /// Gives up on a request after so long a silence, and on the retries of a request after six times as long.
     #[must_use]
-    pub fn with_patience(mut self, patience: Duration) -> Self {
-        self.patience = patience;
+    pub fn with_patience(mut self, timeout: Duration) -> Self {
+        self.timeout = timeout;
         self
     }
 }
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_urls_are_told() {
+    fn wrong_urls_are_reported() {
         for (url, why) in [
             ("backup", "relative URL"),
             ("ftp://host/a", "none of file, s3, az, gs"),

@@ -31,16 +31,17 @@ impl AuditKey {
 
     /// Returns HKDF-SHA256 (RFC 5869) of the partition's key followed by the subject's, with the purpose and both names as info.
     pub(super) fn derive(
-        partition: (AuditPartition, &Secret),
+        partition: AuditPartition,
+        partition_secret: &Secret,
         subject: Option<(AuditSubject, &Secret)>,
     ) -> Result<Self, Error> {
         // With room for both: a copy left behind by growing would not be wiped.
         let mut both = Zeroizing::new(Vec::with_capacity(2 * KEY_BYTES));
-        both.extend_from_slice(partition.1.as_slice());
+        both.extend_from_slice(partition_secret.as_slice());
         if let Some((_, secret)) = subject {
             both.extend_from_slice(secret.as_slice());
         }
-        Self::expand(&both, PURPOSE, of_both(partition.0, subject.map(|(name, _)| name)))
+        Self::expand(&both, PURPOSE, of_both(partition, subject.map(|(name, _)| name)))
     }
 
     /// Returns the key of a subject alone, which no retention rule destroys.

@@ -55,7 +55,7 @@ impl Transaction {
         self.put(tenant, &name, &row).await
     }
 
-    /// Has every transaction, from this commit on, load anew what is remembered beside the tenant's keys; those under way conflict.
+    /// Has every transaction, from this commit on, load again what is remembered beside the tenant's keys; those under way conflict.
     ///
     /// # Errors
     /// [`Error::KeyDestroyed`] if the tenant has no keys; that of the key provider.

@@ -130,13 +130,11 @@ impl Transaction {
         };
         let of_partition = self.part(tenant, ring, AuditKeyName::Partition(partition));
         let opened = match try_join(of_partition, of_subject).await? {
-            (Part::Live(secret), None) => {
-                Opened::Key(Arc::new(AuditKey::derive((partition, &secret), None)?))
-            }
+            (Part::Live(secret), None) => Opened::Key(Arc::new(AuditKey::derive(partition, &secret, None)?)),
             (Part::Live(secret), Some((name, Part::Live(own)))) => {
-                Opened::Key(Arc::new(AuditKey::derive((partition, &secret), Some((name, &own)))?))
+                Opened::Key(Arc::new(AuditKey::derive(partition, &secret, Some((name, &own)))?))
             }
-            // Who asked for it is told before what a rule would have done anyway.
+            // A destruction on request is reported in preference to one by a retention rule.
             (_, Some((_, Part::Destroyed(row)))) | (Part::Destroyed(row), _) => {
                 Opened::Destroyed(Arc::new(row))
             }
@@ -241,9 +239,9 @@ impl Transaction {
 
 fn derive(partition: &Named, subject: Option<&Named>) -> Result<AuditKey, Error> {
     match (partition, subject) {
-        ((AuditKeyName::Partition(partition), secret), None) => AuditKey::derive((*partition, secret), None),
+        ((AuditKeyName::Partition(partition), secret), None) => AuditKey::derive(*partition, secret, None),
         ((AuditKeyName::Partition(partition), secret), Some((AuditKeyName::Subject(subject), own))) => {
-            AuditKey::derive((*partition, secret), Some((*subject, own)))
+            AuditKey::derive(*partition, secret, Some((*subject, own)))
         }
         _ => unreachable!("the one is looked for among partitions, the other among subjects"),
     }

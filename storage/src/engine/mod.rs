@@ -40,13 +40,13 @@ pub trait Engine: Send + Sync + 'static {
     /// Writes durably, if nothing that was observed has changed.
     ///
     /// # Errors
-    /// [`Error::Conflict`] if something has changed, [`Error::CommitUnknown`] if it can't be told whether it was written.
+    /// [`Error::Conflict`] if something has changed, [`Error::CommitUnknown`] if it is unknown whether it was written.
     async fn commit(&self, commit: Commit) -> Result<Versionstamp, Error>;
 
     /// Watches a key from the moment of the call.
     fn watch(&self, key: &[u8]) -> Watch;
 
-    /// Tells whether a read is a round trip over the network, so that reading ahead pays.
+    /// Returns whether a read is a round trip over the network, so that reading ahead pays.
     fn is_remote(&self) -> bool {
         false
     }

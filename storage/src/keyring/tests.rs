@@ -6,10 +6,10 @@ use tokio::time::advance;
 use super::*;
 use crate::{KeyVersion, Kind, MemoryOptions, Row, Store};
 
-/// A provider that can be taken away, and counts how often it unwraps.
+/// A provider that can be made unavailable, and counts how often it unwraps.
 #[derive(Default)]
 struct Switch {
-    away: AtomicBool,
+    unavailable: AtomicBool,
     unwrapped: AtomicUsize,
     version: AtomicU64,
 }
@@ -49,7 +49,11 @@ impl KeyProvider for Switch {
 
 impl Switch {
     fn answer(&self) -> Result<(), Error> {
-        if self.away.load(Ordering::SeqCst) { Err(Error::KeyProviderAway("off".into())) } else { Ok(()) }
+        if self.unavailable.load(Ordering::SeqCst) {
+            Err(Error::KeyProviderAway("off".into()))
+        } else {
+            Ok(())
+        }
     }
 
     fn asked(&self) -> usize {
@@ -91,7 +95,7 @@ async fn keys_go_on_for_their_life_and_no_longer() {
     let (store, switch) = store().await;
     put(&store, "a", "one").await.unwrap();
     let before = switch.asked();
-    switch.away.store(true, Ordering::SeqCst);
+    switch.unavailable.store(true, Ordering::SeqCst);
     advance(LIFE - Duration::from_secs(1)).await;
     assert!(get(&store, "a").await.unwrap().is_some(), "held");
     put(&store, "b", "two").await.unwrap();
@@ -106,7 +110,7 @@ async fn keys_go_on_for_their_life_and_no_longer() {
     assert_eq!(health.cached, 0, "what is over is not kept");
     assert!(matches!(health.trouble, Some((Error::KeyProviderAway(_), _))));
 
-    switch.away.store(false, Ordering::SeqCst);
+    switch.unavailable.store(false, Ordering::SeqCst);
     advance(PAUSE).await;
     assert_eq!(get(&store, "b").await.unwrap(), Some(Note("two".into())));
     assert!(get(&store, "c").await.unwrap().is_none(), "nothing was written meanwhile");
@@ -125,7 +129,7 @@ async fn keys_in_use_are_asked_for_before_their_life_is_over() {
     }
     assert_eq!(switch.asked(), before + 1);
     // Alive beyond what the first answer was good for.
-    switch.away.store(true, Ordering::SeqCst);
+    switch.unavailable.store(true, Ordering::SeqCst);
     advance(LIFE / 2).await;
     assert!(get(&store, "a").await.unwrap().is_some());
 }
@@ -144,7 +148,7 @@ async fn many_who_need_the_same_keys_ask_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn wrapping_anew_does_not_shorten_what_is_held() {
+async fn rewrapping_does_not_shorten_what_is_held() {
     let (store, switch) = store().await;
     put(&store, "a", "one").await.unwrap();
     let version = store.rotate_master_key().await.unwrap();
@@ -159,9 +163,9 @@ async fn wrapping_anew_does_not_shorten_what_is_held() {
     assert!(!rewrapped.await.unwrap(), "once is enough");
     let under = store.run(|tx| Box::pin(tx.wrapped_under(TENANT))).await.unwrap();
     assert_eq!(under, Some(version));
-    switch.away.store(true, Ordering::SeqCst);
+    switch.unavailable.store(true, Ordering::SeqCst);
     assert!(get(&store, "a").await.unwrap().is_some());
-    switch.away.store(false, Ordering::SeqCst);
+    switch.unavailable.store(false, Ordering::SeqCst);
     store.shared.keyring.forget(TENANT);
     assert!(get(&store, "a").await.unwrap().is_some());
     store.initialise().await.unwrap();

@@ -39,7 +39,9 @@ pub(crate) async fn memory() -> Fixture {
 
 pub(crate) async fn memory_like_fdb() -> Fixture {
     let mut options = MemoryOptions::fdb_like();
-    if let (Some(turbulence), Some(seed)) = (&mut options.turbulence, std::env::var("AESP_SEED").ok()) {
+    if let Some(turbulence) = &mut options.turbulence
+        && let Ok(seed) = std::env::var("AESP_SEED")
+    {
         turbulence.seed = seed.parse().unwrap();
     }
     println!("AESP_SEED={}", options.turbulence.as_ref().unwrap().seed);

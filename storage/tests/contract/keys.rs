@@ -90,7 +90,7 @@ pub(crate) async fn blinds_differ_by_tenant_and_kind(store: Fixture) {
 }
 
 #[tokio::test]
-async fn a_wrong_master_key_is_told_at_the_start() {
+async fn a_wrong_master_key_is_reported_at_the_start() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("store");
     let open = async |provider: Arc<FileKeyProvider>| {

@@ -71,7 +71,7 @@ pub(crate) async fn rows_up_to_ten_megabytes(store: Fixture) {
     assert!(too_large(put(9_900_000).await, "row"));
 }
 
-/// Engines don't tell the time to each other, so one is enough.
+/// The time limit does not depend on the engine, so one is enough.
 #[tokio::test(start_paused = true)]
 async fn a_transaction_lives_five_seconds() {
     let store = memory().await;

@@ -90,7 +90,7 @@ async fn fill(store: &Store, from: u32, bytes: usize) -> u32 {
         match set(store, format!("row/{n:06}"), bytes).await {
             Ok(()) => {}
             Err(Error::Full) => return n,
-            Err(other) => panic!("a full disk is told as: {other}"),
+            Err(other) => panic!("a full disk is reported as: {other}"),
         }
     }
     unreachable!("the disk is finite")
@@ -129,7 +129,7 @@ async fn a_full_disk_takes_revocations_loses_nothing_and_recovers() {
     assert_eq!(count(&store).await, before as usize + 202);
 }
 
-/// Even the reserve ends. What can't be written then is told as full, never as written, and never kills the store.
+/// Even the reserve ends. What can't be written then is reported as full, never as written, and never kills the store.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_disk_without_any_room_refuses_and_goes_on_when_there_is_some() {
     let Some(disk) = SmallDisk::mount(24) else { return };

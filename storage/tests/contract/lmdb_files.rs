@@ -47,7 +47,7 @@ async fn the_environment_of_another_program_is_not_opened() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_truncated_store_is_told() {
+async fn a_truncated_store_is_reported() {
     let store = lmdb().await;
     for n in 0..50 {
         store.set(&n.to_string(), &[1; 3000]).await;

@@ -30,7 +30,8 @@ fn finish(mut child: Child) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_the_other_process_does() {
-    let (Ok(task), Ok(folder)) = (std::env::var(TASK), std::env::var(FOLDER)) else { return };
+    let Ok(task) = std::env::var(TASK) else { return };
+    let Ok(folder) = std::env::var(FOLDER) else { return };
     let folder = Path::new(&folder);
     if task == "hold the lock" {
         return hold_the_lock(&folder.join("store"));

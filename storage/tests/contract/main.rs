@@ -85,11 +85,11 @@ on_every_engine! {
         who_seals_conflicts_with_who_destroys, the_key_of_an_older_release_opens_still,
     };
     rotation::{
-        old_rows_are_sealed_anew_while_others_write, a_rotation_goes_on_where_it_stood, one_rotation_at_a_time,
+        old_rows_are_resealed_while_others_write, a_rotation_goes_on_where_it_stood, one_rotation_at_a_time,
         keys_destroyed_meanwhile_end_it,
     };
     platform::{
-        revisions_count_up, shards_are_fenced, incarnations_are_never_given_twice, rights_are_logged_once_a_transaction,
+        revisions_count_up, shards_are_fenced, incarnations_are_never_given_twice, permission_changes_are_logged_once_a_transaction,
         a_pruned_or_damaged_log_means_everybody, shards_move, damaged_shards_hide_nothing_else, damaged_rows_are_found,
     };
 }

@@ -3,7 +3,7 @@ use std::collections::BTreeSet;
 use aesp_proto::{Epoch, Incarnation, Revision, ShardId, TenantId};
 use aesp_storage::{
     Error, Kind, PermissionsPosition, PermissionsSince, Row, SHARDS, ShardRow, cluster_changes_key,
-    revision_key, rights_key, row_key,
+    permissions_key, revision_key, row_key,
 };
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
@@ -60,7 +60,9 @@ async fn bump(store: &Fixture, tenants: &[TenantId]) {
 
 async fn since(store: &Fixture, position: u64) -> PermissionsSince {
     let since = store
-        .run_borrowing(|tx| Box::pin(async move { tx.rights_since(PermissionsPosition(position)).await }))
+        .run_borrowing(|tx| {
+            Box::pin(async move { tx.permissions_since(PermissionsPosition(position)).await })
+        })
         .await
         .unwrap();
     let glance = store.run_borrowing(|tx| Box::pin(async move { tx.glance_rights_position().await }));
@@ -75,9 +77,9 @@ fn changed(position: u64, tenants: &[TenantId]) -> PermissionsSince {
     }
 }
 
-pub(crate) async fn rights_are_logged_once_a_transaction(store: Fixture) {
+pub(crate) async fn permission_changes_are_logged_once_a_transaction(store: Fixture) {
     assert_eq!(since(&store, 0).await, changed(0, &[]));
-    let watch = store.watch(&rights_key());
+    let watch = store.watch(&permissions_key());
     bump(&store, &[TENANT, TENANT, OTHER]).await;
     within(watch).await.unwrap();
     bump(&store, &[OTHER]).await;
@@ -86,7 +88,7 @@ pub(crate) async fn rights_are_logged_once_a_transaction(store: Fixture) {
     assert_eq!(since(&store, 2).await, changed(2, &[]));
     bump(&store, &[TENANT, TenantId::PLATFORM, OTHER]).await;
     let everybody = PermissionsSince { position: PermissionsPosition(3), tenants: None };
-    assert_eq!(since(&store, 1).await, everybody, "the platform's rights are everybody's");
+    assert_eq!(since(&store, 1).await, everybody, "the platform's permissions are everybody's");
     let many: Vec<_> = (1..=100_u128).map(|n| TenantId::from_bytes(n.to_be_bytes())).collect();
     bump(&store, &many).await;
     assert_eq!(since(&store, 3).await, PermissionsSince { position: PermissionsPosition(4), tenants: None });
@@ -96,7 +98,10 @@ pub(crate) async fn a_pruned_or_damaged_log_means_everybody(store: Fixture) {
     for _ in 0..4 {
         bump(&store, &[TENANT]).await;
     }
-    store.run_borrowing(|tx| Box::pin(async move { tx.prune_rights(PermissionsPosition(2)) })).await.unwrap();
+    store
+        .run_borrowing(|tx| Box::pin(async move { tx.prune_permissions(PermissionsPosition(2)) }))
+        .await
+        .unwrap();
     let everybody = PermissionsSince { position: PermissionsPosition(4), tenants: None };
     assert_eq!(since(&store, 1).await, everybody);
     assert_eq!(since(&store, 2).await, changed(4, &[TENANT]));
@@ -114,7 +119,7 @@ pub(crate) async fn shards_move(store: Fixture) {
         Box::pin(async move {
             assert_eq!(tx.shard_row(shard).await?, ShardRow::default());
             tx.set_shard(shard, row)?;
-            tx.tell_cluster()?;
+            tx.notify_cluster()?;
             tx.shard_row(shard).await
         })
     });

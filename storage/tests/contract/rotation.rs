@@ -66,7 +66,7 @@ async fn heads(store: &Store, tenant: TenantId) -> std::collections::BTreeMap<u8
     heads
 }
 
-pub(crate) async fn old_rows_are_sealed_anew_while_others_write(store: Fixture) {
+pub(crate) async fn old_rows_are_resealed_while_others_write(store: Fixture) {
     fill(&store).await;
     put(&store, OTHER, "a", "another's").await.unwrap();
     let large = &Large { text: "x".repeat(250_000) };

@@ -14,10 +14,10 @@ pub(crate) async fn write_skew_is_refused(store: Fixture) {
     let leave = |own: &'static str| {
         store.run_borrowing(move |tx| {
             Box::pin(async move {
-                let on_duty = number(tx.get_raw(&raw("a")).await?.as_deref())
+                let on_call = number(tx.get_raw(&raw("a")).await?.as_deref())
                     + number(tx.get_raw(&raw("b")).await?.as_deref());
                 overlap.meet().await;
-                if on_duty == 2 { tx.set_raw(&raw(own), b"0") } else { Ok(()) }
+                if on_call == 2 { tx.set_raw(&raw(own), b"0") } else { Ok(()) }
             })
         })
     };

@@ -3,7 +3,7 @@ use futures::future::join_all;
 
 use crate::fixture::{Fixture, all_raw, number, raw};
 
-/// The number is counted in the transaction, so it tells the order of the commits; the stamps must tell the same.
+/// The number is counted in the transaction, so it gives the order of the commits; the stamps must give the same.
 pub(crate) async fn keys_come_in_commit_order(store: Fixture) {
     let append = |_| {
         store.run_borrowing(|tx| {

@@ -141,7 +141,7 @@ async fn a_stalled_store_times_out_and_comes_back() {
     faulty.run(|tx| Box::pin(async move { tx.set_raw(&raw("a"), b"1") })).await.unwrap();
 }
 
-/// As long as nobody can tell what became of the commit, the caller must not be told that it failed.
+/// While the outcome of the commit is unknown, it must not be reported to the caller as failed.
 #[tokio::test(start_paused = true)]
 async fn an_outage_after_the_commit_leaves_it_unknown() {
     let store = memory().await;

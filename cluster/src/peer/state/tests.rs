@@ -260,7 +260,7 @@ fn who_sends_on_without_reading_is_cut_off() {
 }
 
 #[test]
-fn a_topic_of_a_newer_release_is_refused_and_a_tell_of_it_ignored() {
+fn a_topic_of_a_newer_release_is_refused_and_its_one_way_message_ignored() {
     let mut state = State::<(), u64>::new(LIMITS, Instant::now());
     let request = PeerRequest { id: 1, topic: 99, payload: Bytes::new(), window: 1 };
     assert!(matches!(state.received(Frame::Request(request)), Received::Nothing));

@@ -21,7 +21,7 @@ async fn knock(node: &Node, config: Arc<ClientConfig>) {
             let mut nothing = Vec::new();
             // Whether it ends in an alert or in silence is the node's choice.
             stream.read_to_end(&mut nothing).await.ok();
-            assert!(nothing.is_empty(), "a stranger was told {nothing:?}");
+            assert!(nothing.is_empty(), "an unauthenticated client received {nothing:?}");
         }
     };
     timeout(DEADLINE, ended).await.expect("the node ends the connection");
@@ -42,7 +42,7 @@ async fn only_certificates_of_nodes_are_let_in() {
     ] {
         let before = node.metrics().get("aesp_peer_refused_total").copied().unwrap_or_default();
         let (certificate, key, _) = authority.issue(&uri, &BOTH);
-        knock(&node, authority.tls((certificate, key), &[]).client.clone()).await;
+        knock(&node, authority.tls(certificate, key, &[]).client.clone()).await;
         eventually(what, || {
             node.metrics().get("aesp_peer_refused_total").copied().unwrap_or_default() == before + 1.0
         })
@@ -52,17 +52,17 @@ async fn only_certificates_of_nodes_are_let_in() {
 }
 
 #[tokio::test]
-async fn strangers_of_other_authorities_and_without_certificates_are_refused() {
+async fn clients_of_other_authorities_and_without_certificates_are_refused() {
     let authority = Authority::new();
     let other = Authority::new();
     let node = Node::start(&authority, 1).await;
     let forged = other.issue(&format!("spiffe://{DOMAIN}/node/n2"), &BOTH);
     // It trusts the node, and shows what another authority signed.
     let own = authority.issue(&format!("spiffe://{DOMAIN}/node/n3"), &BOTH);
-    let trusting = authority.tls((own.0, own.1), &[]).client.clone();
+    let trusting = authority.tls(own.0, own.1, &[]).client.clone();
     let mut config = (*trusting).clone();
     config.client_auth_cert_resolver =
-        other.tls((forged.0, forged.1), &[]).client.client_auth_cert_resolver.clone();
+        other.tls(forged.0, forged.1, &[]).client.client_auth_cert_resolver.clone();
     knock(&node, Arc::new(config)).await;
     node.refuses("unknown_authority").await;
 
@@ -95,7 +95,7 @@ async fn a_dialler_says_nothing_to_a_server_that_is_not_the_node_it_means() {
     ] {
         let node = Node::start(&authority, 2).await;
         let (certificate, key, _) = authority.issue(&uri, usages);
-        let tls = authority.tls((certificate, key), &[]);
+        let tls = authority.tls(certificate, key, &[]);
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let endpoint = listener.local_addr().unwrap().to_string();
         let impostor = tokio::spawn(async move {
@@ -128,7 +128,7 @@ async fn a_revoked_peer_is_cut_off_and_stays_out() {
     let nodes = cluster(&authority, 3).await;
     let answer = nodes[0].peers.request(incarnation(3), Topic::Forward, "hang".into()).unwrap();
     let fresh = authority.issue(&format!("spiffe://{DOMAIN}/node/n1"), &BOTH);
-    nodes[0].tls.replace(authority.tls((fresh.0, fresh.1), &[nodes[2].serial]));
+    nodes[0].tls.replace(authority.tls(fresh.0, fresh.1, &[nodes[2].serial]));
     assert!(matches!(
         timeout(DEADLINE, answer.one()).await.unwrap(),
         Err(PeerError::Lost | PeerError::NotSent(_))
@@ -138,7 +138,7 @@ async fn a_revoked_peer_is_cut_off_and_stays_out() {
     assert_eq!(nodes[0].peers.connected().borrow()[..], [incarnation(2)]);
     // With a new certificate it comes back, and nothing had to be restarted.
     let renewed = authority.issue(&format!("spiffe://{DOMAIN}/node/n3"), &BOTH);
-    nodes[2].tls.replace(authority.tls((renewed.0, renewed.1), &[]));
+    nodes[2].tls.replace(authority.tls(renewed.0, renewed.1, &[]));
     nodes[0].connects_to(&[2, 3]).await;
 }
 

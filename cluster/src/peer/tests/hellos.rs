@@ -42,7 +42,7 @@ async fn dial_saying(
     said: impl Stream<Item = PeerBatch> + Send + 'static,
 ) -> Result<Streaming<PeerBatch>, Status> {
     let (certificate, key, _) = authority.issue(&format!("spiffe://{DOMAIN}/node/{name}"), &BOTH);
-    let tls = authority.tls((certificate, key), &[]);
+    let tls = authority.tls(certificate, key, &[]);
     let at = node.at;
     let connector = service_fn(move |_| {
         let connector = TlsConnector::from(tls.client.clone());

@@ -119,19 +119,22 @@ async fn parts_above_the_window_pass_one_by_one() {
 }
 
 #[tokio::test]
-async fn tells_keep_their_order_with_requests_and_reach_everybody() {
+async fn one_way_messages_keep_their_order_with_requests_and_reach_everybody() {
     let nodes = cluster(&Authority::new(), 3).await;
     for number in 0..100_u8 {
         nodes[0].peers.tell(incarnation(2), Topic::Runtimes, Bytes::from(vec![number])).unwrap();
     }
-    // Its answer comes after everything that was told before it.
+    // Its answer comes after everything that was sent before it.
     nodes[0].peers.request(incarnation(2), Topic::Runtimes, "echo".into()).unwrap().one().await.unwrap();
-    let told: Vec<u8> = nodes[1].service.told.lock().unwrap().iter().map(|payload| payload[0]).collect();
-    assert_eq!(told, (0..100).collect::<Vec<u8>>());
+    let messages: Vec<u8> =
+        nodes[1].service.messages.lock().unwrap().iter().map(|payload| payload[0]).collect();
+    assert_eq!(messages, (0..100).collect::<Vec<u8>>());
     nodes[2].peers.tell_all(Topic::Changes, "to all".into());
     for node in &nodes[..2] {
-        eventually("told", || node.service.told.lock().unwrap().iter().any(|payload| payload == "to all"))
-            .await;
+        eventually("delivered", || {
+            node.service.messages.lock().unwrap().iter().any(|payload| payload == "to all")
+        })
+        .await;
     }
 }
 

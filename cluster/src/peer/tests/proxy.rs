@@ -16,7 +16,7 @@ enum Line {
     Cut,
 }
 
-/// Carries connections to an address until it is told to cut or to silence them.
+/// Carries connections to an address until the test asks it to cut or to silence them.
 pub(super) struct Proxy {
     pub(super) at: SocketAddr,
     line: Arc<watch::Sender<Line>>,

@@ -70,7 +70,8 @@ impl Authority {
     /// Makes the material of a node with this certificate, which trusts this authority but for the revoked numbers.
     pub(super) fn tls(
         &self,
-        (certificate, key): (CertificateDer<'static>, PrivateKeyDer<'static>),
+        certificate: CertificateDer<'static>,
+        key: PrivateKeyDer<'static>,
         revoked: &[u64],
     ) -> Tls {
         let mut roots = RootCertStore::empty();
@@ -121,7 +122,7 @@ impl ObserveRefusals for Refused {
 #[derive(Default)]
 pub(super) struct Scripted {
     pub(super) seen: Mutex<Vec<Bytes>>,
-    pub(super) told: Mutex<Vec<Bytes>>,
+    pub(super) messages: Mutex<Vec<Bytes>>,
     pub(super) events: Mutex<Vec<(Incarnation, bool)>>,
     pub(super) running: Arc<AtomicUsize>,
     /// Bytes of parts that were produced.
@@ -168,7 +169,7 @@ impl PeerService for Scripted {
     }
 
     fn told(&self, _: Incarnation, _: Topic, payload: Bytes) {
-        self.told.lock().unwrap().push(payload);
+        self.messages.lock().unwrap().push(payload);
     }
 
     fn up(&self, peer: Incarnation) {
@@ -216,7 +217,7 @@ impl Node {
             options.birth = format!("birth of {}", options.own);
         }
         let (certificate, key, serial) = authority.issue(uri, &BOTH);
-        let tls = LiveTls::new(authority.tls((certificate, key), &[]));
+        let tls = LiveTls::new(authority.tls(certificate, key, &[]));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let at = listener.local_addr().unwrap();
         let registry = Registry::new();
@@ -262,7 +263,7 @@ impl Node {
         );
     }
 
-    /// Waits until a refusal with this reason was told.
+    /// Waits until a refusal with this reason was reported.
     pub(super) async fn refuses(&self, reason: &str) {
         eventually(reason, || self.refused.0.lock().unwrap().iter().any(|refusal| refusal.reason == reason))
             .await;

@@ -49,7 +49,7 @@ impl Client {
     ) -> Result<Value, Failure> {
         match timeout(WITHIN, self.ask_again(method, path, body)).await {
             Ok(answer) => answer,
-            Err(_) => Err(Failure::Away(format!("no answer within {} s", WITHIN.as_secs()))),
+            Err(_) => Err(Failure::Unavailable(format!("no answer within {} s", WITHIN.as_secs()))),
         }
     }
 
@@ -100,10 +100,10 @@ impl Client {
 
 /// Sends a request and reads its answer.
 pub(super) async fn read(request: RequestBuilder) -> Result<Value, Failure> {
-    let away = |error| Failure::Away(aesp_http::describe(error));
-    let answer = request.send().await.map_err(away)?;
+    let unavailable = |error| Failure::Unavailable(aesp_http::describe(error));
+    let answer = request.send().await.map_err(unavailable)?;
     let status = answer.status();
-    let bytes = zeroize::Zeroizing::new(Vec::from(answer.bytes().await.map_err(away)?));
+    let bytes = zeroize::Zeroizing::new(Vec::from(answer.bytes().await.map_err(unavailable)?));
     let value = serde_json::from_slice(&bytes).unwrap_or(Value::Null);
     if status.is_success() { Ok(value) } else { Err(Failure::of(status.as_u16(), &value)) }
 }

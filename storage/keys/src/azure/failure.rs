@@ -5,7 +5,7 @@ use serde_json::Value;
 #[derive(Debug)]
 pub(super) enum Failure {
     /// It can't be reached, throttles or is broken.
-    Away(String),
+    Unavailable(String),
     /// It does not let the node do this.
     Denied(String),
     /// There is no such thing.
@@ -39,14 +39,14 @@ impl Failure {
             400 | 405 | 409 | 422 => Self::Refused(text),
             401 | 403 => Self::Denied(text),
             404 => Self::NotFound(text),
-            _ => Self::Away(text),
+            _ => Self::Unavailable(text),
         }
     }
 
     pub(super) fn plain(self, address: &str) -> Error {
         let address = aesp_proto::redact_url(address);
         match self {
-            Self::Away(why) => Error::KeyProviderAway(format!("{address}: {why}").into()),
+            Self::Unavailable(why) => Error::KeyProviderAway(format!("{address}: {why}").into()),
             Self::Denied(why) => Error::KeyProviderDenied(format!("{address}: {why}").into()),
             Self::Gone(why) => Error::MasterKeyGone(format!("{address}: {why}").into()),
             Self::NotFound(why) | Self::Refused(why) => Error::KeyProvider(format!("{address}: {why}")),

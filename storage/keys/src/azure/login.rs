@@ -47,7 +47,7 @@ impl Client {
             Failure::Denied(why) | Failure::Refused(why) | Failure::NotFound(why) | Failure::Gone(why) => {
                 Failure::Denied(format!("login refused: {why}"))
             }
-            away @ Failure::Away(_) => away,
+            unavailable @ Failure::Unavailable(_) => unavailable,
         })?;
         token(&answer, asked)
     }
@@ -73,12 +73,12 @@ impl Client {
 
 fn token(answer: &Value, asked: Instant) -> Result<Token, Failure> {
     let text = answer["access_token"].as_str();
-    let text = text.ok_or_else(|| Failure::Away("the answer to the login has no token".into()))?;
+    let text = text.ok_or_else(|| Failure::Unavailable("the answer to the login has no token".into()))?;
     // The metadata service writes the number as a text.
     let seconds = &answer["expires_in"];
     let seconds = seconds.as_u64().or_else(|| seconds.as_str()?.parse().ok()).unwrap_or_default();
     let mut header = HeaderValue::from_str(&format!("Bearer {text}"))
-        .map_err(|_| Failure::Away("the token contains invalid characters".into()))?;
+        .map_err(|_| Failure::Unavailable("the token contains invalid characters".into()))?;
     header.set_sensitive(true);
     // Replaced while a fifth of its life is left.
     Ok(Token { header, made: asked, until: asked + Duration::from_secs(seconds) * 4 / 5 })

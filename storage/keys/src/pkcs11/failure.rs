@@ -5,7 +5,7 @@ use cryptoki::error::{Error as Pkcs11Error, RvError};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Meaning {
     /// The token or the session is gone; a new session may help.
-    Away,
+    Unavailable,
     /// The login or the right is missing.
     Denied,
     /// What was to be unwrapped was wrapped by another key, or changed.
@@ -31,7 +31,7 @@ pub(super) fn meaning(error: &Pkcs11Error) -> Meaning {
         | RvError::HostMemory
         | RvError::FunctionFailed
         | RvError::GeneralError
-        | RvError::CryptokiNotInitialized => Meaning::Away,
+        | RvError::CryptokiNotInitialized => Meaning::Unavailable,
         RvError::PinIncorrect
         | RvError::PinInvalid
         | RvError::PinLenRange
@@ -49,10 +49,10 @@ pub(super) fn meaning(error: &Pkcs11Error) -> Meaning {
 }
 
 /// Returns the error for a failure while doing `what`.
-pub(super) fn told(error: Pkcs11Error, what: &str) -> Error {
+pub(super) fn to_error(error: Pkcs11Error, what: &str) -> Error {
     let why = format!("{what}: {error}");
     match meaning(&error) {
-        Meaning::Away => Error::KeyProviderAway(why.into()),
+        Meaning::Unavailable => Error::KeyProviderAway(why.into()),
         Meaning::Denied => Error::KeyProviderDenied(why.into()),
         Meaning::Unauthentic => Error::WrongMasterKey,
         Meaning::Gone => Error::MasterKeyGone(why.into()),

@@ -17,7 +17,7 @@ use cryptoki::{
     types::AuthPin,
 };
 
-use super::{Pkcs11Config, failure::told};
+use super::{Pkcs11Config, failure::to_error};
 use crate::SecretText;
 
 const IV_BYTES: usize = 12;
@@ -58,7 +58,7 @@ impl Token {
     pub(super) fn open(config: &Pkcs11Config, refused: &mut RefusedPin) -> Result<Self, Error> {
         let module = module(&config.module)?;
         let slots = module.get_slots_with_initialized_token();
-        let slots = slots.map_err(|error| told(error, "the tokens can't be listed"))?;
+        let slots = slots.map_err(|error| to_error(error, "the tokens can't be listed"))?;
         let slot = slots.into_iter().find(|slot| {
             module.get_token_info(*slot).is_ok_and(|info| info.label().trim_end() == config.token)
         });
@@ -66,7 +66,7 @@ impl Token {
             Error::KeyProviderAway(format!("no token with the label {} is there", config.token).into())
         })?;
         let session =
-            module.open_rw_session(slot).map_err(|error| told(error, "no session can be opened"))?;
+            module.open_rw_session(slot).map_err(|error| to_error(error, "no session can be opened"))?;
         let reference = config.pin.as_ref();
         let reference = reference.ok_or_else(|| Error::KeyProviderDenied("there is no PIN".into()))?;
         let pin =
@@ -82,7 +82,7 @@ impl Token {
                 if matches!(error, Pkcs11Error::Pkcs11(RvError::PinIncorrect | RvError::PinLenRange, _)) {
                     refused.0 = Some(pin);
                 }
-                return Err(told(error, &format!("login at the token {}", config.token)));
+                return Err(to_error(error, &format!("login at the token {}", config.token)));
             }
         }
         refused.0 = None;
@@ -106,11 +106,12 @@ impl Token {
             Attribute::Token(true),
             Attribute::Label(label.as_bytes().to_vec()),
         ];
-        let found = self.session.find_objects(&wanted).map_err(|error| told(error, "keys can't be found"))?;
+        let found =
+            self.session.find_objects(&wanted).map_err(|error| to_error(error, "keys can't be found"))?;
         let mut versions = Vec::new();
         for handle in found {
             let attributes = self.session.get_attributes(handle, &[AttributeType::Id]);
-            for attribute in attributes.map_err(|error| told(error, "a key can't be read"))? {
+            for attribute in attributes.map_err(|error| to_error(error, "a key can't be read"))? {
                 if let Attribute::Id(id) = attribute
                     && let Some(version) = number(&id)
                 {
@@ -138,13 +139,14 @@ impl Token {
 
     /// Makes sure that the newest key can't leave the token.
     pub(super) fn check(&self) -> Result<(), Error> {
-        self.stays(&self.key, self.newest()?)
+        let (version, handle) = self.newest()?;
+        self.ensure_not_extractable(&self.key, version, handle)
     }
 
-    fn stays(&self, label: &str, (version, handle): (u64, ObjectHandle)) -> Result<(), Error> {
+    fn ensure_not_extractable(&self, label: &str, version: u64, handle: ObjectHandle) -> Result<(), Error> {
         let asked = [AttributeType::Sensitive, AttributeType::Extractable];
         let attributes = self.session.get_attributes(handle, &asked);
-        for attribute in attributes.map_err(|error| told(error, "a key can't be read"))? {
+        for attribute in attributes.map_err(|error| to_error(error, "a key can't be read"))? {
             if matches!(attribute, Attribute::Sensitive(false) | Attribute::Extractable(true)) {
                 return Err(Error::KeyProvider(format!(
                     "version {version} of the key {label} can leave the token; make one that is sensitive and not extractable"
@@ -160,7 +162,7 @@ impl Token {
         let mut iv = [0; IV_BYTES];
         rand::fill(&mut iv).map_err(|_| Error::KeyProvider("the system gives no randomness".into()))?;
         let sealed = self.session.encrypt(&gcm(&mut iv, aad)?, handle, key);
-        let sealed = sealed.map_err(|error| told(error, "wrapping"))?;
+        let sealed = sealed.map_err(|error| to_error(error, "wrapping"))?;
         // Read after the use: some modules put an initialisation vector of their own in its place.
         Ok((version, [iv.as_slice(), &sealed].concat()))
     }
@@ -183,11 +185,11 @@ impl Token {
             {
                 Err(Error::WrongMasterKey)
             }
-            Err(error) => Err(told(error, "unwrapping")),
+            Err(error) => Err(to_error(error, "unwrapping")),
         }
     }
 
-    /// Tells whether a key still wraps and unwraps.
+    /// Returns whether a key still wraps and unwraps.
     fn works(&self, handle: ObjectHandle) -> bool {
         let mut iv = [0; IV_BYTES];
         if rand::fill(&mut iv).is_err() {
@@ -219,7 +221,7 @@ impl Token {
             Attribute::Id(id),
         ];
         let made = self.session.generate_key(&Mechanism::AesKeyGen, &template);
-        made.map_err(|error| told(error, "a new version of the key"))?;
+        made.map_err(|error| to_error(error, "a new version of the key"))?;
         Ok(version)
     }
 }

@@ -16,7 +16,7 @@ use crate::http;
 const WITHIN: Duration = Duration::from_secs(3);
 /// A token that was refused is not replaced again so soon: then it is the right that is missing.
 const FRESH: Duration = Duration::from_secs(1);
-/// How soon a given token is tried again that was refused, or whose server is away.
+/// How soon a given token is tried again that was refused, or whose server is unavailable.
 const AGAIN: Duration = Duration::from_secs(10);
 
 /// A logged-in client. Logs in when it has to, renews its token in time.
@@ -46,7 +46,7 @@ impl Client {
 
     async fn keep_renewed(client: Weak<Self>) {
         while let Some(client) = client.upgrade() {
-            // No warning: whoever asks next is told what is wrong with the token.
+            // No warning: the next request returns what is wrong with the token.
             if let Ok(Err(failure)) = timeout(WITHIN, client.token(None)).await {
                 tracing::debug!(?failure, "the token of the key manager can't be used");
             }
@@ -83,7 +83,7 @@ impl Client {
     ) -> Result<Value, Failure> {
         match timeout(WITHIN, self.ask_again(method, path, body)).await {
             Ok(answer) => answer,
-            Err(_) => Err(Failure::Away(format!("no answer within {} s", WITHIN.as_secs()))),
+            Err(_) => Err(Failure::Unavailable(format!("no answer within {} s", WITHIN.as_secs()))),
         }
     }
 
@@ -152,10 +152,10 @@ impl Client {
         if let Some(body) = body {
             request = request.json(body);
         }
-        let away = |error| Failure::Away(aesp_http::describe(error));
-        let answer = request.send().await.map_err(away)?;
+        let unavailable = |error| Failure::Unavailable(aesp_http::describe(error));
+        let answer = request.send().await.map_err(unavailable)?;
         let status = answer.status();
-        let bytes = zeroize::Zeroizing::new(Vec::from(answer.bytes().await.map_err(away)?));
+        let bytes = zeroize::Zeroizing::new(Vec::from(answer.bytes().await.map_err(unavailable)?));
         let value: Value = if bytes.is_empty() {
             Value::Null
         } else {

@@ -38,7 +38,7 @@ impl VaultEngine {
         let answer = self.client.ask(Method::POST, path, Some(body)).await;
         let mut answer = answer.map_err(|failure| {
             let (why, away) = match failure {
-                Failure::Away(why) => (why, true),
+                Failure::Unavailable(why) => (why, true),
                 Failure::NotFound(why) => (format!("{path} is not there ({why})"), false),
                 Failure::Denied(why) | Failure::Refused(why) => (why, false),
                 Failure::Setup(error) => (error.to_string(), false),

@@ -4,7 +4,7 @@ use aesp_storage::Error;
 #[derive(Debug)]
 pub(super) enum Failure {
     /// It can't be reached, is sealed, has too much to do or is broken.
-    Away(String),
+    Unavailable(String),
     /// It does not let the node do this.
     Denied(String),
     /// There is no such thing.
@@ -23,7 +23,7 @@ impl Failure {
             400 | 405 | 422 => Self::Refused(text),
             401 | 403 => Self::Denied(text),
             404 => Self::NotFound(text),
-            _ => Self::Away(text),
+            _ => Self::Unavailable(text),
         }
     }
 
@@ -31,7 +31,7 @@ impl Failure {
     pub(super) fn plain(self, address: &str) -> Error {
         let address = aesp_proto::redact_url(address);
         match self {
-            Self::Away(why) => Error::KeyProviderAway(format!("{address}: {why}").into()),
+            Self::Unavailable(why) => Error::KeyProviderAway(format!("{address}: {why}").into()),
             Self::Denied(why) => Error::KeyProviderDenied(format!("{address}: {why}").into()),
             Self::NotFound(why) | Self::Refused(why) => Error::KeyProvider(format!("{address}: {why}")),
             Self::Setup(error) => error,

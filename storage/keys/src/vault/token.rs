@@ -40,7 +40,7 @@ impl Token {
     pub(super) fn of(answer: &Value, asked: Instant) -> Result<Self, Failure> {
         let auth = &answer["auth"];
         let text = auth["client_token"].as_str();
-        let text = text.ok_or_else(|| Failure::Away("the answer to the login has no token".into()))?;
+        let text = text.ok_or_else(|| Failure::Unavailable("the answer to the login has no token".into()))?;
         let lease = auth["lease_duration"].as_u64().unwrap_or_default();
         Self::new(text, lease, auth["renewable"].as_bool().unwrap_or_default(), asked)
     }
@@ -49,7 +49,7 @@ impl Token {
         self.made.elapsed()
     }
 
-    /// Tells whether half of its lease is over.
+    /// Returns whether half of its lease is over.
     pub(super) fn is_due(&self) -> bool {
         self.lease.is_some_and(|(since, lease)| since.elapsed() > lease / 2)
     }

@@ -83,7 +83,7 @@ impl KeyProvider for Vault {
         let answer = self.client.ask(Method::POST, &self.path("encrypt"), Some(&body)).await;
         let answer = answer.map_err(|failure| failure.plain(self.address()))?;
         let wrapped = answer["data"]["ciphertext"].as_str().map(|text| text.as_bytes().to_vec());
-        // What names no version can't be told from others later: it is not stored.
+        // What names no version can't be distinguished from others later: it is not stored.
         let wrapped = wrapped.filter(|wrapped| version_of(wrapped).is_some());
         wrapped.ok_or_else(|| {
             Error::KeyProviderAway(

@@ -98,15 +98,15 @@ async fn an_application_logs_in_with_its_secret() {
 }
 
 #[tokio::test]
-async fn what_is_wrong_is_told() {
+async fn failures_are_reported() {
     let stub = Stub::start().await;
     let error = AzureKeyVault::open(AzureConfig { key: "other".into(), ..config(&stub) }).await.unwrap_err();
     assert!(matches!(&error, Error::KeyProvider(why) if why.contains("az keyvault key create")), "{error}");
     let vault = AzureKeyVault::open(config(&stub)).await.unwrap();
-    for (status, away) in [(429, true), (503, true), (500, true), (403, false)] {
+    for (status, unavailable) in [(429, true), (503, true), (500, true), (403, false)] {
         stub.vault.lock().unwrap().broken = Some(status);
         let error = vault.wrap(b"a key", AAD).await.unwrap_err();
-        assert_eq!(matches!(error, Error::KeyProviderAway(_)), away, "{status}: {error}");
+        assert_eq!(matches!(error, Error::KeyProviderAway(_)), unavailable, "{status}: {error}");
     }
     stub.stop();
     assert!(matches!(AzureKeyVault::open(config(&stub)).await, Err(Error::KeyProviderAway(_))));

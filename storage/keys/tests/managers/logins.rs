@@ -51,7 +51,7 @@ async fn a_node_logs_in_with_its_certificate_over_tls() {
     }
     let folder = tempfile::tempdir().unwrap();
     let authority = Authority::new();
-    let stranger = Authority::new();
+    let other_authority = Authority::new();
     let ca = folder.path().join("ca.pem");
     fs::write(&ca, &authority.pem).unwrap();
     let server = authority.sign(folder.path(), "server", ExtendedKeyUsagePurpose::ServerAuth);
@@ -75,7 +75,7 @@ async fn a_node_logs_in_with_its_certificate_over_tls() {
     let wrapped = vault.wrap(b"a key", b"aad").await.unwrap();
     assert_eq!(vault.unwrap(&wrapped, b"aad").await.unwrap(), b"a key");
 
-    let other = stranger.sign(folder.path(), "other", ExtendedKeyUsagePurpose::ClientAuth);
+    let other = other_authority.sign(folder.path(), "other", ExtendedKeyUsagePurpose::ClientAuth);
     let strange = VaultConfig {
         certificate: Some(other.certificate),
         certificate_key: Some(other.key),
@@ -85,7 +85,7 @@ async fn a_node_logs_in_with_its_certificate_over_tls() {
     assert!(matches!(error, Error::KeyProviderDenied(_)), "{error}");
     // A server that the named authority does not know is not spoken to.
     let unknown = folder.path().join("unknown.pem");
-    fs::write(&unknown, &stranger.pem).unwrap();
+    fs::write(&unknown, &other_authority.pem).unwrap();
     let error = Vault::open(VaultConfig { ca: Some(unknown), ..config }).await.unwrap_err();
     assert!(matches!(&error, Error::KeyProviderAway(why) if why.contains("certificate")), "{error}");
 }

@@ -21,7 +21,7 @@ impl Hsm {
         let module = MODULES.into_iter().find(|module| Path::new(module).exists());
         let tools =
             ["/usr/bin/softhsm2-util", "/usr/bin/pkcs11-tool"].iter().all(|tool| Path::new(tool).exists());
-        let Some(module) = module.filter(|_| tools) else {
+        let Some(module) = (if tools { module } else { None }) else {
             skip("SoftHSM and OpenSC are not there: run scripts/install-peers");
             return None;
         };
@@ -102,7 +102,7 @@ async fn keys_are_wrapped_on_the_token_for_their_place() {
 }
 
 #[tokio::test]
-async fn what_is_wrong_is_told_and_a_pin_is_tried_once() {
+async fn failures_are_reported_and_a_pin_is_tried_once() {
     let Some(hsm) = Hsm::new() else { return };
     hsm.key("01", &GENERATE);
     let error =

@@ -70,7 +70,7 @@ async fn keys_are_wrapped_for_their_place_under_the_newest_version() {
 }
 
 #[tokio::test]
-async fn what_is_wrong_with_the_start_is_told_at_once() {
+async fn failures_at_the_start_are_reported_at_once() {
     let Some(mut bao) = bao().await else { return };
     let token = bao.token("token", &["-ttl=1h"]).await.unwrap();
     let good = config(&bao, token.clone());

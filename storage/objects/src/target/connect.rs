@@ -57,10 +57,10 @@ impl Connection {
 
     /// The longest that one request may take, with all its retries.
     pub(crate) fn request_time(&self) -> Duration {
-        self.target.patience * 6
+        self.target.timeout * 6
     }
 
-    /// Returns the clients, which are made anew if the credentials were rotated.
+    /// Returns the clients, which are made again if the credentials were rotated.
     async fn clients(&self) -> Result<Arc<Clients>, Error> {
         let newest = match &self.target.newest {
             Some(newest) => Some(newest().await?),
@@ -135,94 +135,147 @@ impl Target {
         credentials: &Credentials,
         headers: HeaderMap,
     ) -> Result<(Arc<dyn ObjectStore>, Option<Bucket>), Error> {
-        let wrong = |error: object_store::Error| Error::Target(error.to_string());
-        let options = || ClientOptions::new().with_allow_http(true).with_default_headers(headers.clone());
-        let retry = RetryConfig {
-            backoff: BackoffConfig::default(),
-            max_retries: RETRIES,
-            retry_timeout: self.patience * 2,
-        };
-        let address = |endpoint: &Option<Url>| {
-            endpoint.as_ref().map(|url| url.as_str().trim_end_matches('/').to_owned())
-        };
-        let connector = |endpoint: &Option<Url>| {
-            // The library reaches GCP's metadata service, in plain HTTP, by the same client.
-            let plain = address(endpoint).filter(|address| address.starts_with("http:")).unwrap_or_default();
-            Connector::new(&plain, self.credentials.roots_pem.as_deref(), self.tls12, self.patience)
-        };
-        // What gives credentials is another counterpart than the object store, with its own authorities.
-        let issuer = || Connector::new("", None, false, self.patience);
-        let secret = credentials.secret.as_ref().map(|secret| secret.as_str().to_owned());
         let store: Arc<dyn ObjectStore> = match &self.place {
             Location::File(folder) => {
                 std::fs::create_dir_all(folder)
                     .map_err(|error| Error::Target(format!("{}: {error}", folder.display())))?;
-                let store = LocalFileSystem::new_with_prefix(folder).map_err(wrong)?;
+                let store = LocalFileSystem::new_with_prefix(folder).map_err(target_error)?;
                 Arc::new(store.with_fsync(true).with_automatic_cleanup(true))
             }
             Location::S3 { bucket, region, endpoint } => {
-                let mut builder =
-                    AmazonS3Builder::new().with_bucket_name(bucket).with_region(region).with_retry(retry);
-                builder = match (&credentials.id, secret) {
-                    (Some(id), Some(secret)) => builder.with_access_key_id(id).with_secret_access_key(secret),
-                    (None, None) => {
-                        let identified = identity::aws(builder.clone(), &*self.environment)?;
-                        let identified = identified.with_http_connector(issuer()?).build().map_err(wrong)?;
-                        builder.with_credentials(Arc::clone(identified.credentials()))
-                    }
-                    _ => return Err(Error::Target("S3 takes an access key id with its secret".into())),
-                };
-                if let Some(token) = &credentials.session_token {
-                    builder = builder.with_token(token.as_str());
-                }
-                let connector = connector(endpoint)?;
-                let server =
-                    address(endpoint).unwrap_or_else(|| format!("https://s3.{region}.amazonaws.com"));
-                let builder = builder.with_endpoint(&server).with_checksum_algorithm(Checksum::SHA256);
-                let builder = builder.with_client_options(options()).with_http_connector(connector.clone());
-                let store = builder.build().map_err(wrong)?;
-                let bucket = Bucket {
-                    http: connector.0,
-                    address: format!("{server}/{bucket}"),
-                    region: region.clone(),
-                    credentials: Arc::clone(store.credentials()),
-                };
-                return Ok((Arc::new(store), Some(bucket)));
+                return self.build_s3(bucket, region, endpoint.as_ref(), credentials, headers);
             }
             Location::Azure { account, container, endpoint } => {
-                let mut builder = MicrosoftAzureBuilder::new()
-                    .with_account(account)
-                    .with_container_name(container)
-                    .with_retry(retry);
-                builder = if let Some(key) = secret {
-                    builder.with_access_key(key)
-                } else {
-                    let identified = identity::azure(builder.clone(), &*self.environment)?;
-                    let identified = identified.with_http_connector(issuer()?).build().map_err(wrong)?;
-                    builder.with_credentials(Arc::clone(identified.credentials()))
-                };
-                if let Some(address) = address(endpoint) {
-                    builder = builder.with_endpoint(address);
-                }
-                let builder =
-                    builder.with_client_options(options()).with_http_connector(connector(endpoint)?);
-                Arc::new(builder.build().map_err(wrong)?)
+                self.build_azure(account, container, endpoint.as_ref(), credentials, headers)?
             }
             Location::Gcs { bucket, endpoint } => {
-                let mut builder = GoogleCloudStorageBuilder::new()
-                    .with_bucket_name(bucket)
-                    .with_retry(retry)
-                    .with_client_options(options())
-                    .with_http_connector(connector(endpoint)?);
-                if let Some(address) = address(endpoint) {
-                    builder = builder.with_base_url(&address);
-                }
-                if let Some(account) = secret {
-                    builder = builder.with_service_account_key(account);
-                }
-                Arc::new(builder.build().map_err(wrong)?)
+                self.build_gcs(bucket, endpoint.as_ref(), credentials, headers)?
             }
         };
         Ok((store, None))
     }
+
+    fn build_s3(
+        &self,
+        bucket: &str,
+        region: &str,
+        endpoint: Option<&Url>,
+        credentials: &Credentials,
+        headers: HeaderMap,
+    ) -> Result<(Arc<dyn ObjectStore>, Option<Bucket>), Error> {
+        let mut builder =
+            AmazonS3Builder::new().with_bucket_name(bucket).with_region(region).with_retry(self.retry());
+        builder = match (&credentials.id, secret_text(credentials)) {
+            (Some(id), Some(secret)) => builder.with_access_key_id(id).with_secret_access_key(secret),
+            (None, None) => {
+                let identified = identity::aws(builder.clone(), &*self.environment)?;
+                let identified =
+                    identified.with_http_connector(self.issuer()?).build().map_err(target_error)?;
+                builder.with_credentials(Arc::clone(identified.credentials()))
+            }
+            _ => return Err(Error::Target("S3 takes an access key id with its secret".into())),
+        };
+        if let Some(token) = &credentials.session_token {
+            builder = builder.with_token(token.as_str());
+        }
+        let connector = self.connector(endpoint)?;
+        let server = base_address(endpoint).unwrap_or_else(|| format!("https://s3.{region}.amazonaws.com"));
+        let builder = builder.with_endpoint(&server).with_checksum_algorithm(Checksum::SHA256);
+        let builder =
+            builder.with_client_options(client_options(headers)).with_http_connector(connector.clone());
+        let store = builder.build().map_err(target_error)?;
+        let bucket = Bucket {
+            http: connector.0,
+            address: format!("{server}/{bucket}"),
+            region: region.to_owned(),
+            credentials: Arc::clone(store.credentials()),
+        };
+        Ok((Arc::new(store), Some(bucket)))
+    }
+
+    fn build_azure(
+        &self,
+        account: &str,
+        container: &str,
+        endpoint: Option<&Url>,
+        credentials: &Credentials,
+        headers: HeaderMap,
+    ) -> Result<Arc<dyn ObjectStore>, Error> {
+        let mut builder = MicrosoftAzureBuilder::new()
+            .with_account(account)
+            .with_container_name(container)
+            .with_retry(self.retry());
+        builder = if let Some(key) = secret_text(credentials) {
+            builder.with_access_key(key)
+        } else {
+            let identified = identity::azure(builder.clone(), &*self.environment)?;
+            let identified = identified.with_http_connector(self.issuer()?).build().map_err(target_error)?;
+            builder.with_credentials(Arc::clone(identified.credentials()))
+        };
+        if let Some(address) = base_address(endpoint) {
+            builder = builder.with_endpoint(address);
+        }
+        let builder = builder
+            .with_client_options(client_options(headers))
+            .with_http_connector(self.connector(endpoint)?);
+        Ok(Arc::new(builder.build().map_err(target_error)?))
+    }
+
+    fn build_gcs(
+        &self,
+        bucket: &str,
+        endpoint: Option<&Url>,
+        credentials: &Credentials,
+        headers: HeaderMap,
+    ) -> Result<Arc<dyn ObjectStore>, Error> {
+        let mut builder = GoogleCloudStorageBuilder::new()
+            .with_bucket_name(bucket)
+            .with_retry(self.retry())
+            .with_client_options(client_options(headers))
+            .with_http_connector(self.connector(endpoint)?);
+        if let Some(address) = base_address(endpoint) {
+            builder = builder.with_base_url(&address);
+        }
+        if let Some(account) = secret_text(credentials) {
+            builder = builder.with_service_account_key(account);
+        }
+        Ok(Arc::new(builder.build().map_err(target_error)?))
+    }
+
+    fn retry(&self) -> RetryConfig {
+        RetryConfig {
+            backoff: BackoffConfig::default(),
+            max_retries: RETRIES,
+            retry_timeout: self.timeout * 2,
+        }
+    }
+
+    /// Returns the HTTP client for the object store.
+    fn connector(&self, endpoint: Option<&Url>) -> Result<Connector, Error> {
+        // The library reaches GCP's metadata service, in plain HTTP, by the same client.
+        let plain = base_address(endpoint).filter(|address| address.starts_with("http:")).unwrap_or_default();
+        Connector::new(&plain, self.credentials.roots_pem.as_deref(), self.tls12, self.timeout)
+    }
+
+    /// Returns the HTTP client for the issuer of credentials, which doesn't share the object store's certificate authorities.
+    fn issuer(&self) -> Result<Connector, Error> {
+        Connector::new("", None, false, self.timeout)
+    }
+}
+
+fn target_error(error: object_store::Error) -> Error {
+    Error::Target(error.to_string())
+}
+
+fn client_options(headers: HeaderMap) -> ClientOptions {
+    ClientOptions::new().with_allow_http(true).with_default_headers(headers)
+}
+
+/// Returns the endpoint without a trailing slash.
+fn base_address(endpoint: Option<&Url>) -> Option<String> {
+    endpoint.map(|url| url.as_str().trim_end_matches('/').to_owned())
+}
+
+fn secret_text(credentials: &Credentials) -> Option<String> {
+    credentials.secret.as_ref().map(|secret| secret.as_str().to_owned())
 }

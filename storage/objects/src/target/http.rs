@@ -18,13 +18,12 @@ impl Connector {
         address: &str,
         roots_pem: Option<&str>,
         tls12: bool,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Self, Error> {
         let build = || {
-            let endpoint = Endpoint { tls12, ..Endpoint::new("object store", address, patience) };
+            let endpoint = Endpoint { tls12, ..Endpoint::new("object store", address, timeout) };
             let material = Material::read(&endpoint)?.trusting(roots_pem.map(Into::into));
-            let builder =
-                aesp_http::client(&endpoint, &material)?.read_timeout(patience).timeout(patience * 4);
+            let builder = aesp_http::client(&endpoint, &material)?.read_timeout(timeout).timeout(timeout * 4);
             builder.build().map_err(|error| error.to_string())
         };
         build().map(|client| Self(HttpClient::new(client))).map_err(Error::Target)

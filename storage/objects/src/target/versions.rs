@@ -73,7 +73,7 @@ struct Answer {
 }
 
 impl Bucket {
-    /// Tells whether the bucket keeps versions, and they can be listed below this prefix.
+    /// Returns whether the bucket keeps versions, and they can be listed below this prefix.
     pub(super) async fn keeps_versions(&self, prefix: &str) -> Result<bool, Error> {
         let versioning = self.send(Method::GET, "", &[("versioning", "")], "").await?;
         if versioning.status.is_success() && !versioning.body.contains("Status>") {
@@ -124,7 +124,7 @@ impl Bucket {
         Ok(listing)
     }
 
-    /// Removes a version or a delete marker for good; tells whether the object store let it.
+    /// Removes a version or a delete marker for good; returns whether the object store let it.
     pub(crate) async fn delete(&self, version: &ObjectVersion) -> Result<bool, Error> {
         let answer =
             self.send(Method::DELETE, &version.key, &[("versionId", &version.version_id)], "").await?;

@@ -78,7 +78,7 @@ fn observe(transaction: &Transaction, space: &Space, observed: &[Observed]) -> R
     Ok(())
 }
 
-/// Without a snapshot only the values can tell: what is known without a look, as that a request id is new, is looked at here.
+/// Without a snapshot only the values can show a conflict: what was assumed without a read, such as that a request id is new, is read here.
 async fn compare(transaction: &Transaction, space: &Space, observed: &[Observed]) -> Result<(), Error> {
     let looks = observed.iter().map(async |seen| match seen {
         Observed::Point { key, value } => {

@@ -79,13 +79,13 @@ pub(super) async fn first_answer(
     )))
 }
 
-/// The library does not tell why a handshake failed.
+/// The library does not report why a handshake failed.
 const REFUSED_TLS: &str = "TLS is refused (store.fdb.certificate must be from an authority that the servers trust, theirs from \
                            store.fdb.ca, and meet store.fdb.verify_peers), ";
 
 const STATUS_TIME: Duration = Duration::from_secs(1);
 
-/// Finds in the client's own status why it is not connected, if that is told there.
+/// Finds in the client's own status why it is not connected, if that is reported there.
 ///
 /// Source: FoundationDB 7.3, `fdb_database_get_client_status`.
 fn explain(status: &Value) -> Option<String> {

@@ -5,7 +5,7 @@ use crate::{Error, MAX_TRANSACTION_BYTES};
 /// What is to be done about one of FoundationDB's errors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Remedy {
-    /// Nothing was written and the same again may succeed: read anew.
+    /// Nothing was written and the same again may succeed: read again.
     Rerun,
     /// Nothing was written; the cluster has too much to do.
     BackOff,
@@ -52,7 +52,7 @@ pub(super) fn of_commit(error: FdbError, bytes: usize) -> Error {
     at_commit(error.code(), bytes, || error.message())
 }
 
-/// Tells whether a watch that ended with this error may have ended because of a change, or of the cluster's own doing: then
+/// Returns whether a watch that ended with this error may have ended because of a change, or of the cluster's own doing: then
 /// looking again is the right thing, as after a change.
 pub(super) fn is_hint(error: FdbError) -> bool {
     matches!(remedy(error.code()), Remedy::Rerun | Remedy::LookItUp)

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::engine::{Commit, Mutation, Observed, Versionstamp, stamped};
 
-/// Tells whether everything that the transaction has read is still so.
+/// Returns whether everything that the transaction has read is still so.
 pub(super) fn is_valid(environment: &Environment, txn: &RwTxn<'_>, commit: &Commit) -> heed::Result<bool> {
     let rows = environment.rows;
     for observed in &commit.observed {
@@ -34,7 +34,7 @@ pub(super) fn is_valid(environment: &Environment, txn: &RwTxn<'_>, commit: &Comm
     Ok(true)
 }
 
-/// Writes the mutations, in their order, and tells `written` what each came to.
+/// Writes the mutations, in their order, and passes the resulting changes to `written`.
 pub(super) fn apply(
     environment: &Environment,
     txn: &mut RwTxn<'_>,

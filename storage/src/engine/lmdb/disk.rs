@@ -38,7 +38,7 @@ impl Disk {
         Ok(Self { file, reserve_bytes: reserve_bytes.min(MAX_RESERVE_BYTES), most_bytes, allocated_bytes })
     }
 
-    /// Tells whether the file may come to `needed` bytes with the reserve left untouched. Allocates more if it must.
+    /// Returns whether the file may come to `needed` bytes with the reserve left untouched. Allocates more if it must.
     pub(super) fn has_room(&self, needed_bytes: u64) -> bool {
         let with_reserve = needed_bytes.saturating_add(self.reserve_bytes);
         if with_reserve <= self.allocated_bytes.load(Ordering::Relaxed) {
@@ -66,7 +66,7 @@ impl Disk {
         }
     }
 
-    /// Tells whether nothing more fits onto the disk.
+    /// Returns whether nothing more fits onto the disk.
     pub(super) fn is_full(&self) -> bool {
         fstatvfs(&self.file).is_ok_and(|stat| stat.f_bavail.saturating_mul(stat.f_frsize) < FULL_BYTES)
     }

@@ -25,7 +25,7 @@ pub(super) struct Environment {
     pub(super) disk: Disk,
 }
 
-/// Tells our environments from others', and the form of what is in it.
+/// Distinguishes our environments from others', and names the format of their content.
 const DATABASE: &str = "aesp-store-1";
 const JOURNAL: &str = "aesp-journal-1";
 const META: &str = "aesp-meta-1";
@@ -44,7 +44,7 @@ impl Environment {
         Ok(Self { env, rows, journal, meta, reserve_bytes, soft_limit_bytes, disk })
     }
 
-    /// Tells whether so much may be in use with the reserve left untouched, in the map and on the disk.
+    /// Returns whether so much may be in use with the reserve left untouched, in the map and on the disk.
     pub(super) fn has_room(&self, needed_bytes: usize) -> bool {
         needed_bytes <= self.soft_limit_bytes && self.disk.has_room(needed_bytes as u64)
     }
@@ -120,7 +120,9 @@ fn databases(env: &Env, path: &Path) -> Result<Databases, heed::Error> {
     }
     let cut_off_at = repair_length(env, path)?;
     let opened = open_databases(env, cut_off_at.is_some());
-    if let (Err(_), Some(length)) = (&opened, cut_off_at) {
+    if opened.is_err()
+        && let Some(length) = cut_off_at
+    {
         // What is damaged is left as it was found.
         set_length(env, path, length)?;
     }

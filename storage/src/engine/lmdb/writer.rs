@@ -27,7 +27,7 @@ use crate::{
 
 /// The thread that writes. LMDB allows one writer at a time anyway; one that takes all that wait shares its two syncs.
 pub(super) struct Writer {
-    // `None` only while dropped: it tells the thread to end.
+    // `None` only while dropped: that signals the thread to end.
     queue: Option<mpsc::Sender<Job>>,
     thread: Option<JoinHandle<()>>,
 }
@@ -53,7 +53,7 @@ impl Claim {
         self.0.compare_exchange(WAITING, TAKEN, Ordering::SeqCst, Ordering::SeqCst).is_ok()
     }
 
-    /// Takes the commit back; tells whether it was not yet with the writer.
+    /// Takes the commit back; returns whether it was not yet with the writer.
     pub(super) fn withdraw(&self) -> bool {
         self.0.compare_exchange(WAITING, WITHDRAWN, Ordering::SeqCst, Ordering::SeqCst).is_ok()
     }
@@ -192,7 +192,7 @@ fn write_together(
         let place = u16::try_from(accepted.len()).expect("GROUP is below 65,536");
         // Nothing can differ from the snapshot if nothing was written since.
         let unchanged = accepted.is_empty() && job.version == Some(version - 1);
-        match write(environment, &mut txn, &mut journal, &job.commit, (version, place), unchanged) {
+        match write(environment, &mut txn, &mut journal, &job.commit, version, place, unchanged) {
             Ok(()) => accepted.push(job),
             Err(Refusal::Alone(error)) => answer(job, Err(error)),
             Err(Refusal::Together(error)) => {
@@ -243,7 +243,8 @@ fn write(
     txn: &mut RwTxn<'_>,
     journal: &mut Option<Appender>,
     commit: &Commit,
-    (version, place): (u64, u16),
+    version: u64,
+    place: u16,
     unchanged: bool,
 ) -> Result<(), Refusal> {
     if !unchanged && !is_valid(environment, txn, commit).map_err(Refusal::Together)? {

@@ -11,7 +11,7 @@ use cryptoki::{
     object::{Attribute, AttributeType, KeyType, ObjectClass, ObjectHandle},
 };
 
-use super::{Token, told};
+use super::{Token, to_error};
 
 /// What stands before the point where a module gives it as a DER octet string.
 const OCTET_STRING: [u8; 2] = [0x04, 32];
@@ -31,7 +31,7 @@ impl Token {
                  --keypairgen --key-type EC:edwards25519 --label {label} --id 01"
             ))
         })?;
-        self.stays(label, (newest.version, newest.private))?;
+        self.ensure_not_extractable(label, newest.version, newest.private)?;
         Ok(newest.public)
     }
 
@@ -45,7 +45,7 @@ impl Token {
         let pair =
             pair.ok_or_else(|| Error::KeyProvider(format!("no version of the key {label} is the log key")))?;
         let pure = Mechanism::Eddsa(EddsaParams::new(EddsaSignatureScheme::Pure));
-        self.session.sign(&pure, pair.private, text).map_err(|error| told(error, "signing"))
+        self.session.sign(&pure, pair.private, text).map_err(|error| to_error(error, "signing"))
     }
 
     /// Returns the versions of which both halves are there, the newest first.
@@ -55,7 +55,7 @@ impl Token {
         let mut pairs = Vec::new();
         for (version, handle) in halves(ObjectClass::PUBLIC_KEY)? {
             let attributes = self.session.get_attributes(handle, &[AttributeType::EcPoint]);
-            let attributes = attributes.map_err(|error| told(error, "a key can't be read"))?;
+            let attributes = attributes.map_err(|error| to_error(error, "a key can't be read"))?;
             if let [Attribute::EcPoint(point)] = attributes.as_slice()
                 && let Some((before, &public)) = point.split_last_chunk::<32>()
                 && (before.is_empty() || before == OCTET_STRING)

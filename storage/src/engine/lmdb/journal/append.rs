@@ -78,7 +78,7 @@ impl Appender {
     }
 }
 
-/// Tells whether a commit that adds `growth_bytes` fits. Ends the journal if it is too long, or if only that makes room.
+/// Returns whether a commit that adds `growth_bytes` fits. Ends the journal if it is too long, or if only that makes room.
 pub(in crate::engine::lmdb) fn admit(
     environment: &Environment,
     txn: &mut RwTxn<'_>,

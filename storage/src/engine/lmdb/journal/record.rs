@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_record_is_told() {
+    fn invalid_records_are_detected() {
         for bytes in [&b""[..], b"\x01\0\0\0", b"\x02\0\0\0\0\0\0\0\0", b"\x01\0\0\0\0\0\0\0\0\x09"] {
             let record = JournalRecord { version: 1, place: 0, bytes: Bytes::copy_from_slice(bytes) };
             assert!(matches!(record.changes(), Err(Error::Damaged { .. })), "{bytes:?}");

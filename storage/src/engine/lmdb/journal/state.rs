@@ -8,7 +8,7 @@ use crate::engine::lmdb::environment::Environment;
 /// What is known of the journal. A row of the environment, so that all processes agree.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JournalState {
-    /// Tells this journal without a gap from every other, in whatever environment.
+    /// Distinguishes this journal without a gap from every other, in whatever environment.
     pub id: [u8; 16],
     /// Every commit above this version is in it.
     pub began: u64,
@@ -35,7 +35,7 @@ pub struct JournalStop {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StopReason {
-    /// It reached its limit: the archive was away for too long.
+    /// It reached its limit: the archive was unavailable for too long.
     Limit,
     /// The store is full: the rows need the room. What was not shipped is gone.
     NoRoom,
@@ -87,7 +87,7 @@ pub(in crate::engine::lmdb) fn raise_base(
     environment.meta.put(txn, BASE, &raised.to_be_bytes())
 }
 
-/// Tells whether a restore into this environment was begun and not finished.
+/// Returns whether a restore into this environment was begun and not finished.
 pub(in crate::engine::lmdb) fn is_restoring(
     environment: &Environment,
     txn: &RoTxn<'_>,
