@@ -37,7 +37,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 }
 
 /// Has services implemented by plain `async fn`. Under the lifetime bounds that `async_trait` adds, the compiler can't reuse its
-/// proofs that a type is `Send`, and walks all that the node holds anew for each method.
+/// proofs that a type is `Send`, and walks all that the node holds again for each method.
 fn native_async(generated: &str) -> String {
     generated.replace("#[async_trait]", "#[trait_variant::make(Send)]")
 }

@@ -7,7 +7,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339, macros::format_description};
 
-/// Wall-clock time in milliseconds since the Unix epoch. Decides rights that end at a time, never ownership.
+/// Wall-clock time in milliseconds since the Unix epoch. Decides permissions that end at a time, never ownership.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Timestamp(pub i64);
 
@@ -49,7 +49,7 @@ impl fmt::Display for Timestamp {
     }
 }
 
-/// Tells the wall-clock time. Passed in, so that tests own it.
+/// Returns the wall-clock time. Passed in, so that tests own it.
 pub trait Clock: Send + Sync + fmt::Debug + 'static {
     /// Returns the time now.
     fn now(&self) -> Timestamp;
@@ -67,7 +67,7 @@ impl Clock for SystemClock {
     }
 }
 
-/// A clock that stands still until it is told to move. For tests.
+/// A clock that stands still until it is moved. For tests.
 #[derive(Debug)]
 pub struct ManualClock(AtomicI64);
 

@@ -113,7 +113,7 @@ impl Error {
         self.retry_after
     }
 
-    /// Tells whether the same request may succeed later, unchanged.
+    /// Returns whether the same request may succeed later, unchanged.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         self.retry_after.is_some()
@@ -204,7 +204,7 @@ impl Error {
         self.remediation.as_deref()
     }
 
-    /// Returns what the Host told under this name, for programs.
+    /// Returns the detail that the Host returned under this name, for programs.
     #[must_use]
     pub fn told(&self, name: &str) -> Option<&str> {
         self.details.get(name).map(String::as_str)

@@ -13,7 +13,7 @@ use crate::{Entropy, Timestamp};
 
 const TIME_BYTES: usize = 6;
 
-/// Tells one kind of id from another, in the type and in the text.
+/// Distinguishes one kind of id from another, in the type and in the text.
 pub trait IdKind: 'static {
     /// What the text of the id starts with: three letters, without the underscore.
     const PREFIX: &'static str;
@@ -352,7 +352,8 @@ mod tests {
     proptest! {
         #[test]
         fn text_round_trips_and_keeps_order(a: [u8; 16], b: [u8; 16]) {
-            let (a, b) = (SessionId::from_bytes(a), SessionId::from_bytes(b));
+            let a = SessionId::from_bytes(a);
+            let b = SessionId::from_bytes(b);
             prop_assert_eq!(a.to_string().parse::<SessionId>(), Ok(a));
             prop_assert_eq!(a.cmp(&b), a.to_string().cmp(&b.to_string()));
         }

@@ -10,7 +10,7 @@ pub struct ShardId(pub u16);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Epoch(pub u64);
 
-/// How often the rights within a tenant have changed. Permits, snapshots and audit events name the one they hold for.
+/// How often the permissions within a tenant have changed. Permits, snapshots and audit events name the one they hold for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Revision(pub u64);
 

@@ -43,13 +43,13 @@ pub fn url(target: &str) -> Option<Url> {
     (spoken && url.username().is_empty() && url.password().is_none()).then_some(url)
 }
 
-/// Tells whether an address is of this machine.
+/// Returns whether an address is of this machine.
 #[must_use]
 pub fn is_loopback(url: &Url) -> bool {
     url.host_str() == Some("localhost") || ip(url).is_some_and(|ip| ip.is_loopback())
 }
 
-/// Tells whether an address is one where clouds give a machine or pod its credentials: link-local, or the IPv6 range of EC2's services.
+/// Returns whether an address is one where clouds give a machine or pod its credentials: link-local, or the IPv6 range of EC2's services.
 #[must_use]
 pub fn is_link_local(url: &Url) -> bool {
     match ip(url) {

@@ -77,9 +77,8 @@ impl Material {
                 }
             },
         };
-        let (Some(certificate), Some(key)) = (&self.certificate, &self.key) else {
-            return Ok(builder.with_no_client_auth());
-        };
+        let Some(certificate) = &self.certificate else { return Ok(builder.with_no_client_auth()) };
+        let Some(key) = &self.key else { return Ok(builder.with_no_client_auth()) };
         let key = PrivateKeyDer::from_pem_slice(&aesp_proto::without_bom(key))
             .map_err(|error| format!("certificate_key is no PEM key: {error}"))?;
         builder

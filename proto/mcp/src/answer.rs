@@ -163,7 +163,7 @@ fn about(subscription: Option<&Id>) -> Object {
     params
 }
 
-/// Says which of the wanted changes will be told. It is the first message of a subscription.
+/// Says which of the wanted changes will be notified. It is the first message of a subscription.
 #[must_use]
 pub fn acknowledged(subscription: &Id, filter: &Filter) -> Notice {
     let params = about(Some(subscription)).with("notifications", filter);
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn a_subscription_is_named_in_all_that_it_tells() {
+    fn a_subscription_is_named_in_all_its_notifications() {
         let id = Id::from("s");
         let filter = Filter { tools_list_changed: true, ..Filter::default() };
         let found: Value = serde_json::from_str(&acknowledged(&id, &filter).to_json()).unwrap();

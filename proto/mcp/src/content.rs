@@ -91,13 +91,12 @@ pub(crate) fn with_structured(blocks: Box<RawValue>, structured: &RawValue) -> B
     raw(&all)
 }
 
-/// Tells whether the blocks hold the structured content already: as JSON text, as the specification asks of servers, or as the one value that
+/// Returns whether the blocks hold the structured content already: as JSON text, as the specification asks of servers, or as the one value that
 /// server frameworks wrap in an object.
 pub(crate) fn repeats(blocks: &RawValue, structured: &RawValue) -> bool {
     let parse = |json: &str| serde_json::from_str::<Value>(json).ok();
-    let (Some(blocks), Some(structured)) = (parse(blocks.get()), parse(structured.get())) else {
-        return false;
-    };
+    let Some(blocks) = parse(blocks.get()) else { return false };
+    let Some(structured) = parse(structured.get()) else { return false };
     let wrapped = structured.as_object().filter(|all| all.len() == 1).and_then(|all| all.values().next());
     let is_it = |value: &Value| *value == structured || Some(value) == wrapped;
     let mut texts = blocks.as_array().into_iter().flatten().map(|block| &block["text"]);

@@ -112,7 +112,8 @@ pub fn split(
     }
     let mut parts = Vec::new();
     let mut part = empty.clone();
-    let mut used = (0, 0);
+    let mut used_entries = 0;
+    let mut used_bytes = 0;
     for one in prompts.into_iter().chain(others).filter(|one| wanted(one)) {
         let field = match one.feature {
             Feature::Tool => "tools",
@@ -122,11 +123,16 @@ pub fn split(
             Feature::Completion => continue,
         };
         let size = one.described.to_string().len();
-        if one.feature != Feature::Prompt && used.0 > 0 && (used.0 >= entries || used.1 + size > bytes) {
+        if one.feature != Feature::Prompt
+            && used_entries > 0
+            && (used_entries >= entries || used_bytes + size > bytes)
+        {
             parts.push(std::mem::replace(&mut part, empty.clone()));
-            used = (0, 0);
+            used_entries = 0;
+            used_bytes = 0;
         }
-        used = (used.0 + 1, used.1 + size);
+        used_entries += 1;
+        used_bytes += size;
         part[field].as_array_mut().expect("is made as an array").push(one.described.clone());
     }
     parts.push(part);

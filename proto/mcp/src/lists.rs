@@ -24,7 +24,7 @@ pub(crate) struct Freshness {
 }
 
 impl Freshness {
-    /// What depends on the caller's rights.
+    /// What depends on the caller's permissions.
     pub(crate) fn of(revision: Revision, ttl_ms: u64) -> Self {
         let said = revision == Revision::Stateless;
         Self { ttl_ms: said.then_some(ttl_ms), cache_scope: said.then_some("private") }

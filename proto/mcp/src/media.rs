@@ -28,7 +28,7 @@ impl Accept {
     }
 }
 
-/// Tells whether a `Content-Type` is JSON, in any letter case and with any parameters.
+/// Returns whether a `Content-Type` is JSON, in any letter case and with any parameters.
 ///
 /// Source: RFC 9110 §8.3.1, RFC 6839 §3.1.
 #[must_use]

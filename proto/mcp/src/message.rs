@@ -55,7 +55,7 @@ struct Identified {
     id: Id,
 }
 
-/// Tells a member that is null from one that is not there.
+/// Distinguishes a null member from a missing one.
 fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<&'de RawValue>, D::Error> {
     <&RawValue>::deserialize(deserializer).map(Some)
 }
@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn messages_are_told_apart() {
+    fn kinds_of_messages_are_distinguished() {
         let parsed = |text: &'static str| Message::parse(text.as_bytes());
         let request = parsed(r#"{"jsonrpc":"2.0","id":"a","method":"ping"}"#);
         assert_eq!(request, Ok(Message::Request { id: Id::from("a"), method: "ping".into(), params: "{}" }));

@@ -36,14 +36,17 @@ const BLOCKS: [&str; 5] = ["text", "image", "audio", "resource", "resource_link"
 impl<'a> Given<'a> {
     /// Takes content apart that is content; anything else is a tool's own value.
     fn parse(json: &'a str) -> Option<Self> {
-        let given: Self = serde_json::from_str(json).ok().filter(|_| json.trim_start().starts_with('{'))?;
+        if !json.trim_start().starts_with('{') {
+            return None;
+        }
+        let given: Self = serde_json::from_str(json).ok()?;
         let blocks: Vec<Block> = serde_json::from_str(given.content.get()).ok()?;
         let known = blocks.iter().all(|block| BLOCKS.contains(&block.r#type.as_str()));
         (known || given.structured_content.is_some()).then_some(given)
     }
 }
 
-/// Tells of a call that was made, whether its tool succeeded or not.
+/// Returns the result of a call that was made, whether its tool succeeded or not.
 #[must_use]
 pub fn succeeded(revision: Revision, answer: &InvokeResponse) -> Outcome {
     let mut meta = Map::from_iter([
@@ -66,12 +69,12 @@ pub fn succeeded(revision: Revision, answer: &InvokeResponse) -> Outcome {
     Outcome { is_error: error.is_some(), meta, ..outcome }
 }
 
-/// Tells whether a revision can carry the value as structured content: 2025-06-18 introduced it for objects, 2026-07-28 for any value.
+/// Returns whether a revision can carry the value as structured content: 2025-06-18 introduced it for objects, 2026-07-28 for any value.
 fn carries(revision: Revision, value: &RawValue) -> bool {
     revision == Revision::Stateless || revision >= Revision::Structured && value.get().starts_with('{')
 }
 
-/// Tells the model that its call was not made, and what to do about it. Also programs can read it.
+/// Reports to the model that its call was not made, and what to do about it. Also programs can read it.
 #[must_use]
 pub fn refused(error: &Error) -> Outcome {
     let mut text = error.message().to_owned();
@@ -85,7 +88,7 @@ pub fn refused(error: &Error) -> Outcome {
     Outcome { is_error: true, meta, ..Outcome::text(&text) }
 }
 
-/// Tells whether a refusal is of the request itself, and not for the model, which can't do anything about it.
+/// Returns whether a refusal is of the request itself, and not for the model, which can't do anything about it.
 #[must_use]
 pub fn failed(error: &Error) -> bool {
     use aesp_proto::ErrorCode as E;
@@ -216,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn failures_are_told_to_the_model() {
+    fn failures_are_reported_to_the_model() {
         let error = Some(ToolError { message: "no such zone".into(), r#type: "TOOL_FAILED".into() });
         let result = FunctionResult { error, ..FunctionResult::default() };
         let answer = InvokeResponse { result: Some(result), ..InvokeResponse::default() };

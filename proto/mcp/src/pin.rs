@@ -4,8 +4,8 @@ use sha2::{Digest, Sha256};
 
 use crate::{Feature, Listed, schema::each_schema};
 
-/// Returns what tells a server's tool from any other: the SHA-256 over the canonical JSON (RFC 8785) of its name, description and schemas, as 43
-/// characters of base 64. What models are told and what is checked is in it; titles, icons and hints are not.
+/// Returns what distinguishes a server's tool from any other: the SHA-256 over the canonical JSON (RFC 8785) of its name, description and schemas, as 43
+/// characters of base 64. What models are shown and what is checked is in it; titles, icons and hints are not.
 #[must_use]
 pub fn fingerprint(tool: &Value) -> String {
     pinned(&json!(["name", "description", "inputSchema", "outputSchema"].map(|name| &tool[name])))
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_model_is_told_and_what_is_checked_is_pinned() {
+    fn what_a_model_is_shown_and_what_is_checked_is_pinned() {
         let tool = json!({"name": "t", "description": "reads", "inputSchema": {"type": "object", "title": "T"}, "title": "T"});
         let pinned = fingerprint(&tool);
         assert_eq!(pinned.len(), 43);

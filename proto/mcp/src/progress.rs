@@ -17,7 +17,7 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Tells of progress under `token`, and of what is logged from `level` on; what is not wanted is left out.
+    /// Reports progress under `token`, and what is logged from `level` on; what is not wanted is left out.
     #[must_use]
     pub fn new(revision: Revision, token: Option<Id>, level: Option<Level>) -> Self {
         Self { revision, token, level, last: f64::NEG_INFINITY }
@@ -27,7 +27,9 @@ impl Progress {
     pub fn part(&mut self, json: &[u8]) -> Option<Notice> {
         let json = well_formed(json);
         let part = Object::parse(&json).unwrap_or_default();
-        if let (Some(level), Some(data)) = (part.read::<Level>("level"), part.get("data")) {
+        if let Some(level) = part.read::<Level>("level")
+            && let Some(data) = part.get("data")
+        {
             let mut params = Object::default().with("level", level).with("data", data);
             params.set_some("logger", part.read::<String>("logger"));
             return (self.level? <= level).then(|| Notice::new("notifications/message", params));
@@ -46,7 +48,9 @@ impl Progress {
         }
         params.set_some("total", part.get("total").filter(|total| is_number(total)));
         let message = part.read::<String>("message").or_else(|| serde_json::from_str(&json).ok());
-        params.set_some("message", message.filter(|_| self.revision >= Revision::Batching));
+        if self.revision >= Revision::Batching {
+            params.set_some("message", message);
+        }
         Some(Notice::new("notifications/progress", params))
     }
 }
@@ -58,19 +62,19 @@ mod tests {
 
     use super::*;
 
-    fn told(progress: &mut Progress, part: &Value) -> Value {
+    fn notification(progress: &mut Progress, part: &Value) -> Value {
         progress.part(part.to_string().as_bytes()).map_or(Value::Null, |notice| notice.params())
     }
 
     #[test]
-    fn a_tool_tells_how_far_it_is_and_what_it_does() {
+    fn a_tool_reports_progress_and_logs() {
         let mut progress = Progress::new(Revision::Handshake, Some(Id::from("t")), Some(Level::Info));
-        let first = told(&mut progress, &json!({"progress": 0, "total": 100}));
+        let first = notification(&mut progress, &json!({"progress": 0, "total": 100}));
         assert_eq!(first, json!({"progressToken": "t", "progress": 0, "total": 100}));
-        assert_eq!(told(&mut progress, &json!("halfway"))["message"], "halfway");
-        let logged = told(&mut progress, &json!({"level": "warning", "data": "slow"}));
+        assert_eq!(notification(&mut progress, &json!("halfway"))["message"], "halfway");
+        let logged = notification(&mut progress, &json!({"level": "warning", "data": "slow"}));
         assert_eq!(logged, json!({"level": "warning", "data": "slow"}));
-        assert_eq!(told(&mut progress, &json!({"level": "debug", "data": "x"})), Value::Null);
+        assert_eq!(notification(&mut progress, &json!({"level": "debug", "data": "x"})), Value::Null);
     }
 
     #[test]
@@ -83,10 +87,10 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_told_that_nobody_asked_for() {
+    fn unrequested_progress_and_logs_are_not_sent() {
         let mut progress = Progress::new(Revision::Handshake, None, None);
-        assert_eq!(told(&mut progress, &json!({"progress": 1})), Value::Null);
-        assert_eq!(told(&mut progress, &json!({"level": "emergency", "data": 1})), Value::Null);
+        assert_eq!(notification(&mut progress, &json!({"progress": 1})), Value::Null);
+        assert_eq!(notification(&mut progress, &json!({"level": "emergency", "data": 1})), Value::Null);
     }
 
     proptest! {
@@ -96,7 +100,7 @@ mod tests {
             let mut last = f64::NEG_INFINITY;
             for step in steps {
                 let part = step.map_or(json!({}), |step| json!({"progress": step}));
-                let Some(now) = told(&mut progress, &part)["progress"].as_f64() else { continue };
+                let Some(now) = notification(&mut progress, &part)["progress"].as_f64() else { continue };
                 prop_assert!(now > last);
                 last = now;
             }

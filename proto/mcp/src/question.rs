@@ -57,7 +57,7 @@ impl Abilities {
         Value::Object(able.map(|(name, _)| (name.to_owned(), json!({}))).collect())
     }
 
-    /// Tells whether the client can be asked by this method.
+    /// Returns whether the client can be asked by this method.
     #[must_use]
     pub fn has_method(self, method: &Value) -> bool {
         ASKED.iter().any(|(name, known)| method == known && self.has(name))
@@ -94,7 +94,7 @@ impl Question {
         if question.requests.is_empty() { Err(Refusal::incapable(missing)) } else { Ok(question) }
     }
 
-    /// Tells whether a revision has a form for all that is asked. Nothing can stand in for what it lacks, since the answer must fit the question.
+    /// Returns whether a revision has a form for all that is asked. Nothing can stand in for what it lacks, since the answer must fit the question.
     #[must_use]
     pub fn fits(&self, revision: Revision) -> bool {
         self.requests.values().all(|request| revision >= introduced(&request["params"]))

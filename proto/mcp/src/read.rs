@@ -34,7 +34,7 @@ struct Given<'a> {
     description: Option<String>,
 }
 
-/// Tells what a call of a resource or prompt came to. A Runtime may give any value: a text is one, and everything else is JSON.
+/// Returns the result of reading a resource or prompt. A Runtime may give any value: a text is one, and everything else is JSON.
 ///
 /// # Errors
 /// The refusal, where it failed.
@@ -48,8 +48,11 @@ pub fn read(
     if let Some(error) = answer.result.as_ref().and_then(|result| result.error.as_ref()) {
         return Err(Refusal::tool_failed(error).about(sought, name));
     }
-    let given: Given<'_> =
-        serde_json::from_str(&json).ok().filter(|_| json.trim_start().starts_with('{')).unwrap_or_default();
+    let given: Given<'_> = if json.trim_start().starts_with('{') {
+        serde_json::from_str(&json).unwrap_or_default()
+    } else {
+        Given::default()
+    };
     let own = || match serde_json::from_str::<String>(&json) {
         Ok(text) => (text, "text/plain"),
         Err(_) => (json.to_string(), "application/json"),
@@ -73,7 +76,7 @@ pub fn read(
     Ok(Reading { contents, messages, description: given.description, freshness, meta })
 }
 
-/// Tells how an argument may go on, as the contract for that says; nothing is proposed where it failed.
+/// Returns completions of an argument, as the contract for that says; nothing is proposed where it failed.
 #[must_use]
 pub fn completed(answer: &InvokeResponse) -> Value {
     let content = answer.result.as_ref().map(|result| &*result.content_json).unwrap_or_default();
@@ -81,7 +84,7 @@ pub fn completed(answer: &InvokeResponse) -> Value {
     json!({ "completion": if proposed["values"].is_array() { proposed } else { json!({ "values": [] }) } })
 }
 
-/// Tells how an argument may go on by the contract alone: with the values that its schema lists.
+/// Returns completions of an argument from the contract alone: with the values that its schema lists.
 #[must_use]
 pub fn proposed(one: Option<&ToolSummary>, written: &Written) -> Value {
     let schema = one.and_then(|one| serde_json::from_slice::<Value>(&one.parameters_json).ok());

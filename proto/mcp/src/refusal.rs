@@ -92,7 +92,7 @@ impl Refusal {
         Self { data: Some(data), ..Self::new(MISSING_CAPABILITY, message, 400) }
     }
 
-    /// Tells of a resource or prompt whose Runtime failed.
+    /// Returns the refusal for a resource or prompt whose Runtime failed.
     #[must_use]
     pub fn tool_failed(error: &ToolError) -> Self {
         let code = match error.r#type.as_str() {
@@ -112,7 +112,7 @@ impl Refusal {
         self
     }
 
-    /// Tells a client of the Host's refusal: the code, the text and the next step are the same as over gRPC.
+    /// Reports the Host's refusal to a client: the code, the text and the next step are the same as over gRPC.
     #[must_use]
     pub fn of(error: &Error) -> Self {
         let code = match error.code() {

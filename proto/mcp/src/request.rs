@@ -35,7 +35,7 @@ pub enum Method {
     },
     /// To call a tool, read a resource or fill in a prompt.
     Call(Call),
-    /// To be told in the session when a resource has changed, or no more.
+    /// To be notified in the session when a resource has changed, or no more.
     Subscribe {
         /// The resource.
         uri: String,
@@ -46,7 +46,7 @@ pub enum Method {
     SetLevel(Level),
     /// How an argument may go on.
     Complete(Completing),
-    /// To be told of changes.
+    /// To be notified of changes.
     Listen(Filter),
 }
 
@@ -237,7 +237,7 @@ struct CancelledParams {
 }
 
 impl Meta {
-    /// Tells what the client can be asked; nothing is known of it outside of the newest revision.
+    /// Returns what the client can be asked; nothing is known of it outside of the newest revision.
     #[must_use]
     pub fn capabilities(&self) -> Abilities {
         Abilities::of(self.capabilities.as_ref())
@@ -302,7 +302,9 @@ fn asked(revision: Revision, headers: &Headers<'_>, method: &str, params: &str) 
                 _ => Sought::Tool,
             };
             let mut call = Call { sought, ..read(params)? };
-            if let Some(uri) = call.uri.take().filter(|_| sought == Sought::Resource) {
+            if let Some(uri) = call.uri.take()
+                && sought == Sought::Resource
+            {
                 call.name = uri;
             }
             if call.name.is_empty() {

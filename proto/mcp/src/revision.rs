@@ -42,7 +42,7 @@ impl Revision {
         Self::ALL.into_iter().map(Self::as_str).collect()
     }
 
-    /// Tells whether clients begin with `initialize` and keep a session.
+    /// Returns whether clients begin with `initialize` and keep a session.
     #[must_use]
     pub fn has_sessions(self) -> bool {
         self < Self::Stateless

@@ -52,7 +52,7 @@ enum Form {
     Content,
     /// Something else.
     Plain,
-    /// The schema does not tell.
+    /// The schema does not say.
     Either,
 }
 
@@ -82,7 +82,7 @@ fn required(schema: &Value) -> impl Iterator<Item = &str> {
     schema.get("required").and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str)
 }
 
-/// Tells the schema of content that the import of MCP servers' tools writes.
+/// Recognises the schema of content that the import of MCP servers' tools writes.
 fn is_content(schema: Option<&Value>) -> bool {
     let blocks = schema.and_then(|schema| schema.get("items"));
     blocks.is_some_and(|block| required(block).any(|name| name == "type"))

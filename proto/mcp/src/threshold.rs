@@ -1,4 +1,4 @@
-/// Which names the door goes by, and which web pages may knock: what keeps a page from reaching it under a name of its own (DNS rebinding).
+/// The endpoint's host names and allowed web origins. Checking them prevents DNS rebinding.
 #[derive(Clone, Debug, Default)]
 pub struct Threshold {
     hosts: Vec<String>,
@@ -8,7 +8,7 @@ pub struct Threshold {
 /// A request that came under a foreign name, or from a foreign page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ForeignRequest {
-    /// The door has no such name.
+    /// The endpoint has no such name.
     Host,
     /// No such page may use it.
     Origin,
@@ -17,7 +17,7 @@ pub enum ForeignRequest {
 const LOOPBACK: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
 
 impl Threshold {
-    /// Takes the names, without ports, and the origins of web pages, as `https://HOST[:PORT]`. Pages of the door's own names are let in.
+    /// Takes the names, without ports, and the origins of web pages, as `https://HOST[:PORT]`. Pages of the endpoint's own names are let in.
     #[must_use]
     pub fn new(hosts: &[String], origins: &[String]) -> Self {
         let lower = |all: &[String]| all.iter().map(|one| one.to_ascii_lowercase()).collect();

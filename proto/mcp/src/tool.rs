@@ -32,7 +32,9 @@ pub(crate) fn tool(revision: Revision, tool: &ToolSummary, traits: &ContractTrai
     if revision == Revision::Batching && !traits.title.is_empty() {
         annotations.get_or_insert_default().set("title", &traits.title);
     }
-    shown.set_some("annotations", annotations.filter(|_| revision >= Revision::Batching));
+    if revision >= Revision::Batching {
+        shown.set_some("annotations", annotations);
+    }
     let mut own = Object::default()
         .with(extension::TOOL_VERSION, &tool.version)
         .with(extension::RISK, &tool.risk)
@@ -43,10 +45,12 @@ pub(crate) fn tool(revision: Revision, tool: &ToolSummary, traits: &ContractTrai
 
 /// Writes boolean schemas of properties as objects, as revisions before 2026-07-28 demand.
 fn readable(revision: Revision, mut schema: Value) -> Value {
-    let properties = schema.get_mut("properties").and_then(Value::as_object_mut);
-    for property in
-        properties.filter(|_| revision.has_sessions()).into_iter().flat_map(|all| all.values_mut())
-    {
+    let properties = if revision.has_sessions() {
+        schema.get_mut("properties").and_then(Value::as_object_mut)
+    } else {
+        None
+    };
+    for property in properties.into_iter().flat_map(|all| all.values_mut()) {
         if let Some(anything) = property.as_bool() {
             *property = if anything { json!({}) } else { json!({ "not": {} }) };
         }

@@ -51,14 +51,17 @@ struct Envelope {
     error: Option<Value>,
 }
 
-/// Tells `null` from a missing member.
+/// Distinguishes `null` from a missing member.
 fn present<'de, D: Deserializer<'de>>(member: D) -> Result<Option<Box<RawValue>>, D::Error> {
     Box::deserialize(member).map(Some)
 }
 
 impl Envelope {
     fn request_id(&self) -> Option<u64> {
-        let id = self.id.as_ref().filter(|_| self.method.is_none())?;
+        if self.method.is_some() {
+            return None;
+        }
+        let id = self.id.as_ref()?;
         id.as_u64().or_else(|| id.as_str()?.parse().ok())
     }
 

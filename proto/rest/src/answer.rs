@@ -9,7 +9,7 @@ use crate::{Api, Found};
 /// An answer belongs to its caller alone, and is asked for again each time.
 const READ: HeaderValue = HeaderValue::from_static("private, no-cache");
 const DONE: HeaderValue = HeaderValue::from_static("no-store");
-/// 16 bytes of a hash tell any two answers apart.
+/// 16 bytes of a hash distinguish any two answers.
 const TAG_BYTES: usize = 16;
 
 impl Api {
@@ -32,7 +32,7 @@ impl Api {
         headers.insert(header::CACHE_CONTROL, if found.route.is_read() { READ } else { DONE });
         let mut status = StatusCode::OK;
         if found.route.is_read() {
-            let version = json["version"].as_u64().filter(|_| found.route.is_versioned);
+            let version = if found.route.is_versioned { json["version"].as_u64() } else { None };
             let version = version.map(|version| format!("{version}-")).unwrap_or_default();
             let hash = BASE64URL_NOPAD.encode(&Sha256::digest(&body)[..TAG_BYTES]);
             let tag = format!("\"{version}{hash}\"");

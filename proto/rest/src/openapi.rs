@@ -132,8 +132,8 @@ fn responses(route: &Route, schemas: &mut Schemas<'_>) -> Json {
     let content = if route.is_stream() {
         // The last event is empty, or an error.
         let end = json!({ "type": "object", "maxProperties": 0 });
-        let told = json!({ "anyOf": [answer, end, { "$ref": "#/components/schemas/Problem" }] });
-        let data = json!({ "type": "string", "contentMediaType": "application/json", "contentSchema": told });
+        let event_schema = json!({ "anyOf": [answer, end, { "$ref": "#/components/schemas/Problem" }] });
+        let data = json!({ "type": "string", "contentMediaType": "application/json", "contentSchema": event_schema });
         let text = json!({ "type": "string" });
         let event = json!({
             "type": "object",

@@ -116,7 +116,7 @@ where
             .as_i64()
             .map(i128::from)
             .or_else(|| number.as_u64().map(i128::from))
-            // JSON does not tell 1.0 from 1.
+            // JSON does not distinguish 1.0 from 1.
             .or_else(|| number.as_f64().filter(|n| n.fract() == 0.0 && n.abs() <= EXACT).map(|n| n as i128)),
         _ => None,
     };

@@ -89,7 +89,7 @@ impl Route {
         }
     }
 
-    /// Tells whether it changes what `read` reads, and may be told of which version.
+    /// Returns whether it changes what `read` reads, and so may be given the version that it expects.
     pub(crate) fn changes(&self, read: &Self) -> bool {
         self.members.0.contains_key(EXPECTED_VERSION)
             && self.template == read.template
@@ -108,19 +108,19 @@ impl Route {
         self.rpc.output()
     }
 
-    /// Tells whether it answers with a stream of events.
+    /// Returns whether it answers with a stream of events.
     #[must_use]
     pub fn is_stream(&self) -> bool {
         self.rpc.is_server_streaming()
     }
 
-    /// Tells whether it only reads, so that its answer may be compared with what the client has.
+    /// Returns whether it only reads, so that its answer may be compared with what the client has.
     #[must_use]
     pub fn is_read(&self) -> bool {
         self.method == Method::GET
     }
 
-    /// Tells whether it comes before authentication.
+    /// Returns whether it comes before authentication.
     #[must_use]
     pub fn is_public(&self) -> bool {
         self.operation.access == Access::Public
@@ -148,7 +148,7 @@ impl Route {
         let key = self.header(asked, IDEMPOTENCY_KEY)?;
         match &self.idempotency_key {
             Some(way) => place(shapes, &mut message, way, key.unwrap_or(asked.fresh_key).into())?,
-            // It would be believed to hold.
+            // If the key were ignored, the client would assume that the request is safe to repeat.
             None if key.is_some() && !self.is_read() => {
                 return Err(Invalid::new("an idempotency key holds for calls of tools only").into());
             }
@@ -157,7 +157,9 @@ impl Route {
         if let Some(tag) = self.header(asked, header::IF_MATCH.as_str())? {
             self.expect(shapes, &mut message, tag).map_err(|invalid| invalid.inside("If-Match"))?;
         }
-        if let (Some(way), Some(last)) = (&self.last_event_id, self.header(asked, LAST_EVENT_ID)?) {
+        if let Some(last) = self.header(asked, LAST_EVENT_ID)?
+            && let Some(way) = &self.last_event_id
+        {
             place(shapes, &mut message, way, last.into())?;
         }
         Ok(message)
@@ -227,7 +229,7 @@ fn way(shapes: &Shapes, message: &MessageDescriptor, names: &[String]) -> Option
     Some(way)
 }
 
-/// Tells whether a content type is JSON, in whatever dialect and with whatever parameters.
+/// Returns whether a content type is JSON, in whatever dialect and with whatever parameters.
 fn is_json(content_type: &[u8]) -> bool {
     let essence = content_type.split(|byte| *byte == b';').next().unwrap_or_default().trim_ascii();
     let essence = essence.to_ascii_lowercase();

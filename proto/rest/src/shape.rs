@@ -32,7 +32,7 @@ fn fields(pool: &DescriptorPool, message: &MessageDescriptor) -> Vec<Field> {
     let field = |descriptor: FieldDescriptor| {
         let holds_text = matches!(descriptor.kind(), Kind::Bytes | Kind::String);
         let marked = || descriptor.options().get_extension(&json).as_bool() == Some(true);
-        let short = descriptor.name().strip_suffix("_json").filter(|_| holds_text);
+        let short = if holds_text { descriptor.name().strip_suffix("_json") } else { None };
         Field {
             name: short.unwrap_or(descriptor.name()).to_owned(),
             is_document: short.is_some() || (holds_text && marked()),

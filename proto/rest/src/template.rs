@@ -56,7 +56,7 @@ impl Template {
         parts.next().is_none().then_some(values)
     }
 
-    /// Tells how exactly it names its paths: of two that match, the one with the larger answer is meant.
+    /// Returns how exactly it names its paths: of two that match, the one with the larger answer is meant.
     pub(crate) fn exactness(&self) -> Vec<bool> {
         self.segments.iter().map(|segment| matches!(segment, Segment::Name(_))).collect()
     }

@@ -114,7 +114,7 @@ fn what_is_wrong_is_said_with_its_place() {
 }
 
 #[test]
-fn what_is_not_there_is_told_from_what_is_asked_for_otherwise() {
+fn an_unknown_path_is_distinguished_from_a_wrong_method() {
     let api = Api::load();
     let not_found =
         ["/v1", "/v1/", "/v1/sessions/", "/v1/sessions//tools", "/v1/sessions/a/b/c/d", "/v1/sessions/a:b"];
@@ -232,7 +232,8 @@ proptest! {
             for message in [route.rpc.input(), route.rpc.output()] {
                 let made = any_message(&api.shapes, &message, &mut next, 4);
                 let read = api.shapes.read(&message, api.shapes.write(&made)).unwrap();
-                let (made, read) = (made.encode_to_vec(), read.encode_to_vec());
+                let made = made.encode_to_vec();
+                let read = read.encode_to_vec();
                 let decode = |bytes: &[u8]| DynamicMessage::decode(message.clone(), bytes).unwrap();
                 prop_assert_eq!(decode(&made), decode(&read));
             }

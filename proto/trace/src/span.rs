@@ -18,8 +18,8 @@ pub struct Span(Box<Open>);
 struct Open {
     collector: Arc<Collector>,
     context: TraceContext,
-    /// One moment on the monotonic clock and in nanoseconds since 1970. A child shares its parent's, so that their times agree.
-    epoch: (Instant, u64),
+    /// A child shares its parent's, so that their times agree.
+    epoch: Epoch,
     data: Mutex<otlp::Span>,
 }
 
@@ -32,8 +32,16 @@ pub(crate) fn attribute(key: &str, value: &str) -> KeyValue {
     KeyValue { key: key.to_owned(), value, ..KeyValue::default() }
 }
 
-fn now((instant, nanos): (Instant, u64)) -> u64 {
-    nanos.saturating_add(u64::try_from(instant.elapsed().as_nanos()).unwrap_or(u64::MAX))
+/// One moment, both on the monotonic clock and in nanoseconds since 1970.
+#[derive(Clone, Copy)]
+pub(crate) struct Epoch {
+    pub(crate) instant: Instant,
+    pub(crate) unix_nanos: u64,
+}
+
+/// Returns the current time in nanoseconds since 1970.
+fn now(epoch: Epoch) -> u64 {
+    epoch.unix_nanos.saturating_add(u64::try_from(epoch.instant.elapsed().as_nanos()).unwrap_or(u64::MAX))
 }
 
 impl Span {
@@ -42,7 +50,7 @@ impl Span {
         parent: TraceContext,
         kind: SpanKind,
         name: &str,
-        epoch: (Instant, u64),
+        epoch: Epoch,
     ) -> Self {
         let id = (collector.entropy.below(u64::MAX) + 1).to_be_bytes();
         let data = Mutex::new(otlp::Span {

@@ -10,7 +10,10 @@ use opentelemetry_proto::tonic::{
 use prost::Message;
 use tokio::time::Instant;
 
-use crate::{Span, SpanKind, TraceContext, TraceId, span::attribute};
+use crate::{
+    Span, SpanKind, TraceContext, TraceId,
+    span::{Epoch, attribute},
+};
 
 /// How many ended spans wait for export. More are dropped.
 const MAX_WAITING: usize = 16_384;
@@ -76,7 +79,8 @@ impl Tracer {
         let collector = self.0.as_ref()?;
         let parent = parent.filter(|parent| parent.is_sampled)?;
         let now = u64::try_from(collector.clock.now().0).unwrap_or(0).saturating_mul(1_000_000);
-        Some(Span::start(Arc::clone(collector), parent, kind, name, (Instant::now(), now)))
+        let epoch = Epoch { instant: Instant::now(), unix_nanos: now };
+        Some(Span::start(Arc::clone(collector), parent, kind, name, epoch))
     }
 
     /// Takes the spans that have ended. Also returns how many were dropped since the last time.
@@ -132,7 +136,8 @@ mod tests {
     fn the_ratio_decides_for_new_traces_and_the_parent_for_others() {
         for (ratio, expected) in [(0.0, 0..1), (0.1, 900..1_100), (1.0, 10_000..10_001)] {
             let tracer = tracer(ratio);
-            assert!(expected.contains(&(0..10_000).filter(|_| tracer.sample().is_some()).count()), "{ratio}");
+            let sampled = (0..10_000).filter_map(|_| tracer.sample()).count();
+            assert!(expected.contains(&sampled), "{ratio}");
         }
         let parent = |flags: &str| TraceContext::parse(&format!("00-{:032}-{:016}-{flags}", 1, 1));
         assert!(tracer(0.0).span(parent("01"), SpanKind::Server, "a").is_some());
