@@ -87,7 +87,7 @@ impl Granted {
         self.both(self.event(EventType::ConfigurationChange, Outcome::Success, resource))
     }
 
-    /// Starts the records of what came to nothing, in the same logs. They say what the client is told, no more.
+    /// Starts the records of what came to nothing, in the same logs. They say no more than the client's error.
     #[must_use]
     pub fn failed(&self, kind: EventType, resource: impl Into<String>, error: &Error) -> Vec<Event> {
         let mut event = self.event(kind, Outcome::Failure, resource);
@@ -166,7 +166,7 @@ impl Access {
         .await
     }
 
-    /// Tells whether what was read under a grant may still be answered: decides again if rights have changed since.
+    /// Returns whether what was read under a grant may still be answered: decides again if permissions have changed since.
     ///
     /// INVARIANT R1: called when the answer is ready and its record durable; nothing waits between this and the answer.
     ///
@@ -214,7 +214,7 @@ impl Access {
         self.permit(caller, action, tenant, Resource::Tenant(tenant)).await
     }
 
-    /// Tells whether the caller might perform `action` on such a resource. Nothing is done under it, so nothing is recorded.
+    /// Returns whether the caller might perform `action` on such a resource. Nothing is done under it, so nothing is recorded.
     ///
     /// # Errors
     /// The refusal.

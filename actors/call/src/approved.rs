@@ -220,17 +220,21 @@ impl Calls {
             .await
     }
 
-    /// Waits until somebody has decided on the approval that the error names; tells whether somebody has in time.
+    /// Waits until somebody has decided on the approval that the error names; returns whether somebody has in time.
     pub(crate) async fn is_decided(&self, tenant: TenantId, error: &Error, wait: Duration) -> bool {
-        let id = error.told(APPROVAL_ID).filter(|_| error.code() == ErrorCode::ApprovalRequired);
-        let Some(id) = id.and_then(|id| id.parse::<ApprovalId>().ok()) else { return false };
+        if error.code() != ErrorCode::ApprovalRequired {
+            return false;
+        }
+        let Some(id) = error.told(APPROVAL_ID).and_then(|id| id.parse::<ApprovalId>().ok()) else {
+            return false;
+        };
         let until = Instant::now() + wait;
         loop {
             let found = self.store().run(move |tx| {
                 Box::pin(async move { Ok::<_, Error>(aesp_governance::get(tx, tenant, id).await?) })
             });
             let now = self.access().clock.now();
-            // The store may be away for a moment.
+            // The store may be unavailable for a moment.
             if found.await.is_ok_and(|found| found.status(now) != Status::Pending) {
                 return true;
             }

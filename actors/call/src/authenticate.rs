@@ -144,7 +144,7 @@ impl Authenticator {
         found.cloned().ok_or_else(gone)
     }
 
-    /// Tells whether the caller is still who it was: its account active, its token not revoked, not expired.
+    /// Returns whether the caller is still who it was: its account active, its token not revoked, not expired.
     ///
     /// # Errors
     /// As at authentication.
@@ -167,7 +167,7 @@ impl Authenticator {
         Ok(())
     }
 
-    /// Counts a refusal that a stranger caused; the recorder writes how many there were.
+    /// Counts a refusal of an unauthenticated client; the recorder writes how many there were.
     pub fn refused(&self, error: Error, source: &Source, action: impl Into<Cow<'static, str>>) -> Error {
         self.recorder.observe_refused(Refused {
             source_ip: source.ip,

@@ -20,7 +20,7 @@ use crate::{
     request::{CallRequest, digest},
 };
 
-/// What the right to a call depends on: enough to decide it anew, wherever the call is at that moment.
+/// What a call's permission depends on: enough to decide it again, wherever the call is at that moment.
 #[derive(Debug)]
 pub(crate) struct Authorization {
     pub(crate) caller: Caller,
@@ -71,12 +71,12 @@ impl From<Refused> for Error {
 }
 
 impl Calls {
-    /// Tells whether this node, by its own view of the rights, may hand the caller a part of a call that another node makes for
+    /// Returns whether this node, by its own view of the permissions, may hand the caller a part of a call that another node makes for
     /// it. Tools that exist for one session only, and calls on behalf of others, are known to that node alone. `then` is this node's view from
     /// when it last permitted the call.
     ///
     /// # Errors
-    /// The refusal; `SERVICE_UNAVAILABLE` when only the other node could tell.
+    /// The refusal; `SERVICE_UNAVAILABLE` when only the other node could decide.
     pub async fn may_pass_on(
         &self,
         caller: &Caller,
@@ -88,11 +88,10 @@ impl Calls {
         let mut request = CallRequest::parse(request, &caller.source().correlation_id)?;
         let view = self.views().get(caller.tenant()).await?;
         let found = view.catalog.find_for(request.session, &request.tool, request.version.as_deref());
-        let unknown = || {
-            Error::new(ErrorCode::ServiceUnavailable, "permissions changed while the call ran")
-                .remedy("call again with the same invocation_id")
-        };
-        let contract = found.filter(|_| request.on_behalf_of.is_none()).ok_or_else(unknown)?;
+        if request.on_behalf_of.is_some() {
+            return Err(permissions_changed());
+        }
+        let contract = found.ok_or_else(permissions_changed)?;
         let mut released = None;
         let mut as_sent = None;
         if view.scans(Some(contract)) {
@@ -149,18 +148,18 @@ impl Calls {
                 if view.policy.asks_others()
                     && !self.views().get(caller.tenant()).await?.same_rights(&view) =>
             {
-                Err(unknown())
+                Err(permissions_changed())
             }
             Ok(_) => self.check_lease(),
             // What was approved of it, the other node knows.
-            Err(Refused::Pending(_)) => Err(unknown()),
+            Err(Refused::Pending(_)) => Err(permissions_changed()),
             Err(Refused::Denied(error)) => Err(error),
         }
     }
 }
 
 impl Authorization {
-    /// Decides again if rights have changed since `view`; returns the new permit with the view that it was decided by.
+    /// Decides again if permissions have changed since `view`; returns the new permit with the view that it was decided by.
     pub(crate) async fn recheck(
         &self,
         calls: &Calls,
@@ -169,7 +168,7 @@ impl Authorization {
         let mut renewed: Option<(Permit, Arc<View>)> = None;
         // Until nothing has changed while it was decided: that may wait for the store, and for decision points.
         loop {
-            // INVARIANT S1, R1: a node without a lease neither knows whose the session is nor which rights are in force.
+            // INVARIANT S1, R1: a node without a lease neither knows whose the session is nor which permissions are in force.
             calls.check_lease()?;
             // INVARIANT R1: nothing of a session goes out when its end has returned.
             if !calls.sessions().lives(self.caller.tenant(), self.session).await? {
@@ -356,4 +355,10 @@ impl Authorization {
         };
         Ok(Some(found.await?.ok_or_else(missing)?))
     }
+}
+
+/// The error when this node can't decide on a call that another node runs.
+fn permissions_changed() -> Error {
+    Error::new(ErrorCode::ServiceUnavailable, "permissions changed while the call ran")
+        .remedy("call again with the same invocation_id")
 }

@@ -115,7 +115,7 @@ impl Caller {
         Arc::make_mut(&mut self.source).trace = Some(trace);
     }
 
-    /// Tells whether the login had a second factor, by its methods (RFC 8176) or its SAML context.
+    /// Returns whether the login had a second factor, by its methods (RFC 8176) or its SAML context.
     #[must_use]
     pub fn has_second_factor(&self) -> bool {
         const CONTEXTS: [&str; 2] =

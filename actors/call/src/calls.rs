@@ -40,7 +40,7 @@ pub struct Parts {
     pub store: Store,
     /// Calls at once on this node, over all tenants.
     pub calls_in_flight: usize,
-    /// Tells whether this node may act at this moment: a node whose lease is over may not, however it came to be here.
+    /// Returns whether this node may act at this moment: a node whose lease is over may not, however it came to be here.
     pub may_act: MayAct,
     /// Asks the remote decision points that policies name.
     pub decision_points: Ask,
@@ -56,7 +56,7 @@ pub struct Parts {
     pub tracer: Tracer,
 }
 
-/// Tells whether the node may act at this moment.
+/// Returns whether the node may act at this moment.
 pub type MayAct = Arc<dyn Fn() -> bool + Send + Sync>;
 
 /// Makes tool calls. Cheap to clone.
@@ -223,7 +223,7 @@ impl Calls {
         self.0.working.remove(&dispatch);
     }
 
-    /// Tells whether a Runtime works on this dispatch of a call in the session at this moment: a call within it belongs to what
+    /// Returns whether a Runtime works on this dispatch of a call in the session at this moment: a call within it belongs to what
     /// runs already. Who may make one is decided when it is admitted.
     #[must_use]
     pub fn runs_within(&self, session: SessionId, dispatch: DispatchId) -> bool {
@@ -253,7 +253,7 @@ impl Calls {
         RunningCalls(running.map(|standing| Arc::clone(&standing)).collect())
     }
 
-    /// Counts those of the principal's calls that may not go on by the rights of now: each ends by itself as it hears of them.
+    /// Counts the principal's calls that the current permissions forbid. Each ends by itself when it sees the change.
     pub async fn lost(&self, running: RunningCalls, principal: PrincipalId) -> usize {
         let mut lost = 0;
         for standing in running.0 {

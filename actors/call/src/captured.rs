@@ -8,7 +8,7 @@ use aesp_catalog::{Contract, Risk};
 use aesp_session::OutcomeRow;
 use aesp_tenant::Capture;
 
-use crate::{View, admitted::Admitted, summary::summary};
+use crate::{View, admitted::Admitted, protection::Redacted, summary::summary};
 
 /// Bytes of a payload that go to the log: more than it keeps, so that it marks the cut.
 pub(crate) const CONTENT_BYTES: usize = VALUE_BYTES + 1;
@@ -35,11 +35,10 @@ impl Admitted {
         if self.under(aesp_threat::Action::Capture).is_some() { Capture::Content } else { chosen }
     }
 
-    /// Returns what may be kept of the arguments (0), the result (1) or the stream (2): of a call that is scanned, no value that was found,
-    /// and nothing that wasn't scanned.
-    fn capturable<'a>(&'a self, which: usize, payload: &'a [u8]) -> &'a [u8] {
+    /// Returns what may be kept of a payload. If the call is scanned, that is only the redacted copy that `select` picks.
+    fn capturable<'a>(&'a self, select: fn(&Redacted) -> &[u8], payload: &'a [u8]) -> &'a [u8] {
         match &self.protection {
-            Some(protection) => &protection.captured[which],
+            Some(protection) => select(&protection.captured),
             None if self.scanned => &[],
             None => payload,
         }
@@ -50,12 +49,14 @@ pub(crate) fn arguments(event: &mut Event, admitted: &Admitted) {
     let arguments = &admitted.request.arguments;
     event.details.arguments = Some(arguments.clone());
     summarise(event, admitted.capture(), "arguments_summary", arguments);
-    content(event, admitted.capture(), ARGUMENTS_CONTENT, admitted.capturable(0, arguments));
+    let capturable = admitted.capturable(|redacted| &redacted.arguments, arguments);
+    content(event, admitted.capture(), ARGUMENTS_CONTENT, capturable);
 }
 
 pub(crate) fn result(event: &mut Event, admitted: &Admitted, result: &[u8]) {
     summarise(event, admitted.capture(), RESULT_SUMMARY, result);
-    content(event, admitted.capture(), RESULT_CONTENT, admitted.capturable(1, result));
+    let capturable = admitted.capturable(|redacted| &redacted.result, result);
+    content(event, admitted.capture(), RESULT_CONTENT, capturable);
 }
 
 /// As [`result`], for the one that the event has already, which came apart from its call. `capturable` is what may be kept of it.
@@ -70,7 +71,8 @@ pub(crate) fn reported(event: &mut Event, view: &View, row: &OutcomeRow, captura
 }
 
 pub(crate) fn stream(event: &mut Event, admitted: &Admitted, beginning: &[u8]) {
-    content(event, admitted.capture(), STREAM_CONTENT, admitted.capturable(2, beginning));
+    let capturable = admitted.capturable(|redacted| &redacted.stream, beginning);
+    content(event, admitted.capture(), STREAM_CONTENT, capturable);
 }
 
 fn summarise(event: &mut Event, capture: Capture, name: &str, payload: &[u8]) {

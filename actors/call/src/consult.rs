@@ -17,7 +17,7 @@ pub type Ask = Arc<dyn Fn(TenantId, Inquiry) -> BoxFuture<'static, Result<bool, 
 impl Calls {
     /// Tries a decision until it leaves no more questions in `inquiries`, and asks these. Does nothing where no policy asks anybody.
     ///
-    /// It may wait for long: rights may have changed when it returns.
+    /// It may wait for long: permissions may have changed when it returns.
     pub async fn consult(&self, policy: &Snapshot, inquiries: &Inquiries, decide: impl Fn() + Send + Sync) {
         if policy.asks_others() {
             self.inquire(policy.tenant(), inquiries, &decide).await;

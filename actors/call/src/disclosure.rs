@@ -24,7 +24,7 @@ pub(crate) struct Disclosure<'a> {
 }
 
 impl View {
-    /// Tells whether calls of this contract are scanned: the tenant has turned that on, or a policy or the contract needs it.
+    /// Returns whether calls of this contract are scanned: the tenant has turned that on, or a policy or the contract needs it.
     pub(crate) fn scans(&self, contract: Option<&Compiled>) -> bool {
         self.privacy_mode() != Mode::Off
             || self.policy.reads_labels()
@@ -35,7 +35,7 @@ impl View {
         self.tenant.config().privacy().mode
     }
 
-    /// Tells whether values are masked.
+    /// Returns whether values are masked.
     pub(crate) fn masks(&self) -> bool {
         self.privacy_mode() == Mode::Enforce
     }
@@ -88,7 +88,7 @@ impl Disclosure<'_> {
         each.max().unwrap_or(Action::Refuse)
     }
 
-    /// Tells whether the tool gets the value behind a token of this type. Where nothing permits that, it gets the token.
+    /// Returns whether the tool gets the value behind a token of this type. Where nothing permits that, it gets the token.
     ///
     /// # Errors
     /// The refusal, if a policy forbids it or can't be evaluated.
@@ -104,7 +104,7 @@ impl Disclosure<'_> {
         Ok(restores)
     }
 
-    /// Tells whether results that were masked under `before` are masked enough under this view.
+    /// Returns whether results that were masked under `before` are masked enough under this view.
     ///
     /// INVARIANT R1: a permission to see data is revoked like any other.
     pub(crate) fn accepts_masking_of(&self, before: &View) -> bool {
@@ -112,7 +112,8 @@ impl Disclosure<'_> {
             return true;
         }
         let then = Disclosure { view: before, ..*self };
-        let (Ok(rules), Ok(earlier)) = (self.rules(), then.rules()) else { return false };
+        let Ok(rules) = self.rules() else { return false };
+        let Ok(earlier) = then.rules() else { return false };
         let holds = |data: &Arc<DataType>| {
             let now = self.action(&rules, data, Direction::Results);
             data.name == TOKEN || now.passes() || now == then.action(&rules, data, Direction::Results)

@@ -14,7 +14,10 @@ use aesp_runtime::{Attempt, Dispatch, Enclosed, Holder, Lost, LostReason, Priori
 use aesp_session::Memory;
 use aesp_trace::TraceContext;
 use bytes::Bytes;
-use tokio::{sync::mpsc::OwnedPermit, time::Instant};
+use tokio::{
+    sync::{mpsc::OwnedPermit, watch::error::RecvError},
+    time::Instant,
+};
 use tokio_util::sync::CancellationToken;
 
 use self::masked::Held;
@@ -28,10 +31,10 @@ use crate::{
 
 /// How often a call is given to another Runtime.
 const MAX_ATTEMPTS: u32 = 3;
-/// How often a call is permitted anew because rights changed before its turn came.
+/// How often a call is permitted again because permissions changed before its turn came.
 const MAX_RENEWALS: u32 = 32;
 /// How long a call that lost its Runtime waits for one that connects again, within its deadline.
-const PATIENCE: Duration = Duration::from_secs(3);
+const RECONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const LOOK_AGAIN: Duration = Duration::from_millis(25);
 /// When a call that no Runtime got may be made again.
 const RETRY: Duration = Duration::from_millis(200);
@@ -82,12 +85,12 @@ impl Running<'_> {
                 let error = Error::new(ErrorCode::Cancelled, "the call was cancelled");
                 return (self.ended(error), None);
             }
-            // INVARIANT Z1, R1: nothing is dispatched on a permit older than the rights.
+            // INVARIANT Z1, R1: nothing is dispatched on a permit older than the permissions.
             if let Err(error) = self.permitted.recheck(self.calls).await {
                 return (self.ended(error), None);
             }
             let order = self.order(enclosed);
-            let rights = order.rights;
+            let revisions = order.rights;
             let attempt = match self.calls.runtimes().dispatch(order) {
                 Ok(attempt) => attempt,
                 // The Runtimes of a node that has gone are on their way to another.
@@ -114,7 +117,7 @@ impl Running<'_> {
                 // An id that no Runtime has heard of is still the one that the intent names.
                 Attended::Again if !self.sent => {}
                 Attended::Again => self.dispatch = DispatchId::random(&self.calls.access().entropy),
-                Attended::Anew => {
+                Attended::AgainWithNewId => {
                     if let Err(error) = self.renew_intent().await {
                         return (self.ended(error), None);
                     }
@@ -126,21 +129,21 @@ impl Running<'_> {
                     if renewals > 1 {
                         tokio::time::sleep(LOOK_AGAIN).await;
                     }
-                    if let Err(error) = self.renew(rights).await {
+                    if let Err(error) = self.renew(revisions).await {
                         return (self.ended(error), None);
                     }
                     continue;
                 }
             }
-            wait_until = Some(self.permitted.validated.deadline.min(Instant::now() + PATIENCE));
+            wait_until = Some(self.permitted.validated.deadline.min(Instant::now() + RECONNECT_TIMEOUT));
         }
     }
 
-    /// Looks for rights newer than these: this node may know of them already, or another knew of them first.
-    async fn renew(&self, rights: Revisions) -> Result<(), Error> {
+    /// Looks for permissions newer than these: this node may know of them already, or another knew of them first.
+    async fn renew(&self, revisions: Revisions) -> Result<(), Error> {
         let views = self.calls.views();
         let tenant = self.permitted.validated.admitted.caller.tenant();
-        if views.get(tenant).await?.rights() == rights {
+        if views.get(tenant).await?.rights() == revisions {
             views.refresh(tenant).await?;
         }
         Ok(())
@@ -151,7 +154,7 @@ impl Running<'_> {
     async fn renew_intent(&mut self) -> Result<(), Error> {
         let next = DispatchId::random(&self.calls.access().entropy);
         if let Some(before) = self.intended {
-            Box::pin(self.permitted.intend_anew(self.calls, self.fence, before, next)).await?;
+            Box::pin(self.permitted.replace_intent(self.calls, self.fence, before, next)).await?;
             self.intended = Some(next);
         }
         self.dispatch = next;
@@ -187,8 +190,8 @@ impl Running<'_> {
     /// Waits on one attempt.
     async fn attend(&mut self, mut attempt: Attempt) -> (Attended, Option<Attempt>) {
         let tenant = self.permitted.validated.admitted.caller.tenant();
-        let mut rights = match self.calls.views().subscribe(tenant).await {
-            Ok(rights) => rights,
+        let mut permissions = match self.calls.views().subscribe(tenant).await {
+            Ok(permissions) => permissions,
             Err(error) => {
                 self.sent = true;
                 return (Attended::Ended(self.ended(error.into())), None);
@@ -213,26 +216,16 @@ impl Running<'_> {
                     continue;
                 }
                 () = self.cancel.cancelled() => {
-                    self.sent = true;
-                    attempt.cancel("cancelled by the caller");
                     let error = Error::new(ErrorCode::Cancelled, "the call was cancelled");
-                    return (Attended::Ended(self.ended(error)), None);
+                    return (self.abort(attempt, "cancelled by the caller", error), None);
                 }
                 () = tokio::time::sleep_until(deadline) => {
-                    self.sent = true;
-                    attempt.cancel("deadline exceeded");
-                    return (Attended::Ended(self.ended(deadline_exceeded())), None);
+                    return (self.abort(attempt, "deadline exceeded", deadline_exceeded()), None);
                 }
-                changed = rights.changed() => {
-                    // INVARIANT R1: what runs on a lost right is cancelled, and its result withheld.
-                    let rechecked = match changed {
-                        Ok(()) => self.permitted.recheck(self.calls).await.map(|_| ()),
-                        Err(_) => Err(Error::new(ErrorCode::ServiceUnavailable, "permissions can't be read")),
-                    };
-                    if let Err(error) = rechecked {
-                        self.sent = true;
-                        attempt.cancel("the call's permission was revoked");
-                        return (Attended::Ended(self.ended(error)), None);
+                changed = permissions.changed() => {
+                    // INVARIANT R1: a call that loses its permission is cancelled, and its result withheld.
+                    if let Err(error) = self.recheck_after(changed).await {
+                        return (self.abort(attempt, "the call's permission was revoked", error), None);
                     }
                     continue;
                 }
@@ -246,56 +239,87 @@ impl Running<'_> {
             {
                 return (Attended::Ended(ending), Some(attempt));
             }
-            match update {
+            let ending = match update {
                 // What has streamed has run, whatever its Runtime says.
                 Some(Update::Result(result))
                     if result.not_run && self.streamed.count() == 0 && held.is_none() =>
                 {
                     attempt.acknowledge();
-                    let refused = Lost { sent: false, reason: LostReason::Unreachable, retry_after: None };
-                    return match self.lost(refused) {
-                        Attended::Again => (Attended::Anew, None),
-                        other => (other, None),
-                    };
+                    return (self.refused(), None);
                 }
                 Some(Update::Result(result)) => {
-                    self.sent = true;
-                    if let Some(held) = held.as_deref_mut()
-                        && let Err(ending) = Box::pin(self.end_stream(held, None)).await
-                    {
-                        return (Attended::Ended(ending), Some(attempt));
-                    }
-                    let result = result.result.unwrap_or_default();
-                    let ending = match result.status() {
-                        ResultStatus::InputRequired => Box::pin(self.ask(result)).await,
-                        _ => self.check(result),
-                    };
-                    return (Attended::Ended(ending), Some(attempt));
+                    self.end_with_result(held.as_deref_mut(), result.result.unwrap_or_default()).await
                 }
-                Some(Update::Chunk(chunk)) => {
-                    self.sent = true;
-                    match Box::pin(self.check_part(held.get_or_insert_with(Box::<Held>::default), chunk))
-                        .await
-                    {
-                        Next::Ended(ending) => return (Attended::Ended(ending), Some(attempt)),
-                        Next::PassOn(chunks) => {
-                            let view = &self.permitted.validated.admitted.view;
-                            waiting.extend(chunks.into_iter().map(|chunk| (chunk, Arc::clone(view))));
-                        }
-                    }
-                }
+                Some(Update::Chunk(chunk)) => match self.queue_part(&mut held, &mut waiting, chunk).await {
+                    Some(ending) => ending,
+                    None => continue,
+                },
                 Some(Update::Failed(failure)) => {
                     self.sent = true;
-                    return (Attended::Ended(self.ended(failure.into())), Some(attempt));
+                    self.ended(failure.into())
                 }
                 Some(Update::Lost(lost)) => return (self.lost(lost), None),
                 None => {
                     self.sent = true;
-                    return (
-                        self.lost(Lost { sent: true, reason: LostReason::Disconnected, retry_after: None }),
-                        None,
-                    );
+                    let lost = Lost { sent: true, reason: LostReason::Disconnected, retry_after: None };
+                    return (self.lost(lost), None);
                 }
+            };
+            return (Attended::Ended(ending), Some(attempt));
+        }
+    }
+
+    /// Cancels an attempt that a Runtime may have received, and ends the call with `error`.
+    fn abort(&mut self, attempt: Attempt, reason: &str, error: Error) -> Attended {
+        self.sent = true;
+        attempt.cancel(reason);
+        Attended::Ended(self.ended(error))
+    }
+
+    /// Decides again after permissions changed. Fails if they can no longer be followed.
+    async fn recheck_after(&mut self, changed: Result<(), RecvError>) -> Result<(), Error> {
+        match changed {
+            Ok(()) => self.permitted.recheck(self.calls).await.map(|_| ()),
+            Err(_) => Err(Error::new(ErrorCode::ServiceUnavailable, "permissions can't be read")),
+        }
+    }
+
+    /// Decides what follows when a Runtime refused the call without running it.
+    fn refused(&mut self) -> Attended {
+        match self.lost(Lost { sent: false, reason: LostReason::Unreachable, retry_after: None }) {
+            Attended::Again => Attended::AgainWithNewId,
+            other => other,
+        }
+    }
+
+    /// Ends the stream, if there is one, and then the call with the Runtime's result or question.
+    async fn end_with_result(&mut self, held: Option<&mut Held>, result: FunctionResult) -> Ending {
+        self.sent = true;
+        if let Some(held) = held
+            && let Err(ending) = Box::pin(self.end_stream(held, None)).await
+        {
+            return ending;
+        }
+        match result.status() {
+            ResultStatus::InputRequired => Box::pin(self.ask(result)).await,
+            _ => self.check(result),
+        }
+    }
+
+    /// Checks a part of a stream and queues what the reader may see. Returns the call's ending if the part ends it.
+    async fn queue_part(
+        &mut self,
+        held: &mut Option<Box<Held>>,
+        waiting: &mut VecDeque<(StreamChunk, Arc<View>)>,
+        chunk: StreamChunk,
+    ) -> Option<Ending> {
+        self.sent = true;
+        match Box::pin(self.check_part(held.get_or_insert_with(Box::<Held>::default), chunk)).await {
+            Next::Ended(ending) => Some(ending),
+            Next::PassOn(chunks) => {
+                let view = &self.permitted.validated.admitted.view;
+                waiting.extend(chunks.into_iter().map(|chunk| (chunk, Arc::clone(view))));
+                None
             }
         }
     }
@@ -352,7 +376,8 @@ impl Running<'_> {
         }
         if chunk.is_final {
             self.conforms(true);
-            if let Err(ending) = self.end_stream(held, Some(chunk).filter(|_| !empty_end)).await {
+            let last = if empty_end { None } else { Some(chunk) };
+            if let Err(ending) = self.end_stream(held, last).await {
                 return Next::Ended(ending);
             }
             return Next::Ended(Ending::Answered(FunctionResult {
@@ -470,11 +495,11 @@ async fn room(parts: &Option<Parts>) -> Option<OwnedPermit<Part>> {
 
 enum Attended {
     /// As `Again`, under another id: the Runtime remembers that it refused this one.
-    Anew,
+    AgainWithNewId,
     Ended(Ending),
     /// No Runtime answered, and another may.
     Again,
-    /// No Runtime got it, because the permit is older than rights that are in force; what to say if that does not end.
+    /// No Runtime got it, because the permit is older than permissions that are in force; what to say if that does not end.
     Renew(Error),
 }
 

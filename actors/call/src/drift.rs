@@ -29,7 +29,7 @@ impl Drift {
         self.0.is_empty()
     }
 
-    /// Notes a result; tells whether it was one too many.
+    /// Notes a result; returns whether it was one too many.
     pub(crate) fn note(&self, identity: &Arc<str>, contract: Served, conforms: bool) -> bool {
         let key = (Arc::clone(identity), contract);
         if conforms {
@@ -37,7 +37,7 @@ impl Drift {
             return false;
         }
         *self.0.entry(key.clone()).or_default() += 1;
-        // The count begins anew, because a quarantine may fail, or be lifted.
+        // The count begins again, because a quarantine may fail, or be lifted.
         self.0.remove_if(&key, |_, count| *count >= TOLERATED).is_some()
     }
 }

@@ -66,7 +66,7 @@ impl Ending {
     }
 }
 
-/// Tells a decision against the caller from a failure.
+/// Distinguishes a decision against the caller from a failure.
 pub(crate) fn is_denial(code: ErrorCode) -> bool {
     use ErrorCode as E;
     matches!(

@@ -15,7 +15,7 @@ const SCHEMA: &str = r##"{"type":"object","additionalProperties":{"$ref":"#/$def
 /// Reads the bytes as an invocation, through the first steps of validation.
 ///
 /// # Panics
-/// If a request that was accepted breaks a rule of its form, or its arguments can't be told from others.
+/// If a request that was accepted breaks a rule of its form, or its arguments can't be distinguished from others.
 pub fn agent_request(bytes: &[u8]) {
     let Ok(message) = v1::InvokeRequest::decode(bytes) else { return };
     let Ok(request) = CallRequest::parse(message, "correlation") else { return };

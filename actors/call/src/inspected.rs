@@ -13,11 +13,11 @@ use aesp_threat::{Arguments, Flag, Mode, Source, sensitive};
 
 use crate::{Calls, inspection::Inspection, validated::Validated};
 
-/// Something to put on record, and the words that tell it from others in the session.
+/// Something to put on record, and the words that distinguish it from others in the session.
 type Finding = (String, Event);
 
 impl Validated {
-    /// Tells whether its session's destinations are followed. A tenant without an untrusted tool pays nothing for that.
+    /// Returns whether its session's destinations are followed. A tenant without an untrusted tool pays nothing for that.
     fn is_followed(&self) -> bool {
         let view = &self.admitted.view;
         view.tenant.config().threat().mode != Mode::Off
@@ -84,7 +84,8 @@ impl Calls {
                 vec![("feed", hit.feed), ("match", side.into()), ("indicator", hit.indicator.clone())];
             findings.push(self.finding(
                 validated,
-                (actions::THREAT_INDICATOR, &hit.indicator),
+                actions::THREAT_INDICATOR,
+                &hit.indicator,
                 &reason,
                 fields,
             ));
@@ -104,14 +105,15 @@ impl Calls {
             (names_destinations && !destination.is_empty()).then(|| ("destination", destination.into())),
         );
         let what = format!("{} {destination}", flag.finding);
-        self.finding(validated, (actions::THREAT_PROVENANCE, &what), &flag.reason, fields)
+        self.finding(validated, actions::THREAT_PROVENANCE, &what, &flag.reason, fields)
     }
 
     /// A finding is recorded once in a session for each tool, and once for each call that it holds.
     fn finding(
         &self,
         validated: &Validated,
-        (action, what): (Action, &str),
+        action: Action,
+        what: &str,
         reason: &str,
         fields: Vec<(&str, String)>,
     ) -> Finding {

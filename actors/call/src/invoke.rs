@@ -29,6 +29,13 @@ use crate::{
     streamed::{Parts, Streamed},
 };
 
+/// A copy of a call, to run it again once an approver has decided.
+struct RetryAfterApproval {
+    caller: Caller,
+    request: CallRequest,
+    parts: Option<Parts>,
+}
+
 impl Calls {
     /// Makes a call and returns its recorded answer.
     ///
@@ -72,18 +79,25 @@ impl Calls {
                 return Err(Box::pin(self.refuse_unadmitted(&caller, None, error)).await);
             }
         };
-        let ids = (request.invocation.as_str().to_owned(), request.correlation_id.clone());
-        let waits = (!request.approval_wait.is_zero())
-            .then(|| Box::new((caller.clone(), request.clone(), parts.clone())));
+        let invocation_id = request.invocation.as_str().to_owned();
+        let correlation_id = request.correlation_id.clone();
+        let retry = (!request.approval_wait.is_zero()).then(|| {
+            Box::new(RetryAfterApproval {
+                caller: caller.clone(),
+                request: request.clone(),
+                parts: parts.clone(),
+            })
+        });
         let mut reply = self.through(caller, request, parts).await;
-        if let Some(again) = waits
+        if let Some(retry) = retry
             && let Err(error) = &reply
-            && Box::pin(self.is_decided(again.0.tenant(), error, again.1.approval_wait)).await
+            && Box::pin(self.is_decided(retry.caller.tenant(), error, retry.request.approval_wait)).await
         {
-            let (caller, request, parts) = *again;
+            let RetryAfterApproval { caller, request, parts } = *retry;
             reply = Box::pin(self.through(caller, request, parts)).await;
         }
-        Ok((ids.0, ids.1.clone(), reply.map_err(|error| error.correlated(&ids.1))?))
+        let reply = reply.map_err(|error| error.correlated(&correlation_id))?;
+        Ok((invocation_id, correlation_id, reply))
     }
 
     async fn through(
@@ -261,12 +275,12 @@ impl Calls {
 
     /// Answers, if the right still holds at this moment.
     ///
-    /// INVARIANT R1: the last hop decides again when rights have changed since the permit.
+    /// INVARIANT R1: the last hop decides again when permissions have changed since the permit.
     async fn answer(&self, mut permitted: Box<Permitted>, mut reply: Reply) -> Result<Reply, Error> {
         let mut recorded = permitted.permit.decision();
         let mut due = reply.replayed;
         // The Runtime may have delivered it after the call had ended.
-        if let Some(inspection) = permitted.validated.admitted.inspection.as_ref().filter(|_| due) {
+        if due && let Some(inspection) = &permitted.validated.admitted.inspection {
             inspection.learn(&reply.result, Some(reply.event));
         }
         loop {
@@ -297,7 +311,7 @@ impl Calls {
             if reply.replayed {
                 reply.receipt = receipt;
             }
-            // Rights may have changed while this was written.
+            // Permissions may have changed while this was written.
             due = false;
             recorded = permitted.permit.decision();
         }
@@ -314,7 +328,7 @@ impl Calls {
         let protection = admitted.protection.as_deref();
         let named = protection.map_or(&[][..], |protection| &protection.data.named);
         let known = protection.map(|protection| protection.known()).unwrap_or_default();
-        let masked = self.masked_again(permitted.disclosure(self), (named, known), &result, &mut event).await;
+        let masked = self.masked_again(permitted.disclosure(self), named, known, &result, &mut event).await;
         match masked
             .and_then(|masked| if reply.last.is_empty() { Ok(masked) } else { Err(masking_changed()) })
         {
@@ -345,12 +359,9 @@ impl Calls {
         }
         // Most tools have none recorded: their arguments are not read again.
         if let Some(tool) = tool
-            .filter(|tool| tool.contract().records_arguments())
-            // A scan that was refused has not said what they hold.
-            .filter(|_| {
-                !admitted.scanned
-                    || admitted.protection.as_ref().is_some_and(|protection| protection.is_complete)
-            })
+            && tool.contract().records_arguments()
+            // If the scan was refused, it is not known what personal data they hold.
+            && (!admitted.scanned || admitted.protection.as_ref().is_some_and(|protection| protection.is_complete))
             && let Ok(arguments) = tool.check_arguments(&request.arguments)
             && let Ok(visible) = tool.policy_arguments(&arguments)
         {

@@ -112,7 +112,8 @@ impl Calls {
     pub(crate) async fn masked_again(
         &self,
         who: Disclosure<'_>,
-        (named, known): (&[aesp_proto::PrincipalId], Known),
+        named: &[aesp_proto::PrincipalId],
+        known: Known,
         result: &FunctionResult,
         event: &mut Event,
     ) -> Result<FunctionResult, Error> {
@@ -130,7 +131,8 @@ impl Calls {
     pub(crate) async fn reported(
         &self,
         view: &View,
-        (session, row): (SessionId, &OutcomeRow),
+        session: SessionId,
+        row: &OutcomeRow,
         result: &FunctionResult,
         event: &mut Event,
     ) -> Result<Payload, Error> {
@@ -153,7 +155,7 @@ impl Calls {
         protection.data.named.clone_from(&row.subjects);
         let schema = contract.map(|compiled| compiled.contract().result());
         let noted = self.note_reported(&mut protection, row, result, schema).await;
-        captured::reported(event, view, row, &protection.captured[1]);
+        captured::reported(event, view, row, &protection.captured.result);
         match noted {
             Err(error) if error.is_retryable() => return Err(error),
             // A subject was erased meanwhile, or they are unknown, so that none of them could have it erased.
@@ -193,7 +195,7 @@ impl Calls {
                 restore: &HashMap::new(),
             };
             protection.data.mask(json, &findings, plan)?;
-            protection.captured[1] = redacted(json, &findings);
+            protection.captured.result = redacted(json, &findings);
         }
         Ok(())
     }

@@ -20,7 +20,7 @@ use crate::{
     screened::ToolOutput,
 };
 
-/// Settles calls whose outcome is unknown from what Runtimes tell after the fact. Made before the pipeline, which needs the
+/// Settles calls whose outcome is unknown from what Runtimes report after the fact. Made before the pipeline, which needs the
 /// Runtimes, which need this.
 #[derive(Debug, Default)]
 pub struct Late(OnceLock<Calls>);
@@ -112,7 +112,7 @@ impl Calls {
         let mut event = self.settlement(&belongs, &row, EventOutcome::Success, reason);
         event.details.result = digest;
         let view = self.views().get(tenant).await?;
-        let payload = Box::pin(self.reported(&view, (session, &row), &kept, &mut event)).await?;
+        let payload = Box::pin(self.reported(&view, session, &row, &kept, &mut event)).await?;
         let outcome = Outcome { settled, payload, event: Some(event.id) };
         let now = self.access().clock.now();
         let result_bytes = result.map_or(0, |result| result.content_json.len() as u64);
@@ -128,8 +128,9 @@ impl Calls {
                 let held = row.held.clone();
                 let posting = posting.clone();
                 Box::pin(async move {
-                    let at = (tenant, session);
-                    let row = aesp_session::resolve(tx, fence, at, &belongs.invocation, outcome, now).await?;
+                    let row =
+                        aesp_session::resolve(tx, fence, tenant, session, &belongs.invocation, outcome, now)
+                            .await?;
                     is_same_attempt(&row, held.as_ref())?;
                     post(tx, posting.as_ref()).await?;
                     tx.delete::<DispatchRow>(TenantId::PLATFORM, &dispatch).await?;

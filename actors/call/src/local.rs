@@ -109,7 +109,7 @@ impl Calls {
                     intended = self.intend_local(&mut permitted, &running).await;
                 }
                 if intended.is_ok()
-                    // INVARIANT R1: rights may have changed while the intent was written.
+                    // INVARIANT R1: permissions may have changed while the intent was written.
                     && let Err(error) = permitted.recheck(self).await
                 {
                     intended = Err(error);
@@ -214,7 +214,7 @@ impl Calls {
         };
         event.details.resource = format!("tool:{}@{}", row.tool, row.version);
         let view = self.views().get(tenant).await?;
-        let payload = Box::pin(self.reported(&view, (session, &row), &result, &mut event)).await?;
+        let payload = Box::pin(self.reported(&view, session, &row, &result, &mut event)).await?;
         let settled = if result.error.is_none() { Settled::Succeeded } else { Settled::Failed };
         if settled == Settled::Failed {
             event.outcome = EventOutcome::Failure;
@@ -236,7 +236,7 @@ impl Calls {
                 let outcome = outcome.clone();
                 let posting = posting.clone();
                 Box::pin(async move {
-                    aesp_session::resolve(tx, fence, (tenant, session), &name, outcome, now).await?;
+                    aesp_session::resolve(tx, fence, tenant, session, &name, outcome, now).await?;
                     post(tx, posting.as_ref()).await
                 })
             })

@@ -100,7 +100,9 @@ impl Measure {
             Ok(reply) => reply.result.error.as_ref().map(|_| ErrorCode::ToolFailed),
             Err(error) => Some(error.code()),
         };
-        if let (Some((_, span)), Ok(reply)) = (&self.spans, reply) {
+        if let Some((_, span)) = &self.spans
+            && let Ok(reply) = reply
+        {
             span.set("aesp.audit.event_id", &reply.event.to_string());
         }
     }
@@ -121,7 +123,9 @@ impl Drop for Measure {
         if let Some(waited) = self.waited {
             metrics.added.observe(took.saturating_sub(waited).as_secs_f64());
         }
-        if let (Some((_, span)), Some(code)) = (&self.spans, self.error) {
+        if let Some((_, span)) = &self.spans
+            && let Some(code) = self.error
+        {
             span.fail(if code == ErrorCode::ToolFailed { "tool_error" } else { code.as_str_name() });
         }
     }

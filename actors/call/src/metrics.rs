@@ -142,7 +142,9 @@ impl Metrics {
             if let Some(series) = find(&labelled) {
                 return series;
             }
-            if let (Some(tools), Some(tool)) = (labelled.tenants.get_mut(&id), tool) {
+            if let Some(tools) = labelled.tenants.get_mut(&id)
+                && let Some(tool) = tool
+            {
                 tools.by_name.insert(tool.to_owned(), new(tool));
                 labelled.tools += 1;
             } else {

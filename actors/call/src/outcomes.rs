@@ -48,7 +48,9 @@ impl Calls {
         {
             described.result = None;
         }
-        if let Some(result) = described.result.as_mut().filter(|_| view.masks()) {
+        if let Some(result) = described.result.as_mut()
+            && view.masks()
+        {
             let who = Disclosure {
                 calls: self,
                 view: &view,
@@ -58,7 +60,7 @@ impl Calls {
                 tool: &row.tool,
                 contract,
             };
-            *result = Box::pin(self.masked_again(who, (&row.subjects, known), result, event)).await?;
+            *result = Box::pin(self.masked_again(who, &row.subjects, known, result, event)).await?;
             // INVARIANT R1: a model may have taken its time.
             if !(Disclosure { view: &*self.views().get(tenant).await?, ..who }).accepts_masking_of(&view) {
                 return Err(masking_changed());
@@ -97,7 +99,7 @@ impl Calls {
         event.session = Some(session);
         event.details.invocation_id = invocation.to_owned();
         event.details.reason = format!("{}: {justification}", status.as_str_name());
-        let outcome = Outcome { settled, payload: told_by_operator(settled), event: Some(event.id) };
+        let outcome = Outcome { settled, payload: operator_payload(settled), event: Some(event.id) };
         let open = self.recorded_outcome(tenant, session, invocation).await?;
         // Nobody knows what it has used beside the call itself.
         let bill = open
@@ -116,8 +118,8 @@ impl Calls {
                 let held = held.clone();
                 let posting = posting.clone();
                 Box::pin(async move {
-                    let at = (tenant, session);
-                    let row = aesp_session::resolve(tx, fence, at, &invocation, outcome, now).await?;
+                    let row =
+                        aesp_session::resolve(tx, fence, tenant, session, &invocation, outcome, now).await?;
                     is_same_attempt(&row, held.as_ref())?;
                     post(tx, posting.as_ref()).await?;
                     Ok::<_, Error>(row)
@@ -131,7 +133,7 @@ impl Calls {
 }
 
 /// What a repeat hears of a call that an operator settled.
-fn told_by_operator(settled: Settled) -> Payload {
+fn operator_payload(settled: Settled) -> Payload {
     let mut result = FunctionResult { name: "resolved".into(), ..FunctionResult::default() };
     if settled == Settled::Succeeded {
         result.set_status(ResultStatus::Success);

@@ -41,7 +41,7 @@ impl Calls {
         fence: Fence,
         memory: Option<&Memory>,
     ) -> Result<(), Error> {
-        let (Some(memory), Some(session)) = (memory, event.session) else {
+        let Some((memory, session)) = memory.zip(event.session) else {
             return Ok(self.recorder().append(vec![event]).await?);
         };
         let tenant = event.tenant;

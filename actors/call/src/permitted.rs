@@ -86,7 +86,7 @@ impl Permitted {
         self.validated.approved.iter().chain(&self.further_approvals).cloned().collect()
     }
 
-    /// Decides again when rights have changed since the permit; returns whether they had.
+    /// Decides again when permissions have changed since the permit; returns whether they had.
     ///
     /// INVARIANT R1: called before anything starts on the permit: a dispatch, a stream part, an answer.
     pub(crate) async fn recheck(&mut self, calls: &Calls) -> Result<bool, Error> {

@@ -48,8 +48,9 @@ impl Calls {
         let session = Some(admitted.session.id);
         let tool = contract.name().to_owned();
         let to = aesp_cost::Attribution { principal, user, session, tool, cost_center, project };
-        let limits = (admitted.request.arguments.len() as u64, admitted.lasts.min(contract.timeout()));
-        let quote = Quote::of_call(&view.costs, contract, &to, limits, now)?;
+        let argument_bytes = admitted.request.arguments.len() as u64;
+        let timeout = admitted.lasts.min(contract.timeout());
+        let quote = Quote::of_call(&view.costs, contract, &to, argument_bytes, timeout, now)?;
         Ok(Box::new(Priced { quote, budgets: self.costs().cover(&view.costs, &to, now).await? }))
     }
 

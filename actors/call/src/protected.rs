@@ -21,9 +21,10 @@ impl Calls {
     /// Returns the call with the arguments that its tool is to get. The later stages validate and authorise those.
     pub(crate) async fn protected(&self, mut admitted: Admitted, run_by: RunBy) -> Result<Admitted, Refusal> {
         // Validation refuses a call without a contract, and arguments that are too long.
-        let contract =
-            self.contract_of(&admitted).filter(|_| admitted.request.arguments.len() <= MAX_ARGUMENTS_BYTES);
-        let Some(contract) = contract else { return Ok(admitted) };
+        let Some(contract) = self.contract_of(&admitted) else { return Ok(admitted) };
+        if admitted.request.arguments.len() > MAX_ARGUMENTS_BYTES {
+            return Ok(admitted);
+        }
         match self.protect(&mut admitted, &contract, run_by).await {
             Ok(()) => Ok(admitted),
             Err(error) => Err(Box::new((admitted, error))),

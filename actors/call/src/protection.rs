@@ -1,38 +1,32 @@
-//! The personal data of a call that is scanned: masks its arguments and its result, and keeps values out of its audit events.
+//! The personal data of a call that is scanned: masks its arguments, its result and its errors. [`events`] builds its audit events.
+
+mod events;
 
 use std::{
     collections::{BTreeSet, HashMap},
     sync::Arc,
 };
 
-use aesp_audit::{
-    DATA_SUBJECT, Event,
-    fields::{
-        ARGUMENT_CLASSIFICATION, ARGUMENT_LABELS, ARGUMENTS_CONTENT, BETWEEN, POLICY_ARGUMENTS,
-        RESULT_CONTENT, STREAM_CONTENT,
-    },
-};
-use aesp_catalog::{Classification, Contract};
+use aesp_catalog::Contract;
 use aesp_policy::Found;
 use aesp_privacy::{
     Action, CallData, DataType, Direction, Finding, Hints, Plan, Restored, Rules, TOKEN, partial, redacted,
 };
 use aesp_proto::{
-    Entropy, Error, PrincipalId, actions,
-    v1::{EventType, FunctionResult, ResultStatus},
+    Error, PrincipalId,
+    v1::{FunctionResult, ResultStatus},
 };
 use bytes::Bytes;
 use serde_json::Value;
 
 use crate::{
-    disclosure::{Disclosure, classification},
+    disclosure::Disclosure,
     request::{CallRequest, digest},
 };
 
 /// The tool's own state between a question and its answer. The Host has sealed it, so it must come back unchanged.
 const STATE: &str = "/requestState";
 const MAX_SUBJECTS: usize = 100;
-const CONTENT: [&str; 3] = [ARGUMENTS_CONTENT, RESULT_CONTENT, STREAM_CONTENT];
 
 /// What a scanned call carries through its stages.
 #[derive(Debug)]
@@ -44,14 +38,22 @@ pub(crate) struct Protection {
     /// Whether the stage of the arguments has come to its end.
     pub(crate) is_complete: bool,
     pub(crate) released: Arc<Released>,
-    /// The arguments, result and stream without their values, as far as they were scanned: what the audit log may capture.
-    pub(crate) captured: [Vec<u8>; 3],
+    /// What the audit log may capture.
+    pub(crate) captured: Redacted,
     /// What approvers see: the arguments with their tokens, and a part of the value behind each.
     pub(crate) for_approval: Option<(Bytes, HashMap<String, String>)>,
     /// Where tokens were reversed, the call's digest as it was sent. One of the real arguments would outlive an erasure, and can be guessed.
     pub(crate) digest: Option<[u8; 32]>,
     /// More fields for its events.
     pub(crate) notes: Vec<(String, String)>,
+}
+
+/// A call's payloads without the values that were found in them, as far as they were scanned.
+#[derive(Debug, Default)]
+pub(crate) struct Redacted {
+    pub(crate) arguments: Vec<u8>,
+    pub(crate) result: Vec<u8>,
+    pub(crate) stream: Vec<u8>,
 }
 
 /// What the arguments give to the tool. It is decided again when permissions change.
@@ -80,7 +82,7 @@ impl Protection {
             enforced,
             is_complete: false,
             released: Arc::default(),
-            captured: Default::default(),
+            captured: Redacted::default(),
             for_approval: None,
             digest: None,
             notes: Vec::new(),
@@ -130,7 +132,7 @@ impl Protection {
     ) -> Result<Bytes, Error> {
         let Some(mut findings) = self.scan(who, sent, schema).await? else { return Ok(sent.clone()) };
         if schema.is_some() {
-            self.captured[0] = redacted(sent, &findings);
+            self.captured.arguments = redacted(sent, &findings);
         } else {
             findings.retain(|finding| finding.pointer != STATE);
         }
@@ -230,11 +232,11 @@ impl Protection {
         result: &FunctionResult,
     ) -> Result<FunctionResult, Error> {
         let asks = result.status() == ResultStatus::InputRequired;
-        let schema = who.contract.filter(|_| !asks).map(|compiled| compiled.contract().result());
+        let schema = if asks { None } else { who.contract.map(|compiled| compiled.contract().result()) };
         let mut masked = result.clone();
         let restored = self.data.known.len();
         if let Some(mut findings) = self.scan(who, &result.content_json, schema).await? {
-            self.captured[1] = redacted(&result.content_json, &findings);
+            self.captured.result = redacted(&result.content_json, &findings);
             findings.retain(|finding| !asks || finding.pointer != STATE);
             masked.content_json = self.mask(who, &result.content_json, &findings, schema)?.into();
             if result.error.is_some() {
@@ -298,77 +300,6 @@ impl Protection {
         Ok(())
     }
 
-    /// Adds the findings to a finished event, and takes out what may hold a value. Returns captured content that belongs to a named subject.
-    pub(crate) fn annotate(&self, event: &mut Event) -> Vec<(String, String)> {
-        let report = &self.data.report;
-        let found = &self.released.found;
-        let details = &mut event.details;
-        let mut theirs = Vec::new();
-        for (name, mut value) in std::mem::take(&mut details.fields) {
-            if name == POLICY_ARGUMENTS && !(found.labels.is_empty() && self.data.named.is_empty()) {
-                continue;
-            }
-            if name == "policy_errors" {
-                value = self.without_values(&value);
-            }
-            let is_theirs = CONTENT.contains(&name.as_str()) && !self.data.named.is_empty();
-            if is_theirs { &mut theirs } else { &mut details.fields }.push((name, value));
-        }
-        // A refused call of a resource is named by its URI.
-        if details.resource.matches(':').count() > 1 {
-            details.resource = self.without_values(&details.resource);
-        }
-        details.reason = self.without_values(&details.reason);
-        details.fields.extend(report.fields().into_iter().chain(self.notes.iter().cloned()));
-        if !found.labels.is_empty() {
-            details
-                .fields
-                .push((ARGUMENT_LABELS.into(), Vec::from_iter(found.labels.iter().cloned()).join(BETWEEN)));
-        }
-        details
-            .fields
-            .extend(found.classification.clone().map(|raised| (ARGUMENT_CLASSIFICATION.into(), raised)));
-        if let Some(found) = report.classification(None).map(classification) {
-            if !self.enforced {
-                details.fields.push(("masked".into(), "false".into()));
-            }
-            raise(event, found);
-        }
-        theirs
-    }
-
-    /// Returns an event for each subject whom the call named, sealed under the subject's key. Content about several people isn't kept.
-    pub(crate) fn subject_events(
-        &self,
-        call: &Event,
-        content: &[(String, String)],
-        contract: &Contract,
-        entropy: &Entropy,
-    ) -> Vec<Event> {
-        let of = |subject: &PrincipalId| {
-            let mut event = Event::new(
-                entropy,
-                call.tenant,
-                EventType::DataAccess,
-                actions::PRIVACY_ACCESS,
-                call.outcome,
-            );
-            event.principal = call.principal;
-            event.on_behalf_of = call.on_behalf_of;
-            event.session = call.session;
-            event.classification = call.classification;
-            event.details.resource = format!("{DATA_SUBJECT}{subject}");
-            event.details.fields = vec![
-                ("tool".into(), contract.name().to_owned()),
-                ("purposes".into(), Vec::from_iter(contract.purposes()).join(BETWEEN)),
-                ("call_event".into(), call.id.to_string()),
-            ];
-            event.details.fields.extend(content.iter().filter(|_| self.data.named.len() == 1).cloned());
-            event
-        };
-        self.data.named.iter().map(of).collect()
-    }
-
     /// Takes the values out of an error that quotes a contract's schema, which the list of tools shows masked.
     pub(crate) fn redact_error(&self, error: Error) -> Error {
         if !self.enforced {
@@ -387,20 +318,4 @@ impl Protection {
             .map(|found| String::from_utf8_lossy(&redacted(text.as_bytes(), &found)).into_owned())
             .unwrap_or_default()
     }
-}
-
-/// Gives an event the classification of its data, if that is above the contract's.
-fn raise(event: &mut Event, found: Classification) {
-    let all = [
-        Classification::Public,
-        Classification::Internal,
-        Classification::Confidential,
-        Classification::Restricted,
-    ];
-    if all.iter().any(|one| *one >= found && event.classification == Some(one.as_str())) {
-        return;
-    }
-    event.classification = Some(found.as_str());
-    event.details.fields.retain(|(name, _)| name != "classification");
-    event.details.fields.push(("classification".into(), found.as_str().into()));
 }

@@ -142,7 +142,7 @@ pub fn session_id(text: &str) -> Result<SessionId, Error> {
     })
 }
 
-/// Returns the digest that tells a repeat from another call: SHA-256 over tool, version and canonical arguments, then what the caller answers, if it
+/// Returns the digest that distinguishes a repeat from another call: SHA-256 over tool, version and canonical arguments, then what the caller answers, if it
 /// was asked something. `written` is the text of `arguments`.
 pub(crate) fn digest(contract: &Contract, arguments: &Value, written: &[u8], inputs: &[u8]) -> [u8; 32] {
     let mut hash = Sha256::new();

@@ -126,7 +126,7 @@ impl Permitted {
         }
     }
 
-    /// Tells whether the Runtime may hear of the call only after the intent is durable.
+    /// Returns whether the Runtime may hear of the call only after the intent is durable.
     pub(crate) fn needs_intent(&self) -> bool {
         let contract = self.validated.contract.contract();
         contract.risk() == Risk::High
@@ -139,7 +139,7 @@ impl Permitted {
             || self.standing.released.as_ref().is_some_and(|released| !released.restored.is_empty())
     }
 
-    /// Tells whether a repeat is answered from the store. Nobody can ask for an unnamed call again, and if it only reads, a node that
+    /// Returns whether a repeat is answered from the store. Nobody can ask for an unnamed call again, and if it only reads, a node that
     /// repeats it after a failover may run it twice.
     pub(crate) fn keeps_outcome(&self) -> bool {
         !self.validated.admitted.request.unnamed
@@ -218,7 +218,7 @@ impl Permitted {
     }
 
     /// Names another attempt in the intent; the one before was refused before it ran.
-    pub(crate) async fn intend_anew(
+    pub(crate) async fn replace_intent(
         &self,
         calls: &Calls,
         fence: Fence,

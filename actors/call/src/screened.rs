@@ -35,10 +35,10 @@ impl ToolOutput {
         Some(said)
     }
 
-    /// As [`in_result`](Self::in_result), in whatever a Runtime tells of a call.
+    /// As [`in_result`](Self::in_result), in whatever a Runtime reports of a call.
     pub(crate) fn in_update(contract: &Contract, update: &Update) -> Option<Self> {
         match update {
-            Update::Result(told) => Self::in_result(contract, told.result.as_ref()?),
+            Update::Result(reported) => Self::in_result(contract, reported.result.as_ref()?),
             Update::Chunk(StreamChunk { payload, error, .. }) => Self::of(contract, payload, error.as_ref()),
             Update::Failed(_) | Update::Lost(_) => None,
         }

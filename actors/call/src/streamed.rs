@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 
 use crate::{View, authorization::Authorization, captured::CONTENT_BYTES};
 
-/// A checked part of a stream on its way to the reader, with the rights that it was permitted by.
+/// A checked part of a stream on its way to the reader, with the permissions that it was permitted by.
 #[derive(Debug)]
 pub(crate) struct Part {
     pub(crate) chunk: StreamChunk,
@@ -86,16 +86,16 @@ mod tests {
     }
 
     #[test]
-    fn the_digest_tells_where_parts_begin_and_end() {
-        let told_apart = [
+    fn the_digest_depends_on_where_parts_begin_and_end() {
+        let distinct = [
             recorded(&[b"ab", b"c"], b""),
             recorded(&[b"a", b"bc"], b""),
             recorded(&[b"abc"], b""),
             recorded(&[b"abc", b""], b""),
             recorded(&[b"ab"], b"c"),
         ];
-        for (at, one) in told_apart.iter().enumerate() {
-            assert!(told_apart[at + 1..].iter().all(|other| other != one), "{at}");
+        for (at, one) in distinct.iter().enumerate() {
+            assert!(distinct[at + 1..].iter().all(|other| other != one), "{at}");
         }
     }
 

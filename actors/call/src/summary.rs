@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shapes_are_told_and_names_that_are_data_are_not() {
+    fn a_summary_has_shapes_but_no_names_that_are_data() {
         let long = format!(r#"{{"a":"{}","b":1}}"#, "x".repeat(2_000));
         for (payload, shape) in [
             (

@@ -113,7 +113,7 @@ impl Calls {
             }
             tokio::task::yield_now().await;
         }
-        // INVARIANT R1: rights may have changed meanwhile.
+        // INVARIANT R1: permissions may have changed meanwhile.
         let current = self.views().get(caller.tenant()).await?;
         if !current.same_rights(&view) {
             let mut still = Vec::new();
@@ -198,7 +198,11 @@ impl Calls {
                 if catalog.is_introduced(name) {
                     return None;
                 }
-                changed.extend(catalog.find(name, None).filter(|_| !catalog.completes(name)).cloned());
+                if let Some(found) = catalog.find(name, None)
+                    && !catalog.completes(name)
+                {
+                    changed.push(Arc::clone(found));
+                }
             }
         }
         let callable = self.callable(after, caller, &self.access().context(caller, None), &changed).ok()?;

@@ -20,7 +20,7 @@ pub(crate) struct Validated {
     pub(crate) admitted: Admitted,
     pub(crate) contract: Arc<Compiled>,
     pub(crate) arguments: Arc<Value>,
-    /// Tells a repeat from another call.
+    /// Distinguishes a repeat from another call.
     pub(crate) digest: [u8; 32],
     pub(crate) deadline: Instant,
     /// What somebody has approved of it, where a policy wants that.

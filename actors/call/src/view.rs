@@ -16,7 +16,7 @@ use crate::Error;
 /// Everything that decides a tenant's calls, as it stood at one revision. Immutable; shared by all calls in progress.
 #[derive(Debug)]
 pub struct View {
-    /// Of the tenant's own rights.
+    /// Of the tenant's own permissions.
     pub revision: Revision,
     /// Of the platform's, whose catalogue and quotas reach into every tenant.
     pub platform_revision: Revision,
@@ -44,7 +44,7 @@ pub struct View {
 /// What the store says of a view at one read version, so that its parts agree with each other: of contracts, principals, roles and
 /// policies, of which there may be very many, only what has changed.
 pub(crate) struct Read {
-    rights: Revisions,
+    revisions: Revisions,
     changes: Changes,
     tenant: aesp_tenant::Snapshot,
     catalog: aesp_catalog::Update,
@@ -88,7 +88,7 @@ impl Read {
         let Some(catalog) = aesp_catalog::Update::read(tx, catalog).await? else { return Ok(None) };
         let changes = tx.changes_since(tenant, last.map(|last| last.mark)).await?;
         Ok(Some(Self {
-            rights: Revisions {
+            revisions: Revisions {
                 tenant: tx.revision(tenant).await?,
                 platform: tx.revision(TenantId::PLATFORM).await?,
             },
@@ -115,9 +115,9 @@ impl Read {
         compiler: &Compiler,
     ) -> Result<View, Error> {
         let tenant = self.changes.tenant();
-        let (identity, policy) = match last.filter(|_| !self.changes.is_everything()) {
-            Some(last) => ((*last.identity).clone(), (*last.policy).clone()),
-            None => (aesp_identity::Snapshot::empty(tenant), aesp_policy::Snapshot::empty(tenant)),
+        let (identity, policy) = match last {
+            Some(last) if !self.changes.is_everything() => ((*last.identity).clone(), (*last.policy).clone()),
+            _ => (aesp_identity::Snapshot::empty(tenant), aesp_policy::Snapshot::empty(tenant)),
         };
         let is_known = |principal: &&Principal| !principal.persons.is_empty();
         let subjects = self.identity.principals().map(|(id, now)| (id, now.filter(is_known).map(subject)));
@@ -125,8 +125,8 @@ impl Read {
             policy.updated(self.policy, subjects)?.in_environment(self.tenant.config().environment());
         let policy = policy.with_budget(self.tenant.config().budget_state());
         Ok(View {
-            revision: self.rights.tenant,
-            platform_revision: self.rights.platform,
+            revision: self.revisions.tenant,
+            platform_revision: self.revisions.platform,
             tenant: Arc::new(self.tenant),
             catalog: Arc::new(catalog.updated(self.catalog, compiler)),
             identity: Arc::new(identity.updated(self.identity)),
@@ -150,7 +150,7 @@ impl View {
             .get_or_init(|| self.catalog.all().any(|tool| tool.contract().exposure().untrusted))
     }
 
-    /// Tells whether the principal has a built-in role of administrators, in whatever way and on whatever terms.
+    /// Returns whether the principal has a built-in role of administrators, in whatever way and on whatever terms.
     #[must_use]
     pub fn is_administrator(&self, principal: PrincipalId, now: Timestamp) -> bool {
         self.policy
@@ -165,13 +165,13 @@ impl View {
         Revisions { tenant: self.revision, platform: self.platform_revision }
     }
 
-    /// Tells whether nothing that `other` was loaded from has changed since.
+    /// Returns whether nothing that `other` was loaded from has changed since.
     #[must_use]
     pub fn same_rights(&self, other: &Self) -> bool {
         self.revision == other.revision && self.platform_revision == other.platform_revision
     }
 
-    /// Tells whether nothing but contracts has changed between the two.
+    /// Returns whether nothing but contracts has changed between the two.
     #[must_use]
     pub fn same_but_for_contracts(&self, other: &Self) -> bool {
         let others =

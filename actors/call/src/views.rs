@@ -38,7 +38,7 @@ struct Inner {
     registering: Mutex<()>,
     /// Whether somebody tries to load them again.
     retrying: AtomicBool,
-    /// Counts refreshes of any tenant, for those who hold rights of many (Runtime connections).
+    /// Counts refreshes of any tenant, for those who hold permissions of many (Runtime connections).
     refreshed: watch::Sender<u64>,
 }
 
@@ -171,7 +171,7 @@ impl Views {
         self.0.registrations.load_full()
     }
 
-    /// Returns a receiver that is notified whenever the tenant's rights may have changed.
+    /// Returns a receiver that is notified whenever the tenant's permissions may have changed.
     ///
     /// # Errors
     /// As [`Views::get`].
@@ -207,7 +207,7 @@ impl Views {
             // The platform's contracts and quotas are part of every tenant's view.
             let tenants: Vec<_> = self.0.cells.iter().map(|cell| *cell.key()).collect();
             for tenant in tenants {
-                // One that fails is dropped, and must not keep the others on old rights.
+                // One that fails is dropped, and must not keep the others on old permissions.
                 refreshed = refreshed.and(self.refresh_one_by(tenant, deadline).await);
             }
             refreshed
@@ -234,7 +234,7 @@ impl Views {
         loaded
     }
 
-    /// Loads them as soon as the store answers again: no revision tells of that.
+    /// Loads them as soon as the store answers again: no revision signals that.
     #[expect(clippy::disallowed_methods, reason = "ends at the first success")]
     fn retry_registrations(&self) {
         if self.0.retrying.swap(true, Ordering::AcqRel) {

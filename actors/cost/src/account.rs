@@ -213,7 +213,7 @@ impl Costs {
         self.renew(&self.account(tenant, key), None).await.map(drop)
     }
 
-    /// Gives back what is free and takes a new lease. Tells whether that covers what is wanted, which is then reserved.
+    /// Gives back what is free and takes a new lease. Returns whether that covers what is wanted, which is then reserved.
     async fn renew(&self, account: &Account, want: Option<&Want>) -> Result<bool, Error> {
         let _turn = account.renewing.lock().await;
         let running = {
@@ -236,7 +236,10 @@ impl Costs {
         });
         let growth = renewed.await?;
         self.0.metrics.leases.inc();
-        let Some(want) = want.filter(|_| growth > 0) else { return Ok(false) };
+        let want = match want {
+            Some(want) if growth > 0 => want,
+            _ => return Ok(false),
+        };
         let budget = &want.applied.budget;
         let mut local = account.local();
         local.free += growth - want.need;

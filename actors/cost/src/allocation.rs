@@ -87,7 +87,8 @@ mod tests {
             amount in 0..i64::MAX,
             weights in prop::collection::btree_map(0..20_u8, 1..Micros::from(i64::MAX / 20), 1..20),
         ) {
-            let (amount, all) = (Micros::from(amount), weights.values().sum::<Micros>());
+            let amount = Micros::from(amount);
+            let all = weights.values().sum::<Micros>();
             let parts = split(amount, &weights);
             prop_assert_eq!(parts.iter().map(|(_, part)| part).sum::<Micros>(), amount);
             for (key, part) in parts {

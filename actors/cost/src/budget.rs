@@ -84,7 +84,7 @@ impl Applied {
     }
 
     pub(crate) fn session(&self) -> Option<SessionId> {
-        self.target.parse().ok().filter(|_| self.budget.scope == Scope::Session)
+        if self.budget.scope == Scope::Session { self.target.parse().ok() } else { None }
     }
 }
 
@@ -155,8 +155,8 @@ impl Budget {
             ends_at: calendar::given("end_date", wire.end_date)?,
             created_at: now,
         };
-        let ends_anew = before.is_none_or(|before| before.ends_at != budget.ends_at);
-        if ends_anew && budget.ends_at.is_some_and(|end| end <= budget.starts_at.unwrap_or(now).max(now)) {
+        let has_new_end = before.is_none_or(|before| before.ends_at != budget.ends_at);
+        if has_new_end && budget.ends_at.is_some_and(|end| end <= budget.starts_at.unwrap_or(now).max(now)) {
             return Err(Error::invalid("the budget ends before it starts, or has ended"));
         }
         if let Some(before) = before.filter(|before| before.counts() == budget.counts()) {

@@ -197,13 +197,17 @@ impl Card {
     }
 
     fn to_wire(&self, currency: &str, with_rates: bool) -> v1::RateCard {
-        let rates = self.rates.iter().filter(|_| with_rates);
+        let rates = if with_rates {
+            self.rates.iter().flat_map(|(tool, rates)| rates.iter().map(|rate| rate.to_wire(tool))).collect()
+        } else {
+            Vec::new()
+        };
         v1::RateCard {
             version: self.version,
             starts_at_ms: self.starts_at.0,
             ends_at_ms: self.ends_at.map_or(0, |end| end.0),
             currency: currency.to_owned(),
-            rates: rates.flat_map(|(tool, rates)| rates.iter().map(|rate| rate.to_wire(tool))).collect(),
+            rates,
         }
     }
 
@@ -283,7 +287,7 @@ pub fn check_caps(card: &v1::RateCard, catalog: &aesp_catalog::Snapshot) -> Resu
     Ok(())
 }
 
-/// Tells whether calls of a contract are charged in a unit: the Host measures it, or the Runtime can report it and the contract caps it.
+/// Returns whether calls of a contract are charged in a unit: the Host measures it, or the Runtime can report it and the contract caps it.
 pub(crate) fn is_charged_in(contract: &Contract, unit: &str) -> bool {
     let is_bridged = contract.source().is_some();
     [CALL, SECOND, BYTE].contains(&unit) || (!is_bridged && contract.max_units(unit).is_some())

@@ -32,7 +32,7 @@ const IDLE_RUNS: u32 = 60;
 const AT_ONCE: usize = 32;
 const SESSION_DAYS: i64 = 400;
 
-/// Tells whether a session's row is still there.
+/// Returns whether a session's row is still there.
 type SessionExists = dyn Fn(TenantId, SessionId) -> BoxFuture<'static, Result<bool, Error>> + Send + Sync;
 
 #[derive(Clone)]

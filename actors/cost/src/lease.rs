@@ -90,7 +90,7 @@ pub(crate) async fn survey(tx: &Transaction, tenant: TenantId, key: AccountKey) 
     Ok(Survey { account, leases: leases.into_iter().map(|((_, node), lease)| (node, lease)).collect() })
 }
 
-/// Tells whether a node has left the cluster or was removed from it, which is for good.
+/// Returns whether a node has left the cluster or was removed from it, which is for good.
 pub(crate) async fn is_gone(tx: &Transaction, node: Incarnation) -> Result<bool, Error> {
     Ok(tx.get_raw(&row_key(TenantId::PLATFORM, Kind::NODE, &encode(&node))).await?.is_none())
 }

@@ -136,7 +136,7 @@ impl Follower for Costs {
     }
 }
 
-/// Tells whether there is more to do.
+/// Returns whether there is more to do.
 pub(crate) async fn step(tx: &Transaction, tenant: TenantId) -> Result<bool, aesp_follow::Error> {
     let Some(mut ledger) = tx.get::<Ledger>(tenant, &()).await? else { return Ok(false) };
     if let Some(Rebuild { kept, phase: phase @ Phase::Clear(_), .. }) = &mut ledger.rebuild {

@@ -73,7 +73,7 @@ pub fn parse_amount(text: &str, currency: &str, comma_locale: bool) -> Result<i6
         .map_err(|why| format!("{text:?} is not an amount in {currency}: {why}"))
 }
 
-/// Tells whether a number's decimal mark is a comma, if it has one that can't be a mark of thousands.
+/// Returns whether a number's decimal mark is a comma, if it has one that can't be a mark of thousands.
 pub(crate) fn has_decimal_comma(text: &str) -> Option<bool> {
     let (before, after) = text.trim_matches(|c: char| !c.is_ascii_digit()).rsplit_once(['.', ','])?;
     let is_comma = text.rfind(',') > text.rfind('.');

@@ -57,14 +57,12 @@ impl Costs {
         let ids = budgets.iter().copied().map(Some).chain([None]);
         let mut all = BTreeMap::from_iter(ids.map(|id| (id, vec![0.0; HISTORY_HOURS])));
         let now = self.0.clock.now();
-        let summed = rollup::visit(&self.0.store, costs.tenant, (&hours, false), |at, row| {
+        let summed = rollup::visit(&self.0.store, costs.tenant, &hours, false, |at, row| {
+            if !row.line.adjusts.is_empty() {
+                return Ok(());
+            }
             let applying = if budgets.is_empty() { Vec::new() } else { costs.applying(&row.line.to, now) };
-            for id in applying
-                .iter()
-                .map(|applied| Some(applied.budget.id))
-                .chain([None])
-                .filter(|_| row.line.adjusts.is_empty())
-            {
+            for id in applying.iter().map(|applied| Some(applied.budget.id)).chain([None]) {
                 all.entry(id).and_modify(|series| series[at] += row.cost() as f64);
             }
             Ok(())
@@ -85,10 +83,8 @@ impl Costs {
         let zone = &costs.settings().zone;
         let now = self.0.clock.now();
         let hour = floor(now, HOUR_MS);
-        let (index, time) = (
-            |at: Timestamp| ((at.0 - hour.0) / HOUR_MS) as usize,
-            |index: usize| Timestamp(hour.0 + index as i64 * HOUR_MS),
-        );
+        let index = |at: Timestamp| ((at.0 - hour.0) / HOUR_MS) as usize;
+        let time = |index: usize| Timestamp(hour.0 + index as i64 * HOUR_MS);
         caught_up(&self.0.store, tenant).await?;
         let single = costs
             .budgets_after("")

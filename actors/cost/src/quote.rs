@@ -77,7 +77,8 @@ impl Quote {
         costs: &Snapshot,
         contract: &Contract,
         to: &Attribution,
-        (argument_bytes, timeout): (u64, Duration),
+        argument_bytes: u64,
+        timeout: Duration,
         at: Timestamp,
     ) -> Result<Option<Self>, Error> {
         let card = costs.card_at(at);
@@ -94,7 +95,8 @@ impl Quote {
                 CALL => 1,
                 SECOND => millis(timeout),
                 BYTE => contract.max_units(BYTE).unwrap_or(argument_bytes + RESULT_BYTES),
-                unit => contract.max_units(unit).filter(|_| !contract.is_development())?,
+                _ if contract.is_development() => return None,
+                unit => contract.max_units(unit)?,
             };
             Some((rate, cap))
         };

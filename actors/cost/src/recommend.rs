@@ -44,8 +44,8 @@ struct Found {
 
 impl Found {
     fn add(&mut self, event: &AuditEvent, cost: Micros) {
-        self.count = self.count + 1;
-        self.cost = self.cost + cost;
+        self.count += 1;
+        self.cost += cost;
         self.events.extend((self.events.len() < 3).then(|| event.event_id.clone()));
     }
 }
@@ -100,8 +100,8 @@ impl Calls {
     fn end_run(&mut self, tool: &str, run: Found) {
         if run.count >= LOOP {
             let all = self.found.entry(("retry_loop", tool.to_owned())).or_default();
-            all.count = all.count + run.count;
-            all.cost = all.cost + run.cost;
+            all.count += run.count;
+            all.cost += run.cost;
             all.events = run.events;
         }
     }
@@ -122,6 +122,31 @@ fn recommendation(
         advice: advice.into(),
         event_ids: Vec::new(),
     })
+}
+
+/// Returns a recommendation for each kind of waste that was found at a tool.
+fn waste(found: BTreeMap<(&'static str, String), Found>) -> Result<Vec<CostRecommendation>, Error> {
+    let mut all = Vec::new();
+    for ((kind, tool), Found { count, cost, events }) in found {
+        let (evidence, advice) = match kind {
+            "repeated_calls" => (
+                "calls repeated one of the same caller and arguments within five minutes",
+                "have the agent keep the answer",
+            ),
+            "paid_failures" => {
+                ("calls were charged and gave no result", "mend the tool, or stop charging its failures")
+            }
+            _ => (
+                "calls failed, five or more in a row with the same arguments",
+                "have the agent stop after a failure, and give its sessions a budget",
+            ),
+        };
+        all.push(CostRecommendation {
+            event_ids: events,
+            ..recommendation(kind, tool, cost, format!("{count} {evidence}"), advice)?
+        });
+    }
+    Ok(all)
 }
 
 impl Costs {
@@ -163,26 +188,7 @@ impl Costs {
         std::mem::take(&mut calls.failures)
             .into_iter()
             .for_each(|([_, tool, _], run)| calls.end_run(&tool, run));
-        let mut all = Vec::new();
-        for ((kind, tool), Found { count, cost, events }) in calls.found {
-            let (evidence, advice) = match kind {
-                "repeated_calls" => (
-                    "calls repeated one of the same caller and arguments within five minutes",
-                    "have the agent keep the answer",
-                ),
-                "paid_failures" => {
-                    ("calls were charged and gave no result", "mend the tool, or stop charging its failures")
-                }
-                _ => (
-                    "calls failed, five or more in a row with the same arguments",
-                    "have the agent stop after a failure, and give its sessions a budget",
-                ),
-            };
-            all.push(CostRecommendation {
-                event_ids: events,
-                ..recommendation(kind, tool, cost, format!("{count} {evidence}"), advice)?
-            });
-        }
+        let mut all = waste(calls.found)?;
         for runtime in has.runtimes {
             let since = runtime.connected_at_ms.max(start_ms);
             let is_used =

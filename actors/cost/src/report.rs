@@ -37,7 +37,7 @@ pub(crate) fn rounded(start: Timestamp, end: Timestamp) -> Span {
     }
 }
 
-fn range(zone: &Zone, (start_ms, end_ms): (i64, i64), now: Timestamp) -> Result<Span, Error> {
+fn range(zone: &Zone, start_ms: i64, end_ms: i64, now: Timestamp) -> Result<Span, Error> {
     let end = calendar::given("end_ms", end_ms)?.unwrap_or(Timestamp(now.0 + 1));
     let start = calendar::given("start_ms", start_ms)?
         .unwrap_or(zone.period(Period::Month, Timestamp(end.0 - 1)).start);
@@ -96,11 +96,11 @@ impl Costs {
             ))
             .remedy(format!("use any of {}, and one of hour, day and month", DIMENSIONS.join(", "))));
         }
-        let span = range(zone, (asked.start_ms, asked.end_ms), self.0.clock.now())?;
+        let span = range(zone, asked.start_ms, asked.end_ms, self.0.clock.now())?;
         let spans = time.map_or(Ok(vec![span]), |(_, period, _)| cut(span, zone, *period))?;
         caught_up(&self.0.store, tenant).await?;
         let mut sums = BTreeMap::<(usize, [String; 8]), Sum>::new();
-        let summed = rollup::visit(&self.0.store, tenant, (&spans, by.contains("session")), |at, row| {
+        let summed = rollup::visit(&self.0.store, tenant, &spans, by.contains("session"), |at, row| {
             let whole = Sum { charges: row.charges, quantity: 0, cost: row.cost() };
             let mut key = values(row.line);
             key.iter_mut().zip(is_by).filter(|(_, is)| !is).for_each(|(value, _)| value.clear());
@@ -217,8 +217,11 @@ impl Costs {
         caught_up(&self.0.store, tenant).await?;
         let mut spent = BTreeMap::<String, Micros>::new();
         let spans = [rounded(span.start, Timestamp(now.0 + 1))];
-        let summed = rollup::visit(&self.0.store, tenant, (&spans, by_session), |_, row| {
-            let own = targets(budget.scope, &row.line.to).into_iter().filter(|_| row.line.adjusts.is_empty());
+        let summed = rollup::visit(&self.0.store, tenant, &spans, by_session, |_, row| {
+            if !row.line.adjusts.is_empty() {
+                return Ok(());
+            }
+            let own = targets(budget.scope, &row.line.to).into_iter();
             for target in own.filter(|target| budget.target.is_empty() || *target == budget.target) {
                 *spent.entry(target).or_default() += row.cost();
             }

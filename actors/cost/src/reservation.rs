@@ -121,7 +121,10 @@ impl Costs {
         let held = Held { tenant: covered.tenant, quote, amount: need, leases: Vec::new(), streamed: None };
         let mut reservation =
             Reservation { costs: self.clone(), held, budgets: Vec::new(), is_stored: false, refund: need };
-        for (applied, account) in covered.budgets.iter().filter(|_| need > 0) {
+        if need <= 0 {
+            return Ok(reservation);
+        }
+        for (applied, account) in &covered.budgets {
             let budget = &applied.budget;
             if !account.take(need, budget.version) {
                 let is_unlimited = budget.enforcement == Enforcement::Soft || approved.contains(&budget.id);
@@ -237,7 +240,10 @@ impl Reservation {
     }
 
     fn release(&self) {
-        for (_, account) in self.budgets.iter().filter(|_| !self.is_stored) {
+        if self.is_stored {
+            return;
+        }
+        for (_, account) in &self.budgets {
             let mut local = account.local();
             local.running -= self.held.amount;
             local.free += self.refund;

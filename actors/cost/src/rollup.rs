@@ -14,7 +14,7 @@ use crate::{
 
 /// The width of each level. Every time zone's days begin on a quarter of an hour.
 const WIDTHS_MS: [i64; 4] = [QUARTER_HOUR_MS, QUARTER_HOUR_MS, HOUR_MS, DAY_MS];
-/// The only level that tells sessions apart. It is the first, so that one range holds its old rows.
+/// The only level that distinguishes sessions. It is the first, so that one range holds its old rows.
 pub(crate) const SESSIONS: u8 = 0;
 pub(crate) const PAGE: usize = 1_000;
 
@@ -92,7 +92,9 @@ pub(crate) async fn add(
     for (level, width_ms) in (0..).zip(WIDTHS_MS) {
         let mut sums = BTreeMap::<_, RollUp>::new();
         for (at, mut row) in finer {
-            row.line.to.session = row.line.to.session.filter(|_| level == SESSIONS);
+            if level != SESSIONS {
+                row.line.to.session = None;
+            }
             sums.entry((floor(at, width_ms), row.line.clone()))
                 .and_modify(|sum| sum.add(&row))
                 .or_insert(row);
@@ -144,7 +146,8 @@ fn plan(spans: &[Span], by_session: bool) -> Vec<(u8, Span)> {
 pub(crate) async fn visit(
     store: &Store,
     tenant: TenantId,
-    (spans, by_session): (&[Span], bool),
+    spans: &[Span],
+    by_session: bool,
     mut visit: impl FnMut(usize, RollUp) -> Result<(), Error> + Send,
 ) -> Result<(), Error> {
     // For each level, a time before which no unread row lies, so that empty spans cost no read.

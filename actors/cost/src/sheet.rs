@@ -61,7 +61,8 @@ impl Record<'_> {
 /// Visits the records. The first `required` of the columns must be there, and no others than these may be.
 fn read(
     text: &str,
-    (columns, required): (&[&str], usize),
+    columns: &[&str],
+    required: usize,
     currency: &str,
     mut visit: impl FnMut(&Record<'_>) -> Result<(), String>,
 ) -> Result<(), String> {
@@ -141,7 +142,7 @@ fn read(
 /// The row that is wrong, and why.
 pub fn rates(text: &str, currency: &str) -> Result<Vec<v1::Rate>, String> {
     let mut rates = Vec::<v1::Rate>::new();
-    read(text, (&RATES, 3), currency, |row| {
+    read(text, &RATES, 3, currency, |row| {
         let tool = row.text("tool");
         let unit = row.text("unit");
         let price_micros = row.amount("price")?.unwrap_or_default();
@@ -216,7 +217,7 @@ pub fn usage(
     time: impl Fn(&str) -> Result<i64, String>,
 ) -> Result<Vec<(String, v1::AccountingEvent)>, String> {
     let mut all = Vec::new();
-    read(text, (&USAGE, 4), currency, |row| {
+    read(text, &USAGE, 4, currency, |row| {
         // Rounded keys collide, and like usage under one key is charged once.
         if row.text("key").contains("E+") && row.text("key").replace(',', ".").parse::<f64>().is_ok() {
             return Err("a spreadsheet has rounded the key's number; format the column as text".into());

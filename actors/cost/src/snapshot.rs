@@ -126,13 +126,13 @@ impl Snapshot {
         wanted.into_iter().map(|(principal, assignment)| assignment.to_wire(*principal)).collect()
     }
 
-    /// Tells whether the tenant has a rate card or a budget.
+    /// Returns whether the tenant has a rate card or a budget.
     #[must_use]
     pub fn is_used(&self) -> bool {
         !self.cards.is_empty() || !self.by_name.is_empty()
     }
 
-    /// Tells whether a tool's calls are charged: by its contract's cost, or by a rate card that is in force or will be. A tool that isn't in
+    /// Returns whether a tool's calls are charged: by its contract's cost, or by a rate card that is in force or will be. A tool that isn't in
     /// service has no `contract`, and any rate counts.
     #[must_use]
     pub fn is_priced(&self, tool: &str, contract: Option<&Contract>, now: Timestamp) -> bool {
@@ -172,7 +172,7 @@ impl Snapshot {
                 continue;
             }
             for target in targets(scope, to) {
-                let own = budgets.get(&target).filter(|_| !target.is_empty());
+                let own = if target.is_empty() { None } else { budgets.get(&target) };
                 let all = own.into_iter().chain(budgets.get("")).flatten();
                 applied.extend(all.filter_map(|budget| budget.applied(&target, at)));
             }

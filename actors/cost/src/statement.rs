@@ -220,7 +220,7 @@ impl Costs {
         let mut lines = Lines::default();
         caught_up(&self.0.store, costs.tenant).await?;
         let spans = [span];
-        let summed = rollup::visit(&self.0.store, costs.tenant, (&spans, false), |_, row| {
+        let summed = rollup::visit(&self.0.store, costs.tenant, &spans, false, |_, row| {
             lines.add(row);
             Ok(())
         });
@@ -266,7 +266,10 @@ pub async fn statements(
     let mut invoices = Vec::new();
     let wanted = (!period.is_empty()).then(|| settings.zone.month(period)).transpose()?;
     for Closing { span, total, .. } in tx.get::<Closings>(tenant, &()).await?.unwrap_or_default().0 {
-        let Some(total) = total.filter(|_| wanted.is_none_or(|wanted| wanted == span)) else { continue };
+        let Some(total) = total else { continue };
+        if wanted.is_some_and(|wanted| wanted != span) {
+            continue;
+        }
         let row = if wanted.is_some() { tx.get::<StatementRow>(tenant, &span.start).await? } else { None };
         invoices.push(v1::Invoice {
             period: settings.zone.format("%Y-%m", span.start),

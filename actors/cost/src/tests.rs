@@ -330,7 +330,7 @@ async fn what_a_call_of_unknown_outcome_holds_is_not_waited_for_again_and_again(
 }
 
 #[tokio::test(start_paused = true)]
-async fn steady_spend_tells_when_a_budget_runs_out_and_a_spike_is_an_anomaly() {
+async fn steady_spend_predicts_when_a_budget_runs_out_and_a_spike_is_an_anomaly() {
     let mut cluster = Cluster::start("2026-05-01T00:00Z").await;
     let node = cluster.node().await;
     cluster.set_budget(24_000, BudgetPeriod::Month).await;

@@ -70,13 +70,36 @@ fn priced(
     };
     if unit == card::SECOND {
         unit = card::MILLISECOND.into();
-        quantity = quantity * 1_000;
+        quantity *= 1_000;
     }
     let fit = |value: i128| i64::try_from(value).ok().filter(|value| *value <= MAX);
     let (quantity, cost_micros) = fit(quantity)
         .zip(fit(cost))
         .ok_or_else(|| Error::invalid("the usage is beyond 10^15 units or micro-units"))?;
     Ok((Item { unit, quantity, cost_micros, uncapped: None }, version))
+}
+
+/// Returns the time of the usage, at most `now`.
+fn time_of(usage: &v1::AccountingEvent, now: Timestamp) -> Result<Timestamp, Error> {
+    let at = calendar::given("timestamp_ms", usage.timestamp_ms)?.unwrap_or(now);
+    if at.0 > now.0 + SKEW_MS {
+        return Err(Error::invalid("the usage is dated in the future"));
+    }
+    Ok(at.min(now))
+}
+
+/// Sets the tool of an attribution, and its cost centre and project where the usage names them.
+fn attribute(to: &mut Attribution, usage: &v1::AccountingEvent) -> Result<(), Error> {
+    to.tool = label("resource_type", &usage.resource_type)?;
+    if to.tool.is_empty() {
+        return Err(Error::invalid("resource_type is missing: name what was used"));
+    }
+    for (own, given) in [(&mut to.cost_center, &usage.cost_center), (&mut to.project, &usage.project_id)] {
+        *own = Some(label("a cost centre or project", given)?)
+            .filter(|given| !given.is_empty())
+            .unwrap_or(own.clone());
+    }
+    Ok(())
 }
 
 impl Costs {
@@ -119,21 +142,8 @@ impl Costs {
             return answer(row, true);
         }
         costs.settings().check_currency(&usage.currency)?;
-        let at = calendar::given("timestamp_ms", usage.timestamp_ms)?.unwrap_or(now);
-        if at.0 > now.0 + SKEW_MS {
-            return Err(Error::invalid("the usage is dated in the future"));
-        }
-        to.tool = label("resource_type", &usage.resource_type)?;
-        if to.tool.is_empty() {
-            return Err(Error::invalid("resource_type is missing: name what was used"));
-        }
-        for (own, given) in [(&mut to.cost_center, &usage.cost_center), (&mut to.project, &usage.project_id)]
-        {
-            *own = Some(label("a cost centre or project", given)?)
-                .filter(|given| !given.is_empty())
-                .unwrap_or(own.clone());
-        }
-        let at = at.min(now);
+        let at = time_of(usage, now)?;
+        attribute(&mut to, usage)?;
         let (item, rate_card) = priced(costs, usage, &to.tool, at)?;
         let none = Snapshot::empty(tenant);
         let covered =

@@ -74,7 +74,7 @@ pub(crate) enum Message {
     Passivate {
         idle: Duration,
     },
-    /// Leaves memory if no call runs; tells whether it does.
+    /// Leaves memory if no call runs; returns whether it does.
     Depart(Reply<bool>),
     /// The shard is another node's, or about to be: whatever runs is cancelled.
     Leave,
@@ -134,7 +134,7 @@ impl Actor for SessionActor {
 }
 
 impl Acting {
-    /// Performs one message; tells whether the actor is done.
+    /// Performs one message; returns whether the actor is done.
     fn perform(&mut self, myself: &ActorRef<Message>, message: Message) -> bool {
         let now = self.arguments.clock.now();
         match message {
@@ -144,7 +144,7 @@ impl Acting {
                 let looks_back = past.is_some();
                 let effects = self.state.step(now, Event::Begin { principal, invocation, digest, past });
                 if looks_back {
-                    self.tell_past();
+                    self.publish_history();
                 }
                 let begun = match effects.first() {
                     Some(effect) => self.begun(*effect, myself, named),
@@ -160,13 +160,13 @@ impl Acting {
             }
             Message::TakeBack { name, reply } => {
                 self.state.take_back(name);
-                self.tell_past();
+                self.publish_history();
                 reply.send(());
                 false
             }
             Message::Read { found, reply } => {
                 self.state.has_read(&found);
-                self.tell_past();
+                self.publish_history();
                 reply.send(());
                 false
             }
@@ -212,10 +212,12 @@ impl Acting {
         }
     }
 
-    /// Tells others what the session has done.
-    fn tell_past(&self) {
-        if let (Some(told), Some(history)) = (self.arguments.shared.told.get(), self.state.history()) {
-            told.history.store(Arc::clone(history));
+    /// Publishes the session's history to readers outside the actor.
+    fn publish_history(&self) {
+        if let Some(published) = self.arguments.shared.published.get()
+            && let Some(history) = self.state.history()
+        {
+            published.history.store(Arc::clone(history));
         }
     }
 

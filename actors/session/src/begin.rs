@@ -64,7 +64,7 @@ impl Running {
         self.fence
     }
 
-    /// Tells whether the session knows that its invocation id was never used, so that it has no outcome.
+    /// Returns whether the session knows that its invocation id was never used, so that it has no outcome.
     #[must_use]
     pub fn is_new(&self) -> bool {
         self.started.is_new
@@ -94,7 +94,7 @@ impl Running {
     pub fn finish(self) {}
 }
 
-/// What the session's actor gives to who begins a call. Its end frees the id wherever that is: a caller who went away before
+/// What the session's actor gives to who begins a call. Its end frees the id wherever that is: a caller who disconnected before
 /// the answer reached it would otherwise keep the id for ever.
 #[derive(Debug)]
 pub(crate) struct Started {

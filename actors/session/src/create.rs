@@ -89,7 +89,7 @@ impl Sessions {
         if let Err(Error::RightsChanged | Error::Elsewhere(_)) = stored {
             slot.unused();
         }
-        // After any other failure it may be in the store; the next count tells.
+        // After any other failure it may be in the store; the next count will show.
         stored
     }
 
@@ -127,8 +127,10 @@ impl Sessions {
         let context = &self.0.context;
         let mut event = origin.event(
             &context.entropy,
-            (row.tenant, row.id),
-            (EventType::SessionCreated, actions::SESSION_CREATE),
+            row.tenant,
+            row.id,
+            EventType::SessionCreated,
+            actions::SESSION_CREATE,
             "",
         );
         event.principal = event.principal.or(Some(row.principal));
@@ -155,7 +157,7 @@ async fn insert(
     revision: Revision,
     fence: Fence,
 ) -> Result<Stored, Error> {
-    // INVARIANT R1: no session starts on rights that changed since it was permitted.
+    // INVARIANT R1: no session starts on permissions that changed since it was permitted.
     if tx.revision(row.tenant).await? != revision {
         return Err(Error::RightsChanged);
     }

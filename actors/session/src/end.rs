@@ -87,7 +87,7 @@ impl Sessions {
             let ended = sessions.end(tenant, vec![session], ending).await;
             if ended.is_err() {
                 // One that is gone has forgotten that it was ending.
-                sessions.tell(tenant, session, Message::EndFailed);
+                sessions.notify(tenant, session, Message::EndFailed);
             }
             ended
         });
@@ -117,7 +117,7 @@ impl Sessions {
                 // The tenant was deleted: no row can be read, so none can be activated either.
                 for (id, live) in self.live_of(scope) {
                     drop(live);
-                    self.tell_end(tenant, id);
+                    self.notify_end(tenant, id);
                 }
                 Ok(0)
             }
@@ -133,7 +133,7 @@ impl Sessions {
         }
     }
 
-    /// Tells whether a session of the scope lives, on any node.
+    /// Returns whether a session of the scope lives, on any node.
     ///
     /// # Errors
     /// The store's.
@@ -169,7 +169,7 @@ impl Sessions {
         }
     }
 
-    /// Ends these sessions in one commit, and tells their actors. Returns how many lived.
+    /// Ends these sessions in one commit, and notifies their actors. Returns how many lived.
     pub(crate) async fn end(
         &self,
         tenant: TenantId,
@@ -181,8 +181,9 @@ impl Sessions {
         let now = self.now();
         let mut plan = Vec::with_capacity(sessions.len());
         for session in sessions {
-            let kind = (EventType::SessionDestroyed, ending.action);
-            let event = ending.origin.event(&context.entropy, (tenant, session), kind, &ending.reason);
+            let kind = EventType::SessionDestroyed;
+            let event =
+                ending.origin.event(&context.entropy, tenant, session, kind, ending.action, &ending.reason);
             plan.push((session, context.shards.fence(session.as_bytes())?, event));
         }
         let plan = Arc::new(plan);
@@ -202,25 +203,25 @@ impl Sessions {
         Ok(ended.len())
     }
 
-    /// Tells the session's actor that it ended. One that is being activated at this moment may have read the row before, so
+    /// Notifies the session's actor that it ended. One that is being activated at this moment may have read the row before, so
     /// its activation is awaited.
     async fn finish(&self, tenant: TenantId, session: SessionId) {
         let held = self.0.live.cell((tenant, session));
         if held.is_some() && self.live(tenant, session).await.is_ok() {
-            self.tell_end(tenant, session);
+            self.notify_end(tenant, session);
         }
     }
 
     /// INVARIANT R1: whoever asks when the end has returned hears of it, also before the actor has.
-    fn tell_end(&self, tenant: TenantId, session: SessionId) {
+    fn notify_end(&self, tenant: TenantId, session: SessionId) {
         let cell = self.0.live.cell((tenant, session));
         if let Some(live) = cell.as_ref().and_then(|cell| cell.get()) {
             live.shared.end();
         }
-        self.tell(tenant, session, Message::End);
+        self.notify(tenant, session, Message::End);
     }
 
-    fn tell(&self, tenant: TenantId, session: SessionId, message: Message) {
+    fn notify(&self, tenant: TenantId, session: SessionId, message: Message) {
         let cell = self.0.live.cell((tenant, session));
         if let Some(live) = cell.as_ref().and_then(|cell| cell.get())
             && let Err(error) = live.handle.tell(message)

@@ -20,10 +20,10 @@ pub enum Error {
         /// How many.
         running: usize,
     },
-    /// The tenant's rights changed while this was decided; decide anew.
+    /// The tenant's permissions changed while this was decided; decide again.
     #[error("the tenant's permissions have changed")]
     RightsChanged,
-    /// Another call began in the session after its past was looked at; decide anew.
+    /// Another call began in the session after its past was looked at; decide again.
     #[error("another call began in the session meanwhile")]
     PastChanged,
     /// The session has called as many different tools as can be remembered; start another.
@@ -71,7 +71,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same request may succeed later, unchanged.
+    /// Returns whether the same request may succeed later, unchanged.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {
@@ -83,7 +83,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the tenant's keys are destroyed: whatever there was, is gone.
+    /// Returns whether the tenant's keys are destroyed: whatever there was, is gone.
     pub(crate) fn is_key_destroyed(&self) -> bool {
         use aesp_storage::Error::KeyDestroyed;
         matches!(

@@ -18,12 +18,12 @@ use crate::{
     SessionInfo,
     actor::Message,
     end::Scope,
-    memory::Told,
+    memory::PublishedHistory,
     provenance::Kept,
     rows::{SessionRow, Status},
 };
 
-/// The tenant is part of it, so that a stranger's question can't stand in the way of the owner's.
+/// The tenant is part of it, so that another tenant's request can't block the owner's.
 pub(crate) type Key = (TenantId, SessionId);
 type Cells = DashMap<Key, Arc<OnceCell<Live>>>;
 
@@ -75,10 +75,10 @@ pub(crate) struct Live {
 pub(crate) struct Shared {
     pub(crate) row: ArcSwap<SessionRow>,
     pub(crate) in_flight: AtomicU32,
-    /// Told whenever a call has ended.
+    /// Notified whenever a call has ended.
     pub(crate) ended: Notify,
     /// What policies know of its past, once one of them asked.
-    pub(crate) told: OnceCell<Told>,
+    pub(crate) published: OnceCell<PublishedHistory>,
     /// Where its destinations came from, once a call asked.
     pub(crate) seen: OnceCell<Kept>,
     used_at: AtomicI64,
@@ -90,7 +90,7 @@ impl Shared {
             row: ArcSwap::from_pointee(row),
             in_flight: AtomicU32::new(0),
             ended: Notify::new(),
-            told: OnceCell::new(),
+            published: OnceCell::new(),
             seen: OnceCell::new(),
             used_at: AtomicI64::new(now.0),
         }
@@ -109,7 +109,7 @@ impl Shared {
         SessionInfo::new(&self.row.load(), self.in_flight.load(Ordering::Relaxed), now)
     }
 
-    /// Tells whether the session has not ended.
+    /// Returns whether the session has not ended.
     pub(crate) fn lives(&self, now: Timestamp) -> bool {
         let row = self.row.load();
         row.status == Status::Active && now < row.expires_at

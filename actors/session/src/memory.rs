@@ -34,9 +34,9 @@ pub struct Recalled {
     pub turn: OwnedMutexGuard<()>,
 }
 
-/// A session's past as its actor last told it.
+/// A session's history as its actor last published it.
 #[derive(Debug)]
-pub(crate) struct Told {
+pub(crate) struct PublishedHistory {
     pub(crate) history: ArcSwap<History>,
     turn: Arc<Mutex<()>>,
 }
@@ -60,7 +60,7 @@ impl Sessions {
         depth: Depth,
     ) -> Result<Arc<History>, Error> {
         Ok(self
-            .told(&self.live_at(tenant, session, depth).await?, tenant, session)
+            .published_history(&self.live_at(tenant, session, depth).await?, tenant, session)
             .await?
             .history
             .load_full())
@@ -77,20 +77,20 @@ impl Sessions {
         depth: Depth,
     ) -> Result<Recalled, Error> {
         let live = self.live_at(tenant, session, depth).await?;
-        let told = self.told(&live, tenant, session).await?;
-        let turn = Arc::clone(&told.turn).lock_owned().await;
-        Ok(Recalled { history: told.history.load_full(), turn })
+        let published = self.published_history(&live, tenant, session).await?;
+        let turn = Arc::clone(&published.turn).lock_owned().await;
+        Ok(Recalled { history: published.history.load_full(), turn })
     }
 
     /// Reads the store only the first time.
-    async fn told<'a>(
+    async fn published_history<'a>(
         &self,
         live: &'a Live,
         tenant: TenantId,
         session: SessionId,
-    ) -> Result<&'a Told, Error> {
+    ) -> Result<&'a PublishedHistory, Error> {
         let fence = live.fence;
-        let recalled = live.shared.told.get_or_try_init(|| async {
+        let recalled = live.shared.published.get_or_try_init(|| async {
             let stored = self.0.context.store.run(move |tx| {
                 Box::pin(async move {
                     fence.check(tx).await?;
@@ -98,22 +98,22 @@ impl Sessions {
                 })
             });
             let stored = Arc::new(stored.await?.unwrap_or_default());
-            // Somebody who went away may have told it already, and calls have begun since.
+            // A caller that was cancelled may have sent it to the actor already, and calls have begun since.
             let known = live.handle.ask(|reply| Message::Recall { stored: stored.clone(), reply }).await?;
-            Ok(Told { history: ArcSwap::new(known), turn: Arc::default() })
+            Ok(PublishedHistory { history: ArcSwap::new(known), turn: Arc::default() })
         });
         recalled.await
     }
 }
 
 impl Memory {
-    /// Adds the data of a result to what the session has read. Tells whether the history has changed.
+    /// Adds the data of a result to what the session has read. Returns whether the history has changed.
     ///
     /// # Errors
     /// Those of the session's actor; then the result must not be passed on.
     pub async fn has_read(&self, found: Found) -> Result<bool, Error> {
-        let told = self.live.shared.told.get();
-        if told.is_none_or(|told| told.history.load().having_read(&found).is_none()) {
+        let published = self.live.shared.published.get();
+        if published.is_none_or(|published| published.history.load().having_read(&found).is_none()) {
             return Ok(false);
         }
         self.live.handle.ask(|reply| Message::Read { found: found.clone(), reply }).await?;
@@ -148,10 +148,10 @@ pub async fn remember(
     if let Some(seen) = memory.and_then(|memory| memory.live.shared.seen.get()) {
         Box::pin(seen.store(tx, tenant, session)).await?;
     }
-    let Some(told) = memory.and_then(|memory| memory.live.shared.told.get()) else { return Ok(()) };
+    let Some(published) = memory.and_then(|memory| memory.live.shared.published.get()) else { return Ok(()) };
     // Another call's commit may have come first, with a later state.
     let stored = tx.get::<History>(tenant, &session).await?;
-    let latest = told.history.load_full();
+    let latest = published.history.load_full();
     if stored.is_none_or(|stored| stored.version() < latest.version()) {
         tx.put(tenant, &session, &*latest).await?;
     }

@@ -1,4 +1,4 @@
-//! Tells which invocation ids can't have an outcome yet, so that their calls need not look for one. No I/O, clock or randomness.
+//! Determines which invocation ids can't have an outcome yet, so that their calls need not look for one. No I/O, clock or randomness.
 
 use std::collections::VecDeque;
 
@@ -23,7 +23,7 @@ impl NewIds {
         Self { floor, recent: VecDeque::new() }
     }
 
-    /// Notes that an id is used, and tells whether it is certainly the first time.
+    /// Notes that an id is used, and returns whether it is certainly the first time.
     pub(crate) fn take(&mut self, invocation: &str) -> bool {
         let Ok(id) = invocation.parse::<TimedInvocationId>() else { return false };
         let time = millis(id.as_bytes());
@@ -75,7 +75,8 @@ mod tests {
     proptest! {
         #[test]
         fn no_id_is_new_twice(steps in proptest::collection::vec((0_i64..150, 0_u64..3), 1..400)) {
-            let (mut ids, mut used) = (NewIds::after(0), HashSet::new());
+            let mut ids = NewIds::after(0);
+            let mut used = HashSet::new();
             for id in steps.into_iter().map(|(time, seed)| id(time, seed)) {
                 let is_new = ids.take(&id);
                 prop_assert!(used.insert(id) || !is_new);

@@ -35,8 +35,10 @@ impl Origin {
     pub(crate) fn event(
         &self,
         entropy: &Entropy,
-        (tenant, session): (TenantId, SessionId),
-        (kind, action): (EventType, Action),
+        tenant: TenantId,
+        session: SessionId,
+        kind: EventType,
+        action: Action,
         reason: &str,
     ) -> Event {
         let mut event = Event::new(entropy, tenant, kind, action, Outcome::Success);

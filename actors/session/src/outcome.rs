@@ -83,7 +83,7 @@ impl Row for OutcomeRow {
     type Key = (SessionId, Blind);
 }
 
-/// Returns where a call's outcome lies. An id that begins with the time keeps it, and 80 bits of the blind tell those of one
+/// Returns where a call's outcome lies. An id that begins with the time keeps it, and 80 bits of the blind distinguish those of one
 /// millisecond apart: a commit of many outcomes then writes neighbouring pages, and not one page for each.
 fn key(session: SessionId, invocation: &str, mut blind: Blind) -> (SessionId, Blind) {
     if let Ok(id) = invocation.parse::<TimedInvocationId>() {
@@ -181,10 +181,10 @@ pub async fn write_outcome(
     put
 }
 
-/// Writes what came of a call unless it has an outcome already, and tells whether it did.
+/// Writes what came of a call unless it has an outcome already, and returns whether it did.
 ///
 /// INVARIANT A1: a repeat may have begun while the first attempt's commit was on its way, under the same fence: only the store can
-/// tell which of them came first.
+/// determine which of them came first.
 ///
 /// # Errors
 /// As [`write_outcome`].
@@ -206,7 +206,8 @@ pub async fn write_first_outcome(
 pub async fn resolve(
     tx: &Transaction,
     fence: Fence,
-    (tenant, session): (TenantId, SessionId),
+    tenant: TenantId,
+    session: SessionId,
     invocation: &str,
     outcome: Outcome,
     now: Timestamp,
@@ -239,7 +240,7 @@ pub async fn next_outcome(
     Ok(tx.scan::<OutcomeRow>(tenant, scan).await?.pop().map(|((_, key), row)| (key, row)))
 }
 
-/// Removes up to `limit` outcomes of a session; tells whether there may be more.
+/// Removes up to `limit` outcomes of a session; returns whether there may be more.
 pub(crate) async fn purge_outcomes(
     tx: &Transaction,
     tenant: TenantId,

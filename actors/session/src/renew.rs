@@ -27,15 +27,17 @@ impl Sessions {
         let now = self.now();
         let event = origin.event(
             &context.entropy,
-            (tenant, session),
-            (EventType::SystemEvent, actions::SESSION_RENEW),
+            tenant,
+            session,
+            EventType::SystemEvent,
+            actions::SESSION_RENEW,
             "",
         );
         let recorded = context.recorder.record_for(tenant, move |tx| {
             let event = event.clone();
-            Box::pin(async move {
-                Ok::<_, Error>((extend(tx, fence, (tenant, session), now).await?, vec![event]))
-            })
+            Box::pin(
+                async move { Ok::<_, Error>((extend(tx, fence, tenant, session, now).await?, vec![event])) },
+            )
         });
         let row: SessionRow = recorded.await?;
         tenancy.due(row.expires_at);
@@ -51,7 +53,8 @@ impl Sessions {
 async fn extend(
     tx: &Transaction,
     fence: Fence,
-    (tenant, session): (TenantId, SessionId),
+    tenant: TenantId,
+    session: SessionId,
     now: Timestamp,
 ) -> Result<SessionRow, Error> {
     fence.check(tx).await?;

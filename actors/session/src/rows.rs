@@ -31,7 +31,7 @@ pub(crate) enum Status {
     Destroyed,
 }
 
-// Rows of the kind SESSION come in three sorts, told by the first byte of the key.
+// Rows of the kind SESSION come in three sorts, distinguished by the first byte of the key.
 const SESSION: u8 = 0;
 const EXPIRY: u8 = 1;
 const PURGE: u8 = 2;

@@ -31,13 +31,13 @@ pub struct Context {
     pub recorder: Recorder,
     /// Who bounds their number.
     pub tenants: Tenants,
-    /// Tells when they expire.
+    /// The clock by which they expire.
     pub clock: Arc<dyn Clock>,
     /// Draws their ids.
     pub entropy: Entropy,
     /// What this node owns.
     pub shards: Ownership,
-    /// Keeps their duty alive and owns their actors.
+    /// Keeps their background job alive and owns their actors.
     pub supervisor: Supervisor,
     /// Where they count.
     pub metrics: Metrics,
@@ -84,7 +84,7 @@ pub(crate) struct Inner {
 const ATTEMPTS: usize = 3;
 
 impl Sessions {
-    /// Starts the duty that expires, purges and passivates sessions.
+    /// Starts the background job that expires, purges and passivates sessions.
     ///
     /// # Errors
     /// [`Error::Actor`] if the supervisor ended.
@@ -126,7 +126,7 @@ impl Sessions {
         if info.status == SessionStatus::Active { Ok(info) } else { Err(Error::Invalid) }
     }
 
-    /// Tells whether a session lives at this moment: by its actor where it is in memory here, else by the store.
+    /// Returns whether a session lives at this moment: by its actor where it is in memory here, else by the store.
     ///
     /// # Errors
     /// The store's.
@@ -230,7 +230,7 @@ impl Sessions {
         })
     }
 
-    /// Signals a running call of the session that nobody wants it; tells whether one ran.
+    /// Signals a running call of the session that nobody wants it; returns whether one ran.
     ///
     /// # Errors
     /// [`Error::Invalid`] if the session does not live, or the store's.

@@ -69,7 +69,7 @@ pub(crate) enum Effect {
     Refused(Refusal),
     /// Signal the call that nobody wants it any more. It runs until it finishes.
     Cancel(Ticket),
-    /// Tell those who joined the call that it is over.
+    /// Notify those who joined the call that it is over.
     Over(Ticket),
     /// The end may be stored; this many calls run.
     MayEnd { running: usize },
@@ -198,7 +198,7 @@ impl State {
 
     /// Adds a call to the past that it was permitted by.
     ///
-    /// INVARIANT Z1: of two calls that were permitted by the same past only one begins; the other is decided anew.
+    /// INVARIANT Z1: of two calls that were permitted by the same past only one begins; the other is decided again.
     fn follow(&mut self, past: &Past, now: Timestamp) -> Result<(), Refusal> {
         let history = self.history.as_mut().filter(|history| history.version() == past.seen);
         let history = history.ok_or(Refusal::PastChanged)?;
@@ -324,10 +324,12 @@ mod tests {
             steps in proptest::collection::vec((0_i64..8, event()), 1..80),
         ) {
             let mut state = State::new(principal(0), Timestamp(100));
-            let (mut now, mut expires) = (0, 100);
+            let mut now = 0;
+            let mut expires = 100;
             let mut running: HashMap<Arc<str>, (Ticket, [u8; 32])> = HashMap::new();
             let mut seen = HashSet::new();
-            let (mut ended, mut ending) = (false, false);
+            let mut ended = false;
+            let mut ending = false;
             for (passed, event) in steps {
                 now += passed;
                 let effects = state.step(Timestamp(now), event.clone());

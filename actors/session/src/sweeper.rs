@@ -6,7 +6,7 @@ use ractor::{Actor, ActorProcessingErr, ActorRef};
 
 use crate::{Error, Sessions};
 
-/// How often the duty may crash.
+/// How often the background job may crash.
 const RESTART: Restart = Restart { intensity: 5, within: Duration::from_secs(60) };
 
 /// Tenants read at once.

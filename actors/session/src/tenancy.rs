@@ -28,7 +28,7 @@ impl Tenancy {
         self.next_due.fetch_min(at.0, Ordering::AcqRel);
     }
 
-    /// Tells whether something is due now, and forgets it: who sweeps says with [`Tenancy::due`] what is left.
+    /// Returns whether something is due now, and forgets it: who sweeps says with [`Tenancy::due`] what is left.
     pub(crate) fn take_due(&self, now: Timestamp) -> bool {
         if self.next_due.load(Ordering::Acquire) > now.0 {
             return false;

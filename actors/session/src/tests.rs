@@ -66,7 +66,7 @@ impl Node {
         let entropy = Entropy::from_system();
         let started =
             Recorder::start(store.clone(), clock.clone(), entropy.clone(), Default::default()).await;
-        let (recorder, _duty) = started.unwrap();
+        let (recorder, _writers) = started.unwrap();
         let claim = store.run(|tx| Box::pin(async move { tx.claim_shards(1).await }));
         let shards = Ownership::all(Incarnation(1), &claim.await.unwrap());
         let wiring = aesp_tenant::Wiring {
@@ -170,8 +170,8 @@ mod places;
 async fn a_session_is_its_principals_and_its_tenants_only() {
     let node = Node::new().await;
     let session = node.create(60).await;
-    let stranger = node.sessions.begin(node.tenant, session, MALLORY, "a", [1; 32], Depth::Outermost).await;
-    assert_eq!(stranger.unwrap_err().code(), ErrorCode::SessionInvalid);
+    let by_other = node.sessions.begin(node.tenant, session, MALLORY, "a", [1; 32], Depth::Outermost).await;
+    assert_eq!(by_other.unwrap_err().code(), ErrorCode::SessionInvalid);
     let elsewhere = TenantId::from_bytes([8; 16]);
     assert!(node.sessions.get(elsewhere, session, Depth::Outermost).await.is_err());
     assert!(node.sessions.begin(elsewhere, session, ALICE, "a", [1; 32], Depth::Outermost).await.is_err());
@@ -190,7 +190,7 @@ async fn the_same_call_is_joined_and_another_under_its_id_is_refused() {
     assert_eq!(node.sessions.get(node.tenant, session, Depth::Outermost).await.unwrap().calls_in_flight, 1);
     let cancelled = running.cancellation();
     running.finish();
-    tokio::time::timeout(Duration::from_secs(5), ended).await.expect("is told").unwrap();
+    tokio::time::timeout(Duration::from_secs(5), ended).await.expect("is notified").unwrap();
     assert!(!cancelled.is_cancelled());
     node.run(session, "a").await.finish();
 }
@@ -413,7 +413,7 @@ async fn ending_a_principals_sessions_cancels_and_spares_the_others() {
 }
 
 #[tokio::test]
-async fn a_suggested_id_is_taken_once_and_rights_that_changed_start_nothing() {
+async fn a_suggested_id_is_taken_once_and_changed_permissions_start_nothing() {
     let node = Node::new().await;
     let snapshot = node.snapshot().await;
     let suggested = Some(SessionId::from_bytes([5; 16]));
@@ -463,7 +463,7 @@ async fn an_outcome_goes_from_intent_to_an_end_once_and_is_purged_a_day_after_it
     let settle = || {
         node.store.run(move |tx| {
             let outcome = Outcome { settled: Settled::Succeeded, ..Outcome::default() };
-            Box::pin(async move { resolve(tx, fence, (tenant, session), "a", outcome, START).await })
+            Box::pin(async move { resolve(tx, fence, tenant, session, "a", outcome, START).await })
         })
     };
     assert!(matches!(settle().await.unwrap().state, OutcomeState::Resolved(_)));
@@ -693,8 +693,8 @@ async fn a_session_lives_until_its_end_returns_wherever_it_is() {
     assert!(!lives(session).await, "it lives though its end has returned");
     running.finish();
     // Its actor has heard nothing yet.
-    let told = node.create(60).await;
-    let _running = node.run(told, "a").await;
+    let notified = node.create(60).await;
+    let _running = node.run(notified, "a").await;
     let ending = Ending {
         status: Status::Destroyed,
         action: aesp_proto::actions::SESSION_DESTROY,
@@ -703,8 +703,8 @@ async fn a_session_lives_until_its_end_returns_wherever_it_is() {
         origin: Origin::default(),
         label: "destroyed",
     };
-    node.sessions.end(node.tenant, vec![told], ending).await.unwrap();
-    let heard = node.sessions.lives(node.tenant, told).now_or_never();
+    node.sessions.end(node.tenant, vec![notified], ending).await.unwrap();
+    let heard = node.sessions.lives(node.tenant, notified).now_or_never();
     assert!(!heard.expect("is in memory").unwrap(), "it lives though its end has returned");
     // Of one that is not in memory here the store knows.
     node.run(moved, "a").await.finish();

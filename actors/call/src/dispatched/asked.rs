@@ -26,7 +26,7 @@ impl Running<'_> {
         })
     }
 
-    /// Tells whether anything goes with the call beside its arguments.
+    /// Returns whether anything goes with the call beside its arguments.
     pub(crate) fn encloses(&self) -> bool {
         let inputs = &self.permitted.validated.admitted.request.inputs;
         !inputs.is_empty() || self.permitted.standing.wants_credential().is_some()

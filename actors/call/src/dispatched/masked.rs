@@ -101,8 +101,8 @@ impl Running<'_> {
         let mut chunks: Vec<_> = held.chunks.drain(..scanned.len()).collect();
         let schema = self.permitted.validated.contract.contract().chunk();
         for (chunk, Scanned { json, findings }) in chunks.iter_mut().zip(scanned) {
-            if protection.captured[2].len() < CONTENT_BYTES {
-                protection.captured[2].extend(redacted(&json, &findings).iter().chain(b"\n"));
+            if protection.captured.stream.len() < CONTENT_BYTES {
+                protection.captured.stream.extend(redacted(&json, &findings).iter().chain(b"\n"));
             }
             chunk.payload = protection.mask(who, &json, &findings, schema)?;
         }
@@ -169,7 +169,7 @@ impl Running<'_> {
         Ok(scanned)
     }
 
-    /// Adds the labels of the results so far to the session's history, where a policy reads that. Tells whether one is new.
+    /// Adds the labels of the results so far to the session's history, where a policy reads that. Returns whether one is new.
     async fn has_read(&self, protection: &Protection) -> Result<bool, Error> {
         let Some(memory) = &self.memory else { return Ok(false) };
         let who = self.permitted.disclosure(self.calls);
@@ -179,7 +179,7 @@ impl Running<'_> {
         Ok(memory.has_read(found).await?)
     }
 
-    /// The tool has run. Where it must not run again, a repeat hears the same, and is not told to try again.
+    /// The tool has run. Where it must not run again, a repeat hears the same, and is not advised to retry.
     fn withheld(&self, error: Error) -> Ending {
         if self.permitted.validated.contract.contract().effects() != Effects::NonIdempotent {
             return Ending::Refused(error);

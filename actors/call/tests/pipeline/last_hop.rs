@@ -1,4 +1,4 @@
-//! What the pipeline makes of what the last hop says, and of what Runtimes tell where the session is not.
+//! What the pipeline makes of what the last hop says, and of what Runtimes report where the session is not.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
@@ -28,7 +28,7 @@ async fn pipeline() -> (tempfile::TempDir, Pipeline) {
 }
 
 #[tokio::test]
-async fn a_permit_older_than_the_rights_of_the_last_hop_has_no_effect_and_may_be_had_anew() {
+async fn a_permit_older_than_the_permissions_of_the_last_hop_has_no_effect_and_may_be_renewed() {
     let (_folder, pipeline) = pipeline().await;
     pipeline.ahead.store(1, Ordering::SeqCst);
     for tool in ["read", "write"] {
@@ -46,7 +46,7 @@ async fn a_permit_older_than_the_rights_of_the_last_hop_has_no_effect_and_may_be
 }
 
 #[tokio::test]
-async fn what_is_told_late_is_for_the_owner_of_the_session() {
+async fn a_late_report_is_for_the_owner_of_the_session() {
     let (_folder, pipeline) = pipeline().await;
     pipeline.call("write", "first".into(), b"{}").await.expect("permitted");
     let dispatch = pipeline.dispatches.lock().unwrap()[0];
@@ -88,7 +88,7 @@ async fn a_call_that_is_settled_before_its_caller_gives_up_stays_settled() {
 }
 
 #[tokio::test]
-async fn a_call_that_a_runtime_refused_before_it_ran_is_given_away_again() {
+async fn a_call_that_a_runtime_refused_before_it_ran_is_dispatched_again() {
     let (_folder, pipeline) = pipeline().await;
     // Not idempotent: what may have run would not be given to anybody again.
     let reply = pipeline.call("write", "refused".into(), REFUSED_ONCE).await.expect("the second one runs it");
@@ -100,18 +100,18 @@ async fn a_call_that_a_runtime_refused_before_it_ran_is_given_away_again() {
 }
 
 #[tokio::test]
-async fn a_refusal_that_is_told_again_settles_no_call_that_runs_elsewhere_by_then() {
+async fn a_repeated_refusal_settles_no_call_that_runs_elsewhere_by_then() {
     let (_folder, pipeline) = pipeline().await;
     let pipeline = Arc::new(pipeline);
     let calling = {
         let pipeline = Arc::clone(&pipeline);
         tokio::spawn(async move { pipeline.call("write", "again".into(), REFUSED_THEN_HELD).await })
     };
-    timeout(SOON, pipeline.dispatched(2)).await.expect("it is given away again");
+    timeout(SOON, pipeline.dispatched(2)).await.expect("it is dispatched again");
     let refused = pipeline.dispatches.lock().unwrap()[0];
     // The intent names the attempt that runs now.
-    let told = pipeline.late.never_received("spiffe://test/runtime", refused).await;
-    assert_eq!(told, Settled::Unwanted, "the call of the second attempt was settled by the first");
+    let settled = pipeline.late.never_received("spiffe://test/runtime", refused).await;
+    assert_eq!(settled, Settled::Unwanted, "the call of the second attempt was settled by the first");
     assert_eq!(pipeline.status("again").await, InvocationStatus::InvocationOutcomeUnknown);
     assert_eq!(pipeline.named_dispatches().await, 1, "the row of the first attempt is there still");
     pipeline.answers.add_permits(1);

@@ -78,7 +78,7 @@ async fn who_waits_in_a_session_whose_time_is_over_hears_that_and_not_that_nobod
     };
     timeout(SOON, pipeline.dispatched(1)).await.expect("a Runtime gets it");
     clock.advance(Duration::from_secs(30 * 24 * 3_600));
-    // Rights that change have it looked at again.
+    // A change of permissions makes it check again.
     let bumped = pipeline.store.run(|tx| Box::pin(async move { tx.bump_revision(TENANT).await }));
     bumped.await.map_err(|error: aesp_storage::Error| error).expect("is changed");
     pipeline.views.refresh(TENANT).await.expect("the store answers");

@@ -46,7 +46,7 @@ use tonic::Status;
 
 pub(crate) const TENANT: TenantId = TenantId::from_bytes([7; 16]);
 
-/// A node without its front doors.
+/// A node without its endpoints.
 pub(crate) struct Pipeline {
     pub(crate) calls: Calls,
     pub(crate) decisions: Access,
@@ -66,11 +66,11 @@ pub(crate) struct Pipeline {
     pub(crate) answers: Arc<Semaphore>,
     pub(crate) late: Arc<Late>,
     pub(crate) shards: aesp_cluster::Ownership,
-    /// How many changes of rights the last hop has applied that the views have not.
+    /// How many changes of permissions the last hop has applied that the views have not.
     pub(crate) ahead: Arc<AtomicU64>,
     /// What the Runtime was given.
     pub(crate) dispatches: Arc<Mutex<Vec<DispatchId>>>,
-    /// The results that the Runtime was told to forget.
+    /// The results that the Runtime was asked to forget.
     pub(crate) acknowledged: watch::Receiver<Vec<DispatchId>>,
     /// How often the Host has read all that the Runtime had sent of a stream, or of a call that was held.
     read: watch::Receiver<u32>,
@@ -243,7 +243,7 @@ impl Pipeline {
         }
     }
 
-    /// Makes a call as a front door does: authenticates the token, then invokes.
+    /// Makes a call as an endpoint does: authenticates the token, then invokes.
     pub(crate) async fn call(
         &self,
         tool: &str,
@@ -573,9 +573,9 @@ impl Directory for Everything {
     }
 
     fn rights(&self, tenant: TenantId) -> Option<Revisions> {
-        let mut rights = self.0.peek(tenant)?.rights();
-        rights.tenant.0 += self.1.load(Ordering::SeqCst);
-        Some(rights)
+        let mut revisions = self.0.peek(tenant)?.rights();
+        revisions.tenant.0 += self.1.load(Ordering::SeqCst);
+        Some(revisions)
     }
 
     fn contracts(&self, tenant: TenantId) -> Vec<ContractReference> {

@@ -10,7 +10,7 @@ use aesp_storage::{
 use async_trait::async_trait;
 use tokio::sync::{Semaphore, watch};
 
-/// Holds whoever comes through, as many as it is told, until it lets them on.
+/// Holds a given number of callers until it is released.
 pub(crate) struct Gate {
     holds: AtomicUsize,
     held: watch::Sender<usize>,

@@ -1,0 +1,107 @@
+//! Builds the audit events of a scanned call: adds what was found, and keeps the values out.
+
+use aesp_audit::{
+    DATA_SUBJECT, Event,
+    fields::{
+        ARGUMENT_CLASSIFICATION, ARGUMENT_LABELS, ARGUMENTS_CONTENT, BETWEEN, POLICY_ARGUMENTS,
+        RESULT_CONTENT, STREAM_CONTENT,
+    },
+};
+use aesp_catalog::{Classification, Contract};
+use aesp_proto::{Entropy, PrincipalId, actions, v1::EventType};
+
+use super::Protection;
+use crate::disclosure::classification;
+
+const CONTENT: [&str; 3] = [ARGUMENTS_CONTENT, RESULT_CONTENT, STREAM_CONTENT];
+
+impl Protection {
+    /// Adds the findings to a finished event, and takes out what may hold a value. Returns captured content that belongs to a named subject.
+    pub(crate) fn annotate(&self, event: &mut Event) -> Vec<(String, String)> {
+        let report = &self.data.report;
+        let found = &self.released.found;
+        let details = &mut event.details;
+        let mut theirs = Vec::new();
+        for (name, mut value) in std::mem::take(&mut details.fields) {
+            if name == POLICY_ARGUMENTS && !(found.labels.is_empty() && self.data.named.is_empty()) {
+                continue;
+            }
+            if name == "policy_errors" {
+                value = self.without_values(&value);
+            }
+            let is_theirs = CONTENT.contains(&name.as_str()) && !self.data.named.is_empty();
+            if is_theirs { &mut theirs } else { &mut details.fields }.push((name, value));
+        }
+        // A refused call of a resource is named by its URI.
+        if details.resource.matches(':').count() > 1 {
+            details.resource = self.without_values(&details.resource);
+        }
+        details.reason = self.without_values(&details.reason);
+        details.fields.extend(report.fields().into_iter().chain(self.notes.iter().cloned()));
+        if !found.labels.is_empty() {
+            details
+                .fields
+                .push((ARGUMENT_LABELS.into(), Vec::from_iter(found.labels.iter().cloned()).join(BETWEEN)));
+        }
+        details
+            .fields
+            .extend(found.classification.clone().map(|raised| (ARGUMENT_CLASSIFICATION.into(), raised)));
+        if let Some(found) = report.classification(None).map(classification) {
+            if !self.enforced {
+                details.fields.push(("masked".into(), "false".into()));
+            }
+            raise(event, found);
+        }
+        theirs
+    }
+
+    /// Returns an event for each subject whom the call named, sealed under the subject's key. Content about several people isn't kept.
+    pub(crate) fn subject_events(
+        &self,
+        call: &Event,
+        content: &[(String, String)],
+        contract: &Contract,
+        entropy: &Entropy,
+    ) -> Vec<Event> {
+        let of = |subject: &PrincipalId| {
+            let mut event = Event::new(
+                entropy,
+                call.tenant,
+                EventType::DataAccess,
+                actions::PRIVACY_ACCESS,
+                call.outcome,
+            );
+            event.principal = call.principal;
+            event.on_behalf_of = call.on_behalf_of;
+            event.session = call.session;
+            event.classification = call.classification;
+            event.details.resource = format!("{DATA_SUBJECT}{subject}");
+            event.details.fields = vec![
+                ("tool".into(), contract.name().to_owned()),
+                ("purposes".into(), Vec::from_iter(contract.purposes()).join(BETWEEN)),
+                ("call_event".into(), call.id.to_string()),
+            ];
+            if self.data.named.len() == 1 {
+                event.details.fields.extend(content.iter().cloned());
+            }
+            event
+        };
+        self.data.named.iter().map(of).collect()
+    }
+}
+
+/// Gives an event the classification of its data, if that is above the contract's.
+fn raise(event: &mut Event, found: Classification) {
+    let all = [
+        Classification::Public,
+        Classification::Internal,
+        Classification::Confidential,
+        Classification::Restricted,
+    ];
+    if all.iter().any(|one| *one >= found && event.classification == Some(one.as_str())) {
+        return;
+    }
+    event.classification = Some(found.as_str());
+    event.details.fields.retain(|(name, _)| name != "classification");
+    event.details.fields.push(("classification".into(), found.as_str().into()));
+}
