@@ -80,7 +80,8 @@ impl Compliance {
     pub(crate) async fn complete_bundle(
         &self,
         files: &mut Vec<v1::ComplianceFile>,
-        (tenant, report): (TenantId, &v1::ComplianceReport),
+        tenant: TenantId,
+        report: &v1::ComplianceReport,
         timeline: &Timeline,
         keys: &v1::GetLogKeysResponse,
     ) -> Result<(), Error> {
@@ -92,7 +93,7 @@ impl Compliance {
         );
         for action in actions {
             events.extend(
-                self.events(tenant, action, (report.start_ms, report.end_ms), SAMPLES_OF_ACTION).await?,
+                self.events(tenant, action, report.start_ms, report.end_ms, SAMPLES_OF_ACTION).await?,
             );
         }
         events.sort_by_key(|event| event.timestamp_ms);

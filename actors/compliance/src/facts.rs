@@ -43,7 +43,10 @@ async fn pages<T: Send>(
 
 /// Gives a page its cursor, if it is full.
 fn page<T>(rows: Vec<T>, id: fn(&T) -> String) -> (Vec<T>, String) {
-    let cursor = rows.last().filter(|_| rows.len() == PAGE).map(id).unwrap_or_default();
+    let cursor = match rows.last() {
+        Some(last) if rows.len() == PAGE => id(last),
+        _ => String::new(),
+    };
     (rows, cursor)
 }
 
@@ -385,7 +388,10 @@ impl Reader<'_> {
             let results = labelled(label).filter(|flow| flow.direction == Direction::Results.as_str());
             let seen = BTreeSet::from_iter(results.map(|flow| (&flow.tool, &flow.data_type)));
             let judged = seen.into_iter().map(|(tool, name)| {
-                let action = rules.as_ref().filter(|_| privacy.mode == Mode::Enforce).and_then(|rules| {
+                let action = rules.as_ref().and_then(|rules| {
+                    if privacy.mode != Mode::Enforce {
+                        return None;
+                    }
                     Some(rules.action(rules.detector().data_type(name)?, Direction::Results, tool))
                 });
                 match action.filter(|action| !action.passes()) {

@@ -96,7 +96,7 @@ fn has_preset(rules: &Value, preset: &str) -> bool {
     names.any(|name| name.to_lowercase().starts_with(preset))
 }
 
-/// Tells whether the rules lose the preset, or are changed and have one that lets data pass. A rule comes before every preset.
+/// Returns whether the rules lose the preset, or are changed and have one that lets data pass. A rule comes before every preset.
 pub(crate) fn unmasks(preset: &str, before: &Value, after: &Value) -> bool {
     let masks = |rule: &Value| {
         let action = rule["action"].as_str().unwrap_or_default().to_lowercase();
@@ -221,7 +221,7 @@ fn days(ms: u64) -> u32 {
 }
 
 impl Compliance {
-    /// Returns what applying the profile would change. `has_mfa` tells whether the caller could go on under `logins.mfa`.
+    /// Returns what applying the profile would change. `has_mfa` says whether the caller could go on under `logins.mfa`.
     ///
     /// # Errors
     /// Those of the store and the audit log.

@@ -137,7 +137,7 @@ impl Compliance {
             return Err(Error::invalid("the period must begin in the past, and before it ends"));
         }
         let events = self
-            .events(tenant, &actions::COMPLIANCE_RESULTS, (start_ms - COVERS_MS, end_ms), MAX_RUNS + 1)
+            .events(tenant, &actions::COMPLIANCE_RESULTS, start_ms - COVERS_MS, end_ms, MAX_RUNS + 1)
             .await?;
         if events.len() > MAX_RUNS {
             return Err(Error::invalid(format!("the period has more than {MAX_RUNS} recorded results"))
@@ -160,7 +160,7 @@ impl Compliance {
         let mut files =
             format.map(|format| format.render(&report, framework)).transpose()?.unwrap_or_default();
         if format == Some(Format::Bundle) {
-            Box::pin(self.complete_bundle(&mut files, (tenant, &report), &timeline, keys)).await?;
+            Box::pin(self.complete_bundle(&mut files, tenant, &report, &timeline, keys)).await?;
         }
         Ok(v1::ComplianceReport { files, ..report })
     }
@@ -170,7 +170,8 @@ impl Compliance {
         &self,
         tenant: TenantId,
         action: &str,
-        (start_ms, end_ms): (i64, i64),
+        start_ms: i64,
+        end_ms: i64,
         most: usize,
     ) -> Result<Vec<v1::AuditEvent>, Error> {
         let filter = Filter { actions: vec![action.into()], external: Some(false), ..Filter::default() };

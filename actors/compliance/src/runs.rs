@@ -169,8 +169,8 @@ impl Compliance {
                 let mut result = check.judge(facts, settings.limit(check));
                 result.remedy = result.remedy.replace("tenant-admin", administrators_role(tenant));
                 // The platform's evidence names its nodes, sinks and archives.
-                if let Some((status, limit)) =
-                    of_platform.as_ref().filter(|_| check.platform).and_then(|all| all.get(&check.id))
+                if check.platform
+                    && let Some((status, limit)) = of_platform.as_ref().and_then(|all| all.get(&check.id))
                 {
                     result.status = status.clone();
                     result.limit = limit.clone();
@@ -263,7 +263,7 @@ struct Job {
 }
 
 impl Job {
-    /// Tells whether the results may be others than the recorded ones.
+    /// Returns whether the results may be others than the recorded ones.
     async fn has_changed(
         &self,
         tenant: TenantId,

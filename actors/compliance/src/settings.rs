@@ -94,7 +94,7 @@ impl Settings {
         self.exceptions.iter().filter(move |(_, exception)| now < exception.until)
     }
 
-    /// Tells whether an applied profile enforces the check.
+    /// Returns whether an applied profile enforces the check.
     #[must_use]
     pub fn enforces(&self, check: &str) -> bool {
         Check::find(check).is_ok_and(|check| self.applied().any(|profile| profile.enforces(&check.id)))

@@ -96,7 +96,9 @@ proptest! {
         start in 0..100_i64,
         length in 1..200_i64,
     ) {
-        let (start, end, mut at) = (start * HOUR_MS, (start + length) * HOUR_MS, 0);
+        let end = (start + length) * HOUR_MS;
+        let start = start * HOUR_MS;
+        let mut at = 0;
         let events = Vec::from_iter(steps.iter().map(|(hours, fails)| {
             at += hours * HOUR_MS;
             run(at, if *fails { "fail" } else { "pass" })

@@ -325,7 +325,7 @@ impl Connection {
         }
         let admission = Arc::clone(&self.shared.wiring.admission);
         let myself = myself.clone();
-        self.shared.duties.spawn(async move {
+        self.shared.background_tasks.spawn(async move {
             let late =
                 || Error::new(ErrorCode::ServiceUnavailable, "the tenants' quotas did not answer in time");
             let answer = timeout(ADMISSION, admission.admit(&tenants)).await.unwrap_or_else(|_| Err(late()));
@@ -355,7 +355,7 @@ impl Connection {
         };
         let shared = Arc::clone(&self.shared);
         let link = Arc::clone(&self.link);
-        self.shared.duties.spawn(late::settle(shared, link, dispatch, result, place));
+        self.shared.background_tasks.spawn(late::settle(shared, link, dispatch, result, place));
     }
 
     fn open(&self, dispatch: DispatchId) {
@@ -369,12 +369,13 @@ impl Connection {
 
     fn report(&self, seen: &HashSet<DispatchId>) {
         let Some(terms) = self.state.terms() else { return };
-        let (Some(instance), Some(identity)) = (&terms.instance, self.link.identity.get()) else { return };
+        let Some(instance) = &terms.instance else { return };
+        let Some(identity) = self.link.identity.get() else { return };
         let process = (terms.registration.certificate_identity.clone(), instance.clone());
         let missing = self.shared.lost.never_received(&process, seen, self.link.started);
         if !missing.is_empty() {
-            let told = late::never_received(Arc::clone(&self.shared), Arc::clone(identity), missing);
-            self.shared.duties.spawn(told);
+            let report = late::never_received(Arc::clone(&self.shared), Arc::clone(identity), missing);
+            self.shared.background_tasks.spawn(report);
         }
     }
 

@@ -18,7 +18,7 @@ pub(crate) struct Reply {
     pub(crate) chunks: Option<ChunkSender>,
 }
 
-/// One dispatched call. Dropping it before its end tells the Runtime to stop.
+/// One dispatched call. Dropping it before its end asks the Runtime to stop.
 pub struct Attempt {
     id: DispatchId,
     shared: Arc<Shared>,
@@ -54,8 +54,8 @@ impl Shared {
         link.load.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         let id = dispatch.id;
         let reply = Reply { end, chunks: sender };
-        // A connection that has just ended tells the attempt so, because the message is dropped.
-        link.tell(Message::Dispatch(Box::new(dispatch), Untouched::new(reply)));
+        // A connection that has just ended notifies the attempt, because the message is dropped.
+        link.notify(Message::Dispatch(Box::new(dispatch), Untouched::new(reply)));
         let at = Some(At::Here(Given { link, end: ends, chunks }));
         Attempt { id, shared: Arc::clone(self), at, ended: false }
     }
@@ -115,7 +115,7 @@ impl Attempt {
         })
     }
 
-    /// Tells the Runtime that the outcome is durable, so that it need not be delivered again.
+    /// Notifies the Runtime that the outcome is durable, so that it need not be delivered again.
     pub fn acknowledge(self) {
         match &self.at {
             Some(At::Here(given)) if self.ended => self.shared.acknowledge(&given.link, self.id),
@@ -154,7 +154,7 @@ impl Attempt {
         self.ended = true;
         match self.at.take() {
             Some(At::Here(given)) => {
-                given.link.tell(Message::Cancel(self.id, reason.to_owned()));
+                given.link.notify(Message::Cancel(self.id, reason.to_owned()));
             }
             // Its node sees that the answer is wanted no more, and cancels.
             Some(At::Elsewhere(call)) => drop(call),

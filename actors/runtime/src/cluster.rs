@@ -23,7 +23,7 @@ use prost::Message as _;
 use tokio::sync::Notify;
 
 pub(crate) use self::{
-    announce::{join, peer_up, told},
+    announce::{join, peer_up, receive},
     elsewhere::{Elsewhere, Slot, Wanted, Whither},
     fulfilment::{Figures, MAX_ROWS, Rows},
     late::ask as ask_late,
@@ -39,7 +39,7 @@ use crate::Peers;
 pub(crate) struct Cluster {
     joined: OnceLock<Joined>,
     pub(crate) elsewhere: Elsewhere,
-    /// INVARIANT: held while tables and changes are told, so that every peer hears of versions in their order.
+    /// INVARIANT: held while tables and changes are announced, so that every peer hears of versions in their order.
     announced: Mutex<Announced>,
     /// Connections that peers hear of after what they offer.
     connected: Mutex<Vec<RuntimeConnected>>,
@@ -62,13 +62,13 @@ impl Cluster {
         self.joined.get().map(|joined| &joined.peers)
     }
 
-    fn tell(&self, to: Incarnation, tell: Tell) {
+    fn send(&self, to: Incarnation, message: Tell) {
         if let Some(peers) = self.peers() {
-            peers.tell(to, encode(tell));
+            peers.tell(to, encode(message));
         }
     }
 }
 
-fn encode(tell: Tell) -> Bytes {
-    RuntimesTell { tell: Some(tell) }.encode_to_vec().into()
+fn encode(message: Tell) -> Bytes {
+    RuntimesTell { tell: Some(message) }.encode_to_vec().into()
 }

@@ -38,7 +38,7 @@ pub trait Directory: Send + Sync + 'static {
         None
     }
 
-    /// Returns which rights of the tenant this node has applied; nothing while it knows none, and then nothing is sent.
+    /// Returns which permissions of the tenant this node has applied; nothing while it knows none, and then nothing is sent.
     fn rights(&self, tenant: TenantId) -> Option<Revisions>;
 
     /// Returns the active contracts that `tenant` is offered.
@@ -49,7 +49,7 @@ pub trait Directory: Send + Sync + 'static {
         ContractChanges::default()
     }
 
-    /// Tells whether the tenant asked for DEVELOPMENT mode by name.
+    /// Returns whether the tenant asked for DEVELOPMENT mode by name.
     fn development(&self, tenant: TenantId) -> bool;
 
     /// Checks a tool that a Runtime registers itself for a tenant in DEVELOPMENT mode.

@@ -28,7 +28,7 @@ pub struct Dispatch {
     pub version: Arc<str>,
     /// The arguments, a JSON object.
     pub args: Bytes,
-    /// When the caller gives up: the Runtime is told how much is left, and the call is cancelled then.
+    /// When the caller gives up: the Runtime is sent the time that is left, and the call is cancelled then.
     pub deadline: Instant,
     /// Whether the answer comes in chunks.
     pub streaming: bool,
@@ -163,7 +163,7 @@ pub struct Lost {
     pub retry_after: Option<Duration>,
 }
 
-/// What took the Runtime away.
+/// Why the Runtime was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LostReason {
     /// The connection ended, or the Runtime fell silent.
@@ -172,11 +172,11 @@ pub enum LostReason {
     Draining,
     /// The queue of the tenant at the Runtime is full.
     Overloaded,
-    /// The deadline passed; the Runtime was told to stop.
+    /// The deadline passed; the Runtime was asked to stop.
     DeadlineExceeded,
-    /// A registration, contract or tenant lost its right; the Runtime was told to stop.
+    /// A registration, contract or tenant lost its permission; the Runtime was asked to stop.
     Revoked,
-    /// The node that would have sent it has newer rights than the permit: decide anew, by rights as new as the store's.
+    /// The node that would have sent it has newer permissions than the permit: decide again, by permissions as new as the store's.
     Stale,
     /// The node that would have sent it may not act at the moment: it does not hold its lease.
     NoLease,

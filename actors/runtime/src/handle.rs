@@ -83,12 +83,12 @@ impl Runtimes {
         metrics.dispatches.get() + metrics.remote.with_label_values(&["sent"]).get()
     }
 
-    /// Makes this node one of several, once. `peers` carries what it tells and asks the others.
+    /// Makes this node one of several, once. `peers` carries its messages and requests to the others.
     pub fn join(&self, own: Incarnation, peers: Arc<dyn Peers>, jobs: &Jobs) {
         cluster::join(&self.shared, own, peers, jobs);
     }
 
-    /// Hears that a peer is connected: it is told what the Runtimes here fulfil.
+    /// Hears that a peer is connected: it is sent what the Runtimes here fulfil.
     pub fn peer_up(&self, peer: Incarnation) {
         cluster::peer_up(&self.shared, peer);
     }
@@ -99,9 +99,9 @@ impl Runtimes {
         self.shared.cluster.count(&self.shared);
     }
 
-    /// Takes what the Runtimes' component of a peer told by [`Peers::tell`]. In the order of the link.
+    /// Handles a message that a peer sent by [`Peers::tell`]. In the order of the link.
     pub fn told(&self, from: Incarnation, payload: Bytes) {
-        cluster::told(&self.shared, from, payload);
+        cluster::receive(&self.shared, from, payload);
     }
 
     /// Answers what the Runtimes' component of a peer asked by [`Peers::request`]. Dropping the answer cancels.
@@ -215,7 +215,7 @@ impl Runtimes {
         tools
     }
 
-    /// Tells whether a Runtime at any node fulfils a contract of the catalogue for a session.
+    /// Returns whether a Runtime at any node fulfils a contract of the catalogue for a session.
     #[must_use]
     pub fn fulfils(&self, tenant: TenantId, session: SessionId, name: &str, version: &str) -> bool {
         [None, Some(session)].into_iter().any(|session| {
@@ -253,16 +253,16 @@ impl Runtimes {
         self.shared.recheck(tenant).await;
     }
 
-    /// Tells a Runtime to connect elsewhere, finish its calls and leave, and returns the number of its connections. It gets
+    /// Asks a Runtime to connect elsewhere, finish its calls and leave, and returns the number of its connections. It gets
     /// calls until it leaves or half of `grace` is over, and is closed after the whole.
     pub fn drain(&self, runtime_id: &str, reason: &str, grace: Duration) -> usize {
         self.shared.drain(runtime_id, reason, grace)
     }
 
-    /// Tells every Runtime to go to another node, as [`Runtimes::drain`], waits until they left or `grace` passed, and closes
+    /// Asks every Runtime to go to another node, as [`Runtimes::drain`], waits until they left or `grace` passed, and closes
     /// what is left.
     pub async fn go_away_all(&self, grace: Duration) {
-        self.shared.go_away_all(grace).await;
+        self.shared.drain_all(grace).await;
     }
 
     pub(crate) fn shared(&self) -> &Arc<Shared> {

@@ -23,7 +23,7 @@ pub enum Settled {
     Elsewhere(Incarnation),
 }
 
-/// Settles calls whose outcome is unknown, from what Runtimes tell after the fact.
+/// Settles calls whose outcome is unknown, from what Runtimes report after the fact.
 #[async_trait]
 pub trait LateResults: Send + Sync + 'static {
     /// A Runtime with this certificate identity delivers the result of a dispatch that no [`crate::Attempt`] waits for. Its
@@ -66,7 +66,7 @@ pub(crate) async fn settle(
     drop(place);
 }
 
-/// Tells that the Runtime never received the dispatches.
+/// Reports that the Runtime never received the dispatches.
 pub(crate) async fn never_received(shared: Arc<Shared>, identity: Arc<str>, dispatches: Vec<DispatchId>) {
     for dispatch in dispatches {
         let settled = settle_anywhere(&shared, &identity, dispatch, None).await;

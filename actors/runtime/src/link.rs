@@ -92,7 +92,7 @@ impl Link {
     }
 
     /// Gives the actor a message; one that has ended has no use for it.
-    pub(crate) fn tell(&self, message: Message) -> bool {
+    pub(crate) fn notify(&self, message: Message) -> bool {
         self.actor.send_message(message).is_ok()
     }
 
@@ -124,7 +124,7 @@ impl Link {
         if leaves { "draining" } else { "serving" }
     }
 
-    /// Tells whether it is worth nothing to look further: a call begins here at once, and the Runtime stays.
+    /// Returns whether it is worth nothing to look further: a call begins here at once, and the Runtime stays.
     pub(crate) fn takes_at_once(&self) -> bool {
         self.load.load(Ordering::Relaxed) < self.credits.load(Ordering::Relaxed)
             && !self.leaving.load(Ordering::Relaxed)

@@ -14,7 +14,7 @@ use tokio::{
 
 use crate::{actor::Message, link::Link, shared::Shared, state::Farewell};
 
-/// How long a connection may take to do as it is told.
+/// How long a connection may take to act on a request.
 pub(crate) const ANSWER: Duration = Duration::from_secs(5);
 
 impl Shared {
@@ -56,23 +56,23 @@ impl Shared {
     pub(crate) fn drain(&self, runtime_id: &str, reason: &str, grace: Duration) -> usize {
         let links = self.select(|link| link.runs(runtime_id));
         let farewell = Farewell { reason: reason.to_owned(), grace, serve: true };
-        links.iter().filter(|link| link.tell(Message::Drain(farewell.clone()))).count()
+        links.iter().filter(|link| link.notify(Message::Drain(farewell.clone()))).count()
     }
 
-    pub(crate) async fn go_away_all(&self, grace: Duration) {
+    pub(crate) async fn drain_all(&self, grace: Duration) {
         self.leaving.store(true, Ordering::Release);
         let until = Instant::now() + grace;
         let farewell = Farewell { reason: "the node shuts down".to_owned(), grace, serve: true };
         for link in self.select(|_| true) {
-            link.tell(Message::Drain(farewell.clone()));
+            link.notify(Message::Drain(farewell.clone()));
         }
         self.left(until).await;
         let error = || Refusal::new(ErrorCode::ServiceUnavailable, "the node shuts down");
         self.close(self.select(|_| true), error).await;
         self.left(Instant::now() + ANSWER).await;
-        self.duties.close();
+        self.background_tasks.close();
         // What is not written by then is logged by its own task.
-        drop(timeout(ANSWER, self.duties.wait()).await);
+        drop(timeout(ANSWER, self.background_tasks.wait()).await);
     }
 
     async fn left(&self, until: Instant) {
@@ -115,7 +115,7 @@ fn describe(link: &Arc<Link>, tenant: Option<TenantId>) -> Option<ConnectedRunti
 async fn ask(links: Vec<Arc<Link>>, message: impl Fn(oneshot::Sender<()>) -> Message) {
     let answers = links.iter().map(|link| {
         let (done, answer) = oneshot::channel();
-        link.tell(message(done));
+        link.notify(message(done));
         answer
     });
     let answers = join_all(answers.collect::<Vec<_>>());

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 /// How many dispatches with unknown outcome are remembered.
 const REMEMBERED: usize = 65_536;
 
-/// Dispatches whose connection ended while the Runtime had them, until their Runtime tells. Bounded; the oldest are forgotten,
+/// Dispatches whose connection ended while the Runtime had them, until their Runtime reports on them. Bounded; the oldest are forgotten,
 /// which leaves their outcome unknown.
 #[derive(Debug, Default)]
 pub(crate) struct LostDispatches(Mutex<Inner>);
@@ -95,6 +95,6 @@ mod tests {
         );
         assert!(lost.never_received(&process, &HashSet::new(), start).is_empty(), "it may be on its way");
         assert_eq!(lost.never_received(&process, &HashSet::from([seen]), later), [gone]);
-        assert!(lost.never_received(&process, &HashSet::from([seen]), later).is_empty(), "told once");
+        assert!(lost.never_received(&process, &HashSet::from([seen]), later).is_empty(), "reported once");
     }
 }

@@ -106,7 +106,7 @@ struct Basis {
 type Positions = Vec<(TenantId, Option<u64>)>;
 
 impl Offers {
-    /// Tells whether a dispatch is still covered.
+    /// Returns whether a dispatch is still covered.
     pub(crate) fn cover(&self, dispatch: &Dispatch) -> bool {
         self.grants(
             dispatch.tenant,
@@ -318,7 +318,11 @@ impl Offers {
     /// Returns what the wishes for one name come to.
     fn wished(&self, name: &str, terms: &Terms, directory: &dyn Directory) -> HashSet<Offer> {
         let mut offers = HashSet::new();
-        for wish in self.wishes.get(name).filter(|_| terms.allows_contract(name)).into_iter().flatten() {
+        let Some(wishes) = self.wishes.get(name) else { return offers };
+        if !terms.allows_contract(name) {
+            return offers;
+        }
+        for wish in wishes {
             for &tenant in &terms.tenants {
                 if let Ok(contract) = wish.contract(tenant, directory) {
                     let name = contract.name.into();

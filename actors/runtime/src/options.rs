@@ -11,7 +11,7 @@ pub struct Options {
     pub acknowledge_timeout: Duration,
     /// How often a Runtime must be heard; after three intervals of silence it counts as lost.
     pub heartbeat: Duration,
-    /// How long the node's lease is at most: Runtimes are told to expect a word so much sooner that silence means something.
+    /// How long the node's lease is at most: Runtimes are asked to expect heartbeats often enough to notice silence within it.
     pub lease: Duration,
     /// The most connections to this node.
     pub max_connections: usize,
@@ -21,7 +21,7 @@ pub struct Options {
     pub tenant_queue_calls: u32,
     /// Bytes of arguments that may wait at one connection.
     pub queue_bytes: usize,
-    /// The largest frame that the node reads, which Runtimes are told, and so the largest result or chunk.
+    /// The largest frame that the node reads, which is announced to Runtimes, and so the largest result or chunk.
     pub max_answer_bytes: usize,
     /// When a refused call may be tried again.
     pub retry_after: Duration,

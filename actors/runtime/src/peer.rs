@@ -12,7 +12,7 @@ pub struct PeerIdentity {
 }
 
 impl PeerIdentity {
-    /// Tells whether the certificate carries `identity`.
+    /// Returns whether the certificate carries `identity`.
     #[must_use]
     pub fn is(&self, identity: &str) -> bool {
         self.identities.iter().any(|own| own == identity)

@@ -17,10 +17,10 @@ pub trait Peers: Send + Sync + 'static {
     /// Sends something for [`crate::Runtimes::told`] of the peer: at most once, in order if at all.
     fn tell(&self, to: Incarnation, payload: Bytes);
 
-    /// Tells every peer that is connected.
+    /// Sends the same to every connected peer.
     fn tell_all(&self, payload: Bytes);
 
-    /// Tells whether a link to the peer is open.
+    /// Returns whether a link to the peer is open.
     fn is_linked(&self, to: Incarnation) -> bool;
 
     /// Returns how far a peer is, for comparison alone: of two that would begin a call at once, the nearer one gets it.

@@ -9,7 +9,7 @@ pub(crate) const LOOKUP: u32 = 20;
 /// What a valid frame costs that is of no use: a repeated or unknown result, a heartbeat.
 pub(crate) const NOISE: u32 = 1;
 
-/// A leaky bucket of violations. A Runtime that misbehaves now and then is told so; one that floods is cut off.
+/// A leaky bucket of violations. A Runtime that misbehaves now and then is notified; one that floods is cut off.
 #[derive(Debug)]
 pub(crate) struct Penalty {
     capacity: u32,
@@ -23,7 +23,7 @@ impl Penalty {
         Self { capacity, leak_per_second, level: 0, at: now }
     }
 
-    /// Adds the points, and tells whether the bucket has overflown.
+    /// Adds the points, and returns whether the bucket has overflown.
     pub(crate) fn charge(&mut self, now: Instant, points: u32) -> bool {
         let seconds = now.saturating_duration_since(self.at).as_secs();
         let leaked = u32::try_from(seconds).unwrap_or(u32::MAX).saturating_mul(self.leak_per_second);
@@ -44,7 +44,8 @@ mod tests {
     fn a_flood_overflows_and_a_trickle_does_not() {
         let start = Instant::now();
         let mut flooded = Penalty::new(1_000, 100, start);
-        assert_eq!((0..11).filter(|_| flooded.charge(start, GARBAGE)).count(), 1);
+        let overflows: u32 = (0..11).map(|_| u32::from(flooded.charge(start, GARBAGE))).sum();
+        assert_eq!(overflows, 1);
         let mut trickled = Penalty::new(1_000, 100, start);
         assert!(!(0..1_000).any(|second| trickled.charge(start + Duration::from_secs(second), GARBAGE)));
     }

@@ -50,7 +50,7 @@ impl Drop for Presence {
             self.shared.wiring.metrics.connections.dec();
             record::disconnected(&self.shared, &self.link, &self.reason);
         }
-        // Without effect when the reason was told already.
+        // Without effect when the reason was reported already.
         self.link.finish(Error::new(ErrorCode::ServiceUnavailable, "the connection has ended"));
     }
 }

@@ -44,7 +44,7 @@ pub(crate) async fn frames(
     drop(actor.send_message(Message::Broken(None)));
 }
 
-/// Tells a Runtime that sent what can't be read what was wrong; one that has gone needs no words.
+/// Reports the error to a Runtime that sent an unreadable frame, unless it has disconnected.
 pub(crate) fn broken<R>(status: Option<Status>) -> Event<R> {
     match status.map(|status| status.code()) {
         Some(Code::ResourceExhausted | Code::OutOfRange) => {

@@ -32,7 +32,7 @@ fn append(
     });
     for event in events {
         let recorder = shared.wiring.recorder.clone();
-        shared.duties.spawn(async move {
+        shared.background_tasks.spawn(async move {
             if let Err(failure) = recorder.append(vec![event]).await {
                 error!(%action, error = %failure, "audit event about a runtime connection could not be written");
             }
@@ -63,7 +63,7 @@ pub(crate) fn note(shared: &Arc<Shared>, link: &Link, note: Note) {
         Note::Refused(code, text) => {
             metrics.refused.with_label_values(&["connection"]).inc();
             warn!(connection = %link.id, identities = ?link.peer.identities, reason = %text, "runtime connection refused");
-            // Strangers can do this as often as they like.
+            // Unauthenticated clients can do this as often as they like.
             shared.wiring.recorder.observe_refused(Refused {
                 source_ip: link.peer.address,
                 action: actions::RUNTIME_CONNECT.into(),

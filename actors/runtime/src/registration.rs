@@ -26,24 +26,24 @@ pub struct Registration {
 }
 
 impl Registration {
-    /// Tells whether contracts of this name may be fulfilled.
+    /// Returns whether contracts of this name may be fulfilled.
     #[must_use]
     pub fn allows_contract(&self, name: &str) -> bool {
         self.contracts.iter().any(|allowed| allowed == "*" || allowed == name)
             && !self.quarantined.iter().any(|one| one == name)
     }
 
-    /// Tells whether it gets no calls of this tenant's contract of that name.
+    /// Returns whether it gets no calls of this tenant's contract of that name.
     pub(crate) fn is_quarantined(&self, tenant: TenantId, name: &str) -> bool {
         self.has_violated(tenant, name) || self.has_violated(tenant, "*")
     }
 
-    /// Tells whether its results left this tenant's contract of that name.
+    /// Returns whether its results left this tenant's contract of that name.
     pub(crate) fn has_violated(&self, tenant: TenantId, name: &str) -> bool {
         !self.quarantined.is_empty() && self.quarantined.contains(&format!("{tenant}/{name}"))
     }
 
-    /// Tells whether a certificate of this key may be the Runtime's.
+    /// Returns whether a certificate of this key may be the Runtime's.
     #[must_use]
     pub fn allows_key(&self, key_pin: &str) -> bool {
         self.key_pins.is_empty() || self.key_pins.iter().any(|allowed| allowed == key_pin)
@@ -95,7 +95,7 @@ impl Registrations {
         own.flat_map(|found| found.tenants.iter().copied()).collect()
     }
 
-    /// Tells whether a Runtime with this certificate identity may fulfil contracts of this name for `tenant`.
+    /// Returns whether a Runtime with this certificate identity may fulfil contracts of this name for `tenant`.
     #[must_use]
     pub fn may_fulfil(&self, identity: &str, tenant: TenantId, contract: &str) -> bool {
         self.by_runtime.values().any(|found| {
@@ -107,7 +107,7 @@ impl Registrations {
         })
     }
 
-    /// Tells whether a certificate with this identity may be any Runtime at all.
+    /// Returns whether a certificate with this identity may be any Runtime at all.
     #[must_use]
     pub fn knows_identity(&self, identity: &str) -> bool {
         self.by_runtime.values().any(|found| !found.revoked && found.certificate_identity == identity)

@@ -132,7 +132,7 @@ pub async fn quarantine(
     Ok(ids)
 }
 
-/// Takes all of a tenant's calls from its Runtimes with this id or certificate identity, or gives them back. Tells whether there is one.
+/// Takes all of a tenant's calls from its Runtimes with this id or certificate identity, or gives them back. Returns whether there is one.
 ///
 /// # Errors
 /// The store's.
@@ -170,7 +170,10 @@ pub async fn list(
     let mut rows = tx.scan::<RegistrationRow>(TenantId::PLATFORM, scan).await?;
     let more = rows.len() > limit;
     rows.truncate(limit);
-    let next = rows.last().filter(|_| more).map(|(key, _)| HEXLOWER.encode(&key.0)).unwrap_or_default();
+    let next = match rows.last() {
+        Some((key, _)) if more => HEXLOWER.encode(&key.0),
+        _ => String::new(),
+    };
     Ok((rows.into_iter().map(|(_, row)| row.into()).collect(), next))
 }
 

@@ -25,7 +25,7 @@ pub(crate) struct Shared {
     pub(crate) lost: LostDispatches,
     pub(crate) settling: Semaphore,
     /// What must be finished before the node ends.
-    pub(crate) duties: TaskTracker,
+    pub(crate) background_tasks: TaskTracker,
     pub(crate) departed: Notify,
     pub(crate) leaving: AtomicBool,
     /// Every dispatch whose attempt is held.
@@ -71,7 +71,7 @@ impl Shared {
             cluster: Cluster::default(),
             lost: LostDispatches::default(),
             settling: Semaphore::new(SETTLING),
-            duties: TaskTracker::new(),
+            background_tasks: TaskTracker::new(),
             departed: Notify::new(),
             leaving: AtomicBool::new(false),
             held: DashMap::new(),
@@ -112,7 +112,7 @@ impl Shared {
         self.held.remove(&dispatch);
     }
 
-    /// Tells whether anybody holds the dispatch's attempt.
+    /// Returns whether anybody holds the dispatch's attempt.
     pub(crate) fn is_held(&self, dispatch: DispatchId) -> bool {
         self.held.contains_key(&dispatch)
     }
@@ -135,7 +135,7 @@ impl Shared {
         }))
     }
 
-    /// Tells whether anybody waits for a dispatch, here or for another node.
+    /// Returns whether anybody waits for a dispatch, here or for another node.
     pub(crate) fn holds_any(&self) -> bool {
         !self.held.is_empty()
     }
@@ -149,7 +149,7 @@ impl Shared {
         }))
     }
 
-    /// Tells the Runtime, wherever it is connected to this node now, that it may forget a result.
+    /// Notifies the Runtime, wherever it is connected to this node now, that it may forget a result.
     pub(crate) fn acknowledge(&self, link: &Arc<Link>, dispatch: DispatchId) {
         if !link.closed.load(Ordering::Acquire) {
             return link.acknowledge(dispatch);
@@ -159,7 +159,7 @@ impl Shared {
         }
     }
 
-    /// The same, as the node that made the dispatch tells it.
+    /// The same, at the request of the node that made the dispatch.
     pub(crate) fn acknowledge_at(&self, connection: ConnectionId, identity: &str, dispatch: DispatchId) {
         let link = self.links.get(&connection).map(|link| Arc::clone(&link));
         match link.filter(|link| link.is(identity)) {

@@ -120,7 +120,7 @@ impl<R> State<R> {
         self.phase
     }
 
-    /// Tells whether the Runtime was asked to leave.
+    /// Returns whether the Runtime was asked to leave.
     pub(crate) fn is_leaving(&self) -> bool {
         self.leave_by.is_some()
     }
@@ -159,7 +159,7 @@ impl<R> State<R> {
             Event::Admitted(Ok(())) => self.admitted(),
             Event::Admitted(Err(error)) => self.refuse(error),
             Event::Recheck => self.recheck(now),
-            Event::Drain(farewell) => self.go_away(now, farewell),
+            Event::Drain(farewell) => self.start_drain(now, farewell),
             Event::Close(error) => self.close(error),
             Event::Disconnected => self.end(),
         }
@@ -219,7 +219,10 @@ impl<R> State<R> {
     }
 
     fn admitted(&mut self) {
-        let (Phase::Admitting, Some(terms)) = (self.phase, &self.terms) else { return };
+        if self.phase != Phase::Admitting {
+            return;
+        }
+        let Some(terms) = &self.terms else { return };
         // The registration may have changed while the quotas were asked.
         let terms = match terms.renew(&*self.directory) {
             Ok(terms) => terms,
@@ -313,7 +316,7 @@ impl<R> State<R> {
         }
     }
 
-    fn go_away(&mut self, now: Instant, farewell: Farewell) {
+    fn start_drain(&mut self, now: Instant, farewell: Farewell) {
         let Farewell { reason, grace, serve } = farewell;
         if !matches!(self.phase, Phase::Serving | Phase::Draining) {
             self.refuse(Error::new(ErrorCode::ServiceUnavailable, "this node takes no Runtime connections"));

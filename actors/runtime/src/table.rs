@@ -71,7 +71,7 @@ impl Table {
         self.changed.lock().unwrap_or_else(PoisonError::into_inner).replace(HashSet::new())
     }
 
-    /// Tells whether a connection makes this offer.
+    /// Returns whether a connection makes this offer.
     pub(crate) fn has(&self, offer: &Offer) -> bool {
         self.row(offer, &Loads::new()).runtimes > 0
     }

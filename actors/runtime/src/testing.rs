@@ -35,7 +35,7 @@ pub(crate) struct Inner {
     /// What the contracts were made of.
     pub(crate) source: String,
     /// What the node has applied.
-    pub(crate) rights: Revisions,
+    pub(crate) revisions: Revisions,
 }
 
 impl FakeDirectory {
@@ -57,7 +57,7 @@ impl FakeDirectory {
             retired: HashSet::new(),
             development: false,
             source: String::new(),
-            rights: Revisions::default(),
+            revisions: Revisions::default(),
         })))
     }
 
@@ -92,7 +92,7 @@ impl Directory for FakeDirectory {
     }
 
     fn rights(&self, _: TenantId) -> Option<Revisions> {
-        Some(self.0.lock().expect("nobody panics while it is held").rights)
+        Some(self.0.lock().expect("nobody panics while it is held").revisions)
     }
 
     fn contracts(&self, tenant: TenantId) -> Vec<ContractReference> {

@@ -16,18 +16,18 @@ use crate::{
     stored::Stored,
 };
 
-/// After what time the ceilings are written anew when they are far too high. Long enough that a spent burst has come back.
+/// After what time the ceilings are written again when they are far too high. Long enough that a spent burst has come back.
 const TIDY: Duration = Duration::from_secs(2);
 
-/// How long a node that reports may be among the living without being seen there. Much longer than a lease: a home that sees so
+/// How long a node that reports may be among the living without being seen there. Much longer than a lease: an allocator that sees so
 /// little of the others has lost its own.
 const JOINING: Duration = Duration::from_secs(10);
 
-/// What a home wants to be done.
+/// An effect that an allocator asks for.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Effect {
     /// Send this to a holder.
-    Tell(Incarnation, Message),
+    Send(Incarnation, Message),
     /// Store the ceilings in a transaction that fails if the shard has a newer owner, then say so with [`Allocator::written`].
     Write(Ceilings),
     /// Count the tenant's sessions in the store, then say so with [`Allocator::counted`]. No dead node may own a shard when the count
@@ -52,7 +52,7 @@ pub(crate) struct Allocator {
     written_at: Duration,
     /// When starts were last handed out.
     started_at: Option<Duration>,
-    /// Whether nobody held anything when this home began.
+    /// Whether nobody held anything when this allocator began.
     fresh: bool,
     bucket: Bucket,
     stored: Stored,
@@ -74,7 +74,7 @@ impl Allocator {
         };
         let books = kept.iter().map(book).collect();
         let fresh = kept.is_empty();
-        let home = Self {
+        let allocator = Self {
             term,
             newest: None,
             books,
@@ -88,8 +88,8 @@ impl Allocator {
             recalls: Recalls::default(),
             round: 0,
         };
-        let effects = home.introduce();
-        (home, effects)
+        let effects = allocator.introduce();
+        (allocator, effects)
     }
 
     pub(crate) fn term(&self) -> Term {
@@ -102,7 +102,7 @@ impl Allocator {
         gone.map(|book| book.held[Limit::Calls]).fold(0, u32::saturating_add)
     }
 
-    /// Tells whether nothing is lost when this home is forgotten.
+    /// Returns whether nothing is lost when this allocator is forgotten.
     pub(crate) fn is_idle(&self) -> bool {
         let idle = |book: &Book| !book.waits() && book.ceiling().is_zero();
         self.books.values().all(idle)
@@ -114,7 +114,7 @@ impl Allocator {
     /// Hears what a node holds and wants.
     pub(crate) fn hear(&mut self, from: Incarnation, report: &Report, now: Duration) -> Vec<Effect> {
         if report.term > self.term {
-            // A newer home is on its way here, or elsewhere.
+            // A newer allocator is on its way here, or elsewhere.
             return Vec::new();
         }
         let book = self.books.entry(from).or_default();
@@ -207,7 +207,7 @@ impl Allocator {
         if settled || self.writing.is_some() { Vec::new() } else { vec![self.write(&Ceilings::new())] }
     }
 
-    /// Tells whether nothing is on its way to the store.
+    /// Returns whether nothing is on its way to the store.
     pub(crate) fn is_settled(&self) -> bool {
         self.writing.is_none()
     }
@@ -220,7 +220,7 @@ impl Allocator {
     }
 
     fn collect(&self, node: Incarnation, recalled: Each<bool>, round: u64) -> Effect {
-        Effect::Tell(node, Message::Collect(Collect { term: self.term, recalled, round }))
+        Effect::Send(node, Message::Collect(Collect { term: self.term, recalled, round }))
     }
 
     fn learn(&mut self, newest: Newest, now: Duration) {
@@ -228,7 +228,7 @@ impl Allocator {
         let known = self.newest.map_or(Revision(0), |known| known.revision);
         if known < newest.revision {
             if self.newest.is_none() && !self.fresh {
-                // The home before may have handed out a burst a moment ago.
+                // The previous allocator may have handed out a burst a moment ago.
                 self.bucket = Bucket::empty(newest.quotas.calls_per_second, now);
             }
             self.newest = Some(newest);
@@ -254,13 +254,13 @@ impl Allocator {
         // Who came first is served first.
         waiting.sort();
         for (_, node) in waiting {
-            let mut desk = Desk { node, now, effects: &mut effects, wishes: &mut wishes };
+            let mut decision = Decision { node, now, effects: &mut effects, wishes: &mut wishes };
             let mut grant = self.grant_to(node, now);
             for limit in Limit::ALL {
                 if self.books[&node].asked_at[limit].is_none() {
                     continue;
                 }
-                if let Some((raised, verdict)) = self.decide(limit, &mut desk) {
+                if let Some((raised, verdict)) = self.decide(limit, &mut decision) {
                     grant.raised[limit] = raised;
                     grant.verdicts[limit] = verdict;
                 }
@@ -308,16 +308,16 @@ impl Allocator {
             book.longest = book.longest.max(book.wanted_longest);
             grant.longest = book.longest;
         }
-        Effect::Tell(node, Message::Grant(grant))
+        Effect::Send(node, Message::Grant(grant))
     }
 
-    /// Returns by how much a limit of the node grows, and what it is told; none if that can't be said yet.
-    fn decide(&mut self, limit: Limit, desk: &mut Desk<'_>) -> Option<(u32, Verdict)> {
+    /// Returns by how much a limit of the node grows, and the verdict to send it; none if that can't be said yet.
+    fn decide(&mut self, limit: Limit, decision: &mut Decision<'_>) -> Option<(u32, Verdict)> {
         self.newest?;
         if limit == Limit::Starts {
-            return self.decide_starts(desk);
+            return self.decide_starts(decision);
         }
-        let book = &self.books[&desk.node];
+        let book = &self.books[&decision.node];
         let level = book.levels[limit];
         let have = book.held[limit];
         let target = level.used.saturating_add(book.wanted[limit]);
@@ -328,17 +328,17 @@ impl Allocator {
         };
         let free = u32::try_from(u64::from(self.quota(limit)).saturating_sub(total)).unwrap_or(u32::MAX);
         let (least, most, verdict) = if need <= free {
-            (need, need + self.spare(limit, free - need, target, desk), Verdict::Granted)
+            (need, need + self.spare(limit, free - need, target, decision), Verdict::Granted)
         } else {
-            let recall = self.recalled(limit, desk)?;
-            let asked = self.books[&desk.node].asked_at[limit]?.max(recall.done_at());
+            let recall = self.recalled(limit, decision)?;
+            let asked = self.books[&decision.node].asked_at[limit]?.max(recall.done_at());
             if limit == Limit::Sessions && !self.stored.is_since(asked) {
                 self.stored.want(asked);
                 return None;
             }
             (free, free, if recall.failed() { Verdict::Unknown } else { Verdict::AtLimit })
         };
-        let grown = self.durable(limit, (have, least, most), verdict, desk)?;
+        let grown = self.durable(limit, have, least, most, verdict, decision)?;
         if grown > 0 {
             // It may be idle there now, which it was not when everybody was asked.
             self.recalls.forget(limit);
@@ -349,27 +349,29 @@ impl Allocator {
     }
 
     /// Returns how much more than it needs a node is given, so that it need not ask soon.
-    fn spare(&self, limit: Limit, free: u32, target: u32, desk: &Desk<'_>) -> u32 {
-        let others = || self.books.iter().filter(|(node, _)| **node != desk.node);
+    fn spare(&self, limit: Limit, free: u32, target: u32, decision: &Decision<'_>) -> u32 {
+        let others = || self.books.iter().filter(|(node, _)| **node != decision.node);
         if others().any(|(_, book)| book.asked_at[limit].is_some()) {
             return 0;
         }
-        let alone = !others().any(|(_, book)| book.may_idle(limit, desk.now));
+        let alone = !others().any(|(_, book)| book.may_idle(limit, decision.now));
         let share = if alone { free } else { free / 2 };
         share.min(target.max(CHUNK))
     }
 
-    /// Returns by how much a node's limit may grow by what the store knows, from what it has; none if the store must be told
+    /// Returns by how much a node's limit may grow by what the store knows, from what it has; none if the ceilings must be stored
     /// first.
     fn durable(
         &self,
         limit: Limit,
-        (have, least, most): (u32, u32, u32),
+        have: u32,
+        least: u32,
+        most: u32,
         verdict: Verdict,
-        desk: &mut Desk<'_>,
+        decision: &mut Decision<'_>,
     ) -> Option<u32> {
-        let book = &self.books[&desk.node];
-        let mut wish = self.ceiling(desk.node).unwrap_or_default();
+        let book = &self.books[&decision.node];
+        let mut wish = self.ceiling(decision.node).unwrap_or_default();
         let known = wish;
         wish.held[limit] = wish.held[limit].max(have + most);
         if limit == Limit::Calls && verdict == Verdict::Granted {
@@ -378,47 +380,47 @@ impl Allocator {
         if known.longest >= wish.longest && known.held[limit] >= have + least {
             return Some(most.min(known.held[limit] - have));
         }
-        let entry = desk.wishes.entry(desk.node).or_default();
+        let entry = decision.wishes.entry(decision.node).or_default();
         *entry = entry.max(wish);
         None
     }
 
-    fn decide_starts(&mut self, desk: &mut Desk<'_>) -> Option<(u32, Verdict)> {
-        // INVARIANT Q1: whoever may start a call is in the store, so that a later home knows that the burst may be spent.
-        self.ceiling(desk.node).filter(|ceiling| ceiling.held[Limit::Calls] > 0)?;
+    fn decide_starts(&mut self, decision: &mut Decision<'_>) -> Option<(u32, Verdict)> {
+        // INVARIANT Q1: whoever may start a call is in the store, so that a later allocator knows that the burst may be spent.
+        self.ceiling(decision.node).filter(|ceiling| ceiling.held[Limit::Calls] > 0)?;
         let rate = self.quota(Limit::Starts);
-        let available = self.bucket.available(rate, desk.now);
+        let available = self.bucket.available(rate, decision.now);
         if available == 0 {
             // What could not be recalled has gone stale meanwhile.
-            self.recalled(Limit::Starts, desk)?;
+            self.recalled(Limit::Starts, decision)?;
             return Some((0, Verdict::AtLimit));
         }
-        let others = self.books.iter().filter(|(node, _)| **node != desk.node);
-        let alone = !others.map(|(_, book)| book).any(|book| book.may_idle(Limit::Starts, desk.now));
+        let others = self.books.iter().filter(|(node, _)| **node != decision.node);
+        let alone = !others.map(|(_, book)| book).any(|book| book.may_idle(Limit::Starts, decision.now));
         let share = if alone { available } else { available / 2 };
-        let book = self.books.get_mut(&desk.node)?;
+        let book = self.books.get_mut(&decision.node)?;
         // Enough for a tenth of a second.
         let count = available.min(share.min(rate / 10).max(book.wanted[Limit::Starts]));
-        self.bucket.take(rate, count, desk.now);
-        book.starts_at = Some(desk.now);
-        self.started_at = Some(desk.now);
+        self.bucket.take(rate, count, decision.now);
+        book.starts_at = Some(decision.now);
+        self.started_at = Some(decision.now);
         self.recalls.forget(Limit::Starts);
         Some((count, Verdict::Granted))
     }
 
     /// Returns the recall of what the others do not use, if it has ended; begins one otherwise.
-    fn recalled(&mut self, limit: Limit, desk: &mut Desk<'_>) -> Option<Recall> {
-        let asked = self.books[&desk.node].asked_at[limit]?;
+    fn recalled(&mut self, limit: Limit, decision: &mut Decision<'_>) -> Option<Recall> {
+        let asked = self.books[&decision.node].asked_at[limit]?;
         if let Some(recall) = self.recalls.since(limit, asked) {
             return recall.is_done().then(|| recall.clone());
         }
-        let others = self.books.iter().filter(|(node, _)| **node != desk.node);
-        let idle = others.filter(|(_, book)| book.may_idle(limit, desk.now)).map(|(node, _)| *node);
+        let others = self.books.iter().filter(|(node, _)| **node != decision.node);
+        let idle = others.filter(|(_, book)| book.may_idle(limit, decision.now)).map(|(node, _)| *node);
         let idle: BTreeSet<_> = idle.collect();
         self.round += 1;
-        let recall = self.recalls.begin(limit, idle, self.round, desk.now).clone();
+        let recall = self.recalls.begin(limit, idle, self.round, decision.now).clone();
         for (node, recalled, round) in self.recalls.waiting(limit) {
-            desk.effects.push(self.collect(node, recalled, round));
+            decision.effects.push(self.collect(node, recalled, round));
         }
         recall.is_done().then_some(recall)
     }
@@ -463,7 +465,7 @@ impl Allocator {
 }
 
 /// What one decision is about, and where it leaves what it needs.
-struct Desk<'a> {
+struct Decision<'a> {
     node: Incarnation,
     now: Duration,
     effects: &'a mut Vec<Effect>,

@@ -8,7 +8,7 @@ use crate::{
     starts::LIFE,
 };
 
-/// What a home knows of one node.
+/// What an allocator knows of one node.
 #[derive(Debug, Default)]
 pub(crate) struct Book {
     /// The number of the last report; none before the first one under this term.
@@ -39,7 +39,7 @@ pub(crate) struct Book {
 }
 
 impl Book {
-    /// Opens the book of a node that an earlier home gave something to.
+    /// Opens the book of a node that an earlier allocator gave something to.
     pub(crate) fn of(ceiling: Ceiling, lives: bool, now: Duration) -> Self {
         let mut book = Self { held: ceiling.held, longest: ceiling.longest, seen: true, ..Self::default() };
         if !lives {
@@ -60,13 +60,13 @@ impl Book {
         self.wanted_longest = report.longest;
         self.stored = report.stored;
         for limit in Limit::ALL {
-            let before = self.asked_at[limit].filter(|_| self.wishes[limit] == report.wishes[limit]);
+            let before = if self.wishes[limit] == report.wishes[limit] { self.asked_at[limit] } else { None };
             self.asked_at[limit] = (report.wanted[limit] > 0).then(|| before.unwrap_or(now));
         }
         self.wishes = report.wishes;
     }
 
-    /// Tells whether the node is to be answered.
+    /// Returns whether the node is to be answered.
     pub(crate) fn waits(&self) -> bool {
         self.open && self.since().is_some()
     }
@@ -76,7 +76,7 @@ impl Book {
         Limit::ALL.into_iter().filter_map(|limit| self.asked_at[limit]).min()
     }
 
-    /// Tells whether the node may hold something that it does not use.
+    /// Returns whether the node may hold something that it does not use.
     pub(crate) fn may_idle(&self, limit: Limit, now: Duration) -> bool {
         let holds = match limit {
             Limit::Starts => self.starts_at.is_some_and(|at| now < at + LIFE),

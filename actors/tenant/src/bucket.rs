@@ -98,7 +98,7 @@ mod tests {
         }
 
         #[test]
-        fn who_waits_as_told_is_admitted(rate in 1_u32..1_000_000, empty in any::<bool>()) {
+        fn a_caller_that_waits_the_advised_time_is_admitted(rate in 1_u32..1_000_000, empty in any::<bool>()) {
             let now = Duration::from_secs(5);
             let mut bucket = if empty { Bucket::empty(rate, now) } else { Bucket::full() };
             let available = bucket.available(rate, now);

@@ -31,7 +31,7 @@ impl Ceiling {
     }
 }
 
-/// The most that any node may hold. Durable before a node hears of it, so that a later home knows what it can't ask for.
+/// The most that any node may hold. Durable before a node hears of it, so that a later allocator knows what it can't ask for.
 pub(crate) type Ceilings = BTreeMap<Incarnation, Ceiling>;
 
 /// The ceilings as they are stored, one row a tenant.

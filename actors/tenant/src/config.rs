@@ -140,7 +140,7 @@ impl Config {
         self.budget_state.as_deref().unwrap_or("WITHIN")
     }
 
-    /// Tells whether versions of policies must be simulated and run in shadow before they decide.
+    /// Returns whether versions of policies must be simulated and run in shadow before they decide.
     #[must_use]
     pub fn requires_policy_stages(&self) -> bool {
         self.requires_policy_stages
@@ -152,7 +152,7 @@ impl Config {
         self.runtime_mode
     }
 
-    /// Tells whether an emergency override begins without a second person.
+    /// Returns whether an emergency override begins without a second person.
     #[must_use]
     pub fn alone_in_emergencies(&self) -> bool {
         self.alone_in_emergencies
@@ -182,7 +182,7 @@ impl Config {
         &self.token_claims
     }
 
-    /// Tells whether access tokens are from an issuer of the tenant's own.
+    /// Returns whether access tokens are from an issuer of the tenant's own.
     #[must_use]
     pub fn token_issuer(&self) -> bool {
         self.token_issuer
@@ -206,7 +206,7 @@ impl Config {
         self.login_idle.map(|idle| Duration::from_secs(idle.as_secs().div_ceil(2)))
     }
 
-    /// Tells whether administrators can act only after a login with a second factor.
+    /// Returns whether administrators can act only after a login with a second factor.
     #[must_use]
     pub fn requires_mfa(&self) -> bool {
         self.requires_mfa

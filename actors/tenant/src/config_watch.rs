@@ -22,12 +22,12 @@ pub struct Change {
 struct Subscription {
     store: Store,
     tenant: TenantId,
-    /// The last version told of each key; nothing before the first look.
-    told: Option<BTreeMap<&'static str, u32>>,
+    /// The last version reported of each key; nothing before the first read.
+    reported: Option<BTreeMap<&'static str, u32>>,
     keys: Vec<&'static Key>,
 }
 
-/// Tells the present values of the named keys (all, if none is named), and from then on every version in its order, whichever
+/// Yields the present values of the named keys (all, if none is named), and from then on every version in its order, whichever
 /// node it was set at. The stream ends after an error.
 ///
 /// # Errors
@@ -42,7 +42,7 @@ pub fn changes(
     } else {
         names.iter().map(|name| Key::find(name)).collect::<Result<_, _>>()?
     };
-    let first = Some(Subscription { store, tenant, told: None, keys });
+    let first = Some(Subscription { store, tenant, reported: None, keys });
     Ok(stream::unfold(first, |subscription| async move {
         let mut subscription = subscription?;
         match subscription.next().await {
@@ -69,16 +69,16 @@ impl Subscription {
     async fn look(&mut self) -> Result<Vec<Change>, Error> {
         let tenant = self.tenant;
         let keys = self.keys.clone();
-        let told = self.told.clone();
+        let reported = self.reported.clone();
         let changes = self
             .store
             .run(move |tx| {
                 let keys = keys.clone();
-                let told = told.clone();
+                let reported = reported.clone();
                 Box::pin(async move {
                     let mut changes = Vec::new();
                     for key in keys {
-                        match told.as_ref().and_then(|told| told.get(key.name)) {
+                        match reported.as_ref().and_then(|reported| reported.get(key.name)) {
                             None => {
                                 let value = crate::config_get(tx, tenant, key.name).await?;
                                 changes.push(Change { value, initial: true });
@@ -94,8 +94,8 @@ impl Subscription {
                 })
             })
             .await?;
-        let told = self.told.get_or_insert_default();
-        told.extend(changes.iter().map(|change| (change.value.key, change.value.version)));
+        let reported = self.reported.get_or_insert_default();
+        reported.extend(changes.iter().map(|change| (change.value.key, change.value.version)));
         Ok(changes)
     }
 }

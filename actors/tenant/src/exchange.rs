@@ -39,7 +39,7 @@ impl Tenants {
         }
     }
 
-    /// Sends a report to the tenant's home.
+    /// Sends a report to the tenant's allocator.
     pub(crate) fn report(&self, tenant: &Tenant, report: Report) {
         // While nobody owns it there is nobody to ask; whoever waits asks again.
         if let Some(to) = self.owner(tenant) {
@@ -59,11 +59,11 @@ impl Tenants {
         self.0.base.elapsed()
     }
 
-    /// Takes a letter, and all that it brings about here, to where it goes.
-    fn deliver(&self, tenant: &Tenant, letter: QuotaMessage) {
+    /// Delivers a message, and all messages that it causes on this node.
+    fn deliver(&self, tenant: &Tenant, envelope: QuotaMessage) {
         let own = self.own();
-        let mut letters = VecDeque::from([letter]);
-        while let Some(QuotaMessage { from, to, message }) = letters.pop_front() {
+        let mut envelopes = VecDeque::from([envelope]);
+        while let Some(QuotaMessage { from, to, message }) = envelopes.pop_front() {
             if to != own {
                 if let Some(peers) = self.0.peers.get() {
                     peers.tell(to, wire::encode(tenant.id, &message));
@@ -72,7 +72,8 @@ impl Tenants {
             }
             match message {
                 Message::Report(report) => {
-                    letters.extend(self.letters(tenant.id, self.at_home(tenant, from, report)));
+                    envelopes
+                        .extend(self.envelopes(tenant.id, self.report_to_allocator(tenant, from, report)));
                 }
                 Message::Collect(collect) => {
                     let report = tenant.holder().collect(collect, &tenant.gate, Instant::now());
@@ -81,7 +82,7 @@ impl Tenants {
                         to: from,
                         message: Message::Report(report),
                     });
-                    letters.extend(answer);
+                    envelopes.extend(answer);
                 }
                 Message::Grant(grant) => {
                     if tenant.holder().grant(&grant, &tenant.gate, Instant::now()) {
@@ -92,19 +93,19 @@ impl Tenants {
         }
     }
 
-    /// Sends what a home wants to be sent, and starts what it wants of the store.
+    /// Sends what an allocator wants to be sent, and starts what it wants of the store.
     pub(crate) fn carry_out(&self, tenant: &Tenant, effects: Vec<(Term, Effect)>) {
-        for letter in self.letters(tenant.id, effects) {
-            self.deliver(tenant, letter);
+        for envelope in self.envelopes(tenant.id, effects) {
+            self.deliver(tenant, envelope);
         }
     }
 
     #[expect(clippy::disallowed_methods, reason = "one transaction, whose result comes back as an event")]
-    fn letters(&self, tenant: TenantId, effects: Vec<(Term, Effect)>) -> Vec<QuotaMessage> {
-        let mut letters = Vec::new();
+    fn envelopes(&self, tenant: TenantId, effects: Vec<(Term, Effect)>) -> Vec<QuotaMessage> {
+        let mut envelopes = Vec::new();
         for (term, effect) in effects {
             match effect {
-                Effect::Tell(to, message) => letters.push(QuotaMessage { from: self.own(), to, message }),
+                Effect::Send(to, message) => envelopes.push(QuotaMessage { from: self.own(), to, message }),
                 Effect::Write(ceilings) => {
                     let tenants = self.clone();
                     tokio::spawn(async move { tenants.write(tenant, term, ceilings).await });
@@ -115,13 +116,13 @@ impl Tenants {
                 }
             }
         }
-        letters
+        envelopes
     }
 
-    /// Hands a report to the home, which begins if this node owns the tenant's shard.
+    /// Hands a report to the allocator, which begins if this node owns the tenant's shard.
     #[expect(clippy::disallowed_methods, reason = "one transaction, whose result comes back as an event")]
-    fn at_home(&self, tenant: &Tenant, from: Incarnation, report: Report) -> Vec<(Term, Effect)> {
-        // INVARIANT S1: only the owner of the shard grants. Should it lose the shard from here on, then the next home counts with
+    fn report_to_allocator(&self, tenant: &Tenant, from: Incarnation, report: Report) -> Vec<(Term, Effect)> {
+        // INVARIANT S1: only the owner of the shard grants. Should it lose the shard from here on, then the next allocator counts with
         // what the store says that this one could grant.
         let Some(fence) = self.standing(tenant.id) else {
             debug!(%from, tenant = %tenant.id, "report for a tenant owned elsewhere");
@@ -129,8 +130,8 @@ impl Tenants {
         };
         let mut seat = tenant.seat();
         match &mut *seat {
-            Seat::Taken(home) if home.term().epoch == fence.epoch().0 => {
-                of(home.term(), home.hear(from, &report, self.time()))
+            Seat::Taken(allocator) if allocator.term().epoch == fence.epoch().0 => {
+                of(allocator.term(), allocator.hear(from, &report, self.time()))
             }
             Seat::Loading(epoch, waiting) if *epoch == fence.epoch().0 => {
                 waiting.push((from, report));
@@ -150,11 +151,11 @@ impl Tenants {
         self.0.wiring.shards.running_fence(tenant.as_bytes()).ok()
     }
 
-    /// Begins a home with what the store says that nodes may hold.
+    /// Begins an allocator with what the store says that nodes may hold.
     async fn begin(&self, id: TenantId, fence: Fence) {
         let load = self.0.wiring.store.run(move |tx| {
             Box::pin(async move {
-                // So that nothing is read before the home before could still write.
+                // So that nothing is read while the previous allocator could still write.
                 fence.check(tx).await?;
                 Ok::<_, aesp_storage::Error>(tx.get::<CreditsRow>(id, &()).await?.unwrap_or_default())
             })
@@ -172,14 +173,14 @@ impl Tenants {
             match loaded {
                 Ok(row) => {
                     let now = self.time();
-                    let instance = self.0.homes.fetch_add(1, Ordering::AcqRel) + 1;
+                    let instance = self.0.allocators.fetch_add(1, Ordering::AcqRel) + 1;
                     let term = Term { epoch: fence.epoch().0, instance };
                     let living = (self.0.wiring.living)();
-                    let (mut home, mut effects) = Allocator::new(term, row.into(), &living, now);
+                    let (mut allocator, mut effects) = Allocator::new(term, row.into(), &living, now);
                     for (from, report) in waiting {
-                        effects.extend(home.hear(from, &report, now));
+                        effects.extend(allocator.hear(from, &report, now));
                     }
-                    *seat = Seat::Taken(Box::new(home));
+                    *seat = Seat::Taken(Box::new(allocator));
                     of(term, effects)
                 }
                 Err(error) => {
@@ -192,11 +193,11 @@ impl Tenants {
         self.carry_out(&tenant, effects);
     }
 
-    /// Stores the ceilings, for the home of this term.
+    /// Stores the ceilings, for the allocator of this term.
     async fn write(&self, id: TenantId, term: Term, ceilings: Ceilings) {
         let tenant = self.known(id);
         let turn = tenant.store.lock().await;
-        let current = matches!(&*tenant.seat(), Seat::Taken(home) if home.term() == term);
+        let current = matches!(&*tenant.seat(), Seat::Taken(allocator) if allocator.term() == term);
         if !current {
             return;
         }
@@ -225,10 +226,10 @@ impl Tenants {
             debug!(tenant = %id, %error, "failed to store a tenant's credit ceilings");
         }
         let now = self.time();
-        self.with_home(id, term, |home| home.written(stored.is_ok(), now));
+        self.with_allocator(id, term, |allocator| allocator.written(stored.is_ok(), now));
     }
 
-    /// Counts the tenant's sessions, for the home of this term.
+    /// Counts the tenant's sessions, for the allocator of this term.
     async fn count(&self, id: TenantId, term: Term) {
         let wiring = &self.0.wiring;
         let living = (wiring.living)();
@@ -248,7 +249,7 @@ impl Tenants {
         };
         wiring.metrics.counted.inc();
         let now = self.time();
-        self.with_home(id, term, |home| home.counted(count, now));
+        self.with_allocator(id, term, |allocator| allocator.counted(count, now));
     }
 
     pub(crate) async fn stored_sessions(&self, id: TenantId) -> Result<u64, Error> {
@@ -258,17 +259,17 @@ impl Tenants {
         }
     }
 
-    fn with_home(&self, id: TenantId, term: Term, act: impl FnOnce(&mut Allocator) -> Vec<Effect>) {
+    fn with_allocator(&self, id: TenantId, term: Term, act: impl FnOnce(&mut Allocator) -> Vec<Effect>) {
         let tenant = self.known(id);
         let effects = match &mut *tenant.seat() {
-            Seat::Taken(home) if home.term() == term => of(term, act(home)),
+            Seat::Taken(allocator) if allocator.term() == term => of(term, act(allocator)),
             _ => return,
         };
         self.carry_out(&tenant, effects);
     }
 }
 
-/// Says which home wants it.
+/// Tags effects with the term of the allocator that asks for them.
 pub(crate) fn of(term: Term, effects: Vec<Effect>) -> Vec<(Term, Effect)> {
     effects.into_iter().map(|effect| (term, effect)).collect()
 }

@@ -11,7 +11,7 @@ use crate::{
     starts::Starts,
 };
 
-/// What this node may use of one tenant's limits without asking the tenant's home. Lock-free.
+/// What this node may use of one tenant's limits without asking the tenant's allocator. Lock-free.
 #[derive(Debug)]
 pub(crate) struct Gate {
     pub(crate) sessions: Meter,
@@ -37,7 +37,7 @@ impl Gate {
         }
     }
 
-    /// Starts a call that takes at most so long, or tells what is missing.
+    /// Starts a call that takes at most so long, or returns what is missing.
     pub(crate) fn take_call(&self, lasts: Duration, now: Instant) -> Result<(), Vec<Limit>> {
         if lasts > self.longest() || !self.calls.take() {
             let starts = (!self.starts.any(now)).then_some(Limit::Starts);

@@ -15,7 +15,7 @@ pub(crate) const RESEND: Duration = Duration::from_millis(100);
 const LATEST_RESEND: Duration = Duration::from_secs(1);
 /// For how long a refusal is repeated without asking again.
 const REPEATED: Duration = Duration::from_millis(5);
-/// The same for the rate, when its home says to wait longer.
+/// The same for the rate, when its allocator says to wait longer.
 const REPEATED_RATE: Duration = Duration::from_millis(50);
 /// Credits that are kept beyond what is used.
 pub(crate) const CHUNK: u32 = 16;
@@ -25,11 +25,11 @@ const QUIET_LOOKS: u32 = 5;
 /// One node's part in the exchange of a tenant's credits, without I/O. The credits themselves are in the [`Gate`].
 #[derive(Debug)]
 pub(crate) struct Holder {
-    /// The newest home that asked for a report.
+    /// The newest allocator that asked for a report.
     term: Term,
     /// Of the last report; also grown by what makes grants on their way void.
     number: u64,
-    /// The newest collection of that home.
+    /// The newest collection of that allocator.
     round: u64,
     newest: Newest,
     /// When the report was sent that has no answer yet.
@@ -110,7 +110,7 @@ impl Holder {
             if limit.of(&newest.quotas) < limit.of(&before.quotas) {
                 self.void();
                 match gate.meter(limit) {
-                    // To nothing, also below what is used: what ends frees no place until the home has granted one.
+                    // To nothing, also below what is used: what ends frees no place until the allocator has granted one.
                     Some(meter) => meter.lower(|_| 0),
                     None => gate.starts.clear(),
                 }
@@ -160,7 +160,7 @@ impl Holder {
         Some(self.report(gate, 0))
     }
 
-    /// Follows the home's collection; none if a newer home is known.
+    /// Follows the allocator's collection; none if a newer allocator is known.
     pub(crate) fn collect(&mut self, collect: Collect, gate: &Gate, now: Instant) -> Option<Report> {
         if collect.term < self.term {
             return None;
@@ -176,7 +176,7 @@ impl Holder {
             let waiting = self.wanted[limit];
             match gate.meter(limit) {
                 Some(meter) => meter.lower(|level| level.used.saturating_add(waiting)),
-                // Else a home on this node would grant and recall the same starts without end.
+                // Else an allocator on this node would grant and recall the same starts without end.
                 None if waiting > 0 => {}
                 None => returned = gate.starts.drain(now),
             }
@@ -185,9 +185,9 @@ impl Holder {
         Some(self.report(gate, returned))
     }
 
-    /// Takes what the home grants. Returns whether it is the answer to the last report; any other says nothing.
+    /// Takes what the allocator grants. Returns whether it is the answer to the last report; any other says nothing.
     ///
-    /// INVARIANT Q1: a grant is taken once at most, under the newest home, and only while the limits are as that home has seen
+    /// INVARIANT Q1: a grant is taken once at most, under the newest allocator, and only while the limits are as that allocator has seen
     /// them or lower.
     pub(crate) fn grant(&mut self, grant: &Grant, gate: &Gate, now: Instant) -> bool {
         if grant.term != self.term || grant.number != self.number {
@@ -217,13 +217,13 @@ impl Holder {
         true
     }
 
-    /// Tells why somebody who waits since `since` waits in vain.
+    /// Returns the refusal for a caller that has waited since `since`, if there is one.
     pub(crate) fn refusal(&self, limit: Limit, since: u64) -> Option<Refused> {
         let answer = self.answers[limit];
         if answer.number > since { self.refused(limit) } else { None }
     }
 
-    /// Tells why there is no use in asking, as of an answer from just now.
+    /// Returns the refusal in a recent answer, which makes asking again pointless.
     pub(crate) fn recent_refusal(&self, limit: Limit, now: Instant) -> Option<Refused> {
         let repeated = match limit {
             Limit::Starts => self.retry_after.clamp(REPEATED, REPEATED_RATE),
@@ -334,8 +334,9 @@ mod tests {
         let mut holder = Holder::default();
         let term = Term { epoch: 1, instance: 1 };
         let recalled = Each::new(|limit| limit == Limit::Calls);
-        let report =
-            holder.collect(Collect { term, recalled, round: 1 }, &gate, now).expect("it is the newest home");
+        let report = holder
+            .collect(Collect { term, recalled, round: 1 }, &gate, now)
+            .expect("it is the newest allocator");
         for _ in 0..2 {
             holder.wait_for(&[Limit::Calls], Duration::from_secs(1));
         }
@@ -350,13 +351,15 @@ mod tests {
         };
         assert!(holder.grant(&grant, &gate, now));
         // Nobody who waits has woken yet.
-        let kept =
-            holder.collect(Collect { term, recalled, round: 2 }, &gate, now).expect("it is the newest home");
+        let kept = holder
+            .collect(Collect { term, recalled, round: 2 }, &gate, now)
+            .expect("it is the newest allocator");
         assert_eq!(kept.levels[Limit::Calls], crate::meter::Level { limit: 2, used: 0 });
         holder.waits_no_more(&[Limit::Calls]);
         holder.waits_no_more(&[Limit::Calls]);
-        let left =
-            holder.collect(Collect { term, recalled, round: 3 }, &gate, now).expect("it is the newest home");
+        let left = holder
+            .collect(Collect { term, recalled, round: 3 }, &gate, now)
+            .expect("it is the newest allocator");
         assert_eq!(left.levels[Limit::Calls].limit, 0);
     }
 

@@ -241,7 +241,7 @@ impl Key {
             .ok_or_else(|| Error::UnknownKey(name.chars().take(64).collect()))
     }
 
-    /// Tells whether the value is never read back.
+    /// Returns whether the value is never read back.
     #[must_use]
     pub fn is_sensitive(&self) -> bool {
         matches!(self.form, Form::Secret { .. })

@@ -8,7 +8,7 @@ use crate::{
     meter::Level,
 };
 
-/// One life of a tenant's home: the epoch of the tenant's shard, and a number for each home that its owner begins. Later ones
+/// One term of a tenant's allocator: the epoch of the tenant's shard, and a number for each allocator that its owner begins. Later ones
 /// are greater. The least is that of a node that knows none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Term {
@@ -16,10 +16,10 @@ pub(crate) struct Term {
     pub(crate) instance: u64,
 }
 
-/// What a home and a holder of its credits tell each other.
+/// The messages between an allocator and a holder of its credits.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Message {
-    /// To the home.
+    /// To the allocator.
     Report(Report),
     /// To a holder.
     Collect(Collect),
@@ -30,7 +30,7 @@ pub(crate) enum Message {
 /// What a node holds, and what it wants.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Report {
-    /// The home that it is for.
+    /// The allocator that it is for.
     pub(crate) term: Term,
     /// Grows with every report, and with whatever else makes earlier grants void.
     pub(crate) number: u64,
@@ -67,7 +67,7 @@ pub(crate) struct Collect {
     pub(crate) term: Term,
     /// What the node must not keep unless it uses it.
     pub(crate) recalled: Each<bool>,
-    /// Grows with every collection of a home.
+    /// Grows with every collection of an allocator.
     pub(crate) round: u64,
 }
 

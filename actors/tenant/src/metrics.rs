@@ -1,12 +1,12 @@
 use prometheus::{Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, Opts, Registry};
 
-/// What the gates and homes count. No label names a tenant.
+/// What the gates and allocators count. No label names a tenant.
 #[derive(Clone, Debug)]
 pub struct Metrics {
     /// By `limit`: `calls`, `rate`, `sessions`, `runtimes`.
     pub(crate) refused: IntCounterVec,
     pub(crate) tenants: IntGauge,
-    pub(crate) homes: IntGauge,
+    pub(crate) allocators: IntGauge,
     /// By `outcome`: `granted`, `at_limit`, `unknown`.
     pub(crate) waits: IntCounterVec,
     pub(crate) wait_seconds: Histogram,
@@ -26,7 +26,7 @@ impl Metrics {
                 &["limit"],
             )?,
             tenants: IntGauge::new("aesp_tenant_gates", "Tenants that this node may use credits of.")?,
-            homes: IntGauge::new("aesp_tenant_homes", "Tenants whose credits this node hands out.")?,
+            allocators: IntGauge::new("aesp_tenant_homes", "Tenants whose credits this node hands out.")?,
             waits: IntCounterVec::new(
                 Opts::new("aesp_tenant_credit_waits_total", "Admissions that had to ask for credits."),
                 &["outcome"],
@@ -43,7 +43,7 @@ impl Metrics {
         };
         registry.register(Box::new(metrics.refused.clone()))?;
         registry.register(Box::new(metrics.tenants.clone()))?;
-        registry.register(Box::new(metrics.homes.clone()))?;
+        registry.register(Box::new(metrics.allocators.clone()))?;
         registry.register(Box::new(metrics.waits.clone()))?;
         registry.register(Box::new(metrics.wait_seconds.clone()))?;
         registry.register(Box::new(metrics.written.clone()))?;

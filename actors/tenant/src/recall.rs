@@ -4,8 +4,8 @@ use aesp_proto::Incarnation;
 
 use crate::counts::{Each, Limit};
 
-/// How long a home waits for nodes that may hold something idle.
-const PATIENCE: Duration = Duration::from_millis(500);
+/// How long an allocator waits for nodes that may hold something idle.
+const RECALL_TIMEOUT: Duration = Duration::from_millis(500);
 /// A recall that ended so long before somebody asked is as good as one that begins then.
 const GRACE: Duration = Duration::from_millis(5);
 
@@ -15,7 +15,7 @@ pub(crate) struct Recall {
     round: u64,
     began: Duration,
     waiting: BTreeSet<Incarnation>,
-    /// When everybody had answered, or the patience was over.
+    /// When everybody had answered, or the timeout passed.
     done: Option<Duration>,
     failed: bool,
 }
@@ -29,7 +29,7 @@ impl Recall {
         self.done.unwrap_or(Duration::MAX)
     }
 
-    /// Tells whether somebody did not answer.
+    /// Returns whether somebody did not answer.
     pub(crate) fn failed(&self) -> bool {
         self.failed
     }
@@ -92,7 +92,7 @@ impl Recalls {
         for limit in Limit::ALL {
             if let Some(recall) = &mut self.0[limit]
                 && recall.done.is_none()
-                && now >= recall.began + PATIENCE
+                && now >= recall.began + RECALL_TIMEOUT
             {
                 recall.done = Some(now);
                 recall.failed = true;

@@ -58,7 +58,7 @@ impl Snapshot {
         self.revision
     }
 
-    /// Tells why the tenant may start nothing, if so.
+    /// Returns why the tenant may start nothing, if so.
     #[must_use]
     pub fn refuses_calls(&self) -> Option<Error> {
         self.row.status.refusal()

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 /// For how long a start that was handed out may be used.
 pub(crate) const LIFE: Duration = Duration::from_millis(256);
 
-/// Time is told in steps of this many milliseconds, so that it fits into half a word for two years.
+/// Time is counted in steps of this many milliseconds, so that it fits into half a word for two years.
 const STEP_MS: u128 = 16;
 
 /// Calls that may start on this node without asking, until they go stale. One word: until when, and how many.

@@ -34,7 +34,7 @@ impl Status {
         }
     }
 
-    /// Tells why a tenant in this status may start nothing.
+    /// Returns why a tenant in this status may start nothing.
     pub(crate) fn refusal(self) -> Option<Error> {
         match self {
             Self::Active => None,
@@ -44,7 +44,7 @@ impl Status {
     }
 }
 
-/// Tells whether the text may be a tenant's name: `^[a-z][a-z0-9-]{1,62}$`.
+/// Returns whether the text may be a tenant's name: `^[a-z][a-z0-9-]{1,62}$`.
 pub(crate) fn is_name(text: &str) -> bool {
     let bytes = text.as_bytes();
     (2..=63).contains(&bytes.len())

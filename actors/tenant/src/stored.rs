@@ -41,7 +41,7 @@ impl Stored {
         self.most
     }
 
-    /// Tells whether the number is by a count that began at `at` or later.
+    /// Returns whether the number is by a count that began at `at` or later.
     pub(crate) fn is_since(&self, at: Duration) -> bool {
         self.began.is_some_and(|began| began >= at)
     }

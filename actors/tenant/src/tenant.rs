@@ -25,14 +25,14 @@ pub(crate) struct Tenant {
     revision: AtomicU64,
     holder: Mutex<Holder>,
     seat: Mutex<Seat>,
-    /// INVARIANT Q1: held while the ceilings are read or written, so that no home reads them and an earlier one of the same epoch
+    /// INVARIANT Q1: held while the ceilings are read or written, so that no allocator reads them and an earlier one of the same epoch
     /// writes them afterwards.
     pub(crate) store: tokio::sync::Mutex<()>,
-    /// The home has answered.
+    /// The allocator has answered.
     pub(crate) heard: Notify,
 }
 
-/// The tenant's home, if it is here.
+/// The tenant's allocator, if it is here.
 #[derive(Default)]
 pub(crate) enum Seat {
     #[default]
@@ -56,13 +56,13 @@ impl Tenant {
     }
 
     pub(crate) fn holder(&self) -> MutexGuard<'_, Holder> {
-        // Its numbers only grow, and a report tells of nothing but the gate: it is right wherever a panic left it.
+        // Its numbers only grow, and a report describes only the gate: it is right wherever a panic left it.
         self.holder.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn seat(&self) -> MutexGuard<'_, Seat> {
         self.seat.lock().unwrap_or_else(|poisoned| {
-            // Books that a panic left half written are not read again; the next home asks everybody.
+            // Books that a panic left half written are not read again; the next allocator asks everybody.
             let mut seat = poisoned.into_inner();
             *seat = Seat::Empty;
             self.seat.clear_poison();

@@ -21,12 +21,12 @@ use crate::{
     ticker,
 };
 
-/// How long an admission waits for the tenant's home.
-const PATIENCE: Duration = Duration::from_secs(2);
+/// How long an admission waits for the tenant's allocator.
+const ADMISSION_TIMEOUT: Duration = Duration::from_secs(2);
 /// How soon a place may be free again: calls end quickly, sessions and Runtimes don't.
 const CALL_RETRY: Duration = Duration::from_millis(100);
 const LONG_RETRY: Duration = Duration::from_secs(5);
-/// When a home may have been found that was not there.
+/// When an allocator may have been found that was not there.
 const UNKNOWN_RETRY: Duration = Duration::from_millis(500);
 
 /// Admits calls, sessions and Runtimes within their tenant's quotas, which hold over the whole cluster. Cheap to clone.
@@ -36,16 +36,16 @@ pub struct Tenants(pub(crate) Arc<Inner>);
 pub(crate) struct Inner {
     pub(crate) wiring: Wiring,
     pub(crate) tenants: DashMap<TenantId, Arc<Tenant>>,
-    /// When time begins, as far as homes tell it.
+    /// When time begins, as allocators measure it.
     pub(crate) base: Instant,
-    /// How many homes have begun here.
-    pub(crate) homes: AtomicU64,
+    /// How many allocators have begun here.
+    pub(crate) allocators: AtomicU64,
     pub(crate) peers: OnceLock<Arc<dyn Peers>>,
     pub(crate) sessions: OnceLock<Arc<dyn CountSessions>>,
 }
 
 impl Tenants {
-    /// Starts the duty that keeps homes and gives back what is not used.
+    /// Starts the background job that keeps allocators and gives back what is not used.
     ///
     /// # Errors
     /// [`Error::Actor`] if the supervisor ended.
@@ -55,7 +55,7 @@ impl Tenants {
             wiring,
             tenants: DashMap::new(),
             base: Instant::now(),
-            homes: AtomicU64::new(0),
+            allocators: AtomicU64::new(0),
             peers: OnceLock::new(),
             sessions: OnceLock::new(),
         }));
@@ -76,7 +76,7 @@ impl Tenants {
     }
 
     /// Admits a call that takes at most so long, by the quotas of this snapshot or of a newer one that was seen. Waits only when
-    /// this node holds no credits: two seconds at most, for the tenant's home.
+    /// this node holds no credits: two seconds at most, for the tenant's allocator.
     ///
     /// # Errors
     /// [`Error::Suspended`], [`Error::Deleted`], [`Error::QuotaExceeded`], [`Error::RateLimited`], or [`Error::LimitUnknown`].
@@ -139,7 +139,7 @@ impl Tenants {
         entry.or_insert_with(new).clone()
     }
 
-    /// Waits until `take` finds what it needs, or the tenant's home says that there is no more.
+    /// Waits until `take` finds what it needs, or the tenant's allocator says that there is no more.
     async fn wait(
         &self,
         tenant: &Tenant,
@@ -149,7 +149,7 @@ impl Tenants {
         let began = Instant::now();
         let mut waiting: Option<Waiting<'_>> = None;
         let mut reported = false;
-        let refused = loop {
+        let (limit, refused) = loop {
             let heard = tenant.heard.notified();
             tokio::pin!(heard);
             // Before the look, so that what is answered meanwhile is not missed.
@@ -180,11 +180,11 @@ impl Tenants {
             if let Some(refused) = refusal {
                 break refused;
             }
-            if now >= began + PATIENCE {
+            if now >= began + ADMISSION_TIMEOUT {
                 break (place.limits[0], Refused::Unknown);
             }
             if std::mem::take(&mut reported) {
-                // A home on this node answers at once, and perhaps only what others wait for. Until they have run and taken
+                // An allocator on this node answers at once, and perhaps only what others wait for. Until they have run and taken
                 // their answer it would give the same one again, and this would never let go of its thread.
                 yield_now().await;
                 continue;
@@ -197,12 +197,12 @@ impl Tenants {
                 reported = true;
             }
             // A message that was lost is sent again.
-            timeout_at((now + RESEND).min(began + PATIENCE), heard).await.ok();
+            timeout_at((now + RESEND).min(began + ADMISSION_TIMEOUT), heard).await.ok();
         };
-        self.refuse(refused, began)
+        self.refuse(limit, refused, began)
     }
 
-    fn refuse(&self, (limit, refused): (Limit, Refused), began: Instant) -> Result<(), Error> {
+    fn refuse(&self, limit: Limit, refused: Refused, began: Instant) -> Result<(), Error> {
         let what = limit.what();
         match refused {
             Refused::Unknown => {

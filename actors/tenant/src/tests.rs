@@ -80,7 +80,7 @@ async fn a_tenant_is_found_by_name_and_id_and_its_name_is_never_given_again() {
 }
 
 #[tokio::test]
-async fn each_change_of_rights_moves_the_revision() {
+async fn each_change_of_permissions_moves_the_revision() {
     let store = Store::for_tests();
     let id = acme(&store).await;
     let mut last = snapshot(&store, id).await.revision();
@@ -179,7 +179,7 @@ async fn a_secret_is_used_and_never_read_back() {
 }
 
 #[tokio::test]
-async fn a_subscription_tells_what_is_and_then_every_version_in_order() {
+async fn a_subscription_yields_the_current_values_and_then_every_version_in_order() {
     let store = Store::for_tests();
     let id = acme(&store).await;
     set(&store, id, TTL, "60").await.unwrap();
@@ -189,12 +189,14 @@ async fn a_subscription_tells_what_is_and_then_every_version_in_order() {
     set(&store, id, TTL, "61").await.unwrap();
     set(&store, id, "runtime.mode", "DEVELOPMENT").await.unwrap();
     set(&store, id, TTL, "62").await.unwrap();
-    let mut told = Vec::new();
-    while told.len() < 2 {
-        let next = tokio::time::timeout(Duration::from_secs(10), changes.next()).await.expect("is told");
-        told.extend(next.unwrap().unwrap().into_iter().map(|change| (change.initial, change.value.value)));
+    let mut received = Vec::new();
+    while received.len() < 2 {
+        let next =
+            tokio::time::timeout(Duration::from_secs(10), changes.next()).await.expect("a change arrives");
+        received
+            .extend(next.unwrap().unwrap().into_iter().map(|change| (change.initial, change.value.value)));
     }
-    assert_eq!(told, [(false, "61".to_owned()), (false, "62".to_owned())]);
+    assert_eq!(received, [(false, "61".to_owned()), (false, "62".to_owned())]);
     assert!(config_changes(store, id, &["no.such".to_owned()]).is_err());
 }
 

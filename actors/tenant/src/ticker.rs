@@ -10,14 +10,14 @@ use crate::{
     tenant::{Seat, Tenant},
 };
 
-/// How often the duty may crash.
+/// How often the background job may crash.
 const RESTART: Restart = Restart { intensity: 5, within: Duration::from_secs(60) };
-/// How often homes hear that time passes.
+/// How often allocators hear that time passes.
 const TICK: Duration = Duration::from_millis(100);
 /// Every how many ticks a node looks for what it does not use.
 const LOOK: u32 = 10;
 
-/// Lets time pass for homes, and gives back what is not used.
+/// Lets time pass for allocators, and gives back what is not used.
 struct Ticker;
 
 struct Tick;
@@ -70,9 +70,9 @@ impl Tenants {
             let mut settled = true;
             for tenant in &all {
                 let effects = match &mut *tenant.seat() {
-                    Seat::Taken(home) => {
-                        let effects = of(home.term(), home.settle_up());
-                        settled &= home.is_settled();
+                    Seat::Taken(allocator) => {
+                        let effects = of(allocator.term(), allocator.settle_up());
+                        settled &= allocator.is_settled();
                         effects
                     }
                     Seat::Empty | Seat::Loading(..) => Vec::new(),
@@ -89,19 +89,19 @@ impl Tenants {
     fn tick(&self, look: bool) {
         let living = (self.0.wiring.living)();
         let all: Vec<Arc<Tenant>> = self.0.tenants.iter().map(|tenant| tenant.clone()).collect();
-        let mut homes = 0;
+        let mut allocators = 0;
         for tenant in all {
             let now = self.time();
             let effects = {
                 let mut seat = tenant.seat();
                 let standing = self.standing(tenant.id);
                 match &mut *seat {
-                    Seat::Taken(home)
-                        if standing.is_some_and(|fence| fence.epoch().0 == home.term().epoch) =>
+                    Seat::Taken(allocator)
+                        if standing.is_some_and(|fence| fence.epoch().0 == allocator.term().epoch) =>
                     {
-                        homes += 1;
-                        let effects = of(home.term(), home.tick(&living, now));
-                        if effects.is_empty() && home.is_idle() {
+                        allocators += 1;
+                        let effects = of(allocator.term(), allocator.tick(&living, now));
+                        if effects.is_empty() && allocator.is_idle() {
                             *seat = Seat::Empty;
                         }
                         effects
@@ -122,6 +122,6 @@ impl Tenants {
                 }
             }
         }
-        self.0.wiring.metrics.homes.set(homes);
+        self.0.wiring.metrics.allocators.set(allocators);
     }
 }

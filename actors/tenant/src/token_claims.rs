@@ -95,13 +95,13 @@ impl TokenClaims {
         read.collect::<Result<_, _>>().map(Self)
     }
 
-    /// Tells whether there are none.
+    /// Returns whether there are none.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Returns the claims about a principal of which `known` tells. Where something that a claim needs is not known, there is no such claim.
+    /// Returns the claims about a principal that `known` describes. Where something that a claim needs is not known, there is no such claim.
     ///
     /// A place for many, alone, makes a list; within a text they stand side by side.
     #[must_use]

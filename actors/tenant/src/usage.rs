@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// How long a node is given to say what it uses.
-const PATIENCE: Duration = Duration::from_secs(1);
+const PEER_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// What a tenant uses, over all nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -91,22 +91,22 @@ impl Tenants {
         }
         let Some(peers) = self.0.peers.get() else { return read(node, None) };
         let ask = v1::CreditUsageAsk { tenant_id: tenant.as_bytes().to_vec() }.encode_to_vec();
-        let answer = timeout(PATIENCE, peers.ask(node, ask.into())).await.ok().flatten();
+        let answer = timeout(PEER_TIMEOUT, peers.ask(node, ask.into())).await.ok().flatten();
         read(node, answer.and_then(|answer| v1::CreditUsage::decode(answer).ok()))
     }
 
     fn own_usage(&self, tenant: TenantId) -> v1::CreditUsage {
         let tenant = self.known(tenant);
         let levels = tenant.gate.levels();
-        let home = match &*tenant.seat() {
-            Seat::Taken(home) => Some(home.reserved_calls()),
+        let reserved = match &*tenant.seat() {
+            Seat::Taken(allocator) => Some(allocator.reserved_calls()),
             Seat::Empty | Seat::Loading(..) => None,
         };
         v1::CreditUsage {
             used: Some(Each::new(|limit| levels[limit].used).into()),
             limits: Some(Each::new(|limit| levels[limit].limit).into()),
-            home: home.is_some(),
-            reserved_calls: home.unwrap_or_default(),
+            home: reserved.is_some(),
+            reserved_calls: reserved.unwrap_or_default(),
         }
     }
 }

@@ -16,14 +16,14 @@ use crate::{
 };
 
 pub(crate) fn encode(tenant: TenantId, message: &Message) -> Bytes {
-    let (term, tell) = match message {
+    let (term, body) = match message {
         Message::Report(report) => (report.term, Tell::Report(report.into())),
         Message::Collect(collect) => (collect.term, Tell::Collect(collect.into())),
         Message::Grant(grant) => (grant.term, Tell::Grant(grant.into())),
     };
     let term = Some(v1::CreditTerm { epoch: term.epoch, instance: term.instance });
     let tenant_id = tenant.as_bytes().to_vec();
-    v1::QuotasTell { tenant_id, term, tell: Some(tell) }.encode_to_vec().into()
+    v1::QuotasTell { tenant_id, term, tell: Some(body) }.encode_to_vec().into()
 }
 
 /// Reads a message; none if it makes no sense.
@@ -168,7 +168,7 @@ impl From<v1::CreditVerdict> for Verdict {
     }
 }
 
-/// Rounded up, so that what is told covers what is meant.
+/// Rounded up, so that what is sent covers what is meant.
 fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }

@@ -15,17 +15,17 @@ use crate::Metrics;
 pub struct Wiring {
     /// Where ceilings are kept.
     pub store: Store,
-    /// Says whose a tenant's home is.
+    /// Says which node runs a tenant's allocator.
     pub shards: Ownership,
     /// Says who is not dead, as of the moment at which `shards` was seen, or later.
     pub living: Living,
-    /// Keeps the duty alive.
+    /// Keeps the background job alive.
     pub supervisor: Supervisor,
     /// Where they count.
     pub metrics: Metrics,
 }
 
-/// Tells which nodes are not dead.
+/// Reports which nodes are not dead.
 pub type Living = Arc<dyn Fn() -> BTreeSet<Incarnation> + Send + Sync>;
 
 /// Carries messages to the limits of other nodes. Nothing here waits, and nothing comes back on the caller's own stack.

@@ -30,7 +30,7 @@ use crate::{
 const GATHER: Duration = Duration::from_millis(5);
 /// How often the load is looked at.
 const TICK: Duration = Duration::from_millis(200);
-/// After so many quiet ticks the version is told, for whoever missed the last change.
+/// After so many quiet ticks the version is announced, for whoever missed the last change.
 const QUIET_TICKS: u32 = 5;
 
 /// Makes the node one of several.
@@ -39,7 +39,8 @@ pub(crate) fn join(shared: &Arc<Shared>, own: Incarnation, peers: Arc<dyn Peers>
         warn!("a node joins its cluster once");
         return;
     }
-    let (shared, changed) = (Arc::downgrade(shared), Arc::clone(&shared.cluster.changed));
+    let changed = Arc::clone(&shared.cluster.changed);
+    let shared = Arc::downgrade(shared);
     let make = move || Announcer { shared: shared.clone(), changed: Arc::clone(&changed), quiet: 0 };
     jobs.start(Schedule::new("runtime-announcements", TICK), make);
 }
@@ -60,7 +61,7 @@ impl Job for Announcer {
         self.quiet = if shared.cluster.flush(&shared) { 0 } else { self.quiet + 1 };
         if self.quiet >= QUIET_TICKS {
             self.quiet = 0;
-            shared.cluster.tell_version();
+            shared.cluster.announce_version();
         }
         Ok(())
     }
@@ -71,32 +72,32 @@ impl Job for Announcer {
     }
 }
 
-/// Follows a peer, and tells it everything.
+/// Follows a peer, and sends it this node's table and connections.
 pub(crate) fn peer_up(shared: &Arc<Shared>, peer: Incarnation) {
     let cluster = &shared.cluster;
     cluster.elsewhere.up(peer);
     // Whatever has changed goes to everybody else first, so that all know the same version.
     cluster.flush(shared);
-    cluster.tell_all_of(peer);
+    cluster.send_table(peer);
     for connected in newest::serving(shared) {
-        cluster.tell(peer, Tell::Connected(connected));
+        cluster.send(peer, Tell::Connected(connected));
     }
 }
 
-/// Takes what a peer told.
-pub(crate) fn told(shared: &Arc<Shared>, from: Incarnation, payload: Bytes) {
-    let Ok(RuntimesTell { tell: Some(tell) }) = RuntimesTell::decode(payload) else {
+/// Handles a peer's message.
+pub(crate) fn receive(shared: &Arc<Shared>, from: Incarnation, payload: Bytes) {
+    let Ok(RuntimesTell { tell: Some(message) }) = RuntimesTell::decode(payload) else {
         return debug!(peer = %from, "received an unknown announcement from a peer");
     };
     let cluster = &shared.cluster;
-    match tell {
-        Tell::Resync(_) => cluster.tell_all_of(from),
+    match message {
+        Tell::Resync(_) => cluster.send_table(from),
         Tell::Connected(connected) => newest::elsewhere(shared, from, &connected),
         Tell::Ack(ack) => acknowledged(shared, &ack),
         table => {
-            if cluster.elsewhere.told(from, table, Instant::now()) {
+            if cluster.elsewhere.receive(from, table, Instant::now()) {
                 shared.wiring.metrics.resyncs.inc();
-                cluster.tell(from, Tell::Resync(FulfilmentResync {}));
+                cluster.send(from, Tell::Resync(FulfilmentResync {}));
             }
             cluster.count(shared);
         }
@@ -126,10 +127,13 @@ impl Cluster {
         }
     }
 
-    /// Tells every peer what has changed; returns whether anything had.
+    /// Announces to every peer what has changed; returns whether anything had.
     fn flush(&self, shared: &Shared) -> bool {
         let connected = std::mem::take(&mut *self.connected.lock().unwrap_or_else(PoisonError::into_inner));
-        let Some(peers) = self.peers().filter(|_| !self.elsewhere.is_empty()) else { return false };
+        let Some(peers) = self.peers() else { return false };
+        if self.elsewhere.is_empty() {
+            return false;
+        }
         let mut announced = self.announced();
         let changed = shared.table.take_changed();
         let loads: Loads = shared.links.iter().map(|link| (link.id, load_of(&link))).collect();
@@ -144,7 +148,7 @@ impl Cluster {
             (announced.advance(rows), left_out)
         };
         announced.loads = (!left_out).then_some(loads);
-        let told = !changes.is_empty() || !connected.is_empty();
+        let has_news = !changes.is_empty() || !connected.is_empty();
         for change in changes {
             peers.tell_all(encode(Tell::Change(change)));
         }
@@ -152,24 +156,24 @@ impl Cluster {
         for connected in connected {
             peers.tell_all(encode(Tell::Connected(connected)));
         }
-        if left_out && told {
+        if left_out && has_news {
             warn!("this node's runtimes fulfil more contracts than it can announce");
         }
-        told
+        has_news
     }
 
-    fn tell_version(&self) {
+    fn announce_version(&self) {
         if let Some(peers) = self.peers() {
             let version = self.announced().version();
             peers.tell_all(encode(Tell::Version(FulfilmentVersion { version })));
         }
     }
 
-    /// Tells one peer the whole table.
-    fn tell_all_of(&self, peer: Incarnation) {
+    /// Sends one peer the whole table.
+    fn send_table(&self, peer: Incarnation) {
         let announced = self.announced();
         for part in announced.table() {
-            self.tell(peer, Tell::Table(part));
+            self.send(peer, Tell::Table(part));
         }
     }
 

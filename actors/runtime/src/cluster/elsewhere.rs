@@ -79,7 +79,7 @@ impl Elsewhere {
         self.write().insert(peer, Node::default());
     }
 
-    /// Forgets a peer and all that it told.
+    /// Forgets a peer and all that it announced.
     pub(crate) fn down(&self, peer: Incarnation) {
         self.write().remove(&peer);
     }
@@ -97,13 +97,13 @@ impl Elsewhere {
         self.read().values().map(|node| node.followed.rows().len()).sum()
     }
 
-    /// Takes what a peer told of its table; returns whether to ask it for the whole.
-    pub(crate) fn told(&self, from: Incarnation, tell: Tell, now: Instant) -> bool {
+    /// Applies a peer's message about its table; returns whether to ask it for the whole.
+    pub(crate) fn receive(&self, from: Incarnation, message: Tell, now: Instant) -> bool {
         let mut nodes = self.write();
-        // What a peer told before its link was lost is of no use any more.
+        // What a peer announced before its link was lost is of no use any more.
         let Some(node) = nodes.get_mut(&from) else { return false };
         let own = node.own.load(Ordering::Relaxed);
-        let heard = match tell {
+        let heard = match message {
             Tell::Table(table) => node.followed.table(table, own),
             Tell::Change(change) => node.followed.change(change, own),
             Tell::Version(current) => node.followed.current(current.version),
@@ -190,7 +190,7 @@ impl Elsewhere {
             .collect()
     }
 
-    /// Tells whether a Runtime of another node makes this offer.
+    /// Returns whether a Runtime of another node makes this offer.
     pub(crate) fn has(&self, offer: &Offer) -> bool {
         self.read().values().any(|node| node.followed.rows().contains_key(offer))
     }
@@ -228,7 +228,7 @@ fn fits(seat: &Seat, dispatch: &Dispatch, now: Instant) -> bool {
 }
 
 /// Returns whether those of a row are about to leave, whether a call would wait there, and the calls a Runtime (in 1,024ths); or
-/// nothing if it takes no more. What this node has given since the row was told counts, too.
+/// nothing if it takes no more. What this node has given since the row was announced counts, too.
 fn weigh(seat: &Seat, own: u32, wanted: Wanted) -> Option<(bool, bool, u64)> {
     let figures = &seat.figures;
     let load = figures.load.saturating_add(own.saturating_sub(seat.own_before));

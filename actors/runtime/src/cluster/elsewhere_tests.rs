@@ -29,7 +29,7 @@ fn peers(a: Fulfilment, b: Fulfilment) -> Elsewhere {
     let now = Instant::now();
     for (peer, row) in [(A, a), (B, b)] {
         elsewhere.up(peer);
-        assert!(!elsewhere.told(peer, table(vec![row]), now));
+        assert!(!elsewhere.receive(peer, table(vec![row]), now));
     }
     elsewhere
 }
@@ -75,7 +75,7 @@ fn the_nearer_peer_is_chosen_while_it_would_begin_at_once() {
 }
 
 #[test]
-fn calls_of_this_node_count_before_the_peer_tells_of_them() {
+fn calls_of_this_node_count_before_the_peer_announces_them() {
     let call = dispatch(1, 1);
     let elsewhere = peers(row(1, 0), row(1, 0));
     let held: Vec<_> = (0..8).map(|_| route(&elsewhere, &call, Wanted::Free, &[])).collect();
@@ -83,11 +83,14 @@ fn calls_of_this_node_count_before_the_peer_tells_of_them() {
         assert_eq!(held.iter().filter(|whither| to(whither) == Some(node)).count(), 4, "{node}");
     }
     assert!(matches!(route(&elsewhere, &call, Wanted::Free, &[]), Whither::Full));
-    // The peer tells of four, all of them this node's own.
+    // The peer announces four, all of them this node's own.
     let change = FulfilmentChange { version: 2, rows: vec![row(1, 4)] };
-    elsewhere.told(A, Tell::Change(change), Instant::now());
+    elsewhere.receive(A, Tell::Change(change), Instant::now());
     drop(held);
-    assert!(matches!(route(&elsewhere, &call, Wanted::Free, &[B]), Whither::Full), "until it tells again");
+    assert!(
+        matches!(route(&elsewhere, &call, Wanted::Free, &[B]), Whither::Full),
+        "until it announces again"
+    );
     assert_eq!(to(&route(&elsewhere, &call, Wanted::Free, &[])), Some(B));
 }
 
@@ -97,11 +100,11 @@ fn a_peer_that_goes_takes_its_table_along() {
     let elsewhere = peers(row(1, 0), row(1, 0));
     elsewhere.down(A);
     assert_eq!(to(&route(&elsewhere, &call, Wanted::Free, &[])), Some(B));
-    assert!(!elsewhere.told(A, table(vec![row(1, 0)]), Instant::now()), "nobody asks who has gone");
+    assert!(!elsewhere.receive(A, table(vec![row(1, 0)]), Instant::now()), "nobody asks who has gone");
     elsewhere.down(B);
     assert!(matches!(route(&elsewhere, &call, Wanted::Waiting(9), &[]), Whither::Nowhere));
     elsewhere.up(A);
-    assert_eq!(elsewhere.rows(), 0, "it begins anew");
+    assert_eq!(elsewhere.rows(), 0, "it starts again");
 }
 
 #[test]
@@ -150,7 +153,7 @@ fn the_whole_table_is_asked_for_once_in_a_while() {
     let elsewhere = peers(row(1, 0), row(1, 0));
     let now = Instant::now();
     let change = |version| Tell::Change(FulfilmentChange { version, rows: vec![row(2, 0)] });
-    assert!(elsewhere.told(A, change(5), now), "versions 2 to 4 are missing");
-    assert!(!elsewhere.told(A, change(6), now));
-    assert!(elsewhere.told(A, change(7), now + ASK_AGAIN), "the answer was lost as well");
+    assert!(elsewhere.receive(A, change(5), now), "versions 2 to 4 are missing");
+    assert!(!elsewhere.receive(A, change(6), now));
+    assert!(elsewhere.receive(A, change(7), now + ASK_AGAIN), "the answer was lost as well");
 }

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use super::fulfilment::{Figures, MAX_ROWS, from_wire};
 use crate::offers::Offer;
 
-/// Whether something that the peer told before has not arrived.
+/// Whether something that the peer announced before has not arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Heard {
     InOrder,
@@ -26,7 +26,7 @@ pub(crate) struct Seat {
     pub(crate) avoid_until: Option<Instant>,
 }
 
-/// A peer's table. Tells may be lost, come twice, or in another order.
+/// A peer's table. Messages may be lost, come twice, or in another order.
 #[derive(Debug, Default)]
 pub(crate) struct Followed {
     /// The version that `rows` are of; none before the first whole table.
@@ -85,8 +85,8 @@ impl Followed {
     }
 }
 
-fn insert(rows: &mut HashMap<Offer, Seat>, told: Vec<Fulfilment>, own: u32) {
-    for row in told {
+fn insert(rows: &mut HashMap<Offer, Seat>, announced: Vec<Fulfilment>, own: u32) {
+    for row in announced {
         // A row that can't be read is of a release that knows more; the others hold.
         let Ok((offer, figures)) = from_wire(row) else { continue };
         if figures.runtimes == 0 {

@@ -33,8 +33,8 @@ fn announced(rows: &Rows) -> BTreeMap<String, u32> {
     rows.iter().map(|(offer, figures)| (offer.name.to_string(), figures.runtimes)).collect()
 }
 
-fn take(followed: &mut Followed, tell: Tell) -> Heard {
-    match tell {
+fn take(followed: &mut Followed, message: Tell) -> Heard {
+    match message {
         Tell::Table(table) => followed.table(table, 0),
         Tell::Change(change) => followed.change(change, 0),
         Tell::Version(version) => followed.current(version.version),
@@ -46,7 +46,7 @@ fn take(followed: &mut Followed, tell: Tell) -> Heard {
 enum Step {
     /// So many Runtimes fulfil this tool now.
     Change(u8, u32),
-    /// The tell at this place of those under way is lost, or arrives, once or twice.
+    /// The message at this index of those in flight is lost, or arrives, once or twice.
     Lose(usize),
     Deliver(usize),
     Repeat(usize),
@@ -64,7 +64,8 @@ fn step() -> impl Strategy<Value = Step> {
 proptest! {
     #[test]
     fn tables_converge(steps in prop::collection::vec(step(), 0..80)) {
-        let (mut table, mut own) = (Rows::new(), Announced::default());
+        let mut table = Rows::new();
+        let mut own = Announced::default();
         let mut history = vec![announced(&table)];
         let mut followed = Followed::default();
         let mut under_way: Vec<Tell> = own.table().into_iter().map(Tell::Table).collect();
@@ -88,13 +89,13 @@ proptest! {
                 Step::Deliver(n) => place(n, &under_way).map(|n| under_way.remove(n)),
                 Step::Repeat(n) => place(n, &under_way).map(|n| under_way[n].clone()),
             };
-            if arrived.is_some_and(|tell| take(&mut followed, tell) == Heard::Missed) {
+            if arrived.is_some_and(|message| take(&mut followed, message) == Heard::Missed) {
                 under_way.extend(own.table().into_iter().map(Tell::Table));
             }
             let known = known(&followed);
             prop_assert!(known.is_empty() || history.contains(&known), "{known:?} never was");
         }
-        // Now nothing is lost any more: the version is told, and the table if it was asked for.
+        // Now nothing is lost any more: the version is announced, and the table if it was asked for.
         let version = aesp_proto::v1::FulfilmentVersion { version: own.version() };
         if take(&mut followed, Tell::Version(version)) == Heard::Missed {
             for part in own.table() {
@@ -125,7 +126,7 @@ fn a_large_table_comes_in_parts_and_counts_when_it_is_whole() {
     let mut missed = Followed::default();
     missed.table(parts[0].clone(), 0);
     assert_eq!(missed.table(parts[2].clone(), 0), Heard::Missed);
-    assert_eq!(missed.table(parts[1].clone(), 0), Heard::Missed, "it begins anew");
+    assert_eq!(missed.table(parts[1].clone(), 0), Heard::Missed, "it starts again");
 }
 
 #[test]

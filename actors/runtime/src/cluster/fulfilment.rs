@@ -10,7 +10,7 @@ use prost::Message as _;
 
 use crate::{offers::Offer, table::Loads};
 
-/// The most rows that a node announces, and that it believes of another.
+/// The most rows that a node announces, and that it accepts from another.
 pub(crate) const MAX_ROWS: usize = 65_536;
 /// The most bytes of rows in one message.
 const MESSAGE_BYTES: usize = 256 << 10;
@@ -31,7 +31,7 @@ pub(crate) struct Figures {
 pub(crate) type Rows = HashMap<Offer, Figures>;
 
 impl Figures {
-    /// Tells whether peers should hear of it: whatever decides where a call can go, and a load that has clearly changed.
+    /// Returns whether peers should hear of it: whatever decides where a call can go, and a load that has clearly changed.
     fn is_news_after(&self, announced: &Self) -> bool {
         let fixed = |figures: &Self| (figures.runtimes, figures.streaming, figures.leaving, figures.credits);
         let free = |figures: &Self| figures.load < figures.credits;
@@ -42,7 +42,7 @@ impl Figures {
     }
 }
 
-/// What a node has told of its table: every peer that missed nothing knows exactly this.
+/// What a node has announced of its table: every peer that missed nothing knows exactly this.
 #[derive(Debug, Default)]
 pub(crate) struct Announced {
     version: u64,
@@ -56,7 +56,7 @@ impl Announced {
         self.version
     }
 
-    /// Takes over the current table, and returns what is to be told of it, in order.
+    /// Takes over the current table, and returns the changes to announce, in order.
     pub(crate) fn advance(&mut self, mut current: Rows) -> Vec<FulfilmentChange> {
         for offer in self.rows.keys() {
             if !current.contains_key(offer) {
@@ -66,7 +66,7 @@ impl Announced {
         self.advance_some(current)
     }
 
-    /// Tells whether so many more rows would fit.
+    /// Returns whether so many more rows would fit.
     pub(crate) fn has_room(&self, rows: usize) -> bool {
         self.rows.len() + rows <= MAX_ROWS
     }
@@ -91,7 +91,7 @@ impl Announced {
         changes
     }
 
-    /// Returns the whole table as it was told last.
+    /// Returns the whole table as it was last announced.
     pub(crate) fn table(&self) -> Vec<FulfilmentTable> {
         let mut parts = split(self.rows.iter().map(|(offer, figures)| to_wire(offer, figures)));
         if parts.is_empty() {

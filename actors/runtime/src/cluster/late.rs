@@ -33,7 +33,7 @@ pub(crate) async fn ask(
     }
 }
 
-/// Settles what another node's Runtime told, if this node owns the session.
+/// Settles what another node's Runtime reported, if this node owns the session.
 pub(super) async fn asked(shared: Arc<Shared>, outcome: LateOutcome) -> Result<Bytes, Error> {
     let dispatch = DispatchId::from_slice(&outcome.dispatch_id)
         .map_err(|error| Error::invalid("a late outcome names no dispatch").because(error))?;

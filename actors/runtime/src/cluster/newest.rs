@@ -14,7 +14,7 @@ use crate::{actor::Message, link::Link, shared::Shared, state::Farewell};
 /// How long the older of two connections of one Runtime may take to finish its calls.
 const GRACE: Duration = Duration::from_secs(30);
 
-/// Sends the older connections of the same Runtime away, here and at the peers. Called when the connection has begun to fulfil
+/// Drains the older connections of the same Runtime, here and at the peers. Called when the connection has begun to fulfil
 /// something, so that nothing is missing in between. Processes that say that they are different ones share an id as replicas,
 /// and all stay; those that don't say are taken for one.
 pub(crate) fn newest(shared: &Arc<Shared>, link: &Arc<Link>) {
@@ -22,7 +22,7 @@ pub(crate) fn newest(shared: &Arc<Shared>, link: &Arc<Link>) {
     for other in rivals(shared, &word).into_iter().filter(|other| other.id != link.id) {
         // Both may see each other at once: they agree on which is the older.
         let older = if (other.started, other.id) < (link.started, link.id) { &other } else { link };
-        send_away(older);
+        drain_superseded(older);
     }
     shared.cluster.connected(word);
 }
@@ -32,9 +32,9 @@ pub(super) fn elsewhere(shared: &Arc<Shared>, from: Incarnation, theirs: &Runtim
     let Ok(id) = ConnectionId::from_slice(&theirs.connection_id) else { return };
     for own in rivals(shared, theirs) {
         if (own.connected_at, own.id) < (Timestamp(theirs.connected_at_ms), id) {
-            send_away(&own);
+            drain_superseded(&own);
         } else if let Some(word) = word(&own) {
-            shared.cluster.tell(from, Tell::Connected(word));
+            shared.cluster.send(from, Tell::Connected(word));
         }
     }
 }
@@ -54,7 +54,7 @@ fn rivals(shared: &Shared, word: &RuntimeConnected) -> Vec<Arc<Link>> {
     })
 }
 
-/// Tells whether the connection may be of the same process of the same Runtime.
+/// Returns whether the connection may be of the same process of the same Runtime.
 fn is_of(link: &Link, word: &RuntimeConnected) -> bool {
     let terms = link.terms.load();
     let Some(terms) = (**terms).as_ref() else { return false };
@@ -63,10 +63,10 @@ fn is_of(link: &Link, word: &RuntimeConnected) -> bool {
         && (instance == word.instance || instance.is_empty() || word.instance.is_empty())
 }
 
-fn send_away(link: &Link) {
+fn drain_superseded(link: &Link) {
     info!(connection = %link.id, "runtime has a newer connection; draining this one");
     let reason = "the Runtime has connected again; the newer connection stays".to_owned();
-    link.tell(Message::Drain(Farewell { reason, grace: GRACE, serve: false }));
+    link.notify(Message::Drain(Farewell { reason, grace: GRACE, serve: false }));
 }
 
 fn word(link: &Link) -> Option<RuntimeConnected> {

@@ -33,7 +33,7 @@ impl Runtimes {
     }
 
     /// As [`Runtimes::close_registration`], on every node that can be reached. The others close such connections by
-    /// themselves when they apply the revocation; this tells how many there were.
+    /// themselves when they apply the revocation; this reports how many there were.
     pub async fn close_registration_everywhere(&self, runtime_id: &str) -> usize {
         let order = Order::CloseRegistration(runtime_id.to_owned());
         let (here, there) = tokio::join!(self.close_registration(runtime_id), self.everywhere(order));

@@ -69,7 +69,7 @@ pub(super) fn settle_abandoned(shared: &Arc<Shared>) {
             && let Some((_, Kept { link, part, place, .. })) = kept.remove(&dispatch)
             && let Ok(Some(Part::Result(result))) = RemoteDispatchPart::decode(part).map(|sent| sent.part)
         {
-            shared.duties.spawn(late::settle(Arc::clone(shared), link, dispatch, result, place));
+            shared.background_tasks.spawn(late::settle(Arc::clone(shared), link, dispatch, result, place));
         }
     }
 }

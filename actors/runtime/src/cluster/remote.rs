@@ -90,7 +90,7 @@ impl RemoteCall {
                 Part::Failed(failed) => Update::Failed(wire::failure(&failed)),
                 Part::Lost(lost) => {
                     let lost = wire::lost(&lost);
-                    // One that has newer rights takes the call when it is permitted anew.
+                    // One that has newer permissions takes the call when it is permitted again.
                     let is_at_fault =
                         !matches!(lost.reason, LostReason::DeadlineExceeded | LostReason::Stale);
                     if !lost.sent && is_at_fault {
@@ -111,13 +111,15 @@ impl RemoteCall {
     /// Has the Runtime forget the result.
     pub(crate) fn acknowledge(&self, shared: &Shared, dispatch: DispatchId) {
         let identity = self.identity.borrow().as_ref().map(ToString::to_string);
-        if let (Some(identity), Some(connection)) = (identity, self.connection) {
+        if let Some(identity) = identity
+            && let Some(connection) = self.connection
+        {
             let ack = DispatchAck {
                 dispatch_id: dispatch.as_bytes().to_vec(),
                 connection_id: connection.as_bytes().to_vec(),
                 identity,
             };
-            shared.cluster.tell(self.place.node, Tell::Ack(ack));
+            shared.cluster.send(self.place.node, Tell::Ack(ack));
         }
     }
 }

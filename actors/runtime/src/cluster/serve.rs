@@ -38,7 +38,7 @@ fn once(answer: impl Future<Output = Result<Bytes, Error>> + Send + 'static) -> 
     stream::once(answer).boxed()
 }
 
-/// A call that runs here for a peer. When nobody wants the answer any more, the Runtime is told to stop; when the peer was lost,
+/// A call that runs here for a peer. When nobody wants the answer any more, the Runtime is asked to stop; when the peer was lost,
 /// perhaps with all that it knew, the call runs on, and whoever owns its session then gets the result.
 struct Served {
     /// Nothing once it has ended.
@@ -106,7 +106,7 @@ fn accept(
     from: Incarnation,
     message: RemoteDispatch,
 ) -> Result<(Attempt, DispatchAccepted), LostReason> {
-    // Whether the lease is held, and the permit not older than the rights, is looked at again when the call is sent.
+    // Whether the lease is held, and the permit not older than the permissions, is looked at again when the call is sent.
     if (shared.wiring.lease)().is_zero() {
         return Err(LostReason::NoLease);
     }

@@ -21,7 +21,7 @@ use crate::{
     terms::MAX_CREDITS,
 };
 
-/// How many ended dispatches are remembered, to tell a repeated result from an unknown one.
+/// How many ended dispatches are remembered, to distinguish a repeated result from an unknown one.
 const REMEMBERED: usize = 4096;
 
 /// The calls of one connection: those that wait, and those that the Runtime has.
@@ -223,9 +223,9 @@ impl<R> State<R> {
         self.send(HostFrame::Call(frame));
     }
 
-    /// Tells why this node may not send the call at this moment.
+    /// Returns why this node may not send the call at this moment.
     ///
-    /// INVARIANT R1: the last hop. What was permitted before rights changed here, at this node or another, is decided anew.
+    /// INVARIANT R1: the last hop. What was permitted before permissions changed here, at this node or another, is decided again.
     fn withheld(&self, dispatch: &Dispatch) -> Option<LostReason> {
         if (self.lease)().is_zero() {
             return Some(LostReason::NoLease);
@@ -288,7 +288,7 @@ impl<R> State<R> {
         self.pump(now);
     }
 
-    /// Tells what is wrong with the form of a result; its content is checked against the contract by whoever asked.
+    /// Returns what is wrong with the form of a result; its content is checked against the contract by whoever asked.
     fn unusable(&self, result: &ToolResult) -> Option<Failure> {
         let limit_bytes = self.limits.answer_bytes;
         let Some(answer) = &result.result else { return Some(Failure::Malformed) };
@@ -350,7 +350,7 @@ impl<R> State<R> {
         }
     }
 
-    /// Ends a call for its caller and tells the Runtime to stop; the credit is its own until it answers.
+    /// Ends a call for its caller and asks the Runtime to stop; the credit is its own until it answers.
     fn fail(&mut self, id: DispatchId, failure: Failure) {
         self.effects.push(Effect::Count(Count::Failed));
         self.stop(id, failure.to_string(), |_| Update::Failed(failure));

@@ -34,7 +34,7 @@ pub(crate) enum Event<R> {
     Disconnected,
 }
 
-/// How a Runtime is told to leave.
+/// How a Runtime is asked to leave.
 #[derive(Clone, Debug)]
 pub(crate) struct Farewell {
     pub(crate) reason: String,

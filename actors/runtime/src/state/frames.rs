@@ -27,9 +27,12 @@ impl<R> State<R> {
         let mut fulfilled = Vec::new();
         let mut refused = Vec::new();
         for text in wishes.tool_names.into_iter().take(MAX_OFFERS) {
-            let (Some(terms), Phase::Serving) = (&self.terms, self.phase) else {
-                refused.push(rejected(&text, "the connection drains".to_owned()));
-                continue;
+            let terms = match &self.terms {
+                Some(terms) if self.phase == Phase::Serving => terms,
+                _ => {
+                    refused.push(rejected(&text, "the connection drains".to_owned()));
+                    continue;
+                }
             };
             let shape = wishes.source_shapes.remove(&text);
             let source = wishes.sources.remove(&text).map(|fingerprint| Source { fingerprint, shape });
@@ -44,7 +47,7 @@ impl<R> State<R> {
                 {
                     // With several tenants, the record of one must not show the contract of another.
                     let (name, version) = split(&text);
-                    let tenant = terms.tenants.first().filter(|_| terms.tenants.len() == 1);
+                    let tenant = if terms.tenants.len() == 1 { terms.tenants.first() } else { None };
                     let found = tenant
                         .and_then(|tenant| self.directory.difference(*tenant, name, version, definition));
                     refused.push(rejected(
@@ -100,8 +103,9 @@ impl<R> State<R> {
     }
 
     fn register_one(&mut self, draft: ContractDraft, session: Option<SessionId>) -> Result<(), String> {
-        let (Some(terms), Phase::Serving) = (&self.terms, self.phase) else {
-            return Err("the connection drains".to_owned());
+        let terms = match &self.terms {
+            Some(terms) if self.phase == Phase::Serving => terms,
+            _ => return Err("the connection drains".to_owned()),
         };
         self.offers.register(draft, session, terms, &*self.directory)
     }

@@ -193,7 +193,7 @@ fn a_tool_that_its_mcp_server_changed_is_not_served() {
     let (reasons, granted) = offer("changed");
     assert!(reasons[0].contains("import it again"), "{reasons:?}");
     assert!(!granted, "it is served as neither");
-    // Made anew and activated, it is.
+    // Created again and activated, it is.
     directory.change(|inner| inner.source = "changed".into());
     assert_eq!(offer("changed"), (vec![], true));
 }
@@ -441,7 +441,7 @@ fn nothing_is_sent_on_an_old_permit_or_without_a_lease() {
     let mut state = serving(&directory, 1, now);
     give(&mut state, now, 1, 1);
     give(&mut state, now, 2, 1);
-    directory.change(|inner| inner.rights.tenant.0 = 1);
+    directory.change(|inner| inner.revisions.tenant.0 = 1);
     assert_eq!(ends(give(&mut state, now, 3, 1)), [(dispatch_id(3), lost(false, LostReason::Stale))]);
     let done = state.step(now, Event::Frame(Frame::Result(result(dispatch_id(1), b"1"))));
     let waited = (dispatch_id(2), lost(false, LostReason::Stale));
@@ -507,7 +507,7 @@ fn a_flood_of_garbage_closes_the_connection() {
     ];
     let kinds = rubbish.len();
     for event in rubbish {
-        assert_eq!(closed_with(&state.step(now, event)), None, "one is told and forgiven");
+        assert_eq!(closed_with(&state.step(now, event)), None, "one violation is reported and tolerated");
     }
     let closed = (kinds..1000).find(|_| closed_with(&state.step(now, Event::Garbage)).is_some());
     assert_eq!(closed, Some(99), "a hundred are not");

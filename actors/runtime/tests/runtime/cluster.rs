@@ -15,7 +15,7 @@ use futures::{StreamExt as _, future::join_all};
 use tokio::time::timeout;
 
 use crate::{
-    harness::{Node, PATIENCE, Runtime, answer, tenant},
+    harness::{Node, Runtime, TIMEOUT, answer, tenant},
     mesh::{Mesh, Weather},
 };
 
@@ -28,7 +28,7 @@ fn lost(sent: bool, reason: LostReason) -> Update {
 }
 
 async fn next(attempt: &mut Attempt) -> Update {
-    timeout(PATIENCE, attempt.next()).await.expect("in time").expect("not ended")
+    timeout(TIMEOUT, attempt.next()).await.expect("in time").expect("not ended")
 }
 
 async fn acked(runtime: &mut Runtime, dispatch: &[u8]) {
@@ -232,7 +232,7 @@ async fn a_result_that_a_living_peer_never_acknowledges_is_settled() {
 }
 
 #[tokio::test]
-async fn a_runtime_that_never_saw_a_call_tells_its_owner() {
+async fn a_runtime_that_never_saw_a_call_reports_that_to_its_owner() {
     let (_mesh, a, b) = pair().await;
     *b.ledger.owner.lock().unwrap() = Some(A);
     let mut runtime = b.runtime("git", 4).await;
@@ -250,7 +250,7 @@ async fn a_runtime_that_never_saw_a_call_tells_its_owner() {
 }
 
 #[tokio::test]
-async fn the_last_hop_refuses_what_is_older_than_its_rights() {
+async fn the_last_hop_refuses_what_is_older_than_its_permissions() {
     let (_mesh, a, b) = pair().await;
     let mut runtime = b.runtime("git", 4).await;
     knows(&a, &["echo@1.0.0"]).await;
@@ -282,7 +282,7 @@ async fn a_node_without_its_lease_sends_nothing() {
 }
 
 #[tokio::test]
-async fn tables_agree_whatever_becomes_of_the_tells() {
+async fn tables_agree_whatever_becomes_of_the_announcements() {
     let (mesh, a, b) = pair().await;
     mesh.weather(Weather::Foul);
     let mut held = Vec::new();
@@ -294,7 +294,7 @@ async fn tables_agree_whatever_becomes_of_the_tells() {
             held.swap_remove(usize::try_from(round % 5).unwrap() % held.len());
         }
     }
-    // Whoever is fast tells many changes at once: more of them, until something was missed.
+    // Whoever is fast announces many changes at once: more of them, until something was missed.
     for more in 0.. {
         if a.metric("aesp_runtime_resyncs_total") > 0.0 {
             break;
@@ -302,8 +302,8 @@ async fn tables_agree_whatever_becomes_of_the_tells() {
         let mut runtime = b.runtime(&format!("more-{more}"), 4).await;
         assert!(runtime.fulfil(&format!("more{more}")).await.rejected.is_empty());
         held.push(runtime);
-        let told = format!("more{more}@1.0.0");
-        a.wait_until(|a| a.runtimes.fulfilled(tenant(1)).contains(&told)).await;
+        let tool = format!("more{more}@1.0.0");
+        a.wait_until(|a| a.runtimes.fulfilled(tenant(1)).contains(&tool)).await;
     }
     b.wait_until(|b| b.runtimes.list(None).len() == held.len()).await;
     let expected = b.runtimes.fulfilled(tenant(1));
@@ -319,7 +319,7 @@ async fn of_two_connections_of_a_runtime_the_newer_stays() {
     let mut older = a.runtime("git", 4).await;
     let mut attempt = a.runtimes.dispatch(a.call()).unwrap();
     let called = older.called().await;
-    // The nodes tell the age of connections in milliseconds.
+    // The nodes report the age of connections in milliseconds.
     tokio::time::sleep(Duration::from_millis(5)).await;
     let mut newer = b.runtime("git", 4).await;
     match older.next().await {
@@ -400,7 +400,7 @@ async fn a_node_that_shuts_down_serves_until_its_runtimes_have_left() {
     runtime.answer(called.dispatch_id).await;
     assert!(matches!(next(&mut attempt).await, Update::Result(_)));
     drop(runtime);
-    timeout(PATIENCE, leaving).await.expect("in time").unwrap();
+    timeout(TIMEOUT, leaving).await.expect("in time").unwrap();
 }
 
 #[tokio::test]

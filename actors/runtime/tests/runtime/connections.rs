@@ -69,7 +69,7 @@ async fn nobody_fulfils_what_nobody_offered() {
 }
 
 #[tokio::test]
-async fn a_caller_who_goes_away_cancels() {
+async fn a_caller_who_disconnects_cancels() {
     let node = Node::start().await;
     let mut runtime = node.runtime("git", 4).await;
     let attempt = node.runtimes.dispatch(node.call()).unwrap();
@@ -256,7 +256,7 @@ async fn the_quota_refuses_and_is_given_back() {
 }
 
 #[tokio::test]
-async fn a_node_that_shuts_down_sends_its_runtimes_away() {
+async fn a_node_that_shuts_down_drains_its_runtimes() {
     let node = Node::start().await;
     let mut runtime = node.runtime("git", 2).await;
     let mut attempt = node.runtimes.dispatch(node.call()).unwrap();
@@ -287,7 +287,7 @@ async fn garbage_gets_a_clear_error() {
             }
         }
     };
-    tokio::time::timeout(crate::harness::PATIENCE, flood).await.expect("the connection ends");
+    tokio::time::timeout(crate::harness::TIMEOUT, flood).await.expect("the connection ends");
     assert_eq!(flooding.refused().await.code(), ErrorCode::SuspiciousActivity);
 
     let mut nameless = node.announce("git", 2).await;
@@ -311,7 +311,7 @@ async fn a_result_that_cannot_be_settled_now_is_offered_again_and_acknowledged_o
 }
 
 #[tokio::test]
-async fn the_audit_log_of_the_tenants_tells_of_connections() {
+async fn the_audit_log_of_the_tenants_records_connections() {
     let node = Node::start().await;
     let mut runtime = node.runtime("git", 4).await;
     assert_eq!(runtime.fulfil("@").await.rejected.len(), 1);
@@ -324,13 +324,13 @@ async fn the_audit_log_of_the_tenants_tells_of_connections() {
                     tokio::time::sleep(Duration::from_millis(5)).await;
                 }
             };
-            tokio::time::timeout(crate::harness::PATIENCE, wait).await.expect("an event in time");
+            tokio::time::timeout(crate::harness::TIMEOUT, wait).await.expect("an event in time");
         }
     }
     assert!(!node.logged(tenant(3), "runtime").await, "a tenant that it does not serve hears nothing");
     assert!(node.metric("aesp_runtime_connections").abs() < f64::EPSILON);
-    let mut stranger = node.announce("git", 0).await;
-    stranger.refused().await;
+    let mut unregistered = node.announce("git", 0).await;
+    unregistered.refused().await;
     assert!(
         (node.metric("aesp_runtime_refused_total") - 2.0).abs() < f64::EPSILON,
         "one tool, one connection"

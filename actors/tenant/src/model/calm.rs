@@ -11,9 +11,9 @@ impl World {
     /// Lets everything arrive that is on its way.
     pub(super) fn settle(&mut self) {
         loop {
-            if !self.letters.is_empty() {
-                let letter = self.letters.remove(0);
-                self.deliver(letter);
+            if !self.envelopes.is_empty() {
+                let envelope = self.envelopes.remove(0);
+                self.deliver(envelope);
             } else if !self.writes.is_empty() {
                 self.write_one();
             } else if !self.counts.is_empty() {
@@ -29,7 +29,7 @@ impl World {
     /// Ends the faults: who waited has left, what dead nodes ran has ended.
     pub(super) fn quieten(&mut self) {
         self.quiet = true;
-        self.begin_home();
+        self.start_allocator();
         for node in self.nodes.values_mut() {
             let wanted = node.holder.newest();
             assert_eq!(wanted, self.newest);
@@ -98,7 +98,7 @@ impl World {
             limit.name(),
             self.seed,
             self.nodes[&id].holder,
-            self.home,
+            self.allocator,
         );
     }
 

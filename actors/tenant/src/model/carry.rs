@@ -10,7 +10,7 @@ use crate::{
 
 impl World {
     fn send(&mut self, from: Incarnation, to: Incarnation, message: Message) {
-        self.letters.push(QuotaMessage { from, to, message });
+        self.envelopes.push(QuotaMessage { from, to, message });
     }
 
     pub(super) fn report(&mut self, from: Incarnation, report: Option<crate::message::Report>) {
@@ -20,10 +20,10 @@ impl World {
     }
 
     fn effects(&mut self, effects: Vec<Effect>) {
-        let Some(term) = self.home.as_ref().map(Allocator::term) else { return };
+        let Some(term) = self.allocator.as_ref().map(Allocator::term) else { return };
         for effect in effects {
             match effect {
-                Effect::Tell(to, message) => self.send(self.at, to, message),
+                Effect::Send(to, message) => self.send(self.at, to, message),
                 Effect::Write(ceilings) => self.writes.push((term, ceilings)),
                 Effect::Count => {
                     self.sessions += std::mem::take(&mut self.late);
@@ -33,16 +33,16 @@ impl World {
         }
     }
 
-    pub(super) fn with_home(&mut self, act: impl FnOnce(&mut Allocator) -> Vec<Effect>) {
-        if let Some(home) = &mut self.home {
-            let effects = act(home);
+    pub(super) fn with_allocator(&mut self, act: impl FnOnce(&mut Allocator) -> Vec<Effect>) {
+        if let Some(allocator) = &mut self.allocator {
+            let effects = act(allocator);
             self.effects(effects);
         }
     }
 
-    pub(super) fn begin_home(&mut self) {
-        if self.home.is_none() {
-            // A home of the same epoch reads when the write before it has ended, however it ended.
+    pub(super) fn start_allocator(&mut self) {
+        if self.allocator.is_none() {
+            // An allocator of the same epoch reads when the write before it has ended, however it ended.
             for (term, ceilings) in std::mem::take(&mut self.writes) {
                 if term.epoch == self.epoch && self.below(2) == 0 {
                     self.row = ceilings;
@@ -50,8 +50,8 @@ impl World {
             }
             self.instance += 1;
             let term = Term { epoch: self.epoch, instance: self.instance };
-            let (home, effects) = Allocator::new(term, self.row.clone(), &self.living(), self.now());
-            self.home = Some(home);
+            let (allocator, effects) = Allocator::new(term, self.row.clone(), &self.living(), self.now());
+            self.allocator = Some(allocator);
             self.effects(effects);
         }
     }
@@ -61,8 +61,8 @@ impl World {
         let instant = self.instant();
         if let Message::Report(report) = message {
             if to == self.at && self.nodes.contains_key(&to) {
-                self.begin_home();
-                self.with_home(|home| home.hear(from, &report, now));
+                self.start_allocator();
+                self.with_allocator(|allocator| allocator.hear(from, &report, now));
             }
             return;
         }
@@ -91,8 +91,8 @@ impl World {
             self.row = ceilings;
         }
         let now = self.now();
-        if self.home.as_ref().is_some_and(|home| home.term() == term) {
-            self.with_home(|home| home.written(!fails && !fenced, now));
+        if self.allocator.as_ref().is_some_and(|allocator| allocator.term() == term) {
+            self.with_allocator(|allocator| allocator.written(!fails && !fenced, now));
         }
     }
 
@@ -103,19 +103,20 @@ impl World {
             return;
         }
         let (term, count) = self.counts.remove(at);
-        let count = count.filter(|_| self.quiet || self.below(5) > 0);
+        let fails = count.is_some() && !self.quiet && self.below(5) == 0;
+        let count = if fails { None } else { count };
         let now = self.now();
-        if self.home.as_ref().is_some_and(|home| home.term() == term) {
-            self.with_home(|home| home.counted(count, now));
+        if self.allocator.as_ref().is_some_and(|allocator| allocator.term() == term) {
+            self.with_allocator(|allocator| allocator.counted(count, now));
         }
     }
 
     fn tick(&mut self) {
         let now = self.now();
         let living = self.living();
-        self.with_home(|home| home.tick(&living, now));
-        if self.home.as_ref().is_some_and(Allocator::is_idle) {
-            self.home = None;
+        self.with_allocator(|allocator| allocator.tick(&living, now));
+        if self.allocator.as_ref().is_some_and(Allocator::is_idle) {
+            self.allocator = None;
         }
         let instant = self.instant();
         let nodes: Vec<_> = self.nodes.keys().copied().collect();

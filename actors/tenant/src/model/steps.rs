@@ -24,9 +24,9 @@ impl World {
             95 => self.kill(id),
             96 if self.nodes.len() < 5 => self.join(),
             97 => self.change_quotas(),
-            98 => self.move_home(),
-            // The home alone ends, and begins anew at the same owner.
-            99 => self.home = None,
+            98 => self.move_allocator(),
+            // The allocator alone ends, and begins again at the same owner.
+            99 => self.allocator = None,
             _ => {}
         }
     }
@@ -110,16 +110,16 @@ impl World {
         self.orphans.extend(node.calls);
         self.late += u32::try_from(node.creating.iter().filter(|stored| !**stored).count()).unwrap();
         if self.at == id {
-            self.move_home();
+            self.move_allocator();
         }
     }
 
-    fn move_home(&mut self) {
-        self.home = None;
+    fn move_allocator(&mut self) {
+        self.allocator = None;
         self.epoch += 1;
         self.at = self.any_node();
         if self.below(2) == 0 {
-            self.begin_home();
+            self.start_allocator();
         }
     }
 
@@ -139,19 +139,19 @@ impl World {
     }
 
     fn travel(&mut self) {
-        if self.letters.is_empty() {
+        if self.envelopes.is_empty() {
             return;
         }
-        let at = usize::try_from(self.below(self.letters.len() as u64)).unwrap();
+        let at = usize::try_from(self.below(self.envelopes.len() as u64)).unwrap();
         match self.below(10) {
-            0 => drop(self.letters.swap_remove(at)),
+            0 => drop(self.envelopes.swap_remove(at)),
             1 => {
-                let QuotaMessage { from, to, message } = self.letters[at];
+                let QuotaMessage { from, to, message } = self.envelopes[at];
                 self.deliver(QuotaMessage { from, to, message });
             }
             _ => {
-                let letter = self.letters.swap_remove(at);
-                self.deliver(letter);
+                let envelope = self.envelopes.swap_remove(at);
+                self.deliver(envelope);
             }
         }
     }

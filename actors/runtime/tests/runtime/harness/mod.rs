@@ -33,7 +33,7 @@ use tokio::{
 };
 use tonic::Status;
 
-pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(crate) fn tenant(n: u8) -> TenantId {
     TenantId::from_bytes([n; 16])
@@ -44,7 +44,7 @@ pub(crate) fn tenant(n: u8) -> TenantId {
 pub(crate) struct Snapshots {
     pub(crate) revoked: AtomicBool,
     pub(crate) retired: AtomicBool,
-    /// Of the rights that this node has applied.
+    /// Of the permissions that this node has applied.
     pub(crate) revision: AtomicU64,
 }
 
@@ -118,7 +118,7 @@ impl Admission for Quota {
     }
 }
 
-/// Remembers what was told after the fact.
+/// Remembers what was reported after the fact.
 #[derive(Default)]
 pub(crate) struct Ledger {
     pub(crate) settled: Mutex<Vec<(String, DispatchId)>>,
@@ -158,7 +158,7 @@ pub(crate) struct Node {
     pub(crate) store: Store,
     pub(crate) entropy: Entropy,
     pub(crate) registry: prometheus::Registry,
-    _duty: aesp_audit::Writers,
+    _writers: aesp_audit::Writers,
 }
 
 impl Node {
@@ -180,7 +180,7 @@ impl Node {
             entropy.clone(),
             aesp_audit::Options::default(),
         );
-        let (recorder, duty) = recorder.await.unwrap();
+        let (recorder, writers) = recorder.await.unwrap();
         for tenant in [tenant(1), tenant(2)] {
             let created = store.run(|tx| Box::pin(tx.create_tenant_keys(tenant)));
             let created: Result<(), aesp_storage::Error> = created.await;
@@ -201,7 +201,7 @@ impl Node {
             options,
         };
         let runtimes = Runtimes::start(wiring).await.unwrap();
-        Self { runtimes, directory, ledger, slots, lease_ms, store, entropy, registry, _duty: duty }
+        Self { runtimes, directory, ledger, slots, lease_ms, store, entropy, registry, _writers: writers }
     }
 
     /// Connects a Runtime that serves only tenant 1, as one must that registers tools.
@@ -270,7 +270,7 @@ impl Node {
         }
     }
 
-    /// Tells whether the tenant's audit log holds an event of this action, which leaves carry in plain text.
+    /// Returns whether the tenant's audit log holds an event of this action, which leaves carry in plain text.
     pub(crate) async fn logged(&self, tenant: TenantId, action: &str) -> bool {
         let prefix = row_key(tenant, Kind::AUDIT_EVENT, &[]);
         let rows = self.store.run(|tx| {
@@ -296,7 +296,7 @@ impl Node {
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
         };
-        timeout(PATIENCE, wait).await.expect("the state is reached in time");
+        timeout(TIMEOUT, wait).await.expect("the state is reached in time");
     }
 }
 
@@ -312,7 +312,7 @@ impl Runtime {
     }
 
     pub(crate) async fn item(&mut self) -> Option<Result<HostFrame, Status>> {
-        timeout(PATIENCE, self.frames.next()).await.expect("a frame in time")
+        timeout(TIMEOUT, self.frames.next()).await.expect("a frame in time")
     }
 
     pub(crate) async fn next(&mut self) -> Host {

@@ -28,11 +28,11 @@ struct Way {
     cut: CancellationToken,
 }
 
-/// What happens to tells and answers.
+/// What happens to one-way messages and answers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Weather {
     Fair,
-    /// A third of the tells are lost, come twice, or come late.
+    /// A third of the one-way messages are lost, come twice, or come late.
     Foul,
     /// Requests arrive, and nothing of their answers is read.
     Stalled,
