@@ -138,11 +138,32 @@ fn add_if_secret(redactor: &mut Redactor, name: &str, value: &str) {
     } else if value.contains("://") {
         redactor.add_url(value);
     }
+    if let Some(password) = connection_password(value) {
+        redactor.add(password);
+    }
+}
+
+/// Returns the password of `[SCHEME://]USER:PASSWORD@…`. People leave `#` and `/` unescaped in it, so the text may be no valid URL.
+fn connection_password(text: &str) -> Option<&str> {
+    let (before_host, _) = text.rsplit_once('@')?;
+    let user_part = before_host.split_once("://").map_or(before_host, |(_, rest)| rest);
+    let (_, password) = user_part.split_once(':')?;
+    Some(password)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_connection_string_loses_its_whole_password() {
+        for value in ["postgres://app:canary#99@db/app", "postgres://app:canary/99@db", "app:canary99@tcp(db:3306)/app"] {
+            let mut command = McpCommand::new(["server"]).unwrap();
+            command.env.insert("DB".into(), value.into());
+            let shown = command.redactor(&BTreeMap::new()).redact(&format!("no answer from {value}"));
+            assert!(!shown.contains("canary") && !shown.contains("99"), "{shown}");
+        }
+    }
 
     #[test]
     fn the_secrets_of_a_command_are_known_and_its_other_settings_are_not() {

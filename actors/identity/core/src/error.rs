@@ -238,7 +238,7 @@ impl Error {
 
     fn remedy(&self) -> Option<&'static str> {
         Some(match self {
-            Self::Credentials(_) => "use a current API key; an administrator can rotate it",
+            Self::Credentials(_) => "log in again, or use a current API key; an administrator can rotate it",
             Self::Token(Refusal::Bound) => {
                 "send it as `authorization: DPoP …` with a proof of its key in the header dpop (RFC 9449)"
             }
