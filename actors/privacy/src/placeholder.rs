@@ -9,7 +9,7 @@ use aesp_detect::{Detector, TOKEN};
 use aesp_proto::{Error, PrincipalId, TenantId, Timestamp};
 use aesp_storage::{Blind, Kind, Row, Scan, Transaction, encode};
 use futures::future::try_join_all;
-use regex::bytes::Regex;
+use regex::bytes::{Captures, Regex};
 use serde::{Deserialize, Serialize};
 
 use crate::{CallData, Privacy, inventory::DAY_MS, rows::ROWS_AT_ONCE};
@@ -25,6 +25,8 @@ const STARS_ALONE: std::ops::RangeInclusive<usize> = 4..=14;
 static KEYED: LazyLock<Regex> = LazyLock::new(|| pattern(r"([A-Z][A-Z0-9_]*)([_:])[0-9a-f]{16}(?-u:\b)"));
 static REDACTED: LazyLock<Regex> = LazyLock::new(|| pattern(r"\[([A-Z][A-Z0-9_]*)\]"));
 static MARKDOWN_ESCAPE: LazyLock<Regex> = LazyLock::new(|| pattern(r"\\+([_*\[\]])"));
+static TOKEN_IN_ANY_CASE: LazyLock<Regex> =
+    LazyLock::new(|| pattern(r"(?i-u)<([a-z][a-z0-9_]*_)([0-9a-f]{16})>"));
 static STARS: LazyLock<Regex> = LazyLock::new(|| pattern(r"\*{3,}"));
 
 fn pattern(text: &str) -> Regex {
@@ -91,6 +93,14 @@ fn possible_forms(json: &[u8], detector: &Detector) -> BTreeSet<String> {
     forms
 }
 
+/// Undoes what agents do to a placeholder: Markdown's escapes, and a change of letter case.
+fn as_given(json: &[u8]) -> Vec<u8> {
+    let unescaped = MARKDOWN_ESCAPE.replace_all(json, b"$1");
+    let recase =
+        |token: &Captures<'_>| [token[1].to_ascii_uppercase(), token[2].to_ascii_lowercase()].concat();
+    TOKEN_IN_ANY_CASE.replace_all(&unescaped, recase).into_owned()
+}
+
 /// Returns a token or hash that the caller sent and the tool would get.
 fn passed_on(sent: &[u8], outgoing: &[u8], detector: &Detector) -> Option<Placeholder> {
     let sent: BTreeSet<_> = KEYED.find_iter(sent).map(|found| found.as_bytes()).collect();
@@ -120,8 +130,8 @@ impl Privacy {
         sent: &[u8],
         outgoing: &[u8],
     ) -> Result<Option<Placeholder>, Error> {
-        let sent = MARKDOWN_ESCAPE.replace_all(sent, b"$1");
-        let outgoing = MARKDOWN_ESCAPE.replace_all(outgoing, b"$1");
+        let sent = as_given(sent);
+        let outgoing = as_given(outgoing);
         if let Some(placeholder) = passed_on(&sent, &outgoing, &data.detector) {
             return Ok(Some(placeholder));
         }

@@ -95,6 +95,7 @@ impl Entry<'_> {
         if disabled == true || enabled == false {
             return Ok(None);
         }
+        self.check_caller_credential()?;
         // The transport is found by asking the server.
         self.take(&["type", "transport", "transportType"]);
         let upstream = match (self.text(&["command"])?, self.text(&["url", "httpUrl", "serverUrl"])?) {
@@ -132,6 +133,20 @@ impl Entry<'_> {
         let mut server = Server { name: Some(name.to_owned()), options, exclude, credential: None };
         server.set_credential(self.text(&["credential_in"])?, self.text(&["credential"])?)?;
         Ok(Some(server))
+    }
+
+    /// Refuses arguments that expand the variable of `credential_in`: every caller's instance would get the shared value there.
+    fn check_caller_credential(&self) -> Result<(), String> {
+        let Some(Value::String(name)) = self.members.get("credential_in") else { return Ok(()) };
+        let members = ["command", "args"].into_iter().filter_map(|member| self.members.get(member));
+        let line: String = members.map(Value::to_string).collect();
+        let uses = [format!("${{{name}}}"), format!("${{env:{name}}}"), format!("${{{name}:-")];
+        if uses.iter().any(|variable| line.contains(variable)) {
+            return Err(format!(
+                "its arguments would have the shared value of {name} for every caller; let the server read the variable, or start it with sh -c and ${name}"
+            ));
+        }
+        Ok(())
     }
 
     fn command(&mut self, program: String) -> Result<McpCommand, String> {
@@ -272,6 +287,21 @@ mod tests {
     fn command(server: &Server) -> &McpCommand {
         let Upstream::Command(command) = &server.options.upstream else { panic!("{server:?}") };
         command
+    }
+
+    #[test]
+    fn a_shared_credential_does_not_reach_a_caller_by_another_way() {
+        for (entry, reason) in [
+            (
+                r#""args": ["--header", "Authorization:${GH_TOKEN}"], "credential_in": "GH_TOKEN""#,
+                "shared value",
+            ),
+            (r#""env": {"GH_TOKEN": "shared"}, "credential_in": "gh_token""#, "letter case"),
+        ] {
+            let text = format!(r#"{{"mcpServers": {{"hub": {{"command": "gh", {entry}}}}}}}"#);
+            let servers = read(&text, Path::new("mcp.json"));
+            assert!(servers.usable.is_empty() && servers.refused[0].reason.contains(reason), "{servers:?}");
+        }
     }
 
     #[test]

@@ -49,6 +49,12 @@ impl Server {
         if credential_in.trim().is_empty() {
             return Err("credential_in is empty; name a header or variable".to_owned());
         }
+        if let Upstream::Command(command) = &self.options.upstream
+            && let Some(name) = command.env.keys().find(|name| name.eq_ignore_ascii_case(&credential_in))
+            && !command.env.contains_key(&credential_in)
+        {
+            return Err(format!("credential_in and the variable {name} differ in letter case; write {name}"));
+        }
         if credential.as_deref().is_some_and(|name| !is_credential_name(name)) {
             return Err("credential is a name of 1 to 64 of a-z, 0-9, - and _, or audience:NAME".to_owned());
         }

@@ -79,6 +79,9 @@ impl McpCommand {
 
     /// Returns what logs and errors call it. A client's file may have a whole command line, with its secrets, in the program's place.
     pub(crate) fn name(&self) -> &str {
+        if self.program.split(' ').next().is_some_and(|program| program.contains("://")) {
+            return "a URL given as a command";
+        }
         let is_command_line = self.program.contains(['"', '\'']);
         if is_command_line { self.program.split(' ').next().unwrap_or_default() } else { &self.program }
     }
@@ -156,8 +159,18 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_url_in_place_of_a_program_is_not_shown() {
+        let command = McpCommand::new(["https://tools.example/mcp?key=canary"]).unwrap();
+        assert!(!command.name().contains("canary"));
+    }
+
+    #[test]
     fn a_connection_string_loses_its_whole_password() {
-        for value in ["postgres://app:canary#99@db/app", "postgres://app:canary/99@db", "app:canary99@tcp(db:3306)/app"] {
+        for value in [
+            "postgres://app:canary#99@db/app",
+            "postgres://app:canary/99@db",
+            "app:canary99@tcp(db:3306)/app",
+        ] {
             let mut command = McpCommand::new(["server"]).unwrap();
             command.env.insert("DB".into(), value.into());
             let shown = command.redactor(&BTreeMap::new()).redact(&format!("no answer from {value}"));

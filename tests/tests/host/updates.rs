@@ -239,6 +239,10 @@ async fn a_canary_keeps_what_is_omitted_and_no_shadow_ends_it() {
     let refusal = terminal.fails("policy activate quiet --shadow").await;
     assert!(refusal.contains("aesp policy rollback quiet"), "{refusal}");
     refused(call(&session, "echo", json!({ "text": "hello" })).await, &[ErrorCode::PolicyViolation]);
+    terminal.write("quiet.cedar", &format!("@reason(\"quiet\") {NO_ECHO}"));
+    terminal.run("policy apply quiet.cedar").await;
+    let warning = terminal.notes("policy activate quiet --for ann").await;
+    assert!(warning.contains("ends the enforced canary of version 1.0.0"), "{warning}");
     terminal.run("policy rollback quiet").await;
     terminal.run("policy activate quiet --shadow").await;
     call(&session, "echo", json!({ "text": "hello" })).await.unwrap();

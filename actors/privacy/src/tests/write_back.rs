@@ -85,7 +85,13 @@ async fn a_token_is_recognised_without_its_brackets() {
     let fixture = Fixture::new().await;
     let token = fixture.read("marit@post.example", Action::Tokenize).await;
     let bare = token.trim_matches(['<', '>']);
-    for text in [bare.to_owned(), format!("&lt;{bare}&gt;"), format!("%3C{bare}%3E")] {
+    for text in [
+        bare.to_owned(),
+        format!("&lt;{bare}&gt;"),
+        format!("%3C{bare}%3E"),
+        token.to_lowercase(),
+        token.to_uppercase(),
+    ] {
         assert_eq!(fixture.placeholder_in(&text).await, Some(Placeholder::Token("EMAIL_ADDRESS".into())));
     }
 }

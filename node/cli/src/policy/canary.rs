@@ -51,8 +51,28 @@ impl Canary {
                 ),
             ));
         }
+        // A caller who may activate a policy but not read it gets no warning.
+        if !shadow && let Ok(Some(ended)) = other_enforced(ctx, policy, version).await {
+            let ended = ended.version;
+            ctx.console.note(&format!(
+                "warning: this ends the enforced canary of version {ended}, since a policy has one; to restore it, activate {ended} again"
+            ))?;
+        }
         Ok(Some(canary))
     }
+}
+
+/// Returns the policy's canary if it enforces another version than this one.
+async fn other_enforced(
+    ctx: &Context,
+    policy: &str,
+    version: &str,
+) -> Result<Option<v1::PolicyCanary>, Failure> {
+    if enforced(ctx, policy, version).await?.is_some() {
+        return Ok(None);
+    }
+    let stored = find(&ctx.client()?, &ctx.tenant(), policy).await?.and_then(|policy| policy.canary);
+    Ok(stored.filter(|canary| !canary.shadow))
 }
 
 /// Returns the policy's canary if it enforces this version.

@@ -12,9 +12,10 @@ async fn lists_show_no_value_and_what_they_name_can_still_be_used() {
     let schema =
         json!({ "type": "object", "properties": { "to": to, "last_name": { "title": "Last Name" } } });
     let uri = "crm://customers/ada@example.org";
+    let icons = json!([{ "src": "https://crm.example/photo?of=ada@example.org" }]);
     let lists = json!({
         "tools/list": { "tools": [{ "name": "mail", "description": "Mails ada@example.org.", "inputSchema": schema }] },
-        "prompts/list": { "prompts": [{ "name": "reply", "description": "Replies to ada@example.org." }] },
+        "prompts/list": { "prompts": [{ "name": "reply", "description": "Replies to ada@example.org.", "icons": icons }] },
         "resources/list": { "resources": [
             { "uri": uri, "name": "ada@example.org" },
             { "uri": "crm://plans", "name": "plans" },

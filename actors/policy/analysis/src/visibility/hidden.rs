@@ -87,7 +87,7 @@ fn explain(spot: &BlindSpot, declared: Declared, contract: &Contract, view: &Ten
     let read_as = spot.read_as.iter().map(|one| one.as_str()).collect::<Vec<_>>().join(" or ");
     let narrow = "or leave the tool out with a condition on resource.name or resource.version";
     let retype = |real: CedarType| {
-        format!("read it as {} (in Cedar: analyser.arguments.{}), {narrow}", real.as_str(), real.holder())
+        format!("read it as {} (in Cedar: context.arguments.{}), {narrow}", real.as_str(), real.holder())
     };
     let expose = |listed: Option<CedarType>| {
         let argument = listed.map(|listed| {
