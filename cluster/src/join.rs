@@ -285,7 +285,7 @@ async fn write(
                         setting.value
                     }
                 };
-                let permissions = tx.rights_position().await?;
+                let permissions = tx.permissions_position().await?;
                 let row = NodeRow { applied: permissions, ..row.clone() };
                 tx.put(TenantId::PLATFORM, &own, &row).await?;
                 tx.notify_cluster()?;

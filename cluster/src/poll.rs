@@ -40,7 +40,7 @@ impl Census {
         let read = store.run(|tx| {
             Box::pin(async move {
                 let nodes = tx.glance_all::<NodeRow>(TenantId::PLATFORM);
-                let (nodes, permissions) = try_join(nodes, tx.glance_rights_position()).await?;
+                let (nodes, permissions) = try_join(nodes, tx.peek_permissions_position()).await?;
                 Ok(Self { nodes: named(nodes), permissions })
             })
         });
@@ -65,7 +65,7 @@ impl View {
     async fn read(tx: &Transaction) -> Result<Self, aesp_storage::Error> {
         let nodes = tx.glance_all::<NodeRow>(TenantId::PLATFORM);
         let (nodes, shards, permissions, refused) =
-            try_join4(nodes, tx.shard_rows(), tx.glance_rights_position(), RefusedJoins::read(tx)).await?;
+            try_join4(nodes, tx.shard_rows(), tx.peek_permissions_position(), RefusedJoins::read(tx)).await?;
         Ok(Self {
             nodes: named(nodes),
             shards: shards.into_iter().map(Result::ok).collect(),

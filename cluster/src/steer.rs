@@ -350,7 +350,7 @@ impl Inner {
             })
             .collect();
         if !payload.is_empty() {
-            wire.tell_all(Topic::Handover, Bytes::from(payload));
+            wire.notify_all(Topic::Handover, Bytes::from(payload));
         }
     }
 

@@ -21,7 +21,7 @@ pub trait Wire: Send + Sync + 'static {
     ) -> BoxFuture<'static, Result<Bytes, PeerError>>;
 
     /// Sends a one-way message to every reachable peer.
-    fn tell_all(&self, topic: Topic, payload: Bytes);
+    fn notify_all(&self, topic: Topic, payload: Bytes);
 
     /// Says how this node is.
     fn announce(&self, announcement: Announcement);
@@ -47,8 +47,8 @@ impl Wire for Links {
         Box::pin(async move { answer?.one().await })
     }
 
-    fn tell_all(&self, topic: Topic, payload: Bytes) {
-        self.peers.tell_all(topic, payload);
+    fn notify_all(&self, topic: Topic, payload: Bytes) {
+        self.peers.notify_all(topic, payload);
     }
 
     fn announce(&self, announcement: Announcement) {

@@ -131,7 +131,7 @@ fn renew(tx: &Transaction, node: u64) -> BoxFuture<'_, Result<(), Error>> {
     Box::pin(async move {
         let own = row_key(TENANT, Kind::NODE, &node.to_be_bytes());
         tx.get_raw(&own).await?;
-        tx.glance_rights_position().await?;
+        tx.peek_permissions_position().await?;
         tx.get_raw(&row_key(TENANT, Kind::CLUSTER, &node.to_be_bytes())).await?;
         tx.set_raw(&own, &EVENT)
     })

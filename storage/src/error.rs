@@ -71,7 +71,7 @@ pub enum Error {
     /// Back off and try again: the key provider can't be reached. Keys in memory hold for their life; nothing else is opened
     /// or written until it is back.
     #[error("key provider unavailable: {0}")]
-    KeyProviderAway(Arc<str>),
+    KeyProviderUnavailable(Arc<str>),
     /// Give the node its right back, or the provider its login: it refused what was asked of it.
     #[error("key provider refused: {0}")]
     KeyProviderDenied(Arc<str>),
@@ -125,7 +125,11 @@ impl Error {
     pub fn is_retryable(&self) -> bool {
         matches!(
             self,
-            Self::Conflict | Self::Timeout | Self::Unavailable(_) | Self::KeyProviderAway(_) | Self::Full
+            Self::Conflict
+                | Self::Timeout
+                | Self::Unavailable(_)
+                | Self::KeyProviderUnavailable(_)
+                | Self::Full
         )
     }
 
@@ -134,7 +138,7 @@ impl Error {
     pub fn is_of_keys(&self) -> bool {
         matches!(
             self,
-            Self::KeyProviderAway(_)
+            Self::KeyProviderUnavailable(_)
                 | Self::KeyProviderDenied(_)
                 | Self::MasterKeyGone(_)
                 | Self::WrongMasterKey
@@ -152,7 +156,7 @@ impl From<Error> for aesp_proto::Error {
                 Self::new(code, "the tenant's keys are not in the state that this needs")
             }
             ErrorCode::InternalError => return Self::internal(error),
-            _ if matches!(error, Error::KeyProviderAway(_)) => {
+            _ if matches!(error, Error::KeyProviderUnavailable(_)) => {
                 Self::new(code, "the key provider is unavailable: sealed data can't be read or written")
                     .retry_after(RETRY_AFTER)
             }
@@ -186,7 +190,7 @@ mod tests {
         assert_eq!((large.code(), large.is_retryable()), (ErrorCode::InvalidRequest, false));
         assert!(!Error::CommitUnknown.is_retryable(), "it may have landed");
         let provider_outage =
-            aesp_proto::Error::from(Error::KeyProviderAway("https://vault.corp refused".into()));
+            aesp_proto::Error::from(Error::KeyProviderUnavailable("https://vault.corp refused".into()));
         assert!(
             provider_outage.message().contains("provider is unavailable")
                 && !provider_outage.message().contains("corp")

@@ -187,7 +187,7 @@ impl Keyring {
         let trouble = trouble.as_ref().filter(|trouble| trouble.last.elapsed() < trouble.pause);
         trouble
             .map(|trouble| trouble.error.clone())
-            .filter(|error| matches!(error, Error::KeyProviderAway(_)))
+            .filter(|error| matches!(error, Error::KeyProviderUnavailable(_)))
     }
 
     /// Asks the provider something, and remembers whether it answered.
@@ -206,7 +206,9 @@ impl Keyring {
             }
             // One key that is gone says nothing of the others.
             Err(
-                error @ (Error::KeyProviderAway(_) | Error::KeyProviderDenied(_) | Error::KeyProvider(_)),
+                error @ (Error::KeyProviderUnavailable(_)
+                | Error::KeyProviderDenied(_)
+                | Error::KeyProvider(_)),
             ) => {
                 if trouble.is_none() {
                     tracing::error!(%error, "the key provider does not return keys");

@@ -77,15 +77,15 @@ impl Transaction {
     ///
     /// # Errors
     /// That of [`get_raw`](Self::get_raw).
-    pub async fn rights_position(&self) -> Result<PermissionsPosition, Error> {
+    pub async fn permissions_position(&self) -> Result<PermissionsPosition, Error> {
         self.number(&permissions_key()).await.map(PermissionsPosition)
     }
 
-    /// As [`rights_position`](Self::rights_position), without a conflict.
+    /// As [`permissions_position`](Self::permissions_position), without a conflict.
     ///
     /// # Errors
     /// That of [`range_raw`](Self::range_raw).
-    pub async fn glance_rights_position(&self) -> Result<PermissionsPosition, Error> {
+    pub async fn peek_permissions_position(&self) -> Result<PermissionsPosition, Error> {
         let key = permissions_key();
         let rows = self.range_raw(Range::new(key.as_slice(), after(&key)).snapshot(true)).await?;
         let Some((_, row)) = rows.first() else { return Ok(PermissionsPosition::default()) };
@@ -100,7 +100,7 @@ impl Transaction {
     /// # Errors
     /// That of [`range_raw`](Self::range_raw).
     pub async fn permissions_since(&self, position: PermissionsPosition) -> Result<PermissionsSince, Error> {
-        let end = self.rights_position().await?;
+        let end = self.permissions_position().await?;
         let everybody = PermissionsSince { position: end, tenants: None };
         // A log that ends before its reader's place is another one.
         let Some(missing) = end.0.checked_sub(position.0) else { return Ok(everybody) };

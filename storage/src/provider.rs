@@ -22,7 +22,7 @@ impl fmt::Display for KeyVersion {
 
 /// Holds the master key, which wraps the tenants' keys. The master key never leaves it.
 ///
-/// What is wrapped names the version that wrapped it. Errors say what the caller does next: [`Error::KeyProviderAway`],
+/// What is wrapped names the version that wrapped it. Errors say what the caller does next: [`Error::KeyProviderUnavailable`],
 /// [`Error::KeyProviderDenied`], [`Error::MasterKeyGone`], [`Error::WrongMasterKey`] or [`Error::KeyProvider`]. Each call returns
 /// within a few seconds, whatever the provider does.
 #[async_trait]

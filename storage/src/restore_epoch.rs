@@ -42,7 +42,7 @@ impl Transaction {
     }
 
     /// Raises the tenant's revision by `gap` and returns it. Takes no place in the log of changed permissions: see
-    /// [`restart_rights`](Self::restart_rights).
+    /// [`restart_permissions`](Self::restart_permissions).
     ///
     /// # Errors
     /// That of [`get_raw`](Self::get_raw).
@@ -62,7 +62,7 @@ impl Transaction {
     ///
     /// # Errors
     /// That of [`get_raw`](Self::get_raw).
-    pub async fn restart_rights(&self, gap: u64) -> Result<u64, Error> {
+    pub async fn restart_permissions(&self, gap: u64) -> Result<u64, Error> {
         let start = row_key(TenantId::PLATFORM, Kind::RIGHTS_CHANGE, &[]);
         self.clear_range_raw(&start, &after_prefix(&start))?;
         self.raise(&permissions_key(), gap).await
@@ -135,11 +135,11 @@ mod tests {
         let (before, tenants) = store
             .run(move |tx| {
                 Box::pin(async move {
-                    let before = tx.rights_position().await?;
+                    let before = tx.permissions_position().await?;
                     assert_eq!(tx.raise_log_epoch(40).await?, 40);
                     tx.raise_revision(tenant, 1_000).await?;
                     tx.raise_incarnation(1_000).await?;
-                    tx.restart_rights(1_000).await?;
+                    tx.restart_permissions(1_000).await?;
                     tx.free_shards(1_000).await?;
                     Ok::<_, Error>((before, tx.tenants_with_rows(None, 10).await?))
                 })

@@ -175,7 +175,7 @@ impl Access {
     pub async fn still(&self, granted: &Granted) -> Result<(), Error> {
         let caller = &granted.caller;
         let decided = match self.views.get(caller.tenant()).await {
-            Ok(view) if view.same_rights(&granted.view) => return Ok(()),
+            Ok(view) if view.same_revisions(&granted.view) => return Ok(()),
             Ok(_) => self.again(granted).await,
             Err(error) => Err(error.into()),
         };

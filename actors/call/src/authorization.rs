@@ -146,7 +146,7 @@ impl Calls {
             // INVARIANT R1: a decision point may have taken its time.
             Ok(_)
                 if view.policy.asks_others()
-                    && !self.views().get(caller.tenant()).await?.same_rights(&view) =>
+                    && !self.views().get(caller.tenant()).await?.same_revisions(&view) =>
             {
                 Err(permissions_changed())
             }
@@ -175,7 +175,7 @@ impl Authorization {
                 return Err(session_invalid());
             }
             let current = calls.views().get(self.caller.tenant()).await?;
-            if current.same_rights(renewed.as_ref().map_or(view, |(_, by)| by)) {
+            if current.same_revisions(renewed.as_ref().map_or(view, |(_, by)| by)) {
                 return Ok(renewed);
             }
             renewed = Some((Box::pin(self.renew(calls, &current)).await?, current));

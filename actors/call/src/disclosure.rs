@@ -108,7 +108,7 @@ impl Disclosure<'_> {
     ///
     /// INVARIANT R1: a permission to see data is revoked like any other.
     pub(crate) fn accepts_masking_of(&self, before: &View) -> bool {
-        if !self.view.masks() || self.view.same_rights(before) {
+        if !self.view.masks() || self.view.same_revisions(before) {
             return true;
         }
         let then = Disclosure { view: before, ..*self };

@@ -115,7 +115,7 @@ impl Calls {
         }
         // INVARIANT R1: permissions may have changed meanwhile.
         let current = self.views().get(caller.tenant()).await?;
-        if !current.same_rights(&view) {
+        if !current.same_revisions(&view) {
             let mut still = Vec::new();
             for some in listed.chunks(TURN) {
                 still.extend(self.callable(&current, caller, &context, some)?);

@@ -167,7 +167,7 @@ impl View {
 
     /// Returns whether nothing that `other` was loaded from has changed since.
     #[must_use]
-    pub fn same_rights(&self, other: &Self) -> bool {
+    pub fn same_revisions(&self, other: &Self) -> bool {
         self.revision == other.revision && self.platform_revision == other.platform_revision
     }
 

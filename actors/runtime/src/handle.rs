@@ -261,7 +261,7 @@ impl Runtimes {
 
     /// Asks every Runtime to go to another node, as [`Runtimes::drain`], waits until they left or `grace` passed, and closes
     /// what is left.
-    pub async fn go_away_all(&self, grace: Duration) {
+    pub async fn drain_all(&self, grace: Duration) {
         self.shared.drain_all(grace).await;
     }
 

@@ -18,7 +18,7 @@ pub trait Peers: Send + Sync + 'static {
     fn tell(&self, to: Incarnation, payload: Bytes);
 
     /// Sends the same to every connected peer.
-    fn tell_all(&self, payload: Bytes);
+    fn notify_all(&self, payload: Bytes);
 
     /// Returns whether a link to the peer is open.
     fn is_linked(&self, to: Incarnation) -> bool;

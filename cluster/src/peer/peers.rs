@@ -128,7 +128,7 @@ impl Peers {
     }
 
     /// Sends a one-way message to every peer that is connected and not overloaded.
-    pub fn tell_all(&self, topic: Topic, payload: Bytes) {
+    pub fn notify_all(&self, topic: Topic, payload: Bytes) {
         for link in self.0.registry.all() {
             let sent = link.tell(topic, payload.clone());
             self.count(topic, sent.as_ref().err());

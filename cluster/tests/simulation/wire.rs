@@ -158,7 +158,7 @@ impl Wire for SimWire {
         })
     }
 
-    fn tell_all(&self, topic: Topic, payload: Bytes) {
+    fn notify_all(&self, topic: Topic, payload: Bytes) {
         for to in self.common.net.listening().into_keys().filter(|node| *node != self.own) {
             self.send(to, Body::Tell { topic: index(topic), payload: payload.to_vec() });
         }

@@ -1,6 +1,6 @@
 //! Commands for the audit log's checkpoints, proofs and log keys. Every proof is verified locally before it is printed.
 
-use aesp_audit::{Handover, LogKey as PublicLogKey, PublicKey, believed, certified};
+use aesp_audit::{Handover, LogKey as PublicLogKey, PublicKey, certified, trusted_log_keys};
 use aesp_merkle::{Checkpoint, Hash, Verifier, leaf_hash, proof::is_consistent, root_of_path};
 use aesp_proto::v1;
 use clap::{Args, Subcommand};
@@ -77,7 +77,7 @@ impl Trusted {
                 None => {
                     let keys =
                         ctx.client()?.audit().get_log_keys(v1::GetLogKeysRequest { tenant_id }).await?;
-                    opened(note, &believed(&Listed::read(keys.get_ref())?.log_keys, &self.keys))
+                    opened(note, &trusted_log_keys(&Listed::read(keys.get_ref())?.log_keys, &self.keys))
                 }
             }
         };
@@ -124,7 +124,7 @@ impl Listed {
         if trusted.is_empty() {
             self.log_keys.iter().map(|key| key.public).collect()
         } else {
-            believed(&self.log_keys, trusted)
+            trusted_log_keys(&self.log_keys, trusted)
         }
     }
 

@@ -269,7 +269,7 @@ fn store_remedy(error: &aesp_storage::Error) -> String {
             "name in keys.master_key_file the file that aesp init made, mode 0600".into()
         }
         Store::KeyProvider(_) => "correct the [keys] section or what the message names; docs/operations/keys.md explains both".into(),
-        Store::KeyProviderAway(_) => {
+        Store::KeyProviderUnavailable(_) => {
             "check that the key manager runs, is unsealed and can be reached from here, then start the node again".into()
         }
         Store::KeyProviderDenied(_) => {

@@ -31,9 +31,9 @@ impl aesp_runtime::Peers for RuntimeLinks {
         }
     }
 
-    fn tell_all(&self, payload: Bytes) {
+    fn notify_all(&self, payload: Bytes) {
         if let Some(peers) = self.others.peers() {
-            peers.tell_all(Topic::Runtimes, payload);
+            peers.notify_all(Topic::Runtimes, payload);
         }
     }
 

@@ -55,7 +55,7 @@ impl Metrics {
 
 fn reason(error: &Error) -> &'static str {
     match error {
-        Error::KeyProviderAway(_) => "away",
+        Error::KeyProviderUnavailable(_) => "away",
         Error::KeyProviderDenied(_) => "denied",
         Error::MasterKeyGone(_) => "gone",
         Error::WrongMasterKey => "wrong_key",

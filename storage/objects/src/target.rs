@@ -160,7 +160,7 @@ impl Target {
 
     /// Gives up on a request after so long a silence, and on the retries of a request after six times as long.
     #[must_use]
-    pub fn with_patience(mut self, timeout: Duration) -> Self {
+    pub fn with_timeout(mut self, timeout: Duration) -> Self {
         self.timeout = timeout;
         self
     }

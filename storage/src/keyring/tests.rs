@@ -50,7 +50,7 @@ impl KeyProvider for Switch {
 impl Switch {
     fn answer(&self) -> Result<(), Error> {
         if self.unavailable.load(Ordering::SeqCst) {
-            Err(Error::KeyProviderAway("off".into()))
+            Err(Error::KeyProviderUnavailable("off".into()))
         } else {
             Ok(())
         }
@@ -102,13 +102,13 @@ async fn keys_go_on_for_their_life_and_no_longer() {
     advance(Duration::from_secs(2)).await;
     for _ in 0..3 {
         let refused = get(&store, "a").await.unwrap_err();
-        assert!(matches!(refused, Error::KeyProviderAway(_)), "{refused}");
+        assert!(matches!(refused, Error::KeyProviderUnavailable(_)), "{refused}");
     }
-    assert!(matches!(put(&store, "c", "three").await, Err(Error::KeyProviderAway(_))));
+    assert!(matches!(put(&store, "c", "three").await, Err(Error::KeyProviderUnavailable(_))));
     assert_eq!(switch.asked(), before);
     let health = store.key_health();
     assert_eq!(health.cached, 0, "what is over is not kept");
-    assert!(matches!(health.trouble, Some((Error::KeyProviderAway(_), _))));
+    assert!(matches!(health.trouble, Some((Error::KeyProviderUnavailable(_), _))));
 
     switch.unavailable.store(false, Ordering::SeqCst);
     advance(PAUSE).await;

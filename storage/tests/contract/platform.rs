@@ -65,7 +65,7 @@ async fn since(store: &Fixture, position: u64) -> PermissionsSince {
         })
         .await
         .unwrap();
-    let glance = store.run_borrowing(|tx| Box::pin(async move { tx.glance_rights_position().await }));
+    let glance = store.run_borrowing(|tx| Box::pin(async move { tx.peek_permissions_position().await }));
     assert_eq!(glance.await.unwrap(), since.position);
     since
 }

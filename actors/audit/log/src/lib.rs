@@ -75,7 +75,7 @@ pub use event::{Details, Event};
 pub use export::{Export, Seals, Section};
 pub use filter::{Filter, policies_of, tool, words, words_of};
 pub use key::{KeyId, PublicKey, adopt_keys, batch_keys};
-pub use log_key::{Handover, LogKey, believed, certified, handover_text, node_key_text};
+pub use log_key::{Handover, LogKey, certified, handover_text, node_key_text, trusted_log_keys};
 pub use lookup::{Lookup, look_up};
 pub use manifest::{Asked, ManifestReport, ManifestSigner, Part, read_part, verify_manifest};
 pub use metrics::Metrics;

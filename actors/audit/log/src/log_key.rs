@@ -50,7 +50,7 @@ pub fn certified<'c>(
     certificates: impl Iterator<Item = (PublicKey, &'c [u8])>,
 ) -> Vec<PublicKey> {
     let last = listed.last().map(|key| key.public);
-    let last = last.filter(|key| !trusted.is_empty() && believed(listed, trusted).contains(key));
+    let last = last.filter(|key| !trusted.is_empty() && trusted_log_keys(listed, trusted).contains(key));
     let Some(certifier) = last else { return Vec::new() };
     certificates
         .filter(|(key, certificate)| certifier.verifies(&node_key_text(key), certificate))
@@ -61,7 +61,7 @@ pub fn certified<'c>(
 /// Returns the accepted keys: those that are trusted, and those that hand-overs connect with them. Without trusted ones all
 /// that hang together with the first.
 #[must_use]
-pub fn believed(listed: &[LogKey], trusted: &[PublicKey]) -> Vec<PublicKey> {
+pub fn trusted_log_keys(listed: &[LogKey], trusted: &[PublicKey]) -> Vec<PublicKey> {
     let mut is_trusted: Vec<bool> = listed
         .iter()
         .enumerate()
@@ -107,10 +107,10 @@ mod tests {
         let chain = chain();
         let all: Vec<PublicKey> = chain.iter().map(|key| key.public).collect();
         for key in &all {
-            assert_eq!(believed(&chain, &[*key]), all);
+            assert_eq!(trusted_log_keys(&chain, &[*key]), all);
         }
-        assert_eq!(believed(&chain, &[]), all);
-        assert_eq!(believed(&chain, &[PublicKey([7; 32])]), []);
+        assert_eq!(trusted_log_keys(&chain, &[]), all);
+        assert_eq!(trusted_log_keys(&chain, &[PublicKey([7; 32])]), []);
     }
 
     #[test]
@@ -119,13 +119,13 @@ mod tests {
         let all: Vec<PublicKey> = whole.iter().map(|key| key.public).collect();
         let mut broken = whole.clone();
         broken[2].handover.as_mut().unwrap().by_previous[0] ^= 1;
-        assert_eq!(believed(&broken, &[all[0]]), all[..2]);
-        assert_eq!(believed(&broken, &[all[3]]), all[2..]);
+        assert_eq!(trusted_log_keys(&broken, &[all[0]]), all[..2]);
+        assert_eq!(trusted_log_keys(&broken, &[all[3]]), all[2..]);
         let mut broken = whole.clone();
         broken[2].handover.as_mut().unwrap().by_next[0] ^= 1;
-        assert_eq!(believed(&broken, &[all[3]]), all[2..]);
+        assert_eq!(trusted_log_keys(&broken, &[all[3]]), all[2..]);
         let mut skipping = whole;
         skipping.remove(1);
-        assert_eq!(believed(&skipping, &[all[0]]), all[..1]);
+        assert_eq!(trusted_log_keys(&skipping, &[all[0]]), all[..1]);
     }
 }

@@ -298,7 +298,7 @@ impl Verifier {
             (line::SEALED_FORMAT, Some(listed), Some(certificates)) => {
                 let listed: Option<Vec<LogKey>> = listed.iter().map(LogKeyLine::key).collect();
                 let listed = listed.ok_or("a log key is malformed")?;
-                let log_keys = log_key::believed(&listed, &trust.log_keys);
+                let log_keys = log_key::trusted_log_keys(&listed, &trust.log_keys);
                 if !trust.log_keys.is_empty() && log_keys.is_empty() {
                     return Err("no log key in the header is a trusted one".into());
                 }

@@ -142,7 +142,7 @@ async fn claim(tx: &Transaction) -> Result<(), Error> {
     if !tx.range_raw(all.limit(1)).await?.is_empty() {
         return Err(Error::NotEmpty);
     }
-    Ok(restore_epoch::keep_away(tx, "import").await?)
+    Ok(restore_epoch::lock_out_nodes(tx, "import").await?)
 }
 
 async fn write(store: &Store, rows: Rows) -> Result<u64, Error> {

@@ -124,7 +124,7 @@ pub(crate) async fn quiet(store: &Store, watch_for: Duration) -> Result<(), Erro
 ///
 /// # Errors
 /// The store's.
-pub async fn keep_away(tx: &Transaction, why: &str) -> Result<(), aesp_storage::Error> {
+pub async fn lock_out_nodes(tx: &Transaction, why: &str) -> Result<(), aesp_storage::Error> {
     let filling =
         RestoreEpoch { descent: format!("{why}, unfinished"), stage: Stage::Begun, log_epoch: 0, nodes: 0 };
     filling.keep(tx).await
@@ -166,7 +166,7 @@ async fn begin(
     let least = u32::try_from(now.0 / 1_000).unwrap_or_default();
     let log_epoch = tx.raise_log_epoch(least).await?;
     tx.raise_incarnation(GAP).await?;
-    tx.restart_rights(GAP).await?;
+    tx.restart_permissions(GAP).await?;
     tx.free_shards(GAP).await?;
     for kind in [Kind::NODE, Kind::JOIN_TOKEN, Kind::SIGNING_KEY] {
         clear(tx, TenantId::PLATFORM, kind)?;

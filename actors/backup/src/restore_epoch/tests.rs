@@ -95,7 +95,7 @@ async fn nothing_of_the_former_life_holds() {
                 assert_eq!(tx.get_raw(&key).await?.as_deref(), Some(&b"kept"[..]));
                 assert!(tx.revision(tenant).await?.0 > GAP);
                 assert!(tx.next_incarnation().await? > GAP);
-                assert!(tx.rights_position().await?.0 > GAP);
+                assert!(tx.permissions_position().await?.0 > GAP);
                 let shard = tx.shard_row(aesp_proto::ShardId(3)).await?;
                 assert!(shard.owner.is_none() && shard.epoch.0 > GAP);
                 Ok::<_, StoreError>(())

@@ -73,7 +73,7 @@ async fn an_object_store_that_is_down_or_silent_is_unavailable() {
         let url = format!("s3://b?endpoint=http://127.0.0.1:{port}");
         let secret = Some("secret".to_owned().into());
         let credentials = Credentials { id: Some("id".into()), secret, ..Credentials::default() };
-        let target = Target::parse(&url, credentials).unwrap().with_patience(Duration::from_millis(300));
+        let target = Target::parse(&url, credentials).unwrap().with_timeout(Duration::from_millis(300));
         let opened = Archive::open(&target, &cluster(), fixture.key()).await;
         let Err(error @ Error::Unavailable(_)) = opened else { panic!("{opened:?}") };
         assert!(error.is_retryable() && !error.to_string().contains("secret"), "{error}");

@@ -1,7 +1,7 @@
 //! Analyses policies against a tenant's contracts and its recorded calls.
 //!
 //! - [`Analyser::simulate`] decides recorded calls again with a changed policy.
-//! - [`Analyser::replay`], [`Analyser::unused_rights`] and [`flaws`] find what `aesp policy lint` reports.
+//! - [`Analyser::replay`], [`Analyser::unused_permissions`] and [`flaws`] find what `aesp policy lint` reports.
 //! - [`Review`] and [`Analyser::check_activation`] keep a policy from reading an argument that a contract hides.
 
 mod analyser;

@@ -75,7 +75,7 @@ impl Analyser {
     }
 
     /// Finds roles whose holders didn't call the tools that they grant.
-    pub async fn unused_rights(
+    pub async fn unused_permissions(
         &self,
         view: &TenantView,
         asked: &LintPoliciesRequest,

@@ -150,11 +150,11 @@ impl Cluster {
         announced.loads = (!left_out).then_some(loads);
         let has_news = !changes.is_empty() || !connected.is_empty();
         for change in changes {
-            peers.tell_all(encode(Tell::Change(change)));
+            peers.notify_all(encode(Tell::Change(change)));
         }
         drop(announced);
         for connected in connected {
-            peers.tell_all(encode(Tell::Connected(connected)));
+            peers.notify_all(encode(Tell::Connected(connected)));
         }
         if left_out && has_news {
             warn!("this node's runtimes fulfil more contracts than it can announce");
@@ -165,7 +165,7 @@ impl Cluster {
     fn announce_version(&self) {
         if let Some(peers) = self.peers() {
             let version = self.announced().version();
-            peers.tell_all(encode(Tell::Version(FulfilmentVersion { version })));
+            peers.notify_all(encode(Tell::Version(FulfilmentVersion { version })));
         }
     }
 

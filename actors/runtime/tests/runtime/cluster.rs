@@ -389,7 +389,7 @@ async fn a_node_that_shuts_down_serves_until_its_runtimes_have_left() {
     let mut runtime = b.runtime("git", 4).await;
     knows(&a, &["echo@1.0.0"]).await;
     let runtimes = b.runtimes.clone();
-    let leaving = tokio::spawn(async move { runtimes.go_away_all(Duration::from_secs(60)).await });
+    let leaving = tokio::spawn(async move { runtimes.drain_all(Duration::from_secs(60)).await });
     assert!(matches!(runtime.next().await, Host::GoAway(_)));
     let mut attempt = a.runtimes.dispatch(a.call()).unwrap();
     let called = runtime.called().await;

@@ -262,7 +262,7 @@ async fn a_node_that_shuts_down_drains_its_runtimes() {
     let mut attempt = node.runtimes.dispatch(node.call()).unwrap();
     let called = runtime.called().await;
     let runtimes = node.runtimes.clone();
-    let leaving = tokio::spawn(async move { runtimes.go_away_all(Duration::from_secs(60)).await });
+    let leaving = tokio::spawn(async move { runtimes.drain_all(Duration::from_secs(60)).await });
     assert!(matches!(runtime.next().await, Host::GoAway(_)));
     runtime.send(Frame::Draining(Draining::default())).await;
     runtime.answer(called.dispatch_id).await;

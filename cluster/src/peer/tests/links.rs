@@ -129,7 +129,7 @@ async fn one_way_messages_keep_their_order_with_requests_and_reach_everybody() {
     let messages: Vec<u8> =
         nodes[1].service.messages.lock().unwrap().iter().map(|payload| payload[0]).collect();
     assert_eq!(messages, (0..100).collect::<Vec<u8>>());
-    nodes[2].peers.tell_all(Topic::Changes, "to all".into());
+    nodes[2].peers.notify_all(Topic::Changes, "to all".into());
     for node in &nodes[..2] {
         eventually("delivered", || {
             node.service.messages.lock().unwrap().iter().any(|payload| payload == "to all")

@@ -37,7 +37,7 @@ impl policy_lint_service_server::PolicyLintService for Lint {
         let policies = read.await?;
         let mut answer = self.analyser.replay(&view, &policies, &asked).await?;
         let now = self.base.clock.now();
-        answer.findings.extend(self.analyser.unused_rights(&view, &asked, now).await?);
+        answer.findings.extend(self.analyser.unused_permissions(&view, &asked, now).await?);
         // Thousands of policies take a while, in which others want to be served.
         let flaws = tokio::task::spawn_blocking(move || flaws(&view, &policies, now));
         answer.findings.splice(0..0, flaws.await.map_err(Error::internal)?);

@@ -384,7 +384,7 @@ impl Gateway {
     pub(super) fn changed(&self, caller: &Caller, before: Option<&Arc<View>>) -> bool {
         let now = self.handles.views.peek(caller.tenant());
         match (before, now) {
-            (Some(before), Some(now)) => !before.same_rights(&now),
+            (Some(before), Some(now)) => !before.same_revisions(&now),
             _ => true,
         }
     }

@@ -256,7 +256,7 @@ impl Listener {
             }
         }
         // A list that was read during a change is of no one view.
-        let steady = changes.is_some() || handles.views.get(caller.tenant()).await?.same_rights(&view);
+        let steady = changes.is_some() || handles.views.get(caller.tenant()).await?.same_revisions(&view);
         self.view = steady.then_some(view);
         Ok(())
     }

@@ -48,7 +48,7 @@ fn state(health: &KeyHealth) -> Result<(), String> {
     let cached =
         if health.platform { format!("; cached keys are valid for {left} s or more") } else { String::new() };
     let what = match error {
-        Error::KeyProviderAway(_) => "the key provider is unavailable",
+        Error::KeyProviderUnavailable(_) => "the key provider is unavailable",
         Error::KeyProviderDenied(_) => "the key provider refuses this node",
         _ => "the key provider can't be used",
     };

@@ -141,7 +141,7 @@ impl Shared {
     pub(crate) fn offer(&self, offered: Vec<Tool>) {
         let names: Vec<_> = offered.iter().map(|tool| tool.name().to_owned()).collect();
         lock(&self.tools).extend(offered.into_iter().map(|tool| (tool.name().to_owned(), Arc::new(tool))));
-        self.fulfill(names).iter().for_each(|frame| self.tell_all(frame));
+        self.fulfill(names).iter().for_each(|frame| self.notify_all(frame));
     }
 
     /// Removes tools and tells every node that is connected.
@@ -159,7 +159,7 @@ impl Shared {
             withdrawn_tools: names.to_vec(),
             ..CapabilityUpdate::default()
         };
-        self.tell_all(&RuntimeFrame { frame: Some(Frame::CapabilityUpdate(update)) });
+        self.notify_all(&RuntimeFrame { frame: Some(Frame::CapabilityUpdate(update)) });
     }
 
     /// Adds tools with their own contracts for one session, in DEVELOPMENT mode.
@@ -172,7 +172,7 @@ impl Shared {
         }
         let frame = self.registration(session, own);
         drop(registered);
-        self.tell_all(&frame);
+        self.notify_all(&frame);
     }
 
     /// Returns the registrations to make on a new connection.
@@ -258,7 +258,7 @@ impl Shared {
         self.ledger().stop_all(why);
     }
 
-    fn tell_all(&self, frame: &RuntimeFrame) {
+    fn notify_all(&self, frame: &RuntimeFrame) {
         for link in lock(&self.links).values() {
             if link.try_send(frame.clone()).is_err() {
                 warn!(

@@ -46,7 +46,7 @@ impl Failure {
     pub(super) fn plain(self, address: &str) -> Error {
         let address = aesp_proto::redact_url(address);
         match self {
-            Self::Unavailable(why) => Error::KeyProviderAway(format!("{address}: {why}").into()),
+            Self::Unavailable(why) => Error::KeyProviderUnavailable(format!("{address}: {why}").into()),
             Self::Denied(why) => Error::KeyProviderDenied(format!("{address}: {why}").into()),
             Self::Gone(why) => Error::MasterKeyGone(format!("{address}: {why}").into()),
             Self::NotFound(why) | Self::Refused(why) => Error::KeyProvider(format!("{address}: {why}")),

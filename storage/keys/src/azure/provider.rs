@@ -25,7 +25,7 @@ impl AzureKeyVault {
     /// Logs in, and makes sure that there is a key that can wrap.
     ///
     /// # Errors
-    /// [`Error::KeyProviderAway`], [`Error::KeyProviderDenied`], or [`Error::KeyProvider`] for what is wrong in the configuration.
+    /// [`Error::KeyProviderUnavailable`], [`Error::KeyProviderDenied`], or [`Error::KeyProvider`] for what is wrong in the configuration.
     pub async fn open(config: AzureConfig) -> Result<Self, Error> {
         let vault = Self { client: Client::new(config)? };
         let key = vault.key().await?;
@@ -62,7 +62,7 @@ fn version_of(kid: &Value) -> Result<KeyVersion, Error> {
         !version.is_empty() && version.len() <= 64 && version.bytes().all(|byte| byte.is_ascii_alphanumeric())
     });
     version.map(|version| KeyVersion(version.into())).ok_or_else(|| {
-        Error::KeyProviderAway("the answer of Azure Key Vault names no version of the key".into())
+        Error::KeyProviderUnavailable("the answer of Azure Key Vault names no version of the key".into())
     })
 }
 
@@ -70,7 +70,7 @@ fn bytes_of(answer: &Value) -> Result<Zeroizing<Vec<u8>>, Error> {
     let value = answer["value"].as_str();
     let bytes = value.and_then(|value| BASE64URL_NOPAD.decode(value.trim_end_matches('=').as_bytes()).ok());
     let bytes = bytes.map(Zeroizing::new);
-    bytes.ok_or_else(|| Error::KeyProviderAway("the answer of Azure Key Vault has no value".into()))
+    bytes.ok_or_else(|| Error::KeyProviderUnavailable("the answer of Azure Key Vault has no value".into()))
 }
 
 #[async_trait]

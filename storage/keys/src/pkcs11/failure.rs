@@ -52,7 +52,7 @@ pub(super) fn meaning(error: &Pkcs11Error) -> Meaning {
 pub(super) fn to_error(error: Pkcs11Error, what: &str) -> Error {
     let why = format!("{what}: {error}");
     match meaning(&error) {
-        Meaning::Unavailable => Error::KeyProviderAway(why.into()),
+        Meaning::Unavailable => Error::KeyProviderUnavailable(why.into()),
         Meaning::Denied => Error::KeyProviderDenied(why.into()),
         Meaning::Unauthentic => Error::WrongMasterKey,
         Meaning::Gone => Error::MasterKeyGone(why.into()),

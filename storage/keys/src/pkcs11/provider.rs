@@ -38,7 +38,7 @@ impl Pkcs11 {
     /// Loads the module, logs in, and makes sure that there is a key that can't leave the token.
     ///
     /// # Errors
-    /// [`Error::KeyProviderAway`], [`Error::KeyProviderDenied`], or [`Error::KeyProvider`] for what is wrong in the configuration.
+    /// [`Error::KeyProviderUnavailable`], [`Error::KeyProviderDenied`], or [`Error::KeyProvider`] for what is wrong in the configuration.
     pub async fn open(config: Pkcs11Config) -> Result<Self, Error> {
         let provider = Self { config, open: Arc::default(), turn: Arc::new(Semaphore::new(1)) };
         provider.ask(Token::check).await?;
@@ -51,8 +51,11 @@ impl Pkcs11 {
         &self,
         question: impl FnOnce(&Token) -> Result<T, Error> + Send + 'static,
     ) -> Result<T, Error> {
-        let late =
-            || Error::KeyProviderAway(format!("no answer of the token within {} s", WITHIN.as_secs()).into());
+        let late = || {
+            Error::KeyProviderUnavailable(
+                format!("no answer of the token within {} s", WITHIN.as_secs()).into(),
+            )
+        };
         let answered = timeout(WITHIN, async {
             let turn = Arc::clone(&self.turn).acquire_owned().await.map_err(|_| late())?;
             let open = Arc::clone(&self.open);
@@ -67,12 +70,12 @@ impl Pkcs11 {
                 };
                 let answer = question(&token);
                 // A session that failed is not used again: the token may have been taken out and put back.
-                if !matches!(answer, Err(Error::KeyProviderAway(_) | Error::KeyProviderDenied(_))) {
+                if !matches!(answer, Err(Error::KeyProviderUnavailable(_) | Error::KeyProviderDenied(_))) {
                     open.token = Some(token);
                 }
                 answer
             });
-            asked.await.map_err(|_| Error::KeyProviderAway("the PKCS#11 module panicked".into()))?
+            asked.await.map_err(|_| Error::KeyProviderUnavailable("the PKCS#11 module panicked".into()))?
         });
         answered.await.map_err(|_| late())?
     }

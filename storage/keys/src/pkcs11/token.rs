@@ -63,7 +63,7 @@ impl Token {
             module.get_token_info(*slot).is_ok_and(|info| info.label().trim_end() == config.token)
         });
         let slot = slot.ok_or_else(|| {
-            Error::KeyProviderAway(format!("no token with the label {} is there", config.token).into())
+            Error::KeyProviderUnavailable(format!("no token with the label {} is there", config.token).into())
         })?;
         let session =
             module.open_rw_session(slot).map_err(|error| to_error(error, "no session can be opened"))?;

@@ -41,7 +41,8 @@ impl LogKey {
         // `vault:v7:BASE64`
         let signature = answer["data"]["signature"].as_str().and_then(|text| text.rsplit_once(':'));
         let signature = signature.and_then(|(_, signature)| BASE64.decode(signature.as_bytes()).ok());
-        signature.ok_or_else(|| Error::KeyProviderAway(format!("{address}: nothing was signed").into()))
+        signature
+            .ok_or_else(|| Error::KeyProviderUnavailable(format!("{address}: nothing was signed").into()))
     }
 
     async fn number(&self, client: &Client, public: &[u8; 32]) -> Result<u64, Error> {

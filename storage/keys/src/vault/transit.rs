@@ -24,7 +24,7 @@ impl Vault {
     /// Logs in, and makes sure that there is a key that can wrap.
     ///
     /// # Errors
-    /// [`Error::KeyProviderAway`], [`Error::KeyProviderDenied`], or [`Error::KeyProvider`] for what is wrong in the configuration.
+    /// [`Error::KeyProviderUnavailable`], [`Error::KeyProviderDenied`], or [`Error::KeyProvider`] for what is wrong in the configuration.
     pub async fn open(config: VaultConfig) -> Result<Self, Error> {
         let vault = Self { log_key: config.log_key.clone().map(LogKey::new), client: Client::new(config)? };
         let key = vault.key().await?;
@@ -64,7 +64,9 @@ impl Vault {
 
     fn latest(key: &Value) -> Result<KeyVersion, Error> {
         let version = key["latest_version"].as_u64();
-        version.map(KeyVersion::from).ok_or_else(|| Error::KeyProviderAway("the key has no version".into()))
+        version
+            .map(KeyVersion::from)
+            .ok_or_else(|| Error::KeyProviderUnavailable("the key has no version".into()))
     }
 }
 
@@ -86,7 +88,7 @@ impl KeyProvider for Vault {
         // What names no version can't be distinguished from others later: it is not stored.
         let wrapped = wrapped.filter(|wrapped| version_of(wrapped).is_some());
         wrapped.ok_or_else(|| {
-            Error::KeyProviderAway(
+            Error::KeyProviderUnavailable(
                 format!("{}: nothing was wrapped", aesp_proto::redact_url(self.address())).into(),
             )
         })
@@ -106,7 +108,7 @@ impl KeyProvider for Vault {
         let plain = answer["data"]["plaintext"].as_str();
         let plain = plain.and_then(|plain| BASE64.decode(plain.as_bytes()).ok());
         plain.ok_or_else(|| {
-            Error::KeyProviderAway(
+            Error::KeyProviderUnavailable(
                 format!("{}: nothing was unwrapped", aesp_proto::redact_url(self.address())).into(),
             )
         })

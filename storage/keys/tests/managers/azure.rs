@@ -106,10 +106,10 @@ async fn failures_are_reported() {
     for (status, unavailable) in [(429, true), (503, true), (500, true), (403, false)] {
         stub.vault.lock().unwrap().broken = Some(status);
         let error = vault.wrap(b"a key", AAD).await.unwrap_err();
-        assert_eq!(matches!(error, Error::KeyProviderAway(_)), unavailable, "{status}: {error}");
+        assert_eq!(matches!(error, Error::KeyProviderUnavailable(_)), unavailable, "{status}: {error}");
     }
     stub.stop();
-    assert!(matches!(AzureKeyVault::open(config(&stub)).await, Err(Error::KeyProviderAway(_))));
+    assert!(matches!(AzureKeyVault::open(config(&stub)).await, Err(Error::KeyProviderUnavailable(_))));
     let nowhere = AzureConfig { metadata: "http://192.0.2.1".into(), ..AzureConfig::default() };
     assert_eq!(nowhere.check().unwrap_err().0, "address");
     let nowhere = AzureConfig { address: "https://corp.vault.azure.net".into(), ..nowhere };

@@ -87,7 +87,7 @@ async fn a_node_logs_in_with_its_certificate_over_tls() {
     let unknown = folder.path().join("unknown.pem");
     fs::write(&unknown, &other_authority.pem).unwrap();
     let error = Vault::open(VaultConfig { ca: Some(unknown), ..config }).await.unwrap_err();
-    assert!(matches!(&error, Error::KeyProviderAway(why) if why.contains("certificate")), "{error}");
+    assert!(matches!(&error, Error::KeyProviderUnavailable(why) if why.contains("certificate")), "{error}");
 }
 
 /// Signs a token as a cluster signs those of its service accounts.

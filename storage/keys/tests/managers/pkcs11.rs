@@ -109,7 +109,7 @@ async fn failures_are_reported_and_a_pin_is_tried_once() {
         Pkcs11::open(Pkcs11Config { module: "/nowhere.so".into(), ..hsm.config() }).await.unwrap_err();
     assert!(matches!(&error, Error::KeyProvider(why) if why.contains("/nowhere.so")), "{error}");
     let error = Pkcs11::open(Pkcs11Config { token: "other".into(), ..hsm.config() }).await.unwrap_err();
-    assert!(matches!(&error, Error::KeyProviderAway(why) if why.contains("label other")), "{error}");
+    assert!(matches!(&error, Error::KeyProviderUnavailable(why) if why.contains("label other")), "{error}");
     fs::write(hsm.folder.path().join("pin"), "9999").unwrap();
     let error = Pkcs11::open(hsm.config()).await.unwrap_err();
     assert!(matches!(error, Error::KeyProviderDenied(_)), "{error}");

@@ -123,10 +123,10 @@ async fn failures_at_the_start_are_reported_at_once() {
 
     bao.kill().await.unwrap();
     let error = refused(&|_| {}).await;
-    assert!(matches!(error, Error::KeyProviderAway(_)), "{error}");
+    assert!(matches!(error, Error::KeyProviderUnavailable(_)), "{error}");
     bao.restart_sealed().await.unwrap();
     let error = refused(&|_| {}).await;
-    assert!(matches!(&error, Error::KeyProviderAway(why) if why.contains("sealed")), "{error}");
+    assert!(matches!(&error, Error::KeyProviderUnavailable(why) if why.contains("sealed")), "{error}");
     bao.restart().await.unwrap();
     Vault::open(good).await.unwrap();
 }

@@ -33,7 +33,7 @@ impl ObjectFiles {
 
     fn target(&self, credentials: Credentials) -> Result<Target, String> {
         let target = Target::parse(&self.config.target, credentials).map_err(words)?;
-        let target = target.with_patience(self.config.timeout());
+        let target = target.with_timeout(self.config.timeout());
         match self.config.object_lock_days {
             0 => Ok(target),
             days => target.with_object_lock(days).map_err(words),

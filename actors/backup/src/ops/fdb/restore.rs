@@ -243,7 +243,7 @@ async fn clear(engine: &dyn Engine, start: Vec<u8>, end: Vec<u8>) -> Result<(), 
 async fn claim(tx: &Transaction) -> Result<bool, aesp_storage::Error> {
     let empty = tx.range_raw(Range::new([0], everything().end).limit(1)).await?.is_empty();
     if empty {
-        restore_epoch::keep_away(tx, "restore").await?;
+        restore_epoch::lock_out_nodes(tx, "restore").await?;
     }
     Ok(empty)
 }

@@ -188,7 +188,7 @@ impl Peers for MeshPeers {
         self.mesh.ways.lock().unwrap().contains_key(&(to, self.own))
     }
 
-    fn tell_all(&self, payload: Bytes) {
+    fn notify_all(&self, payload: Bytes) {
         for ((from, _), way) in self.mesh.ways.lock().unwrap().iter() {
             if *from == self.own {
                 drop(way.queue.send(Item::Tell(payload.clone())));
