@@ -177,7 +177,7 @@ impl Terms {
     pub fn of(budget: &v1::BudgetDefinition) -> Self {
         let scope =
             SCOPES.iter().find(|(_, scope)| *scope == budget.scope()).map_or("tenant", |(name, _)| name);
-        let time = |ms| Timestamp(ms).rfc3339_millis().filter(|_| ms != 0);
+        let time = |ms| if ms == 0 { None } else { Timestamp(ms).rfc3339_millis() };
         let unless_hard = if budget.needs_approval { Mode::Approval } else { Mode::Soft };
         Self {
             amount: Some(decimal(budget.amount.into())),

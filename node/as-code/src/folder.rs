@@ -29,7 +29,7 @@ impl Folder {
         &self.path
     }
 
-    /// Tells whether one of these files or folders exists.
+    /// Returns whether one of these files or folders exists.
     pub(crate) fn has(&self, entries: &[&str]) -> bool {
         entries.iter().any(|entry| self.path.join(entry).exists())
     }

@@ -38,12 +38,12 @@ pub(crate) trait Kind {
     /// Returns the files for these objects.
     fn files(&self, objects: &[Self::Object]) -> Files;
 
-    /// Tells whether one of the tenant's objects is exported and pruned.
+    /// Returns whether one of the tenant's objects is exported and pruned.
     fn is_managed(&self, _: &Self::Object) -> bool {
         true
     }
 
-    /// Tells whether the tenant's object needs no change.
+    /// Returns whether the tenant's object needs no change.
     fn is_same(&self, wanted: &Self::Object, held: &Self::Object) -> bool {
         self.text(wanted) == self.text(held)
     }
@@ -53,12 +53,12 @@ pub(crate) trait Kind {
         Vec::new()
     }
 
-    /// Tells whether objects that the files don't list are reported, and removed with `--prune`.
+    /// Returns whether objects that the files don't list are reported, and removed with `--prune`.
     fn is_removable(&self) -> bool {
         true
     }
 
-    /// Tells whether setting the object can shut out the caller, so that it must be the last change.
+    /// Returns whether setting the object can shut out the caller, so that it must be the last change.
     fn can_lock_out(&self, _: &Self::Object) -> bool {
         false
     }

@@ -51,7 +51,7 @@ pub(crate) fn kinds() -> [&'static dyn AnyKind; 19] {
     ]
 }
 
-/// Tells whether an export fails if the caller may not read the kind. Other kinds are then listed as left out: a role that was made for
+/// Returns whether an export fails if the caller may not read the kind. Other kinds are then listed as left out: a role that was made for
 /// exporting with release 0.2.0 lacks the permissions for them.
 pub(crate) fn is_required(kind: &dyn AnyKind) -> bool {
     ["quotas", "alert rules", "guard-rail", "policy", "role", "contract", "budget", "assignment", "workflow"]

@@ -141,7 +141,7 @@ impl Endpoint {
     }
 }
 
-/// Tells whether the node itself, not a proxy, says that it can't serve yet. It has then done nothing.
+/// Returns whether the node itself, not a proxy, says that it can't serve yet. It has then done nothing.
 fn is_starting(response: &Response) -> bool {
     let media = response.headers().get(CONTENT_TYPE);
     response.status() == StatusCode::SERVICE_UNAVAILABLE

@@ -158,7 +158,7 @@ impl Exchange {
     async fn deliver(&mut self) -> Result<(), Error> {
         let mut renewed = false;
         loop {
-            let ticket = self.session.ticket().filter(|_| self.stateless.is_none());
+            let ticket = if self.stateless.is_none() { self.session.ticket() } else { None };
             let complete = |request| match &ticket {
                 Some(ticket) => carrying(ticket.sign(request), &self.line),
                 None => carrying(self.routed(request), &self.line),
@@ -176,8 +176,10 @@ impl Exchange {
             }
             let body = answers.next().await.transpose()?.unwrap_or_default();
             // INVARIANT: a call under which the session ended may have run, and is not made again.
-            if let Some(lost) =
-                ticket.filter(|_| status == StatusCode::NOT_FOUND && !renewed && not_started(&body))
+            if let Some(lost) = ticket
+                && status == StatusCode::NOT_FOUND
+                && !renewed
+                && not_started(&body)
             {
                 self.session.renew(&lost).await?;
                 renewed = true;
@@ -199,7 +201,7 @@ impl Exchange {
         routing.name.iter().fold(request, |request, name| request.header("mcp-name", name))
     }
 
-    /// Writes a message of the Host, and notes which requests it answers. Tells whether it was JSON-RPC at all.
+    /// Writes a message of the Host, and notes which requests it answers. Returns whether it was JSON-RPC at all.
     async fn pass(&mut self, message: Vec<u8>) -> bool {
         let all = match Message::batch(&message) {
             Ok(Some(all)) => all.into_iter().map(str::as_bytes).collect(),
@@ -231,7 +233,7 @@ impl Exchange {
     }
 }
 
-/// Tells whether the Host says that it did nothing of a request.
+/// Returns whether the Host says that it did nothing of a request.
 fn not_started(body: &[u8]) -> bool {
     serde_json::from_slice::<Value>(body).is_ok_and(|answer| answer["error"]["data"]["started"] == false)
 }

@@ -75,7 +75,9 @@ impl Session {
         if !status.is_success() || read.get("jsonrpc").is_none() {
             return Err(refusal(status, &answer));
         }
-        if let (Some(id), Some(version)) = (id, read["result"]["protocolVersion"].as_str()) {
+        if let Some(id) = id
+            && let Some(version) = read["result"]["protocolVersion"].as_str()
+        {
             let ticket = Ticket { id, version: version.to_owned(), greeting: greeting.clone() };
             self.current.send_replace(Some(ticket));
         }

@@ -16,9 +16,9 @@ use serde_json::{Value, json, value::RawValue};
 use tokio::{runtime::Handle, sync::mpsc, time::timeout};
 
 use crate::{
-    desk::Desk,
     fault::{Fault, INVALID_REQUEST, METHOD_NOT_FOUND},
     inbox::{Answer, Asked, Inbox},
+    question_router::QuestionRouter,
     transport::{Outgoing, Transport},
 };
 
@@ -159,7 +159,7 @@ impl Client {
         Err(fault)
     }
 
-    /// MCP asks for 404 when a session is unknown. Many servers answer 400, as they do to a bad request: a ping tells the two apart.
+    /// MCP asks for 404 when a session is unknown. Many servers answer 400, as they do to a bad request: a ping distinguishes the two.
     async fn has_lost(self: &Arc<Self>, status: StatusCode) -> bool {
         match status {
             StatusCode::UNAUTHORIZED => true,
@@ -214,14 +214,16 @@ impl Client {
         timeout(NOTIFY_TIMEOUT, self.transport.send(&self.inbox, outgoing)).await.unwrap_or(Ok(()))
     }
 
-    /// Answers the server's requests: pings, and through `desk` the questions that it may ask its callers.
-    pub(crate) async fn serve(self: Arc<Self>, mut requests: mpsc::Receiver<Asked>, desk: Desk) {
+    /// Answers the server's requests: pings, and through `router` the questions that it may ask its callers.
+    pub(crate) async fn serve(self: Arc<Self>, mut requests: mpsc::Receiver<Asked>, router: QuestionRouter) {
         let client = &self;
-        let desk = &desk;
+        let router = &router;
         let answer = |(id, request): Asked| async move {
             let outcome = match &request["method"] {
                 method if method == "ping" => Ok(json!({})),
-                method if client.may_ask.has_method(method) => desk.ask(request).await.ok_or(INVALID_REQUEST),
+                method if client.may_ask.has_method(method) => {
+                    router.ask(request).await.ok_or(INVALID_REQUEST)
+                }
                 _ => Err(METHOD_NOT_FOUND),
             };
             let answer = match outcome {

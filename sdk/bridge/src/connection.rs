@@ -12,9 +12,9 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use crate::{
     Error, McpCommand, McpEndpoint, Upstream,
     client::Client,
-    desk::Desk,
     fault::Fault,
     inbox::Inbox,
+    question_router::QuestionRouter,
     transport::{Transport, http::Http, stdio},
 };
 
@@ -25,7 +25,7 @@ pub(crate) const START_LIMIT: Duration = Duration::from_secs(60);
 pub(crate) struct Connection {
     pub(crate) client: Arc<Client>,
     pub(crate) capabilities: Value,
-    pub(crate) desk: Desk,
+    pub(crate) router: QuestionRouter,
     stop: DropGuard,
     /// Ends when the transport has; of a child, with how it ended.
     task: JoinHandle<String>,
@@ -145,13 +145,13 @@ impl Connection {
     {
         let (inbox, requests) = Inbox::new(redactor);
         let stop = CancellationToken::new();
-        let desk = Desk::default();
+        let router = QuestionRouter::default();
         let (transport, task) = open(Arc::clone(&inbox), stop.clone()).await?;
         let client = Client::new(transport, inbox, may_ask);
         tokio::spawn(
-            stop.clone().run_until_cancelled_owned(Arc::clone(&client).serve(requests, desk.clone())),
+            stop.clone().run_until_cancelled_owned(Arc::clone(&client).serve(requests, router.clone())),
         );
-        Ok(Self { client, capabilities: Value::Null, desk, stop: stop.drop_guard(), task })
+        Ok(Self { client, capabilities: Value::Null, router, stop: stop.drop_guard(), task })
     }
 
     /// Closes it, and waits until a child is gone. Returns how the child ended.

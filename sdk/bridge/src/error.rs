@@ -122,7 +122,7 @@ impl Error {
         }
     }
 
-    /// Tells whether the same may succeed later, unchanged.
+    /// Returns whether the same may succeed later, unchanged.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {

@@ -13,7 +13,7 @@ use crate::{Error, Late, McpEndpoint};
 
 const GRANT: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
 const JWT: &str = "urn:ietf:params:oauth:token-type:jwt";
-const PATIENCE: Duration = Duration::from_secs(10);
+const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(10);
 const ANSWER_BYTES: usize = 64 << 10;
 /// How long a token is taken to live of which the answer does not say it.
 const UNSAID_SECONDS: u32 = 300;
@@ -47,7 +47,7 @@ impl Exchange {
         form.extend(secrets.iter().map(|(name, value)| (name.as_str(), value.expose_secret())));
         form.extend([("grant_type", GRANT), ("subject_token", subject.expose_secret())]);
         let client = self.endpoint.client()?;
-        let mut request = client.post(self.endpoint.url().clone()).timeout(PATIENCE).form(&form);
+        let mut request = client.post(self.endpoint.url().clone()).timeout(EXCHANGE_TIMEOUT).form(&form);
         let mut redactor = self.endpoint.redactor(&client);
         for secret in secrets.values().chain([subject]) {
             redactor.add(secret.expose_secret());
@@ -65,7 +65,7 @@ impl Exchange {
                 return Err(failed("its answer is too long".into()));
             }
         }
-        // Why it can't be read is not told: that would quote it.
+        // The parse error is not reported, because it would quote the response.
         let answer: Answer = serde_json::from_slice(&body).unwrap_or_default();
         let status = response.status();
         let Some(token) = answer.access_token.filter(|token| status.is_success() && !token.is_empty()) else {

@@ -16,7 +16,7 @@ pub(crate) struct Inventory {
 }
 
 impl Inventory {
-    /// Tells whether the server has this, by a list no older than `period`; nothing if it gives none.
+    /// Returns whether the server has this, by a list no older than `period`; nothing if it gives none.
     pub(crate) async fn has(&mut self, server: &Server, shape: &str, period: Duration) -> Option<bool> {
         if server.has_changed() || self.taken.is_none_or(|taken| taken.elapsed() >= period) {
             self.taken = None;

@@ -7,7 +7,7 @@ use crate::Error;
 type Values = BTreeMap<String, SecretString>;
 type Reading = Pin<Box<dyn Future<Output = Result<Values, aesp_proto::Error>> + Send>>;
 
-/// Secrets by the names that a server wants them under. They are read anew each time it is started, and kept nowhere.
+/// Secrets by the names that a server wants them under. They are read again each time it is started, and kept nowhere.
 #[derive(Clone, Default)]
 pub struct Late(Option<Arc<dyn Fn() -> Reading + Send + Sync>>);
 

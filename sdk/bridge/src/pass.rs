@@ -45,7 +45,9 @@ impl Pinned {
         let mut request = self.request(args)?;
         let span = self.trace(&context, &mut request);
         let outcome = self.send(&context, &request, chunks).await;
-        if let (Some(span), Err(_)) = (span, &outcome) {
+        if let Some(span) = span
+            && outcome.is_err()
+        {
             span.fail("tool_error");
         }
         outcome

@@ -29,7 +29,7 @@ const UNUSED: Duration = Duration::from_secs(600);
 #[derive(Clone)]
 pub(crate) struct Personal(Arc<Known>);
 
-/// What tells credentials apart that are not kept themselves.
+/// Identifies credentials without storing them.
 type Key = [u8; 32];
 
 struct Known {

@@ -18,7 +18,7 @@ pub(crate) struct Offered {
     pub(crate) feature: Feature,
     /// What the server knows it by.
     pub(crate) original: String,
-    /// Tells it from another under the same name.
+    /// Distinguishes it from another under the same name.
     pub(crate) fingerprint: String,
     /// The same without what does not change its meaning.
     pub(crate) shape: String,

@@ -20,11 +20,11 @@ use crate::{
     client::{Client, Request},
     connection::{Connection, START_LIMIT},
     convert,
-    desk::Desk,
     fault::Fault,
     inventory::Inventory,
     list,
     pass::Outcome,
+    question_router::QuestionRouter,
     workload::Workload,
 };
 
@@ -35,7 +35,7 @@ pub(crate) struct End {
     /// The shapes of what the server listed last.
     shapes: Arc<RwLock<HashSet<String>>>,
     /// Where calls wait for what it asks; only if it may ask, and asks while it works.
-    desk: Option<Desk>,
+    router: Option<QuestionRouter>,
     workload: Workload,
     /// Keeps a caller's own server for as long as something goes on there.
     _kept: Option<Arc<OnceCell<Server>>>,
@@ -55,15 +55,15 @@ impl End {
         self.shapes.read().unwrap_or_else(PoisonError::into_inner).contains(shape)
     }
 
-    /// Tells whether a call only brings the answer that the server waits for within an earlier one.
+    /// Returns whether a call only brings the answer that the server waits for within an earlier one.
     pub(crate) fn continues(&self, context: &CallContext) -> bool {
-        self.desk.is_some() && context.answers.state.is_some()
+        self.router.is_some() && context.answers.state.is_some()
     }
 
     /// Waits until the server has done what is asked of it, or asks its caller something first.
     pub(crate) async fn attend(&self, context: &CallContext, mut request: Request) -> Outcome {
         let answers = &context.answers;
-        if self.desk.is_none() && (!answers.responses.is_empty() || answers.state.is_some()) {
+        if self.router.is_none() && (!answers.responses.is_empty() || answers.state.is_some()) {
             request.params["inputResponses"] = json!(answers.responses);
             if let Some(state) = &answers.state {
                 request.params["requestState"] = state.as_str().into();
@@ -77,8 +77,8 @@ impl End {
             let method = request.method;
             convert::result(method, &client.request(request).await.map_err(convert::failure)?)
         };
-        match &self.desk {
-            Some(desk) => desk.attend(context, begun.boxed()).await,
+        match &self.router {
+            Some(router) => router.attend(context, begun.boxed()).await,
             None => begun.await,
         }
     }
@@ -119,8 +119,8 @@ impl Server {
         let connection = Connection::open(upstream).await?;
         let client = Arc::clone(&connection.client);
         let asks = client.may_ask != Abilities::default() && !client.is_stateless();
-        let desk = asks.then(|| connection.desk.clone());
-        let end = End { client, shapes: Arc::default(), desk, workload: Workload::default(), _kept: None };
+        let router = asks.then(|| connection.router.clone());
+        let end = End { client, shapes: Arc::default(), router, workload: Workload::default(), _kept: None };
         Ok(Self { end, connection, inventory: Mutex::default() })
     }
 
@@ -133,7 +133,7 @@ impl Server {
         self.inventory.lock().await.has(self, shape, period).await
     }
 
-    /// Tells, once, whether it has said that it has something else.
+    /// Returns whether the server has announced a change since the last check.
     pub(crate) fn has_changed(&self) -> bool {
         self.end.client.inbox.changed.notified().now_or_never().is_some()
     }

@@ -28,7 +28,7 @@ const UNLISTED: &str = "the MCP server does not say which tools it has";
 
 /// Looks after one server of a bridge.
 pub(crate) struct Supervisor {
-    /// Tells it from the others of the bridge.
+    /// Distinguishes it from the bridge's other servers.
     pub(crate) number: usize,
     pub(crate) options: BridgeOptions,
     pub(crate) handle: RuntimeHandle,
@@ -40,7 +40,7 @@ pub(crate) struct Supervisor {
 }
 
 impl Supervisor {
-    /// Keeps a server running until told to stop, and the offered tools in step with it.
+    /// Keeps a server running until asked to stop, and the offered tools in step with it.
     pub(crate) async fn supervise(mut self, mut begun: Option<Server>, stop: CancellationToken) {
         // Starts in a row that failed or did not last.
         let mut failures = 0;
@@ -166,7 +166,7 @@ impl Supervisor {
     }
 
     /// Offers what the server has now and withdraws what it has no longer. A tool that is another under its old name is offered as that: the
-    /// Host refuses it until its contract is made anew.
+    /// Host refuses it until its contract is created again.
     fn synchronise(&mut self, list: &Value) {
         let now = self.names.claim(self.number, self.options.selection.apply(list));
         let is_same =

@@ -199,12 +199,12 @@ async fn a_cancellation_reaches_the_server_and_a_stuck_one_is_stopped() {
         .send(host_frame::Frame::Cancel(CancelCall { dispatch_id: vec![5; 16], reason: "enough".into() }));
     let result = bridge.host.result().await;
     assert_eq!(outcome(result.clone()).unwrap_err().kind(), ToolFailure::CANCELLED);
-    let told = async {
+    let notified = async {
         while !fs::read_to_string(&heard).unwrap().contains("notifications/cancelled") {
             tokio::task::yield_now().await;
         }
     };
-    soon("the server is told", told).await;
+    soon("the server is notified", notified).await;
     // It never comes back to its input, so closing that is not enough to stop it, and the shell does not know how.
     let group = content_of(pid).await;
     bridge.host.acknowledge(&result);
@@ -347,10 +347,8 @@ async fn a_server_that_prints_nonsense_or_answers_megabytes_serves_on() {
 
 #[tokio::test]
 async fn tools_that_are_gone_after_a_restart_are_withdrawn() {
-    let (Some(time), Some(git_server)) = (peers::server("mcp-server-time"), peers::server("mcp-server-git"))
-    else {
-        return;
-    };
+    let Some(time) = peers::server("mcp-server-time") else { return };
+    let Some(git_server) = peers::server("mcp-server-git") else { return };
     let folder = tempfile::tempdir().unwrap();
     let pid = folder.path().join("pid");
     let again = folder.path().join("again");
@@ -412,9 +410,9 @@ async fn what_can_not_be_bridged_says_why() {
     assert!(matches!(missing, Error::Spawn { .. }), "{missing:?}");
     let silent = start(options(&["true"])).await.unwrap_err();
     assert!(matches!(silent, Error::Handshake { .. }), "{silent:?}");
-    let told = aesp_proto::Error::from(silent);
-    assert_eq!(told.code(), ErrorCode::TransportError);
-    assert!(told.remediation().unwrap().contains("standard error"));
+    let reported = aesp_proto::Error::from(silent);
+    assert_eq!(reported.code(), ErrorCode::TransportError);
+    assert!(reported.remediation().unwrap().contains("standard error"));
 
     let Some(time) = peers::server("mcp-server-time") else { return };
     let mut unknown = options(&[time.to_str().unwrap()]);

@@ -117,7 +117,7 @@ impl CallBuilder {
 
     /// Makes the call part of a trace: `parent` is a `traceparent` of W3C Trace Context. A malformed one is ignored.
     pub fn traceparent(mut self, parent: &str) -> Self {
-        self.traceparent = parent.parse().ok().filter(|_| !parent.is_empty());
+        self.traceparent = if parent.is_empty() { None } else { parent.parse().ok() };
         self
     }
 

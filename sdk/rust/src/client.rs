@@ -180,7 +180,7 @@ services! {
     approval_links: ApprovalLinkServiceClient;
     /// Returns the generated client of `AccountLifecycleService`: accounts that nobody uses, or whose owner leaves.
     account_lifecycle: AccountLifecycleServiceClient;
-    /// Returns the generated client of `PolicyLintService`: policies that never mattered, rights that nobody used.
+    /// Returns the generated client of `PolicyLintService`: policies that never mattered, permissions that nobody used.
     policy_lint: PolicyLintServiceClient;
     /// Returns the generated client of `EnterpriseIdentityService`: service accounts and principals.
     identity: EnterpriseIdentityServiceClient;
@@ -192,7 +192,7 @@ services! {
     saml: SamlServiceClient;
     /// Returns the generated client of `CredentialService`: what the caller has at what is behind the tools.
     credentials: CredentialServiceClient;
-    /// Returns the generated client of `ScimService`: people whom an identity provider tells of.
+    /// Returns the generated client of `ScimService`: users that an identity provider provisions.
     scim: ScimServiceClient;
     /// Returns the generated client of `EnterpriseAuditService`.
     audit: EnterpriseAuditServiceClient;

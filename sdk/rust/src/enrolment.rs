@@ -21,7 +21,7 @@ use crate::{
 
 /// The chain and the key, in one file, so that they are replaced as one.
 const CERTIFICATE: &str = "runtime.pem";
-/// Whom the Runtime believes.
+/// Whom the Runtime trusts.
 const AUTHORITIES: &str = "ca.pem";
 /// What the Host said of the certificate.
 const NOTES: &str = "enrolment.json";
@@ -81,10 +81,12 @@ impl Enrolment {
         let folder = folder.into();
         let notes = notes(&folder);
         let text = |name: &str| notes[name].as_str().map(str::to_owned);
-        let (Some(runtime_id), Some(identity)) = (text("runtime_id"), text("identity")) else {
-            return Err(refused(format!("no Runtime was enrolled in {}", folder.display()))
-                .remedy("enrol it with a join token: aesp runtime enrol"));
+        let not_enrolled = || {
+            refused(format!("no Runtime was enrolled in {}", folder.display()))
+                .remedy("enrol it with a join token: aesp runtime enrol")
         };
+        let runtime_id = text("runtime_id").ok_or_else(not_enrolled)?;
+        let identity = text("identity").ok_or_else(not_enrolled)?;
         Ok(Self { folder, runtime_id, identity })
     }
 

@@ -104,13 +104,13 @@ impl Pool {
         let current = Arc::clone(&self.current);
         let following = tokio::spawn(async move {
             tls.replaced(shown).await;
-            debug!("the certificate was replaced, the client connects anew");
+            debug!("the certificate was replaced, the client reconnects");
             current.store(None);
         });
         self.following.store(Some(Arc::new(AbortOnDropHandle::new(following))));
     }
 
-    /// Turns away from a node that said it can't serve. Requests under way on it go on.
+    /// Stops using a node that said it can't serve. Requests in flight on it continue.
     pub(crate) fn leave(&self, connection: &Connection) {
         let Some(current) = self.current.load_full().filter(|current| current.same(connection)) else {
             return;

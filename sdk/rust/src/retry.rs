@@ -3,7 +3,7 @@ use std::time::Duration;
 use aesp_proto::{Backoff, Entropy, Error};
 use tonic::{Code, Status};
 
-/// How often, and how patiently, a request that may be repeated is repeated.
+/// How often, and with what backoff, a retryable request is retried.
 #[derive(Clone, Copy, Debug)]
 pub struct Retry {
     /// How often a request is sent at most, the first time included. 1 never repeats.
@@ -43,7 +43,7 @@ pub(crate) fn backoff(base: Duration, longest: Duration, attempt: u32, entropy: 
     Backoff::new(base, longest).after(attempt.saturating_sub(1)).jittered(entropy)
 }
 
-/// Tells whether the request that was answered by `status` may succeed when it is sent again, unchanged.
+/// Returns whether the request that was answered by `status` may succeed when it is sent again, unchanged.
 pub(crate) fn worth_repeating(status: &Status, error: &Error) -> bool {
     // A status without our details reads as TRANSPORT_ERROR; these codes say that the request itself is at fault.
     let hopeless = status.details().is_empty()

@@ -49,7 +49,7 @@ pub use tool::Tool;
 
 /// A Runtime that is described and not running yet.
 ///
-/// It keeps one connection, to whichever of the nodes answers; while it moves from a node that goes away to another one, it
+/// It keeps one connection, to whichever of the nodes answers; while it moves from a node that shuts down to another one, it
 /// keeps both, and so it does when its certificate is replaced. Results are kept until the Host acknowledges them and delivered again over
 /// the next connection.
 #[derive(Debug)]
@@ -62,7 +62,7 @@ pub struct Runtime {
     in_process: Option<InProcess>,
 }
 
-/// How patiently a Runtime connects and leaves.
+/// A Runtime's timeouts and backoff for connecting and leaving.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pace {
     pub(crate) connect_timeout: Duration,
@@ -99,7 +99,7 @@ impl Runtime {
         RuntimeBuilder::new(runtime_id.into(), tls)
     }
 
-    /// Returns the handle that drains it, changes its tools and tells where it stands.
+    /// Returns the handle that drains it, changes its tools and reports its status.
     #[must_use]
     pub fn handle(&self) -> RuntimeHandle {
         RuntimeHandle::new(Arc::clone(&self.shared))
@@ -203,7 +203,7 @@ impl Runtime {
             tokio::select! {
                 () = self.tls.replaced(keeper.shown) => {
                     // The Host ends connections whose certificate has ended: a new one takes over before that.
-                    info!("the certificate was replaced, the runtime connects anew");
+                    info!("the certificate was replaced, the runtime reconnects");
                     keeper.departing.push(keeper.newest.clone());
                     return;
                 }
@@ -286,7 +286,7 @@ impl Runtime {
     }
 }
 
-/// Tells whether a Runtime that was never accepted should give up: time alone does not cure what the Host said.
+/// Returns whether a Runtime that was never accepted should give up: time alone does not cure what the Host said.
 fn is_final(refusal: &Error) -> bool {
     !refusal.is_retryable()
         && !matches!(refusal.code(), ErrorCode::InternalError | ErrorCode::DeadlineExceeded)

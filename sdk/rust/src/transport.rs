@@ -118,7 +118,7 @@ fn tls_error(error: &io::Error) -> Option<&rustls::Error> {
     error.get_ref()?.downcast_ref()
 }
 
-/// Tells a certificate that one side does not accept, which time does not cure, from other trouble.
+/// Distinguishes a certificate that one side does not accept, which time does not cure, from other trouble.
 fn refused(refusal: &rustls::Error) -> Error {
     use rustls::{AlertDescription as Alert, Error as Tls};
     let (code, remedy) = match refusal {

@@ -88,7 +88,9 @@ impl Http {
         let request = request.header(ACCEPT, "application/json, text/event-stream").body(message.body);
         let response = succeeded(request, message.id, &self.redactor).await?;
         // Only `initialize` is sent without a revision.
-        if let Some(session) = response.headers().get(SESSION).filter(|_| message.revision.is_empty()) {
+        if let Some(session) = response.headers().get(SESSION)
+            && message.revision.is_empty()
+        {
             self.session.get_or_init(|| session.clone());
         }
         Ok(response)
@@ -114,7 +116,10 @@ impl Http {
         let revision = message.revision.clone();
         let mut response = self.post(message).await?;
         // After 202 the answer comes on the server's own stream.
-        let Some(id) = id.filter(|_| response.status() != StatusCode::ACCEPTED) else { return Ok(()) };
+        if response.status() == StatusCode::ACCEPTED {
+            return Ok(());
+        }
+        let Some(id) = id else { return Ok(()) };
         let unanswered = || Fault::Broken("its HTTP response has no answer to the request".to_owned());
         if !is_stream(&response) {
             let mut body = Frame::new(MESSAGE_BYTES);

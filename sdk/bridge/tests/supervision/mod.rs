@@ -35,7 +35,7 @@ fn moody() -> BridgeOptions {
 }
 
 impl Running {
-    /// Makes a call, and waits for its result and for the tool to be withdrawn and, if it `returns`, offered anew: in any order.
+    /// Makes a call, and waits for its result and for the tool to be withdrawn and, if it `returns`, offered again: in any order.
     async fn upset(&mut self, n: u8, mood: Value, returns: bool) {
         self.host.call(n, "work", &mood);
         let mut awaited = [true, true, returns];

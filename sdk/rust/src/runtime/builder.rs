@@ -259,7 +259,7 @@ impl RuntimeBuilder {
         };
         let mut announcement = self.announcement;
         announcement.initial_credits = self.limits.concurrency;
-        // Tells this process from an earlier one under the same id: only this one's reports speak for its dispatches.
+        // Distinguishes this process from an earlier one under the same id: only this one's reports speak for its dispatches.
         announcement.metadata.insert("instance".to_owned(), RequestId::random(&entropy).to_string());
         let ledger = Ledger::new(Bounds {
             running: self.limits.concurrency as usize,

@@ -100,7 +100,7 @@ impl CallContext {
     }
 
     /// Prepares a call of another tool: made by this Runtime, on behalf of the caller of this call, in the same session.
-    /// The Host checks the rights of both. It may not outlast this call.
+    /// The Host checks the permissions of both. It may not outlast this call.
     pub fn call(&self, name: impl Into<String>, args: Value) -> CallBuilder {
         let session = Session::existing(self.client.clone(), self.session_id.clone(), self.tenant_id.clone());
         let call = session.call(name, args).on_behalf_of(self.dispatch_id).traceparent(&self.traceparent);

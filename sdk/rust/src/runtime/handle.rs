@@ -52,7 +52,7 @@ impl RuntimeHandle {
     }
 
     /// Registers tools with contracts of the Runtime's own making for one session, or, if `session_id` is empty, for all of its
-    /// tenant. Only a tenant in DEVELOPMENT mode allows that; [`RuntimeStatus::registered`] and [`RuntimeStatus::not_registered`] tell what the Host says.
+    /// tenant. Only a tenant in DEVELOPMENT mode allows that; [`RuntimeStatus::registered`] and [`RuntimeStatus::not_registered`] report the Host's answer.
     pub fn register(&self, session_id: &str, tools: Vec<(ContractDraft, Tool)>) {
         self.0.register(session_id, tools);
     }

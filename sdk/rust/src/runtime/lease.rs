@@ -1,4 +1,4 @@
-//! Whether the Host at the other end can be believed to be itself still. No I/O, no clock.
+//! Decides whether the node at the other end can be trusted to still hold its lease. No I/O, no clock.
 
 use std::{collections::VecDeque, time::Duration};
 
@@ -80,7 +80,7 @@ impl Lease {
         }
     }
 
-    /// Tells whether a heartbeat with this sequence is an answer to one of ours.
+    /// Returns whether a heartbeat with this sequence is an answer to one of ours.
     pub(crate) fn is_own(&self, sequence: u64) -> bool {
         (self.first..self.next).contains(&sequence)
     }

@@ -126,7 +126,7 @@ impl Ledger {
         self.forget(id)
     }
 
-    /// Tells a running call to stop, and why.
+    /// Signals a running call to stop, with the reason.
     pub(crate) fn stop(&mut self, id: DispatchId, why: ToolFailure) {
         if let Some(running) = self.running.get_mut(&id) {
             running.stopped.get_or_insert(why);
@@ -134,7 +134,7 @@ impl Ledger {
         }
     }
 
-    /// Tells all running calls to stop.
+    /// Signals all running calls to stop.
     pub(crate) fn stop_all(&mut self, why: &ToolFailure) {
         for running in self.running.values_mut() {
             running.stopped.get_or_insert_with(|| why.clone());
@@ -150,7 +150,7 @@ impl Ledger {
         }
     }
 
-    /// Returns why a running call was told to stop.
+    /// Returns why a running call was signalled to stop.
     pub(crate) fn stopped(&self, id: DispatchId) -> Option<ToolFailure> {
         self.running.get(&id)?.stopped.clone()
     }

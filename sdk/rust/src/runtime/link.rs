@@ -65,7 +65,7 @@ pub(crate) struct AskedToLeave {
     pub(crate) leave: CancellationToken,
 }
 
-/// The Host wants the Runtime to leave. It serves until it is told that it may.
+/// The Host wants the Runtime to leave. It serves until the Host allows it to.
 struct Asked {
     reason: String,
     until: Option<Instant>,
@@ -234,11 +234,11 @@ impl Link {
             return serve::accept(&self.shared, self.generation, call, None);
         }
         let now = Instant::now();
-        let patience = self.lease.length().clamp(HOLD, HOLD_LONGEST);
+        let hold_timeout = self.lease.length().clamp(HOLD, HOLD_LONGEST);
         // One that says itself that its lease is over needs no question.
         let refused = match left {
             Some(Duration::ZERO) => Some(call),
-            _ => self.held.hold(now, patience, call),
+            _ => self.held.hold(now, hold_timeout, call),
         };
         if let Some(call) = refused {
             serve::accept(&self.shared, self.generation, call, Some(doubted()));

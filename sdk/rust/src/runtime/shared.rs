@@ -141,10 +141,10 @@ impl Shared {
     pub(crate) fn offer(&self, offered: Vec<Tool>) {
         let names: Vec<_> = offered.iter().map(|tool| tool.name().to_owned()).collect();
         lock(&self.tools).extend(offered.into_iter().map(|tool| (tool.name().to_owned(), Arc::new(tool))));
-        self.fulfill(names).iter().for_each(|frame| self.notify_all(frame));
+        self.fulfill(names).iter().for_each(|frame| self.broadcast(frame));
     }
 
-    /// Removes tools and tells every node that is connected.
+    /// Removes tools and notifies every connected node.
     pub(crate) fn withdraw(&self, names: &[String], reason: &str) {
         let gone: HashSet<_> = names.iter().map(String::as_str).collect();
         lock(&self.tools).retain(|name, _| !gone.contains(name.as_str()));
@@ -159,7 +159,7 @@ impl Shared {
             withdrawn_tools: names.to_vec(),
             ..CapabilityUpdate::default()
         };
-        self.notify_all(&RuntimeFrame { frame: Some(Frame::CapabilityUpdate(update)) });
+        self.broadcast(&RuntimeFrame { frame: Some(Frame::CapabilityUpdate(update)) });
     }
 
     /// Adds tools with their own contracts for one session, in DEVELOPMENT mode.
@@ -172,7 +172,7 @@ impl Shared {
         }
         let frame = self.registration(session, own);
         drop(registered);
-        self.notify_all(&frame);
+        self.broadcast(&frame);
     }
 
     /// Returns the registrations to make on a new connection.
@@ -258,7 +258,7 @@ impl Shared {
         self.ledger().stop_all(why);
     }
 
-    fn notify_all(&self, frame: &RuntimeFrame) {
+    fn broadcast(&self, frame: &RuntimeFrame) {
         for link in lock(&self.links).values() {
             if link.try_send(frame.clone()).is_err() {
                 warn!(

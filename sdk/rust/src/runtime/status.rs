@@ -16,7 +16,7 @@ pub enum RuntimeState {
     Stopped,
 }
 
-/// What a Runtime tells about itself, from moment to moment.
+/// A Runtime's current status.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RuntimeStatus {
     /// Where it stands.

@@ -43,7 +43,7 @@ async fn a_panic_a_failure_and_a_large_result_fail_their_call_only() {
     assert_eq!(content(&host.result().await), json!(5));
 }
 
-/// Tells when a handler is dropped.
+/// Reports when a handler is dropped.
 struct OnDrop(mpsc::UnboundedSender<&'static str>);
 
 impl Drop for OnDrop {
@@ -65,7 +65,7 @@ async fn deadlines_and_cancellations_drop_the_handler() {
             let token = context.cancellation().clone();
             tokio::spawn(async move {
                 token.cancelled().await;
-                sender.send("told").ok();
+                sender.send("notified").ok();
             });
             std::future::pending().await
         }
@@ -78,7 +78,7 @@ async fn deadlines_and_cancellations_drop_the_handler() {
     soon_over.deadline_ms = 50;
     host.send(host_frame::Frame::Call(soon_over));
     assert_eq!(failure(&host.result().await).kind(), ToolFailure::DEADLINE_EXCEEDED);
-    for what in ["started", "dropped", "told"] {
+    for what in ["started", "dropped", "notified"] {
         assert_eq!(soon(what, events.recv()).await, Some(what));
     }
 
@@ -132,7 +132,7 @@ async fn a_handler_calls_on_behalf_of_its_caller() {
     let mut stub = Stub::start(&pki).await;
     let builder = builder(&pki).endpoint(stub.endpoint()).tool("outer", async |context, args| {
         let inner = context.call("inner", args).await.map_err(|e| ToolFailure::new(e.to_string()))?;
-        // The stub puts the dispatch it was told of where the correlation id goes.
+        // The stub puts the dispatch it received where the correlation id goes.
         Ok(json!({"inner": inner.outcome?, "on_behalf_of": inner.correlation_id}))
     });
     let (_handle, _run) = start(builder);

@@ -258,7 +258,7 @@ async fn a_node_without_its_lease_gets_no_work_done() {
 }
 
 #[tokio::test]
-async fn asked_to_go_away_it_is_elsewhere_before_it_leaves() {
+async fn after_go_away_it_connects_to_another_node_before_it_leaves() {
     let pki = Pki::new();
     let mut first = Stub::start(&pki).await;
     let mut second = Stub::start(&pki).await;
@@ -277,9 +277,9 @@ async fn asked_to_go_away_it_is_elsewhere_before_it_leaves() {
     old.welcome(0, 0).await;
     old.call(1, "slow", &json!(1));
     old.send(host_frame::Frame::GoAway(GoAway { reason: "shutdown".into(), grace_ms: 60_000 }));
-    let told =
+    let reports_shutdown =
         |status: &RuntimeStatus| status.last_error.as_ref().is_some_and(|why| why.contains("shutdown"));
-    until(&handle, "says why", told).await;
+    until(&handle, "says why", reports_shutdown).await;
 
     let mut new = second.runtime().await;
     new.accept(0, 0).await;

@@ -14,7 +14,7 @@ use super::{
 };
 
 #[tokio::test]
-async fn refused_tools_are_told_and_offered_again() {
+async fn refused_tools_are_reported_and_offered_again() {
     let pki = Pki::new();
     let mut stub = Stub::start(&pki).await;
     let (handle, _run) = start(builder(&pki).endpoint(stub.endpoint()));

@@ -1,5 +1,5 @@
 //! A stub of the Host for the tests of the SDK: the generated service traits over TLS with a certificate authority made on
-//! the spot. It decides nothing; tests tell it what to answer.
+//! the spot. It decides nothing; tests set its answers.
 #![expect(dead_code, unreachable_pub, reason = "each test binary uses a part of the stub")]
 #![expect(
     clippy::unwrap_used,

@@ -17,17 +17,17 @@ impl HeldCalls {
         Self { limit, calls: Vec::new(), until: None }
     }
 
-    /// Holds a call for `patience` at most. Returns it if too many are held.
-    pub(super) fn hold(&mut self, now: Instant, patience: Duration, call: ToolCall) -> Option<ToolCall> {
+    /// Holds a call for `timeout` at most. Returns it if too many are held.
+    pub(super) fn hold(&mut self, now: Instant, timeout: Duration, call: ToolCall) -> Option<ToolCall> {
         if self.calls.len() >= self.limit {
             return Some(call);
         }
         self.calls.push((now, call));
-        self.until.get_or_insert(now + patience);
+        self.until.get_or_insert(now + timeout);
         None
     }
 
-    /// When the patience with the oldest is over.
+    /// When the oldest held call times out.
     pub(super) fn until(&self) -> Option<Instant> {
         self.until
     }
@@ -72,13 +72,13 @@ mod tests {
     #[test]
     fn held_calls_are_bounded_and_lose_the_time_that_they_were_held() {
         let now = Instant::now();
-        let patience = Duration::from_millis(400);
+        let timeout = Duration::from_millis(400);
         let mut held = HeldCalls::new(2);
-        assert_eq!(held.hold(now, patience, call(1)), None);
+        assert_eq!(held.hold(now, timeout, call(1)), None);
         let later = now + Duration::from_millis(300);
-        assert_eq!(held.hold(later, patience, call(2)), None);
-        assert_eq!(held.hold(later, patience, call(3)), Some(call(3)));
-        assert_eq!(held.until(), Some(now + patience), "the oldest counts");
+        assert_eq!(held.hold(later, timeout, call(2)), None);
+        assert_eq!(held.hold(later, timeout, call(3)), Some(call(3)));
+        assert_eq!(held.until(), Some(now + timeout), "the oldest counts");
         assert_eq!(held.remove(&[2; 16]), Some(call(2)));
         assert_eq!(held.remove(&[2; 16]), None);
         let taken = held.take(later);

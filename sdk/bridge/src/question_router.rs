@@ -18,14 +18,14 @@ use tokio::{
 
 use crate::{convert, pass::Outcome};
 
-/// How long somebody may take who is asked something.
-const PATIENCE: Duration = Duration::from_secs(600);
+/// How long a caller may take to answer a question.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(600);
 /// The name of the only question that there is at a time.
 const ASKED: &str = "asked";
 
-/// The calls that one server works on. Cheap to clone.
+/// Routes the questions of one server to the calls that it works on. Cheap to clone.
 #[derive(Clone, Default)]
-pub(crate) struct Desk(Arc<Mutex<Known>>);
+pub(crate) struct QuestionRouter(Arc<Mutex<Known>>);
 
 #[derive(Default)]
 struct Known {
@@ -50,8 +50,8 @@ struct Waiting {
     answer: oneshot::Sender<Value>,
 }
 
-impl Desk {
-    /// Waits until the server has done what `outcome` asks of it, or asks something first. A call that brings the answer asks nothing anew: it goes on
+impl QuestionRouter {
+    /// Waits until the server has done what `outcome` asks of it, or asks something first. A call that brings the answer is not sent again: it continues
     /// where the one before had stopped.
     pub(crate) async fn attend(
         &self,
@@ -87,7 +87,7 @@ impl Desk {
         }
     }
 
-    /// Asks the caller of the only call that there is; nobody where there are several, of which it may be any.
+    /// Asks the caller of the only running call. With several calls it asks nobody, since the question may belong to any of them.
     pub(crate) async fn ask(&self, request: Value) -> Option<Value> {
         let line = {
             let mut known = self.known();
@@ -97,7 +97,7 @@ impl Desk {
         };
         let (answer, waiting) = oneshot::channel();
         line.send(Question { request, answer }).await.ok()?;
-        let answered = timeout(PATIENCE, waiting).await;
+        let answered = timeout(ANSWER_TIMEOUT, waiting).await;
         if answered.is_err() {
             let gone: Vec<_> =
                 self.known().waiting.extract_if(|_, waiting| waiting.answer.is_closed()).collect();
