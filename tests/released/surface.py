@@ -24,6 +24,11 @@ def run(binary: str, *words: str) -> str:
     return done.stdout + done.stderr
 
 
+def command_rows(text: str) -> str:
+    """Returns the rows of a help text that list commands: under "Commands:", or under group headings such as "Other commands:"."""
+    return "".join(re.findall(r"^(?:Commands|\S.* commands):\n((?:  .*\n)+)", text, re.MULTILINE))
+
+
 def command_line(binary: str, path: tuple[str, ...] = (), inherited: frozenset[str] = frozenset()) -> Iterator[str]:
     """Yields the commands below `path` with their flags, the flags' values and variables. A global flag is listed at the top only."""
     text = run(binary, *path, "-h")
@@ -34,8 +39,7 @@ def command_line(binary: str, path: tuple[str, ...] = (), inherited: frozenset[s
         own |= {f"{flag}={value.strip()}" for value in values[1].split(",")} if values else set()
         yield from (f"variable {name}" for name in re.findall(r"\[env: (\w+)", rest))
     yield from (" ".join(["flag", *path, flag]) for flag in own - inherited)
-    commands = text.partition("\nCommands:\n")[2].partition("\n\n")[0]
-    for name in re.findall(r"^  (\S+)", commands, re.MULTILINE):
+    for name in re.findall(r"^  (\S+)", command_rows(text), re.MULTILINE):
         if name != "help":
             yield " ".join(["command", *path, name])
             yield from command_line(binary, (*path, name), inherited if path else frozenset(own))

@@ -24,6 +24,7 @@ const HOLDERS: &[&str] =
 #[derive(Subcommand, Debug)]
 pub(crate) enum Access {
     /// Request access to a tool or role.
+    #[command(visible_alias = "create")]
     Request {
         #[command(flatten)]
         what: What,
@@ -94,8 +95,10 @@ pub(crate) enum Access {
 #[derive(Args, Debug)]
 #[group(required = true, multiple = false)]
 pub(crate) struct What {
+    /// The tool's name.
     #[arg(long)]
     tool: Option<String>,
+    /// The role's name.
     #[arg(long)]
     role: Option<String>,
 }

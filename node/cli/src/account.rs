@@ -23,6 +23,7 @@ const PERMISSIONS: &[&str] = &["action", "resource", "role", "group", "condition
 pub(crate) enum Account {
     /// Create a service account. Its API key is shown once.
     Create {
+        /// The new account's name.
         name: String,
         /// A role to assign; may be repeated.
         #[arg(long = "role")]
@@ -43,20 +44,33 @@ pub(crate) enum Account {
         page: Page,
     },
     /// Show an account, by name or id.
-    Show { account: String },
+    Show {
+        /// The account, by name or id.
+        account: String,
+    },
     /// List the permissions that an account has through roles, and the source of each. Policies may forbid some and permit others.
-    Permissions { account: String },
+    Permissions {
+        /// The account, by name or id.
+        account: String,
+    },
     /// Revoke an account: its keys, tokens and sessions stop working.
-    Revoke { account: String },
+    #[command(visible_alias = "delete")]
+    Revoke {
+        /// The account, by name or id.
+        account: String,
+    },
     /// Issue a new API key, shown once. The old key stops working immediately, or after --overlap.
     RotateKey {
+        /// The account, by name or id.
         account: String,
         /// How long the old key stays valid, such as 1h, so that clients can switch to the new one.
         #[arg(long, default_value_t = 0, value_parser = crate::when::seconds, value_name = "DURATION")]
         overlap: u32,
     },
     /// Change an account's owner or expiry.
+    #[command(visible_alias = "set")]
     Update {
+        /// The account, by name or id.
         account: String,
         /// The new owner [default: unchanged].
         #[arg(long, default_value = "")]
@@ -75,6 +89,7 @@ pub(crate) enum Account {
     },
     /// Exempt an account from being disabled for inactivity.
     Exempt {
+        /// The account, by name or id.
         account: String,
         /// The reason for the exemption.
         #[arg(long, required_unless_present = "end", default_value = "", hide_default_value = true)]
@@ -87,7 +102,10 @@ pub(crate) enum Account {
         end: bool,
     },
     /// Re-enable an account that was disabled for inactivity.
-    Enable { account: String },
+    Enable {
+        /// The account, by name or id.
+        account: String,
+    },
     /// Set who takes over an owner's accounts when that owner leaves.
     Successor {
         /// The current owner.
@@ -106,6 +124,7 @@ pub(crate) enum Account {
     },
     /// Show or set the address at which an account is notified of pending approvals.
     Contact {
+        /// The account, by name or id.
         account: String,
         /// The email address; empty for none.
         #[arg(long)]
@@ -117,9 +136,13 @@ pub(crate) enum Account {
         code: Option<String>,
     },
     /// Turn off one-time codes for an account whose device was lost. Its tokens are revoked.
-    ResetCodes { account: String },
+    ResetCodes {
+        /// The account, by name or id.
+        account: String,
+    },
     /// Let a certificate from the client CA authenticate as the account.
     BindCertificate {
+        /// The account, by name or id.
         account: String,
         /// The SPIFFE id or DNS name in the certificate.
         #[arg(long)]
@@ -127,6 +150,7 @@ pub(crate) enum Account {
     },
     /// Remove a certificate's binding to the account, on all nodes. The account's tokens are revoked too.
     UnbindCertificate {
+        /// The account, by name or id.
         account: String,
         /// The SPIFFE id or DNS name in the certificate.
         #[arg(long)]
@@ -182,18 +206,7 @@ impl Account {
                 let answer = ctx.client()?.account_lifecycle().list_unused_accounts(request).await?;
                 ctx.show_list("ListUnusedAccountsResponse", answer, "accounts", UNUSED)
             }
-            Self::Exempt { account: principal_id, reason, time, .. } => {
-                let until_ms = time.map_or(0, |time| SystemClock.now().plus(time.0).0);
-                let request = v1::ExemptAccountRequest {
-                    tenant_id,
-                    principal_id,
-                    reason,
-                    until_ms,
-                    keep_end: time.is_none(),
-                };
-                let answer = ctx.client()?.account_lifecycle().exempt_account(request).await?;
-                ctx.show("UnusedAccount", answer)
-            }
+            Self::Exempt { account, reason, time, .. } => exempt(ctx, account, reason, time).await,
             Self::Enable { account: principal_id } => {
                 let request = v1::EnableAccountRequest { tenant_id, principal_id };
                 ctx.show("Principal", ctx.client()?.account_lifecycle().enable_account(request).await?)
@@ -207,22 +220,8 @@ impl Account {
                 let answer = ctx.client()?.account_lifecycle().hand_over_accounts(request).await?;
                 ctx.show_list("HandOverAccountsResponse", answer, "accounts", COLUMNS)
             }
-            Self::Contact { account: principal_id, email: None } => {
-                let request = v1::GetContactRequest { tenant_id, principal_id };
-                ctx.show("Contact", ctx.client()?.approval_links().get_contact(request).await?)
-            }
-            Self::Contact { account: principal_id, email: Some(email) } => {
-                let request = v1::SetContactRequest { tenant_id, principal_id, email };
-                ctx.show("Contact", ctx.client()?.approval_links().set_contact(request).await?)
-            }
-            Self::EnrollCodes { code } => {
-                let request = v1::EnrollOneTimeCodesRequest { code: code.unwrap_or_default() };
-                let answer = ctx.client()?.authentication().enroll_one_time_codes(request).await?;
-                let enrolled = answer.get_ref().enrolled;
-                ctx.show("EnrollOneTimeCodesResponse", answer)?;
-                let next = "Add the secret to an authenticator app, then enter a code: aesp account enroll-codes 123456";
-                if enrolled { Ok(()) } else { ctx.console.note(next) }
-            }
+            Self::Contact { account, email } => contact(ctx, account, email).await,
+            Self::EnrollCodes { code } => enroll_codes(ctx, code).await,
             Self::ResetCodes { account: principal_id } => {
                 let request = v1::ResetOneTimeCodesRequest { tenant_id, principal_id };
                 ctx.show("Principal", identity.reset_one_time_codes(request).await?)
@@ -237,6 +236,44 @@ impl Account {
             }
         }
     }
+}
+
+async fn exempt(
+    ctx: &Context,
+    principal_id: String,
+    reason: String,
+    time: Option<Wait>,
+) -> Result<(), Failure> {
+    let until_ms = time.map_or(0, |time| SystemClock.now().plus(time.0).0);
+    let request = v1::ExemptAccountRequest {
+        tenant_id: ctx.tenant(),
+        principal_id,
+        reason,
+        until_ms,
+        keep_end: time.is_none(),
+    };
+    let answer = ctx.client()?.account_lifecycle().exempt_account(request).await?;
+    ctx.show("UnusedAccount", answer)
+}
+
+/// Shows an account's address, or sets it if `email` is given.
+async fn contact(ctx: &Context, principal_id: String, email: Option<String>) -> Result<(), Failure> {
+    let tenant_id = ctx.tenant();
+    let Some(email) = email else {
+        let request = v1::GetContactRequest { tenant_id, principal_id };
+        return ctx.show("Contact", ctx.client()?.approval_links().get_contact(request).await?);
+    };
+    let request = v1::SetContactRequest { tenant_id, principal_id, email };
+    ctx.show("Contact", ctx.client()?.approval_links().set_contact(request).await?)
+}
+
+async fn enroll_codes(ctx: &Context, code: Option<String>) -> Result<(), Failure> {
+    let request = v1::EnrollOneTimeCodesRequest { code: code.unwrap_or_default() };
+    let answer = ctx.client()?.authentication().enroll_one_time_codes(request).await?;
+    let enrolled = answer.get_ref().enrolled;
+    ctx.show("EnrollOneTimeCodesResponse", answer)?;
+    let next = "Add the secret to an authenticator app, then enter a code: aesp account enroll-codes 123456";
+    if enrolled { Ok(()) } else { ctx.console.note(next) }
 }
 
 fn key_shown_once(

@@ -37,6 +37,7 @@ pub(crate) enum Alert {
     Ack {
         /// The alert id, from aesp alert list.
         alert: String,
+        /// A note to record with the acknowledgement.
         #[arg(long, default_value = "")]
         note: String,
         /// Also resolve the alert.
@@ -51,6 +52,7 @@ pub(crate) enum Alert {
         /// How long the silence lasts, such as 30m, 2h or 7d.
         #[arg(long = "for", default_value = "2h")]
         time: Wait,
+        /// Why the alerts are silenced.
         #[arg(long)]
         reason: String,
     },
@@ -87,10 +89,12 @@ pub(crate) enum Alert {
 #[derive(Subcommand, Debug)]
 pub(crate) enum Rules {
     /// Apply a file as a new version of the tenant's rules. Its tests must pass.
+    #[command(visible_alias = "set")]
     Apply {
         /// TOML or JSON; `-` for standard input.
         #[arg(long, short)]
         file: PathBuf,
+        /// A comment to store with the new version.
         #[arg(long, default_value = "")]
         comment: String,
         /// Apply only if this is the current version; 0 for none.
@@ -104,6 +108,7 @@ pub(crate) enum Rules {
     List,
     /// Show one rule or, without a name, the tenant's rule file as it was applied.
     Show {
+        /// The rule's name [default: the whole rule file].
         name: Option<String>,
         /// The version of the rule file to show.
         #[arg(long, default_value_t = 0)]
@@ -113,7 +118,9 @@ pub(crate) enum Rules {
     History(Page),
     /// Restore an earlier version of the rules as a new version.
     Rollback {
+        /// The version to restore, from aesp alert rules history.
         version: u32,
+        /// A comment to store with the new version.
         #[arg(long, default_value = "")]
         comment: String,
         /// Roll back only if this is the current version.
@@ -258,12 +265,13 @@ impl Receivers {
             Self::Test { name } => {
                 let answer =
                     alerts.test_alert_receiver(v1::TestAlertReceiverRequest { name: name.clone() }).await?;
-                let told = answer.get_ref().clone();
+                let delivery = answer.get_ref().clone();
                 ctx.show("TestAlertReceiverResponse", answer)?;
-                if told.taken {
+                if delivery.taken {
                     return Ok(());
                 }
-                let message = format!("{name} did not accept the alert: {}: {}", told.cause, told.trouble);
+                let message =
+                    format!("{name} did not accept the alert: {}: {}", delivery.cause, delivery.trouble);
                 Err(Failure::local(message, "docs/guides/alerts.md says what to do for each cause"))
             }
         }

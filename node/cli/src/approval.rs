@@ -23,7 +23,9 @@ pub(crate) enum Approval {
     },
     /// Approve a request.
     Approve {
+        /// The request id, from aesp approval list.
         approval: String,
+        /// A comment to record with the decision.
         #[arg(long, default_value = "")]
         comment: String,
         /// A condition of the approval, as free text for human readers; may be repeated.
@@ -32,11 +34,14 @@ pub(crate) enum Approval {
     },
     /// Reject a request, or withdraw your own.
     Reject {
+        /// The request id, from aesp approval list.
         approval: String,
+        /// A comment to record with the decision.
         #[arg(long, default_value = "")]
         comment: String,
     },
     /// Request approval of a draft contract.
+    #[command(visible_alias = "create")]
     Request {
         #[command(flatten)]
         contract: Named,
@@ -80,13 +85,17 @@ pub(crate) enum Workflow {
     /// List the active workflows.
     List,
     /// Create or update a workflow from a file.
+    #[command(visible_alias = "create", visible_alias = "set")]
     Apply {
         /// TOML or JSON; `-` for standard input. See docs/guides/governance.md for an example.
         #[arg(long, short)]
         file: PathBuf,
     },
     /// Remove a workflow.
-    Delete { name: String },
+    Delete {
+        /// The workflow's name.
+        name: String,
+    },
 }
 
 pub(super) fn pair(text: &str) -> Result<(String, String), String> {

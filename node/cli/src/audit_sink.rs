@@ -12,6 +12,7 @@ pub(crate) enum AuditSink {
     /// List sinks with their lag and errors.
     List,
     /// Show a sink and its status on each node.
+    #[command(visible_alias = "show")]
     Status {
         /// The sink's name, from aesp audit sink list.
         name: String,
@@ -48,12 +49,13 @@ impl AuditSink {
             }
             Self::Test { name } => {
                 let answer = sinks.test_audit_sink(v1::TestAuditSinkRequest { name: name.clone() }).await?;
-                let told = answer.get_ref().clone();
+                let delivery = answer.get_ref().clone();
                 ctx.show("TestAuditSinkResponse", answer)?;
-                if told.taken {
+                if delivery.taken {
                     return Ok(());
                 }
-                let message = format!("{name} did not accept the event: {}: {}", told.cause, told.trouble);
+                let message =
+                    format!("{name} did not accept the event: {}: {}", delivery.cause, delivery.trouble);
                 Err(Failure::local(message, "docs/operations/audit-sinks.md says what to do for each cause"))
             }
             Self::DeadLetters { name, page } => {

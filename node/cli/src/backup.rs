@@ -15,12 +15,14 @@ const LOOK: Duration = Duration::from_millis(500);
 #[derive(Subcommand, Debug)]
 pub(crate) enum Backup {
     /// Take a snapshot now. The journal is shipped continuously.
+    #[command(visible_alias = "create")]
     Now {
         /// Wait up to this long, such as 5m, for the snapshot to become restorable.
         #[arg(long, value_parser = |text: &str| crate::when::seconds(text).map(u64::from), value_name = "DURATION")]
         wait: Option<u64>,
     },
     /// Show the latest time to which the store can be restored, and any errors.
+    #[command(visible_alias = "show")]
     Status,
     /// List restorable snapshots. The store can be restored to any time from the first snapshot until now.
     List,
@@ -70,9 +72,9 @@ async fn listed(ctx: &Context) -> Result<Vec<v1::Backup>, Failure> {
 async fn taken(
     ctx: &Context,
     before: &BTreeSet<String>,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<Response<v1::BackupStatus>, Failure> {
-    let until = Instant::now() + patience;
+    let until = Instant::now() + timeout;
     loop {
         let new = listed(ctx).await?.into_iter().find(|backup| !before.contains(&backup.backup_id));
         if let Some(new) = new {
@@ -83,7 +85,7 @@ async fn taken(
             }
         }
         if Instant::now() >= until {
-            let message = format!("no new snapshot can be restored after {} s", patience.as_secs());
+            let message = format!("no new snapshot can be restored after {} s", timeout.as_secs());
             return Err(Failure::local(message, "see what is wrong: aesp backup status"));
         }
         sleep(LOOK).await;

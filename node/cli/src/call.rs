@@ -48,6 +48,7 @@ struct Make {
     /// The idempotency key: the call runs once, however often it is sent with this id.
     #[arg(long)]
     invocation_id: Option<String>,
+    /// How long the call may take, in milliseconds.
     #[arg(long)]
     timeout_ms: Option<u64>,
     /// How long to wait if the call needs approval, such as 5m.
@@ -65,20 +66,26 @@ struct Make {
 enum After {
     /// Show the recorded outcome of a call.
     Outcome {
+        /// The session in which the call was made.
         #[arg(long, short)]
         session: String,
+        /// The call's invocation id.
         invocation_id: String,
     },
     /// Cancel a call.
     Cancel {
+        /// The session in which the call was made.
         #[arg(long, short)]
         session: String,
+        /// The call's invocation id.
         invocation_id: String,
     },
     /// Resolve a call whose outcome is unknown.
     Resolve {
+        /// The session in which the call was made.
         #[arg(long, short)]
         session: String,
+        /// The call's invocation id.
         invocation_id: String,
         /// The actual outcome; `cancelled` means that the call never ran.
         #[arg(long = "as", value_enum)]
@@ -146,7 +153,8 @@ impl Make {
 /// Calls a tool once, in a session that is there for nothing else.
 pub(super) async fn try_once(
     ctx: &Context,
-    (tool, version): (String, String),
+    tool: String,
+    version: String,
     args: &str,
 ) -> Result<(), Failure> {
     let args = arguments(args)?;

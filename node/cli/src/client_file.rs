@@ -44,7 +44,7 @@ pub(super) fn parse(text: &str, path: &Path, environment: Environment<'_>) -> Re
     let entries = sections.into_iter().filter_map(Value::as_object).flatten();
     let folder = std::path::absolute(path)?.parent().map(Path::to_owned).unwrap_or_default();
     let in_settings = folder.ends_with(".vscode") || folder.ends_with(".cursor");
-    let workspace = folder.parent().filter(|_| in_settings).unwrap_or(&folder);
+    let workspace = if in_settings { folder.parent().unwrap_or(&folder) } else { &folder };
     let mut servers = Servers::default();
     for (given, entry) in entries {
         let name: String = given

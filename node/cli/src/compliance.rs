@@ -14,6 +14,7 @@ use super::{console::Format, context::Context, failure::Failure, file, render, w
 #[derive(Subcommand, Debug)]
 pub(crate) enum Compliance {
     /// Evaluate the checks now, and show what fails and how to mend it.
+    #[command(visible_alias = "show")]
     Status(Status),
     /// As status, and record the results in the audit log now. A job does that daily and after changes.
     Check(Status),
@@ -57,6 +58,7 @@ pub(crate) enum Profile {
         dry_run: bool,
     },
     /// Stop protecting a profile's settings, and leave them as they are. This needs an approval.
+    #[command(visible_alias = "delete")]
     Remove {
         /// The name of an applied profile.
         name: String,
@@ -66,6 +68,7 @@ pub(crate) enum Profile {
 #[derive(Subcommand, Debug)]
 pub(crate) enum Exception {
     /// Add or replace the exception of a check.
+    #[command(visible_alias = "create")]
     Add {
         /// The check's id, from aesp compliance status.
         check: String,
@@ -80,6 +83,7 @@ pub(crate) enum Exception {
         until: i64,
     },
     /// End an exception early.
+    #[command(visible_alias = "delete")]
     End {
         /// The check's id.
         check: String,
@@ -91,11 +95,13 @@ pub(crate) enum Framework {
     /// List the frameworks.
     List,
     /// Add or replace a framework. Every tenant has the platform's.
+    #[command(visible_alias = "create")]
     Add {
         /// Its TOML file.
         file: PathBuf,
     },
     /// Remove a framework that was added.
+    #[command(visible_alias = "delete")]
     Remove {
         /// Its id.
         id: String,

@@ -11,6 +11,7 @@ const COLUMNS: &[&str] = &["name", "stored_at_ms", "expires_at_ms"];
 #[derive(Subcommand, Debug)]
 pub(crate) enum Credential {
     /// Store a credential, replacing any with the same name. It can't be read back.
+    #[command(visible_alias = "create")]
     Set {
         /// The credential's name, as used in tool contracts.
         name: String,
@@ -24,7 +25,11 @@ pub(crate) enum Credential {
     /// List your credentials.
     List,
     /// Remove a credential.
-    Remove { name: String },
+    #[command(visible_alias = "delete")]
+    Remove {
+        /// The credential's name.
+        name: String,
+    },
 }
 
 impl Credential {

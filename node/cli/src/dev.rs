@@ -98,18 +98,18 @@ impl Bridged {
 
 impl Dev {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let mut told = StopSignals::new()?;
+        let mut signals = StopSignals::new()?;
         let stop = CancellationToken::new();
         let folder = tempfile::Builder::new().prefix("aesp-dev-").tempdir()?;
         let mut serving = Box::pin(self.serve(ctx, folder.path(), &stop));
         let outcome = tokio::select! {
             outcome = &mut serving => outcome,
-            () = told.asked() => {
+            () = signals.asked() => {
                 stop.cancel();
                 tokio::select! {
                     outcome = &mut serving => outcome,
-                    // Whoever asks twice does not want to wait.
-                    () = told.asked() => Ok(()),
+                    // A second signal skips the graceful shutdown.
+                    () = signals.asked() => Ok(()),
                 }
             }
         };
@@ -182,7 +182,7 @@ impl Dev {
                 return Ok(());
             };
             let onboarded = bridged.as_ref().map(|bridged| &bridged.onboarded);
-            self.tell(ctx, &addresses, &made.ca, &made.api_key, &ground, onboarded)?;
+            self.announce(ctx, &addresses, &made.ca, &made.api_key, &ground, onboarded)?;
             stop.cancelled().await;
             if let Some(bridged) = bridged {
                 bridged.stop().await;
@@ -198,8 +198,8 @@ impl Dev {
         Ok(ended?)
     }
 
-    /// Says how the Host is reached, and as whom.
-    fn tell(
+    /// Prints the Host's addresses and the credentials for it.
+    fn announce(
         &self,
         ctx: &Context,
         addresses: &Addresses,
@@ -247,7 +247,9 @@ impl Dev {
         ))?;
         ctx.console.line(&exports)?;
         ctx.console.note(&format!("The console; this link logs in once:\n{console}\n"))?;
-        if let (Some(Onboarded { imported, .. }), Some(snippet)) = (onboarded, snippet) {
+        if let Some(Onboarded { imported, .. }) = onboarded
+            && let Some(snippet) = snippet
+        {
             // What was refused is named, and the rest is served.
             drop(import::report(ctx, imported));
             ctx.console.note(&format!(
@@ -269,18 +271,18 @@ fn url(port: u16) -> String {
     format!("https://localhost:{port}")
 }
 
-/// What tells a process to end.
+/// The signals that ask a process to stop.
 struct StopSignals([Signal; 3]);
 
 impl StopSignals {
     fn new() -> Result<Self, Failure> {
-        // With its terminal gone, too.
+        // SIGHUP arrives when the terminal is closed.
         let kinds = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()];
         let [interrupt, terminate, hangup] = kinds.map(signal);
         Ok(Self([interrupt?, terminate?, hangup?]))
     }
 
-    /// Waits until somebody wants it.
+    /// Waits for one of the signals.
     async fn asked(&mut self) {
         let [interrupt, terminate, hangup] = &mut self.0;
         tokio::select! {

@@ -12,6 +12,7 @@ const COLUMNS: &[&str] =
 #[derive(Subcommand, Debug)]
 pub(crate) enum Directory {
     /// Add a directory, or replace its settings with those of the file. Its CA certificates stay unless others are named.
+    #[command(visible_alias = "create", visible_alias = "set")]
     Add {
         /// The directory's name. Roles and policies refer to its groups as NAME:GROUP.
         name: String,
@@ -29,6 +30,7 @@ pub(crate) enum Directory {
     List,
     /// Test a directory's servers, and look up a user as a login would.
     Test {
+        /// The directory's name.
         name: String,
         /// name, name@domain or DOMAIN\name.
         #[arg(default_value = "")]
@@ -36,13 +38,18 @@ pub(crate) enum Directory {
     },
     /// Run a full sync of a directory.
     Sync {
+        /// The directory's name.
         name: String,
         /// Apply held-back changes that remove access from many users at once.
         #[arg(long)]
         accept: bool,
     },
     /// Remove a directory. Its users lose access.
-    Remove { name: String },
+    #[command(visible_alias = "delete")]
+    Remove {
+        /// The directory's name.
+        name: String,
+    },
 }
 
 /// Reads CA certificates. The Host takes an empty text for "trust the system's CAs", so an empty file is refused here.
@@ -75,16 +82,16 @@ impl Directory {
             Self::Test { name, username } => {
                 let request = v1::TestDirectoryRequest { tenant_id, name, username: username.clone() };
                 let answer = directories.test_directory(request).await?;
-                let told = answer.get_ref().clone();
+                let report = answer.get_ref().clone();
                 ctx.show("TestDirectoryResponse", answer)?;
-                if let Some(server) = told.servers.iter().find(|server| !server.trouble.is_empty()) {
+                if let Some(server) = report.servers.iter().find(|server| !server.trouble.is_empty()) {
                     let message = format!("{}: {}", server.address, server.trouble);
                     return Err(Failure::local(
                         message,
                         "docs/guides/directory.md says what to do for each cause",
                     ));
                 }
-                if !username.is_empty() && told.person.is_none() {
+                if !username.is_empty() && report.person.is_none() {
                     let next = "check its user_base, user_filter and name_attribute";
                     return Err(Failure::local(
                         format!("{username} matches no user, or more than one"),

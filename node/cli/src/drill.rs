@@ -35,16 +35,24 @@ impl Drill {
         let mut bar = progress::Steps::default();
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         let entropy = Entropy::from_system();
-        let told = &mut |step| bar.show(step);
+        let on_progress = &mut |step| bar.show(step);
         let drilled = match place {
             Some(place) => {
                 let scratch = self.scratch.unwrap_or(section.scratch_dir);
-                drill(&place, &scratch, config.store.lmdb_options(), Arc::clone(&clock), &entropy, told).await
+                drill(
+                    &place,
+                    &scratch,
+                    config.store.lmdb_options(),
+                    Arc::clone(&clock),
+                    &entropy,
+                    on_progress,
+                )
+                .await
             }
             None => {
                 section.fdb.drill_cluster = self.scratch.or(section.fdb.drill_cluster);
                 config.backup = config.backup.map(|_| section);
-                drill_fdb(&settings, key, Arc::clone(&clock), &entropy, told).await
+                drill_fdb(&settings, key, Arc::clone(&clock), &entropy, on_progress).await
             }
         };
         bar.finish();
@@ -59,7 +67,7 @@ impl Drill {
 async fn recorded_in(config: &Config, key: Arc<dyn KeyProvider>) -> Result<aesp_storage::Store, Failure> {
     let there = match config.store.engine() {
         Some(Engine::Lmdb(path)) => path.join("data.mdb").exists(),
-        // Whether the cluster is there, opening it tells.
+        // Only opening the cluster shows whether it exists.
         Some(Engine::Fdb(_)) => true,
         _ => false,
     };

@@ -10,6 +10,7 @@ const COLUMNS: &[&str] =
 #[derive(Subcommand, Debug)]
 pub(crate) enum Override {
     /// Start an emergency override. By default a second person must approve it first; then repeat the command.
+    #[command(visible_alias = "create")]
     Begin {
         /// An action that you need, for example tool.invoke or policy.delete; may be repeated.
         #[arg(long = "action", required = true)]
@@ -17,6 +18,7 @@ pub(crate) enum Override {
         /// A tool to allow with tool.invoke; may be repeated.
         #[arg(long = "tool")]
         tools: Vec<String>,
+        /// Why the override is needed.
         #[arg(long)]
         reason: String,
         /// The ticket that tracks the emergency.
@@ -28,11 +30,13 @@ pub(crate) enum Override {
     },
     /// End an override now. Calls that only the override permitted are cancelled.
     End {
+        /// The override id, from aesp override list.
         #[arg(value_name = "OVERRIDE")]
         id: String,
     },
     /// Complete the review of an override that has ended. Its holder can't review it.
     Review {
+        /// The override id, from aesp override list.
         #[arg(value_name = "OVERRIDE")]
         id: String,
         /// The findings of the review.

@@ -29,6 +29,7 @@ pub(crate) enum Identity {
 #[derive(Subcommand, Debug)]
 pub(crate) enum Provider {
     /// Add a provider whose users and programs can log in to the tenant, or change its settings. Omitted options stay unchanged.
+    #[command(visible_alias = "create", visible_alias = "set")]
     Add(Box<Add>),
     /// List the tenant's providers.
     List,
@@ -37,15 +38,23 @@ pub(crate) enum Provider {
     /// With --token TOKEN|FILE|-, explains step by step how a provider's token is validated, without logging in. An API key or token of
     /// this Host is still used as your own credential.
     Test {
+        /// The provider's name.
         name: String,
         /// Taken from the global `--token`.
         #[arg(skip)]
         token: Option<String>,
     },
     /// Print this Host's SAML metadata (XML) for the provider's administrators.
-    Metadata { name: String },
+    Metadata {
+        /// The provider's name.
+        name: String,
+    },
     /// Remove a provider, and log out everyone who logged in through it.
-    Remove { name: String },
+    #[command(visible_alias = "delete")]
+    Remove {
+        /// The provider's name.
+        name: String,
+    },
 }
 
 #[derive(Args, Debug)]

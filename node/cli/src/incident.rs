@@ -29,14 +29,17 @@ pub(crate) enum Incident {
         incident: String,
     },
     /// Set an incident's owner or state, or add a note.
+    #[command(visible_alias = "set")]
     Update {
         /// The incident's id, from aesp incident list.
         incident: String,
         /// A principal's name or id.
         #[arg(long)]
         owner: Option<String>,
+        /// The incident's new state.
         #[arg(long, value_parser = ["open", "investigating", "closed"], ignore_case = true)]
         state: Option<String>,
+        /// A note to add to the incident.
         #[arg(long)]
         note: Option<String>,
     },

@@ -7,6 +7,7 @@ use super::{context::Context, failure::Failure};
 #[derive(Subcommand, Debug)]
 pub(crate) enum Key {
     /// Show the key provider, the keys still wrapped under older master key versions, and unfinished rotations.
+    #[command(visible_alias = "show")]
     Status {
         /// Also show this tenant's keys.
         #[arg(long)]
@@ -21,6 +22,7 @@ pub(crate) enum Key {
     /// Rewrap every tenant's keys under the latest version of the master key.
     Rewrap,
     /// Destroy a tenant's keys, which deletes the tenant. Data encrypted with them becomes unreadable, here and in every backup.
+    #[command(visible_alias = "delete")]
     Destroy {
         /// The tenant whose keys to destroy.
         #[arg(long)]

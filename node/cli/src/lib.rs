@@ -25,6 +25,7 @@ mod drill;
 mod emergency;
 mod enrol;
 mod expose;
+mod help;
 mod identity;
 mod import;
 mod incident;
@@ -87,7 +88,7 @@ struct Cli {
     #[command(flatten)]
     global: Global,
     /// Don't ask before a change that can't be undone.
-    #[arg(long, short, global = true)]
+    #[arg(long, short, global = true, help_heading = "Global options")]
     yes: bool,
     #[command(subcommand)]
     command: Command,
@@ -214,7 +215,10 @@ enum Command {
     /// Print the version of this build.
     Version,
     /// Print a completion script for a shell.
-    Completions { shell: clap_complete::Shell },
+    Completions {
+        /// The shell that the script is for.
+        shell: clap_complete::Shell,
+    },
     /// Print the man page, or write the pages of all commands.
     Man {
         /// The folder for the pages, such as /usr/local/share/man/man1.
@@ -225,7 +229,8 @@ enum Command {
 
 /// Returns the definition of all commands.
 fn command() -> clap::Command {
-    any_case(Cli::command())
+    let command = any_case(Cli::command());
+    help::group_commands(help::hide_empty_defaults(command))
 }
 
 /// Accepts every enumerated value in any letter case, since tables print them in capitals.
@@ -244,7 +249,7 @@ pub fn main(server: Box<dyn Server>) -> ExitCode {
     let (cli, matches) = match matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches))) {
         Ok(parsed) => parsed,
         Err(error) => {
-            // With the terminal gone there is nobody left to tell.
+            // If printing fails, there is nowhere left to report that.
             drop(error.print());
             let asked = matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
             return if asked { ExitCode::SUCCESS } else { ExitCode::from(USAGE) };

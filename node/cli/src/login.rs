@@ -26,7 +26,7 @@ use super::{
 };
 
 /// How long a person may take at the provider.
-const PATIENCE: Duration = Duration::from_secs(600);
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(600);
 const ARRIVED: &str =
     "<!doctype html><title>aesp</title><p>You may close this window and go back to the terminal.";
 
@@ -171,9 +171,9 @@ impl Login {
         let server = tokio::spawn(async move {
             drop(axum::serve(listener, Router::new().route("/callback", get(arrive))).await);
         });
-        tell(&format!("Log in at {} with this address:\n{}", begun.provider, begun.authorization_url))?;
+        prompt(&format!("Log in at {} with this address:\n{}", begun.provider, begun.authorization_url))?;
         open(&begun.authorization_url);
-        let answered = timeout(PATIENCE, async {
+        let answered = timeout(LOGIN_TIMEOUT, async {
             // What was not begun here is somebody else's.
             while let Some(answer) = answers.recv().await {
                 if answer.state == begun.state {
@@ -211,7 +211,7 @@ impl Login {
         let begun = self.begin(ctx, String::new(), String::new()).await?;
         let address = Some(&begun.verification_uri_complete).filter(|address| !address.is_empty());
         let address = address.unwrap_or(&begun.verification_uri);
-        tell(&format!("Log in at {address} with the code {}", begun.user_code))?;
+        prompt(&format!("Log in at {address} with the code {}", begun.user_code))?;
         let request = FinishLoginRequest {
             tenant_id: ctx.tenant(),
             provider: begun.provider,
@@ -249,8 +249,8 @@ pub(super) fn open(address: &str) {
     drop(command.arg(address).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn());
 }
 
-/// Also where the answer is for a program: without the address nobody can go on.
-pub(super) fn tell(text: &str) -> Result<(), Failure> {
+/// Prints to standard error in every output format, because the user needs the address to continue.
+pub(super) fn prompt(text: &str) -> Result<(), Failure> {
     use std::io::Write as _;
     Ok(writeln!(std::io::stderr().lock(), "{text}")?)
 }

@@ -4,7 +4,7 @@ use aesp_sdk::Credentials;
 use super::{
     context::Context,
     failure::Failure,
-    login::{open, tell},
+    login::{open, prompt},
     profile::Profile,
 };
 
@@ -23,7 +23,7 @@ pub(crate) async fn run(ctx: &Context) -> Result<(), Failure> {
     }
     profile.write(path)?;
     if !address.is_empty() {
-        tell(&format!("Log out at the identity provider, too, with this address:\n{address}"))?;
+        prompt(&format!("Log out at the identity provider, too, with this address:\n{address}"))?;
         open(&address);
     }
     Ok(())

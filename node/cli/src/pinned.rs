@@ -20,7 +20,7 @@ use tower::service_fn;
 
 use super::failure::Failure;
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Reads a fingerprint as `openssl x509 -fingerprint -sha256` or `aesp cluster join-token` writes it.
 pub(crate) fn fingerprint_text(text: &str) -> Result<String, String> {
@@ -36,7 +36,7 @@ pub(crate) fn fingerprint_text(text: &str) -> Result<String, String> {
 pub(crate) async fn authority(endpoints: &[Endpoint], wanted: &str) -> Result<Vec<u8>, Failure> {
     let mut last = Failure::usage("no endpoint is given", "give --endpoint");
     for endpoint in endpoints {
-        let asked = timeout(PATIENCE, ask(endpoint)).await;
+        let asked = timeout(FETCH_TIMEOUT, ask(endpoint)).await;
         let asked = asked.unwrap_or_else(|_| Err(io::Error::from(io::ErrorKind::TimedOut).into()));
         let pem = match asked {
             Ok(pem) => pem,
@@ -68,7 +68,7 @@ async fn ask(endpoint: &Endpoint) -> anyhow::Result<Vec<u8>> {
     let host = uri.host().unwrap_or_default().trim_start_matches('[').trim_end_matches(']').to_owned();
     let port = uri.port_u16().unwrap_or_default();
     let provider = Arc::new(aws_lc_rs::default_provider());
-    // Any certificate will do: nothing is believed but what has the fingerprint.
+    // Any certificate is accepted here: only the one with the expected fingerprint is trusted afterwards.
     let anybody = ServerCheck::new(Arc::clone(&provider), Box::new(|_, _, _| Ok(())));
     let mut config = ClientConfig::builder_with_provider(provider)
         .with_protocol_versions(&[&TLS13])?

@@ -230,7 +230,7 @@ impl VerifyAnchors {
         Ok(out)
     }
 
-    /// Has the Host prove that the tree of an anchor leads to the next one; believes the roots that were anchored, not the Host's.
+    /// Has the Host prove that the tree of an anchor leads to the next one; trusts the anchored roots, not the Host's.
     async fn consistent(
         &self,
         client: &Client,

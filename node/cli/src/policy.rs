@@ -25,10 +25,12 @@ const VERSIONS: &[&str] = &["version", "stage", "created_at_ms", "comment", "fai
 pub(crate) enum Policy {
     /// Create a policy from one file, and activate it immediately.
     Create {
+        /// The new policy's name.
         name: String,
         /// Cedar source; `-` for standard input.
         #[arg(long, short)]
         file: PathBuf,
+        /// What the policy is for.
         #[arg(long, default_value = "")]
         description: String,
     },
@@ -54,13 +56,22 @@ pub(crate) enum Policy {
         paths: Vec<PathBuf>,
     },
     /// Write the active policies to a directory.
-    Export { folder: PathBuf },
+    Export {
+        /// The directory to write the policies to.
+        folder: PathBuf,
+    },
     /// List policies.
     List(Page),
     /// Show a policy.
-    Show { policy: String },
+    Show {
+        /// The policy, by name or id.
+        policy: String,
+    },
     /// List the versions of a policy, newest first.
-    Versions { policy: String },
+    Versions {
+        /// The policy, by name or id.
+        policy: String,
+    },
     /// Show which recorded calls a policy would decide differently.
     Simulate(Simulate),
     /// Activate a version, fully or as a canary.
@@ -81,6 +92,7 @@ pub(crate) enum Policy {
     },
     /// End a canary, reactivate the previous version, or take the first version out of force.
     Rollback {
+        /// The policy, by name or id.
         policy: String,
         /// Proceed even if you would lose the permission to activate policies.
         #[arg(long)]
@@ -88,6 +100,7 @@ pub(crate) enum Policy {
     },
     /// Delete a policy and all its versions.
     Delete {
+        /// The policy, by name or id.
         policy: String,
         /// Proceed even if you would lose the permission to activate policies.
         #[arg(long)]
@@ -124,16 +137,7 @@ impl Policy {
                 ctx.show("Policy", created.map_err(|status| Failure::of_upload(status, &file))?)
             }
             Self::Apply { paths, comment, activate, guard_rail } => {
-                for file in files::read(&paths)? {
-                    let name = file.contents().swap_remove(0).0;
-                    let proposed = propose(&client, &tenant_id, file, &comment, guard_rail).await;
-                    let (version, activation) = proposed.map_err(|failure| failure.about(name))?;
-                    ctx.show("PolicyVersion", version)?;
-                    if let Some(request) = activation.filter(|_| activate) {
-                        ctx.show("Policy", policies.activate_policy(request).await?)?;
-                    }
-                }
-                Ok(())
+                apply(ctx, &client, files::read(&paths)?, &comment, activate, guard_rail).await
             }
             Self::Diff { paths } => diff(ctx, &client, files::read(&paths)?).await,
             Self::Export { folder } => {
@@ -194,6 +198,28 @@ impl Policy {
             }
         }
     }
+}
+
+/// Stores each file as a version of its policy, and activates that version if `activate` is set.
+async fn apply(
+    ctx: &Context,
+    client: &Client,
+    files: Vec<File>,
+    comment: &str,
+    activate: bool,
+    guard_rail: bool,
+) -> Result<(), Failure> {
+    let tenant_id = ctx.tenant();
+    for file in files {
+        let (name, _) = file.contents().swap_remove(0);
+        let proposed = propose(client, &tenant_id, file, comment, guard_rail).await;
+        let (version, activation) = proposed.map_err(|failure| failure.about(name))?;
+        ctx.show("PolicyVersion", version)?;
+        if activate && let Some(request) = activation {
+            ctx.show("Policy", client.policies().activate_policy(request).await?)?;
+        }
+    }
+    Ok(())
 }
 
 async fn diff(ctx: &Context, client: &Client, files: Vec<File>) -> Result<(), Failure> {

@@ -23,6 +23,7 @@ pub(crate) enum Privacy {
     /// Stop masking. The rules stay stored.
     Disable,
     /// Show the mode and the rules.
+    #[command(visible_alias = "show")]
     Status,
     /// List which tools carry which types of data, and for whom.
     Inventory {

@@ -47,6 +47,7 @@ pub(crate) struct Consistency {
 #[derive(Subcommand, Debug)]
 pub(crate) enum LogKey {
     /// Show the public log keys, oldest first. The last one is the current signing key.
+    #[command(visible_alias = "show")]
     Status,
     /// Create the next log key for all tenants. The previous key signs only the hand-over to it.
     Rotate,
@@ -57,14 +58,17 @@ impl Trusted {
         &self.keys
     }
 
-    /// Checks the note, if there is one, and that it says this. A key that signs hand-overs to the one that signed it, or from it, will
-    /// do: the Host is asked for them.
+    /// Checks the checkpoint `note`, if there is one: its signature, and that it states `origin`, `size` and `root`.
+    ///
+    /// The signing key may also be linked to a trusted key by hand-overs, which are fetched from the Host.
     pub(super) async fn check(
         &self,
         ctx: &Context,
         tenant_id: String,
         note: &str,
-        (origin, size, root): (&str, u64, &[u8]),
+        origin: &str,
+        size: u64,
+        root: &[u8],
     ) -> Result<(), Failure> {
         if note.is_empty() {
             return if self.keys.is_empty() { Ok(()) } else { Err(unsigned()) };
@@ -154,7 +158,7 @@ pub(crate) async fn checkpoint(ctx: &Context, trusted: &Trusted) -> Result<(), F
     let request = v1::GetCheckpointRequest { tenant_id: ctx.tenant() };
     let answer = ctx.client()?.audit().get_checkpoint(request).await?;
     let head = answer.get_ref();
-    trusted.check(ctx, ctx.tenant(), &head.note, (&head.origin, head.size, &head.root)).await?;
+    trusted.check(ctx, ctx.tenant(), &head.note, &head.origin, head.size, &head.root).await?;
     ctx.show("LogCheckpoint", answer)
 }
 
@@ -169,8 +173,9 @@ impl Prove {
         let answer = ctx.client()?.audit().get_inclusion_proof(request).await?;
         let proof = answer.get_ref();
         check_inclusion(proof)?;
-        let told = (proof.origin.as_str(), proof.size, proof.root.as_slice());
-        self.trusted.check(ctx, ctx.tenant(), &proof.checkpoint, told).await?;
+        self.trusted
+            .check(ctx, ctx.tenant(), &proof.checkpoint, &proof.origin, proof.size, &proof.root)
+            .await?;
         ctx.show("InclusionProof", answer)
     }
 }
@@ -189,8 +194,9 @@ impl Consistency {
         if !is_consistent((proof.from_size, &from), (proof.to_size, &to), &hashes(&proof.proof)?) {
             return Err(bad("the proof does not show that one tree is a prefix of the other"));
         }
-        let told = (proof.origin.as_str(), proof.to_size, proof.to_root.as_slice());
-        self.trusted.check(ctx, ctx.tenant(), &proof.checkpoint, told).await?;
+        self.trusted
+            .check(ctx, ctx.tenant(), &proof.checkpoint, &proof.origin, proof.to_size, &proof.to_root)
+            .await?;
         ctx.show("ConsistencyProof", answer)
     }
 }

@@ -81,16 +81,16 @@ impl VerifyReceipt {
 
     fn against(&self, export: &Path, receipts: &[Receipt]) -> Result<Checked, Failure> {
         let trust = self.trust();
-        let told = (1..).zip(receipts).map(|(line, receipt)| match receipt.told() {
+        let events = (1..).zip(receipts).map(|(line, receipt)| match receipt.told() {
             Ok((_, event)) => Ok(event),
             Err(error) => Err(bad(line, &error)),
         });
-        let wanted: BTreeSet<_> = told.collect::<Result<_, _>>()?;
+        let wanted: BTreeSet<_> = events.collect::<Result<_, _>>()?;
         let found = look_up(BufReader::new(verify::open(export)?), &trust, &wanted);
         let found = found.map_err(|broken| verify::unverified(export, &broken))?;
         let acknowledged = signed(receipts, &found.keys)?;
         acknowledged.iter().try_for_each(|one| is_there(one, &found))?;
-        // Only now: of a log that lost something the loss is the first thing to tell.
+        // The export is verified last, so that a lost event is the first error reported.
         verify::check(export, &trust, Against::default())?;
         let trusted = !(trust.keys.is_empty() && trust.log_keys.is_empty());
         Ok(Checked { receipts: acknowledged, trusted, in_log: true })
@@ -144,8 +144,9 @@ impl VerifyReceipt {
         }
         proof::check_inclusion(&answer)?;
         let tenant_id = receipt.tenant.to_string();
-        let told = (answer.origin.as_str(), answer.size, answer.root.as_slice());
-        self.trusted.check(ctx, tenant_id, &answer.checkpoint, told).await
+        self.trusted
+            .check(ctx, tenant_id, &answer.checkpoint, &answer.origin, answer.size, &answer.root)
+            .await
     }
 }
 

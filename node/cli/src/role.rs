@@ -12,7 +12,9 @@ const COLUMNS: &[&str] = &["name", "inherits", "built_in", "description", "grant
 pub(crate) enum Role {
     /// Create a role. It allows only what it grants.
     Create {
+        /// The new role's name.
         name: String,
+        /// What the role is for.
         #[arg(long, default_value = "")]
         description: String,
         /// A role whose grants this role inherits; may be repeated.
@@ -23,15 +25,20 @@ pub(crate) enum Role {
         grant: Vec<v1::Grant>,
     },
     /// Change a role for all its holders. Omitted options stay unchanged.
+    #[command(visible_alias = "set")]
     Update(Edit),
     /// List roles.
     List(Page),
     /// Delete a role. Its holders lose it.
-    Delete { name: String },
+    Delete {
+        /// The role's name.
+        name: String,
+    },
     /// Assign a role to an account, or to the members of a group. If they have it already, omitted options stay unchanged.
     Assign(assign::Assign),
     /// Revoke a role from an account or a group. Takes effect by the time the command returns.
     Revoke {
+        /// The role's name.
         role: String,
         #[command(flatten)]
         from: Loser,
@@ -43,7 +50,9 @@ pub(crate) enum Role {
     Groups,
     /// Prevent any principal from holding two of these roles, directly or indirectly (separation of duties).
     Separate {
+        /// The separation's name.
         name: String,
+        /// Two or more roles, of which a principal may hold only one.
         #[arg(required = true, num_args = 2..)]
         roles: Vec<String>,
         /// The reason, which is shown when an assignment is refused [default: unchanged].
@@ -53,7 +62,10 @@ pub(crate) enum Role {
     /// List role separations, and the principals that violate them.
     Separations,
     /// Remove a role separation.
-    Unseparate { name: String },
+    Unseparate {
+        /// The separation's name.
+        name: String,
+    },
 }
 
 #[derive(Args, Debug)]
@@ -69,7 +81,9 @@ pub(crate) struct Loser {
 
 #[derive(Args, Debug)]
 pub(crate) struct Edit {
+    /// The role's name.
     name: String,
+    /// What the role is for.
     #[arg(long)]
     description: Option<String>,
     /// A role to inherit from; may be repeated. Replaces the current list.

@@ -40,9 +40,11 @@ pub(crate) enum Runtime {
     /// Register a Runtime: which certificate may serve which tenants and contracts. Also lifts a quarantine.
     ///
     /// For a Runtime that is registered and not revoked, omitted options stay unchanged.
+    #[command(visible_alias = "create")]
     Register(register::Register),
     /// Create a token that one machine can exchange for the certificate of a registered Runtime.
     JoinToken {
+        /// The Runtime's id.
         runtime_id: String,
         /// How long the token is valid, such as 90s, 15m or 2h; at most 24h.
         #[arg(long, default_value = "15m", value_parser = seconds)]
@@ -62,7 +64,11 @@ pub(crate) enum Runtime {
     /// List registered Runtimes.
     Registrations(Page),
     /// Revoke a registration and close its connections.
-    Revoke { runtime_id: String },
+    #[command(visible_alias = "delete")]
+    Revoke {
+        /// The Runtime's id.
+        runtime_id: String,
+    },
     /// Show Runtime events: connections, registered tools, and why other tools were refused.
     Logs {
         /// Only this Runtime.
@@ -73,7 +79,9 @@ pub(crate) enum Runtime {
     },
     /// Ask a connected Runtime to finish its calls and disconnect.
     Drain {
+        /// The Runtime's id.
         runtime_id: String,
+        /// Why the Runtime is drained.
         #[arg(long, default_value = "asked by an operator")]
         reason: String,
     },

@@ -18,19 +18,31 @@ pub(crate) enum Session {
     /// List your sessions or, with --tenant, all sessions of the tenant.
     List(Page),
     /// Show a session.
-    Show { session: String },
+    Show {
+        /// The session id.
+        session: String,
+    },
     /// List the tools that a session may call now.
     Tools {
+        /// The session id.
         session: String,
         #[command(flatten)]
         page: Page,
     },
     /// Show the session history that policies can read. It is empty if no policy uses it.
-    History { session: String },
+    History {
+        /// The session id.
+        session: String,
+    },
     /// Extend a session by its time to live.
-    Renew { session: String },
+    Renew {
+        /// The session id.
+        session: String,
+    },
     /// End a session.
+    #[command(visible_alias = "delete")]
     Destroy {
+        /// The session id.
         session: String,
         /// Cancel running calls.
         #[arg(long)]

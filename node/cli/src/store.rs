@@ -27,7 +27,7 @@ use super::{config, context::Context, failure::Failure, progress};
 /// For how long a snapshot of FoundationDB is read, which keeps it for 5 s.
 const FDB_KEEPS: Duration = Duration::from_secs(3);
 /// How long the rows of nodes are watched before a tenant is imported beside others: longer than any lease is renewed.
-const PATIENCE: Duration = Duration::from_secs(3);
+const NODE_WATCH_TIME: Duration = Duration::from_secs(3);
 
 /// The store as a whole or one tenant of it, offline: which one and under which key, the node's configuration says.
 #[derive(Subcommand, Debug)]
@@ -90,7 +90,7 @@ impl Store {
     }
 }
 
-/// Opens the engine, and tells for how long it keeps a snapshot.
+/// Opens the engine, and returns for how long it keeps a snapshot.
 async fn engine(config: &Config) -> Result<(Arc<dyn Engine>, Option<Duration>), Failure> {
     use aesp_node_config::Engine as Configured;
     let failed = |error: aesp_storage::Error| Failure::from(anyhow::Error::from(error));
@@ -139,10 +139,10 @@ async fn export(ctx: &Context, config: &Config, file: &Path, for_key: Option<&Pa
     let draft = file.with_extension("part");
     let mut out = BufWriter::new(File::create(&draft)?);
     let bar = progress::bytes("exported", None);
-    let told = &mut |manifest: &logical::Manifest| bar.set_position(manifest.bytes);
+    let on_progress = &mut |manifest: &logical::Manifest| bar.set_position(manifest.bytes);
     let cluster = ClusterId(cluster.unwrap_or_default());
     let source = logical::Source { engine: &engine, cluster, kept, tenant };
-    let exported = logical::export(&source, &wrapping, &SystemClock, &mut out, told).await;
+    let exported = logical::export(&source, &wrapping, &SystemClock, &mut out, on_progress).await;
     bar.finish_and_clear();
     let exported = match exported {
         Ok(exported) => exported,
@@ -232,8 +232,9 @@ async fn import(ctx: &Context, config: &Config, file: &Path) -> Result<(), Failu
     );
     let bar = progress::bytes("imported", None);
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
-    let told = &mut |rows| bar.set_position(rows);
-    let imported = logical::import(&mut input, &store, &*key, clock, &Entropy::from_system(), told).await;
+    let on_progress = &mut |rows| bar.set_position(rows);
+    let imported =
+        logical::import(&mut input, &store, &*key, clock, &Entropy::from_system(), on_progress).await;
     bar.finish_and_clear();
     let (exported, reborn) = imported?;
     let more = json!({ "imported_into": config.store.path, "log_epoch": reborn.log_epoch });
@@ -263,7 +264,7 @@ async fn import_tenant(
     );
     store.initialise().await.map_err(anyhow::Error::from)?;
     let bar = progress::bytes("imported", None);
-    let told = &mut |rows| bar.set_position(rows);
+    let on_progress = &mut |rows| bar.set_position(rows);
     let adopt: logical::Adopt<'_> = &|tx| {
         let rename = rename.clone();
         Box::pin(async move {
@@ -274,7 +275,8 @@ async fn import_tenant(
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     let entropy = Entropy::from_system();
     let at = (clock, &entropy);
-    let imported = logical::import_tenant(&mut input, (&store, &*key), at, PATIENCE, adopt, told).await;
+    let imported =
+        logical::import_tenant(&mut input, (&store, &*key), at, NODE_WATCH_TIME, adopt, on_progress).await;
     bar.finish_and_clear();
     let (exported, arrived) = imported?;
     record(&store, "store.import", &format!("tenant:{tenant}"), file).await?;
@@ -303,7 +305,9 @@ fn show(
         "tenants": exported.manifest.tenants,
         "tenant_id": exported.header.tenant.as_ref().map(|tenant| tenant.id.to_string()),
     });
-    if let (Some(value), Some(more)) = (value.as_object_mut(), more.as_object()) {
+    if let Some(value) = value.as_object_mut()
+        && let Some(more) = more.as_object()
+    {
         value.extend(more.clone());
     }
     ctx.console.value(&value)

@@ -20,19 +20,31 @@ pub(crate) enum Tenant {
     /// List tenants.
     List(Page),
     /// Show a tenant, by name or id.
-    Show { tenant: String },
+    Show {
+        /// The tenant, by name or id.
+        tenant: String,
+    },
     /// Show a tenant's quota usage.
-    Usage { tenant: String },
+    Usage {
+        /// The tenant, by name or id.
+        tenant: String,
+    },
     /// Suspend a tenant: refuse new calls and cancel running ones.
     Suspend {
+        /// The tenant, by name or id.
         tenant: String,
+        /// Why the tenant is suspended.
         #[arg(long)]
         reason: String,
     },
     /// Resume a suspended tenant.
-    Resume { tenant: String },
+    Resume {
+        /// The tenant, by name or id.
+        tenant: String,
+    },
     /// Delete a tenant by destroying its keys, which makes its data unreadable. The audit log stays verifiable.
     Delete {
+        /// The tenant, by name or id.
         tenant: String,
         /// The tenant's name again, as confirmation.
         #[arg(long, value_name = "NAME")]
@@ -40,6 +52,7 @@ pub(crate) enum Tenant {
     },
     /// Change a tenant's quotas. Omitted ones stay unchanged, and 0 is the platform's default.
     Quota {
+        /// The tenant, by name or id.
         tenant: String,
         #[command(flatten)]
         quotas: Quotas,

@@ -10,10 +10,16 @@ const HISTORY_COLUMNS: &[&str] = &["version", "value", "changed_at_ms", "changed
 #[derive(Subcommand, Debug)]
 pub(crate) enum TenantConfig {
     /// Show a value.
-    Get { key: String },
+    #[command(visible_alias = "show")]
+    Get {
+        /// The setting's key, such as sessions.default_ttl_seconds.
+        key: String,
+    },
     /// Change a value.
     Set {
+        /// The setting's key, such as sessions.default_ttl_seconds.
         key: String,
+        /// The new value.
         value: String,
         /// Change the value only if this is its current version; 0 for any version.
         #[arg(long, default_value_t = 0, hide_default_value = true)]
@@ -26,12 +32,18 @@ pub(crate) enum TenantConfig {
     List,
     /// List a key's past values.
     History {
+        /// The setting's key, such as sessions.default_ttl_seconds.
         key: String,
         #[command(flatten)]
         page: Page,
     },
     /// Restore a key's value from an earlier version.
-    Rollback { key: String, version: u32 },
+    Rollback {
+        /// The setting's key, such as sessions.default_ttl_seconds.
+        key: String,
+        /// The version to restore, from aesp tenant config history.
+        version: u32,
+    },
 }
 
 impl TenantConfig {

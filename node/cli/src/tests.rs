@@ -25,6 +25,90 @@ fn the_commands_that_ask_first_exist() {
     }
 }
 
+/// Returns `command` and all commands below it, each with the words that name it.
+fn all_commands(path: &str, command: &clap::Command) -> Vec<(String, clap::Command)> {
+    let mut all = vec![(path.to_owned(), command.clone())];
+    for inner in command.get_subcommands() {
+        all.extend(all_commands(&format!("{path} {}", inner.get_name()), inner));
+    }
+    all
+}
+
+/// Returns the help that a line prints.
+fn help_of(line: &str) -> String {
+    let error = command().try_get_matches_from(line.split(' ')).unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::DisplayHelp, "{line}");
+    error.to_string()
+}
+
+#[test]
+fn every_command_is_in_exactly_one_group() {
+    let root = command();
+    let mut defined: Vec<_> = root.get_subcommands().map(clap::Command::get_name).chain(["help"]).collect();
+    let mut grouped: Vec<_> = help::GROUPS.iter().flat_map(|(_, names)| names.iter().copied()).collect();
+    defined.sort_unstable();
+    grouped.sort_unstable();
+    assert_eq!(grouped, defined);
+}
+
+#[test]
+fn help_lists_the_groups_and_the_global_options() {
+    let text = help_of("aesp -h");
+    assert!(text.contains("<COMMAND>\n\nCommon commands:\n  dev  "), "{text}");
+    assert!(text.contains("\n\nGlobal options:\n  -o, --output"), "{text}");
+    for (heading, _) in help::GROUPS {
+        assert!(heading.ends_with(" commands") && text.contains(heading), "{heading}");
+    }
+    let text = help_of("aesp tenant list -h");
+    assert!(text.contains("\n\nGlobal options:\n"), "{text}");
+}
+
+#[test]
+fn every_argument_has_help() {
+    let mut missing = Vec::new();
+    for (path, command) in all_commands("aesp", &command()) {
+        let without_help = command.get_arguments().filter(|arg| arg.get_help().is_none());
+        missing.extend(without_help.map(|arg| format!("{path}: {}", arg.get_id())));
+    }
+    assert!(missing.is_empty(), "{missing:#?}");
+}
+
+#[test]
+fn help_shows_no_empty_default() {
+    let mut root = command();
+    root.build();
+    for (path, mut command) in all_commands("aesp", &root) {
+        let text = command.render_help().to_string();
+        assert!(!text.contains("[default: \"\"]") && !text.contains("[default: ]"), "{path}: {text}");
+    }
+}
+
+#[test]
+fn a_synonym_of_a_standard_verb_has_that_verb_beside_it() {
+    let synonyms = [
+        ("add", "create"),
+        ("get", "show"),
+        ("status", "show"),
+        ("update", "set"),
+        ("remove", "delete"),
+        ("destroy", "delete"),
+    ];
+    for (path, command) in all_commands("aesp", &command()) {
+        for (synonym, verb) in synonyms {
+            if command.find_subcommand(synonym).is_some() {
+                assert!(command.find_subcommand(verb).is_some(), "{path} has {synonym}, but not {verb}");
+            }
+        }
+    }
+}
+
+/// The confirmation prompt finds its commands by these names.
+#[test]
+fn an_alias_is_parsed_as_the_name_of_its_command() {
+    let matches = command().try_get_matches_from(["aesp", "account", "delete", "bot"]).unwrap();
+    assert_eq!(matches.subcommand_matches("account").unwrap().subcommand_name(), Some("revoke"));
+}
+
 #[test]
 fn usual_lines_are_understood() {
     for line in [

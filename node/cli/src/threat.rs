@@ -15,6 +15,7 @@ const TABLES: [(&str, &str, &[&str]); 3] = [
 #[derive(Subcommand, Debug)]
 pub(crate) enum Threat {
     /// Show risky principals, the actions in force, and the intelligence feeds.
+    #[command(visible_alias = "show")]
     Status,
     /// Take an action against a threat. It holds on every node when this returns.
     Contain {

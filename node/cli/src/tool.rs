@@ -2,6 +2,7 @@ use std::path::PathBuf;
 
 use aesp_node_as_code::contract::ContractFile;
 use aesp_proto::v1;
+use aesp_sdk::Client;
 use clap::{Subcommand, ValueEnum};
 use serde_json::{Value, json};
 
@@ -33,6 +34,7 @@ pub(crate) enum Tool {
         /// Only contracts whose name or description contains this text.
         #[arg(long, default_value = "")]
         text: String,
+        /// Only tools with this tag.
         #[arg(long, default_value = "")]
         tag: String,
         /// PUBLIC, INTERNAL, CONFIDENTIAL or RESTRICTED.
@@ -94,6 +96,7 @@ pub(crate) enum Tool {
         /// When to retire the version automatically: a date, a time, or a duration from now such as 30d; 0 for never.
         #[arg(long, value_parser = crate::when::future)]
         retire_at: Option<i64>,
+        /// Why the version is deprecated.
         #[arg(long)]
         reason: String,
     },
@@ -101,6 +104,7 @@ pub(crate) enum Tool {
     Retire {
         #[command(flatten)]
         contract: Named,
+        /// Why the version is retired.
         #[arg(long)]
         reason: String,
     },
@@ -146,7 +150,8 @@ fn classification(text: &str) -> Result<String, &'static str> {
 impl Tool {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let tenant_id = ctx.tenant();
-        let mut catalog = ctx.client()?.catalog();
+        let client = ctx.client()?;
+        let mut catalog = client.catalog();
         let contract = match self {
             Self::List {
                 status,
@@ -190,7 +195,10 @@ impl Tool {
             }
             Self::Import(import) => return import.run(ctx).await,
             Self::Expose(expose) => return expose.run(ctx).await,
-            Self::Try { contract, args } => return call::try_once(ctx, contract.optional()?, &args).await,
+            Self::Try { contract, args } => {
+                let (name, version) = contract.optional()?;
+                return call::try_once(ctx, name, version, &args).await;
+            }
             Self::Show(contract) => {
                 let (name, version) = contract.optional()?;
                 catalog
@@ -202,48 +210,11 @@ impl Tool {
                 catalog.create_contract(v1::CreateContractRequest { tenant_id, draft, replace_draft }).await?
             }
             Self::Activate(activate) => return activate.run(ctx).await,
-            Self::Check { contract, sandbox_key: api_key, example } => {
-                let (name, version) = contract.required()?;
-                let login = v1::AuthenticateServiceAccountRequest { api_key };
-                let login = ctx.client()?.authentication().authenticate_service_account(login).await?;
-                let request = v1::CheckContractRequest {
-                    tenant_id,
-                    name,
-                    version,
-                    sandbox_token: login.into_inner().access_token,
-                    examples_json: example.into_iter().map(String::into_bytes).collect(),
-                };
-                let answer = catalog.check_contract(request).await?;
-                let passed = answer.get_ref().passed;
-                ctx.show("ContractReport", answer)?;
-                if passed {
-                    return Ok(());
-                }
-                return Err(Failure::local(
-                    "the tool did not pass its security tests",
-                    "fix the reported failures in a new version",
-                ));
+            Self::Check { contract, sandbox_key, example } => {
+                return check(ctx, &client, contract, sandbox_key, example).await;
             }
             Self::Deprecate { contract, successor, retire_at, reason } => {
-                let (name, version) = contract.required()?;
-                let request = v1::GetContractRequest {
-                    tenant_id: ctx.tenant(),
-                    name: name.clone(),
-                    version: version.clone(),
-                    allow_draft: false,
-                };
-                let read = catalog.get_contract(request).await.map_err(Failure::from);
-                let found = read.map(|contract| Some(contract.into_inner()));
-                let stored = crate::update::readable(ctx, found, "the contract")?.unwrap_or_default();
-                let request = v1::DeprecateContractRequest {
-                    tenant_id,
-                    name,
-                    version,
-                    successor: successor.unwrap_or(stored.successor),
-                    retire_at_ms: retire_at.unwrap_or(stored.retire_at_ms),
-                    reason,
-                };
-                catalog.deprecate_contract(request).await?
+                return deprecate(ctx, &client, contract, successor, retire_at, reason).await;
             }
             Self::Retire { contract, reason } => {
                 let (name, version) = contract.required()?;
@@ -256,6 +227,67 @@ impl Tool {
     }
 }
 
+/// Runs a contract's security tests as the sandbox account, and fails if the tool does not pass them.
+async fn check(
+    ctx: &Context,
+    client: &Client,
+    contract: Named,
+    api_key: String,
+    examples: Vec<String>,
+) -> Result<(), Failure> {
+    let (name, version) = contract.required()?;
+    let login = v1::AuthenticateServiceAccountRequest { api_key };
+    let login = ctx.client()?.authentication().authenticate_service_account(login).await?;
+    let request = v1::CheckContractRequest {
+        tenant_id: ctx.tenant(),
+        name,
+        version,
+        sandbox_token: login.into_inner().access_token,
+        examples_json: examples.into_iter().map(String::into_bytes).collect(),
+    };
+    let answer = client.catalog().check_contract(request).await?;
+    let passed = answer.get_ref().passed;
+    ctx.show("ContractReport", answer)?;
+    if passed {
+        return Ok(());
+    }
+    Err(Failure::local(
+        "the tool did not pass its security tests",
+        "fix the reported failures in a new version",
+    ))
+}
+
+/// Deprecates a version. An omitted successor or retirement time keeps its stored value.
+async fn deprecate(
+    ctx: &Context,
+    client: &Client,
+    contract: Named,
+    successor: Option<String>,
+    retire_at: Option<i64>,
+    reason: String,
+) -> Result<(), Failure> {
+    let (name, version) = contract.required()?;
+    let mut catalog = client.catalog();
+    let request = v1::GetContractRequest {
+        tenant_id: ctx.tenant(),
+        name: name.clone(),
+        version: version.clone(),
+        allow_draft: false,
+    };
+    let read = catalog.get_contract(request).await.map_err(Failure::from);
+    let found = read.map(|contract| Some(contract.into_inner()));
+    let stored = crate::update::readable(ctx, found, "the contract")?.unwrap_or_default();
+    let request = v1::DeprecateContractRequest {
+        tenant_id: ctx.tenant(),
+        name,
+        version,
+        successor: successor.unwrap_or(stored.successor),
+        retire_at_ms: retire_at.unwrap_or(stored.retire_at_ms),
+        reason,
+    };
+    ctx.show("EnterpriseToolContract", catalog.deprecate_contract(request).await?)
+}
+
 fn show_drafts(ctx: &Context, page: &v1::ListContractsResponse) -> Result<(), Failure> {
     let rows = |_: &Value| page.contracts.iter().map(review).collect();
     ctx.console.rows("ListContractsResponse", page, rows, REVIEW)?;
@@ -266,7 +298,7 @@ fn show_drafts(ctx: &Context, page: &v1::ListContractsResponse) -> Result<(), Fa
 }
 
 fn review(draft: &v1::EnterpriseToolContract) -> Value {
-    // Fingerprints of an MCP server's tool tell a reader nothing.
+    // Fingerprints of an MCP server's tool mean nothing to a reader.
     let is_fingerprint = |tag: &str| tag.starts_with("mcp-tool:") || tag.starts_with("mcp-shape:");
     let tags: Vec<_> = draft.compliance_tags.iter().filter(|tag| !is_fingerprint(tag)).collect();
     let mut description = draft.description.split_whitespace().collect::<Vec<_>>().join(" ");

@@ -70,7 +70,9 @@ impl Verify {
         let range = self.times.range()?;
         let earlier =
             self.against.as_deref().map(|file| check(file, &trust, Against::default())).transpose()?;
-        if let Some(earlier) = earlier.as_ref().filter(|_| self.online) {
+        if let Some(earlier) = &earlier
+            && self.online
+        {
             let report = check(&self.file, &trust, Against { earlier: None, range })?;
             connect(ctx, earlier, &report).await?;
             return show(ctx, &report);
@@ -79,7 +81,7 @@ impl Verify {
     }
 }
 
-/// Has the Host prove that the shorter of two trees is the beginning of the other. The roots are the exports': the Host is not believed.
+/// Has the Host prove that the shorter of two trees is the beginning of the other. The roots are the exports': the Host is not trusted.
 async fn connect(ctx: &Context, one: &Report, other: &Report) -> Result<(), Failure> {
     let apart = |why: &str| {
         let text = format!("the exports are not shown to be of one log: {why}");
@@ -157,7 +159,7 @@ fn show(ctx: &Context, report: &Report) -> Result<(), Failure> {
         "range": report.range.as_ref().map(of_range),
     }))?;
     if let Some(range) = &report.range {
-        told_of_range(ctx, range)?;
+        note_range(ctx, range)?;
     }
     if report.sealed_trusted || report.trusted && report.sealed.is_empty() {
         return Ok(());
@@ -193,7 +195,7 @@ fn of_range(shown: &RangeReport) -> serde_json::Value {
     })
 }
 
-fn told_of_range(ctx: &Context, shown: &RangeReport) -> Result<(), Failure> {
+fn note_range(ctx: &Context, shown: &RangeReport) -> Result<(), Failure> {
     if shown.not_proven.is_empty() {
         return ctx.console.note("The export has all of the log's events in the time range.");
     }

@@ -21,7 +21,7 @@ pub(crate) async fn run(ctx: &Context) -> Result<(), Failure> {
         "tenant_id": principal.tenant_id,
         "from": if sources.is_empty() { vec!["the Host itself".to_owned()] } else { sources },
         "groups": groups,
-        "roles": roles.iter().map(told).collect::<Vec<_>>(),
+        "roles": roles.iter().map(describe).collect::<Vec<_>>(),
         "sessions": sessions.len(),
         "token_expires_at": expires_at_ms,
     });
@@ -32,7 +32,7 @@ pub(crate) async fn run(ctx: &Context) -> Result<(), Failure> {
 }
 
 /// Says where a role comes from.
-fn told(origin: &RoleOrigin) -> String {
+fn describe(origin: &RoleOrigin) -> String {
     let by = |what: &str, name: &str| if name.is_empty() { String::new() } else { format!(" {what} {name}") };
     let through = by("through", &origin.inherited_by) + &by("by the group", &origin.group);
     format!("{}{through}{}", origin.role, by("as asked for in", &origin.access_request))
@@ -50,9 +50,9 @@ mod tests {
             group: group.into(),
             access_request: String::new(),
         };
-        assert_eq!(told(&origin("", "")), "agent");
-        assert_eq!(told(&origin("git", "okta:eng")), "agent through git by the group okta:eng");
+        assert_eq!(describe(&origin("", "")), "agent");
+        assert_eq!(describe(&origin("git", "okta:eng")), "agent through git by the group okta:eng");
         let asked = RoleOrigin { access_request: "apr_1".into(), ..origin("", "") };
-        assert_eq!(told(&asked), "agent as asked for in apr_1");
+        assert_eq!(describe(&asked), "agent as asked for in apr_1");
     }
 }

@@ -46,6 +46,7 @@ pub(crate) enum Witness {
         dir: PathBuf,
     },
     /// Show the witness's stored state for each log.
+    #[command(visible_alias = "show")]
     Status {
         /// The directory with the witness's key and state.
         #[arg(long, value_name = "DIR")]
@@ -107,23 +108,23 @@ impl Witness {
                 logs::start(&config::Log::default());
                 let (cosigner, pair) = open(&dir)?;
                 let name = cosigner.name().to_owned();
-                let notary =
+                let witness_server =
                     WitnessServer::open(cosigner, pair, looked_at, &memory(&dir)).map_err(|error| {
                         Failure::local(error.to_string(), "give each witness process its own state directory")
                     })?;
-                let bound = Bound::bind(notary, listen, &certificate, &certificate_key).await?;
+                let bound = Bound::bind(witness_server, listen, &certificate, &certificate_key).await?;
                 let https = bound.address()?;
                 tracing::info!(witness = name, %https, "listening");
                 let stop = CancellationToken::new();
                 let mut terminate = signal(SignalKind::terminate())?;
                 let mut interrupt = signal(SignalKind::interrupt())?;
-                let told = stop.clone();
+                let stop_on_signal = stop.clone();
                 tokio::spawn(async move {
                     tokio::select! {
                         _ = terminate.recv() => {}
                         _ = interrupt.recv() => {}
                     }
-                    told.cancel();
+                    stop_on_signal.cancel();
                 });
                 bound.serve(stop).await;
                 Ok(())

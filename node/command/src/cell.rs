@@ -10,7 +10,7 @@ use super::render::is_default;
 /// The fields that map names to texts.
 const PAIRS: [&str; 4] = ["annotations", "attributes", "labels", "metadata"];
 
-/// Tells whether a field holds somebody's JSON document, such as a schema or a tool's result, which is shown as JSON.
+/// Returns whether a field holds somebody's JSON document, such as a schema or a tool's result, which is shown as JSON.
 pub(crate) fn is_document(name: &str) -> bool {
     name.ends_with("_json")
         || ["parameters", "return_type", "chunk_schema", "result", "chunk"].contains(&name)

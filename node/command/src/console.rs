@@ -115,7 +115,7 @@ impl Console {
         self.lines(&[text.to_owned()])
     }
 
-    /// Tells people something that is not part of the answer.
+    /// Prints a note for the user that is not part of the answer.
     pub fn note(self, text: &str) -> Result<(), Failure> {
         if self.format == Format::Table {
             writeln!(io::stderr().lock(), "{}", printable(text))?;

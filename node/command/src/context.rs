@@ -30,10 +30,18 @@ pub const USUAL_CA: &str = "aesp-data/pki/ca.pem";
 #[derive(Args, Debug, Clone)]
 pub struct Global {
     /// The output format.
-    #[arg(long, short, global = true, value_enum, default_value_t, env = "AESP_OUTPUT")]
+    #[arg(
+        long,
+        short,
+        global = true,
+        value_enum,
+        default_value_t,
+        env = "AESP_OUTPUT",
+        help_heading = "Global options"
+    )]
     pub output: Format,
     /// The node's configuration file [default: aesp.toml or aesp-data/aesp.toml, if one exists].
-    #[arg(long, global = true, env = "AESP_CONFIG", value_name = "FILE")]
+    #[arg(long, global = true, env = "AESP_CONFIG", value_name = "FILE", help_heading = "Global options")]
     pub config: Option<PathBuf>,
     /// The nodes to connect to, separated by commas [default: https://localhost:9443].
     #[arg(long, global = true, env = "AESP_ENDPOINT", value_name = "URL", help_heading = "Connection")]
@@ -230,7 +238,9 @@ impl Context {
     }
 
     fn with_names(&self, mut answer: serde_json::Value) -> serde_json::Value {
-        if let (Format::Table, Some(client)) = (self.console.format, self.first_client.get()) {
+        if matches!(self.console.format, Format::Table)
+            && let Some(client) = self.first_client.get()
+        {
             names::insert(client, &self.tenant(), &mut answer);
         }
         answer

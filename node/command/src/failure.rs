@@ -59,12 +59,12 @@ impl Failure {
         Self { message: format!("{subject}: {}", self.message), ..self }
     }
 
-    /// Tells whether the Host refused with this code.
+    /// Returns whether the Host refused with this code.
     pub fn has_code(&self, code: aesp_proto::ErrorCode) -> bool {
         self.code == code.as_str_name()
     }
 
-    /// Tells whether the Host refused because the caller lacks a permission.
+    /// Returns whether the Host refused because the caller lacks a permission.
     pub fn is_denial(&self) -> bool {
         use aesp_proto::ErrorCode::{AuthorizationDenied, InsufficientPermissions, PermissionDenied};
         [PermissionDenied, AuthorizationDenied, InsufficientPermissions]
@@ -91,7 +91,7 @@ impl Failure {
         self.next.as_deref()
     }
 
-    /// Tells whether a login, a permission or the Host itself is missing.
+    /// Returns whether a login, a permission or the Host itself is missing.
     pub fn is_refused_or_unavailable(&self) -> bool {
         matches!(self.exit, PERMISSION | UNAVAILABLE)
     }
@@ -101,7 +101,7 @@ impl Failure {
         self.exit
     }
 
-    /// Tells standard error, in the form that the output has.
+    /// Prints the failure to standard error, in the output format.
     pub fn report(&self, format: Format) {
         let text = match format {
             _ if self.exit == 0 => return,

@@ -68,9 +68,10 @@ pub fn toml_fault(text: &str, error: &toml::de::Error) -> String {
 pub fn decoded(bytes: &[u8]) -> Option<String> {
     let wide = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
         let (units, odd) = rest.as_chunks();
-        String::from_utf16(&units.iter().copied().map(unit).collect::<Vec<_>>())
-            .ok()
-            .filter(|_| odd.is_empty())
+        if !odd.is_empty() {
+            return None;
+        }
+        String::from_utf16(&units.iter().copied().map(unit).collect::<Vec<_>>()).ok()
     };
     match bytes {
         [0xFF, 0xFE, rest @ ..] => wide(rest, u16::from_le_bytes),

@@ -61,7 +61,7 @@ fn unreadable(name: &str, why: &dyn std::fmt::Display) -> Failure {
     Failure::usage(format!("the file holds no {name}: {why}"), "use the fields that --output json shows")
 }
 
-/// Tells whether a field has the value that stands for "not set".
+/// Returns whether a field has the value that stands for "not set".
 pub fn is_default(value: &Value) -> bool {
     match value {
         Value::Null => true,

@@ -23,6 +23,7 @@ const ITEMS: &[&str] = &[
 #[derive(Subcommand, Debug)]
 pub(crate) enum Review {
     /// Start a review of whether each holder of a tool or role still needs it.
+    #[command(visible_alias = "create")]
     Begin {
         #[command(flatten)]
         what: What,
@@ -38,6 +39,7 @@ pub(crate) enum Review {
         /// Start the next review this many days after this one.
         #[arg(long, default_value_t = 0, value_name = "DAYS")]
         repeat: u32,
+        /// What the review is for.
         #[arg(long, default_value = "")]
         description: String,
     },
@@ -61,29 +63,37 @@ pub(crate) enum Review {
     },
     /// Confirm that a holder still needs the access.
     Confirm {
+        /// The review id, from aesp access review list.
         review: String,
         /// The item number, from aesp access review show.
         item: String,
+        /// Why the holder still needs the access.
         #[arg(long)]
         reason: String,
     },
     /// Revoke a holder's access immediately.
     Revoke {
+        /// The review id, from aesp access review list.
         review: String,
         /// The item number, from aesp access review show.
         item: String,
+        /// Why the access is revoked.
         #[arg(long)]
         reason: String,
     },
     /// Cancel a review and its repetitions. Undecided access stays unchanged.
     Cancel {
+        /// The review id, from aesp access review list.
         review: String,
+        /// Why the review is cancelled.
         #[arg(long)]
         reason: String,
     },
     /// Write the full review to a file for an auditor.
     Report {
+        /// The review id, from aesp access review list.
         review: String,
+        /// The report's format.
         #[arg(long, value_enum, default_value_t)]
         format: Format,
         /// The output file [default: a generated name in the current directory].

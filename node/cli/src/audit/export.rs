@@ -106,7 +106,9 @@ async fn to_stdout(
         out.write_all(&part.json_lines)
             .and_then(|()| out.write_all(&part.data))
             .map_err(Failure::of_output)?;
-        if let Some(manifest) = manifest.as_mut().filter(|_| !part.manifest_line.is_empty()) {
+        if let Some(manifest) = manifest.as_mut()
+            && !part.manifest_line.is_empty()
+        {
             writeln!(manifest, "{}", part.manifest_line)?;
         }
     }
@@ -250,7 +252,7 @@ impl Parts {
         Ok(file)
     }
 
-    /// Takes away what is not whole, and tells where to go on.
+    /// Removes the incomplete part of the export, and returns where to continue.
     fn resume(&self) -> Result<(v1::ExportAuditLogsRequest, u64, usize), Failure> {
         let nothing = || nothing_broke_off(&self.file);
         let (request, bytes, whole) = Progress::read(&self.file)?;

@@ -13,6 +13,7 @@ pub(crate) struct Filter {
     /// The principal that acted, or on whose behalf it was done, by name or id.
     #[arg(long)]
     principal: Vec<String>,
+    /// Only events of this session; may be repeated.
     #[arg(long, value_name = "ID")]
     session: Vec<String>,
     /// The id of the decision that allowed or denied the action.
@@ -33,6 +34,7 @@ pub(crate) struct Filter {
     /// The client's IP address.
     #[arg(long, value_name = "ADDRESS")]
     source_ip: Vec<String>,
+    /// Only events with this correlation id; may be repeated.
     #[arg(long, value_name = "ID")]
     correlation: Vec<String>,
     /// The invocation id that the client gave the call.

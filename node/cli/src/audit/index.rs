@@ -6,6 +6,7 @@ use crate::{context::Context, failure::Failure};
 #[derive(Subcommand, Debug)]
 pub(crate) enum Index {
     /// Show the progress of the index. Events that are not indexed yet are read from the log.
+    #[command(visible_alias = "show")]
     Status,
     /// Rebuild the index from the log, for example after a repair of the store.
     Rebuild,

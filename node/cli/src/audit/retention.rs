@@ -113,6 +113,7 @@ impl Retention {
 #[derive(Subcommand, Debug)]
 pub(crate) enum Hold {
     /// Place a hold on all of a tenant's events, or on those of a principal or time range.
+    #[command(visible_alias = "create")]
     Place {
         /// Only events about this principal, by name or id.
         #[arg(long, default_value = "", hide_default_value = true, value_name = "NAME")]
@@ -131,6 +132,7 @@ pub(crate) enum Hold {
         reason: String,
     },
     /// Release a hold.
+    #[command(visible_alias = "delete")]
     Release {
         /// The hold id, from aesp audit hold list.
         hold_id: String,
@@ -209,6 +211,7 @@ impl Destructions {
 #[derive(Subcommand, Debug)]
 pub(crate) enum Archive {
     /// Show which part of the log is in the cold archive.
+    #[command(visible_alias = "show")]
     Status,
     /// Archive events that are old enough now. Runs for a few seconds.
     Run,

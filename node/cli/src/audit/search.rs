@@ -10,7 +10,7 @@ use crate::{context::Context, failure::Failure, page::Page};
 const COLUMNS: &[&str] =
     &["timestamp_ms", "event_type", "action", "outcome", "principal_id", "resource", "reason", "event_id"];
 /// How long a stream that broke off is begun again, at whichever node answers.
-const PATIENCE: Duration = Duration::from_secs(60);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(500);
 
 #[derive(Args, Debug)]
@@ -74,7 +74,7 @@ pub(crate) async fn follow(
         };
         // From the last cursor on nothing is lost, whichever node answers.
         if let Some(status) = broken
-            && (!Error::from_status(&status).is_retryable() || since.elapsed() >= PATIENCE)
+            && (!Error::from_status(&status).is_retryable() || since.elapsed() >= RETRY_TIMEOUT)
         {
             return Err(status.into());
         }

@@ -79,8 +79,9 @@ impl Stats {
                     count.principal_id,
                     count.tool,
                 );
-                let sum = lines.entry(line).or_default();
-                *sum = (sum.0 + count.events, sum.1 + count.occurrences);
+                let (events, occurrences) = lines.entry(line).or_default();
+                *events += count.events;
+                *occurrences += count.occurrences;
             }
             request.cursor = answer.next_cursor;
             if request.cursor.is_empty() {

@@ -15,6 +15,7 @@ use crate::{context::Context, failure::Failure, page::Page};
 #[derive(Subcommand, Debug)]
 pub(crate) enum Budget {
     /// Create a budget, or change what is given of one. It holds on every node when this returns.
+    #[command(visible_alias = "create")]
     Set {
         /// Its name.
         name: String,
@@ -81,8 +82,8 @@ impl Budget {
             let budget = status.budget.clone().unwrap_or_default();
             let terms = Terms::of(&budget);
             let spent = (!status.state.is_empty()).then(|| decimal(status.spent_micros.into()));
-            let scope =
-                terms.scope.filter(|_| budget.scope() != BudgetScope::Principal || budget.target.is_empty());
+            let is_for_one_principal = budget.scope() == BudgetScope::Principal && !budget.target.is_empty();
+            let scope = if is_for_one_principal { None } else { terms.scope };
             json!({
                 "name": budget.name, "for": scope.unwrap_or(budget.target), "period": terms.period, "mode": terms.mode, "amount": terms.amount,
                 "currency": budget.currency, "spent": spent, "state": status.state, "alert": terms.alert, "renews_at_ms": status.renews_at_ms,

@@ -17,6 +17,7 @@ const AT_ONCE: usize = 16;
 #[derive(Subcommand, Debug)]
 pub(crate) enum Card {
     /// Add a version of the prices, from CSV with the columns tool, unit and price, and optionally per, above, monthly_above and charge.
+    #[command(visible_alias = "create")]
     Add {
         /// The file; `-` for standard input.
         file: PathBuf,
@@ -81,7 +82,8 @@ impl Card {
                 } else {
                     list(0).await?.get_ref().current_version
                 };
-                let card = list(version).await?.into_inner().cards.pop().filter(|_| version != 0);
+                let mut cards = list(version).await?.into_inner().cards;
+                let card = if version == 0 { None } else { cards.pop() };
                 card.ok_or_else(|| {
                     Failure::local("no rate card holds now", "list the versions: aesp cost card list")
                 })?
@@ -159,7 +161,10 @@ pub(crate) struct Settings {
 }
 
 fn shared(text: &str) -> Result<v1::SharedCost, String> {
-    let (name, weights) = text.rsplit_once(':').filter(|_| text.contains('=')).unwrap_or((text, ""));
+    let (name, weights) = match text.rsplit_once(':') {
+        Some(parts) if text.contains('=') => parts,
+        _ => (text, ""),
+    };
     let weight = |part: &str| {
         let (name, weight) = part.rsplit_once('=')?;
         Some((name.trim().to_owned(), weight.trim().trim_end_matches('%').parse().ok()?))

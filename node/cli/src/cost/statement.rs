@@ -83,7 +83,7 @@ impl Verify {
             serde_json::from_str(text)
                 .map_err(|error| Failure::usage(format!("it is no statement: {error}"), original))
         })?;
-        let signer = signed.signer().filter(|_| signed.format == STATEMENT);
+        let signer = if signed.format == STATEMENT { signed.signer() } else { None };
         let signer = signer
             .ok_or_else(|| Failure::local("it is no cost statement with a valid signature", original))?;
         let path = self.export.display();

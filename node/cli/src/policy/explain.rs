@@ -24,6 +24,7 @@ pub(crate) struct Explain {
     /// The principal, by name or id [default: you].
     #[arg(long, default_value = "")]
     principal: String,
+    /// The action to decide on.
     #[arg(long, default_value = "tool.invoke")]
     action: String,
     /// tool:NAME, session:ID or tenant:ID.
@@ -72,7 +73,7 @@ impl Explain {
     }
 }
 
-/// Returns the command that asks a refused question again, and so tells what would have to change.
+/// Returns the command that explains a refused request, which shows what would have to change.
 fn hint(tenant: &str, event: &v1::AuditEvent) -> Option<String> {
     if event.outcome() == v1::Outcome::Success || event.principal_id.is_empty() {
         return None;
@@ -120,9 +121,9 @@ mod tests {
             resource: resource.into(),
             ..Default::default()
         };
-        let told = hint("acme", &refusal("tool:echo")).unwrap();
+        let suggestion = hint("acme", &refusal("tool:echo")).unwrap();
         let command = "explain --tenant acme --principal ann --action tool.invoke --resource tool:echo";
-        assert!(told.ends_with(command), "{told}");
+        assert!(suggestion.ends_with(command), "{suggestion}");
         assert_eq!(hint("acme", &refusal("tool:$(id)")), None);
     }
 }

@@ -23,12 +23,12 @@ impl Lint {
             limit: self.limit,
         };
         let answer = ctx.client()?.policy_lint().lint_policies(request).await?;
-        let told = answer.get_ref();
+        let report = answer.get_ref();
         ctx.console.note(&format!(
             "{} calls decided again; {} can't be decided again{}",
-            told.replayed,
-            told.not_replayable,
-            if told.cut { "; there are older ones: --limit" } else { "" },
+            report.replayed,
+            report.not_replayable,
+            if report.cut { "; there are older ones: --limit" } else { "" },
         ))?;
         ctx.show_list("LintPoliciesResponse", answer, "findings", COLUMNS)
     }

@@ -43,22 +43,22 @@ impl Simulate {
         };
         let client = ctx.client()?;
         let mut answer = client.policies().simulate_policy(request.clone()).await?;
-        let told = answer.get_mut();
-        while !told.next_cursor.is_empty() {
-            let next = v1::SimulatePolicyRequest { cursor: told.next_cursor.clone(), ..request.clone() };
+        let report = answer.get_mut();
+        while !report.next_cursor.is_empty() {
+            let next = v1::SimulatePolicyRequest { cursor: report.next_cursor.clone(), ..request.clone() };
             let page = client.policies().simulate_policy(next).await?.into_inner();
-            told.differences.extend(page.differences);
-            told.differences_left_out = page.differences_left_out;
-            told.next_cursor = page.next_cursor;
+            report.differences.extend(page.differences);
+            report.differences_left_out = page.differences_left_out;
+            report.next_cursor = page.next_cursor;
         }
         ctx.console.note(&format!(
             "{} calls decided again, {} would be decided differently; {} can't be decided again{}",
-            told.replayed,
-            told.changed,
-            told.not_replayable,
-            if told.cut { "; there are older ones: --limit" } else { "" },
+            report.replayed,
+            report.changed,
+            report.not_replayable,
+            if report.cut { "; there are older ones: --limit" } else { "" },
         ))?;
-        if told.not_replayable > 0 {
+        if report.not_replayable > 0 {
             ctx.console.note("records lack redacted arguments; try a policy that reads them with: aesp policy activate --shadow")?;
         }
         ctx.show_list("SimulatePolicyResponse", answer, "differences", COLUMNS)

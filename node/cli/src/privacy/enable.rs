@@ -98,7 +98,7 @@ fn entries<'a>(rules: &'a Map<String, Value>, list: &str) -> &'a [Value] {
     found.and_then(Value::as_array).map_or(&[], Vec::as_slice)
 }
 
-/// Tells whether two entries of a list mean the same. A preset has several spellings, and a tool's name has one.
+/// Returns whether two entries of a list mean the same. A preset has several spellings, and a tool's name has one.
 fn is_same(list: &str, one: &Value, other: &Value) -> bool {
     let preset = |name: &Value| Preset::from_str(&name.as_str()?.replace('_', "-"), true).ok();
     one == other || (list == "presets" && preset(one).is_some_and(|found| Some(found) == preset(other)))

@@ -21,6 +21,7 @@ const REQUESTS: &[&str] =
 #[derive(Subcommand, Debug)]
 pub(crate) enum Request {
     /// Record a request. An alert fires a week before it is due; the export or erasure closes it.
+    #[command(visible_alias = "create")]
     Open {
         /// What the subject has asked for.
         #[arg(value_enum)]
@@ -191,7 +192,7 @@ impl Verify {
             serde_json::from_str(text)
                 .map_err(|error| Failure::usage(format!("it is no certificate: {error}"), original))
         })?;
-        let signer = certificate.signer().filter(|_| certificate.format == CERTIFICATE);
+        let signer = if certificate.format == CERTIFICATE { certificate.signer() } else { None };
         let signer = signer
             .ok_or_else(|| Failure::local("it is no erasure certificate with a valid signature", original))?;
         if !self.keys.is_empty() && !self.keys.contains(&signer) {

@@ -7,6 +7,7 @@ use crate::{context::Context, failure::Failure, update};
 
 #[derive(Args, Debug)]
 pub(crate) struct Assign {
+    /// The role's name.
     role: String,
     #[command(flatten)]
     to: Receiver,

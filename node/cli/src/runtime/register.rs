@@ -12,6 +12,7 @@ use crate::{
 
 #[derive(Args, Debug)]
 pub(crate) struct Register {
+    /// The Runtime's id.
     runtime_id: String,
     /// The SPIFFE id or DNS name in its certificate.
     #[arg(long)]

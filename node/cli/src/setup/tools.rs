@@ -1,4 +1,4 @@
-//! Tells the tools that are new to a tenant from those that were in service before, which stay as its administrators left them.
+//! Separates the tools that are new to a tenant from those that were in service before, which stay as its administrators left them.
 
 use std::collections::{BTreeMap, HashSet};
 
