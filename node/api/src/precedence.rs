@@ -23,8 +23,8 @@ use tokio::{
 const QUIET: Duration = Duration::from_millis(50);
 const TIMER_STEP: Duration = Duration::from_millis(2);
 /// How long a login waits for its turn.
-const PATIENCE: Duration = Duration::from_secs(5);
-/// How many tenants, and how many addresses, are told apart.
+const TURN_TIMEOUT: Duration = Duration::from_secs(5);
+/// How many tenants, and how many addresses, are tracked separately.
 const QUEUES: usize = 4_096;
 
 /// Says when a login may begin.
@@ -64,7 +64,7 @@ impl Precedence {
 
     /// Waits for a login's turn. Nothing is held afterwards: a slow directory keeps nobody else waiting.
     ///
-    /// `tenant` is one that is known to exist, or a stranger would get a turn for each that it makes up.
+    /// `tenant` must be known to exist, or an unauthenticated client would get a turn for each name that it makes up.
     pub(crate) async fn admit(&self, tenant: Option<TenantId>, from: Option<IpAddr>) -> Result<(), Error> {
         if !self.calls_are_made() {
             return Ok(());
@@ -84,9 +84,9 @@ impl Precedence {
                 *next = (*next + self.pause).max(Instant::now() - TIMER_STEP);
             }
         };
-        timeout(PATIENCE, turn).await.map_err(|_| {
+        timeout(TURN_TIMEOUT, turn).await.map_err(|_| {
             Error::new(ErrorCode::ResourceUnavailable, "too many logins are queued at this node")
-                .retry_after(PATIENCE)
+                .retry_after(TURN_TIMEOUT)
                 .remedy("try again soon, or at another node")
         })
     }
@@ -150,7 +150,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_storm_keeps_no_other_address_or_tenant_waiting() {
         for (machines, tenant, machine) in [(1, 1, 9), (250, 2, 0)] {
-            let precedence = beside_calls(10 * PATIENCE);
+            let precedence = beside_calls(10 * TURN_TIMEOUT);
             let other = async {
                 sleep(10 * PAUSE).await;
                 wait(&precedence, tenant, machine).await

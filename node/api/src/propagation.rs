@@ -76,7 +76,7 @@ impl Propagation {
         };
         let mut applied = Ok(());
         for tenant in tenants {
-            // One that fails is dropped, and must not keep the others on old rights.
+            // One that fails is dropped, and must not keep the others on old permissions.
             applied = applied.and(self.views.refresh_by(*tenant, deadline).await.map_err(Error::from));
         }
         let everything = tenants.contains(&TenantId::PLATFORM);
@@ -96,7 +96,8 @@ impl Propagation {
         let serves = |tenant: TenantId| {
             loaded.iter().any(|view| view.tenant.id() == tenant && view.tenant.refuses_calls().is_none())
         };
-        let suspended = loaded.iter().map(|view| view.tenant.id()).filter(|_| everything);
+        let candidates = if everything { &loaded[..] } else { &[] };
+        let suspended = candidates.iter().map(|view| view.tenant.id());
         for tenant in tenants.iter().copied().chain(suspended).filter(|tenant| !serves(*tenant)) {
             self.sessions.cancel_all(Scope::Tenant(tenant));
         }
@@ -173,7 +174,7 @@ impl Propagation {
         }
     }
 
-    /// Has the other nodes look at the calls that run in the tenant now. Asked before a change that may take rights of the
+    /// Has the other nodes watch the tenant's running calls. Called before a change that may remove permissions of the
     /// principal, which is named by name or id.
     pub(crate) async fn watch_calls(&self, tenant: TenantId, principal: &str) -> WatchedCalls {
         let Some(peers) = self.others.peers() else { return WatchedCalls(Vec::new()) };

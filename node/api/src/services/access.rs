@@ -53,7 +53,7 @@ pub(super) fn owner_of(view: &View, named: &str, now: Timestamp) -> Result<BTree
     Ok(all.collect())
 }
 
-/// Tells whether somebody is there who answers for it.
+/// Returns whether somebody is responsible for it.
 fn is_owned(view: &View, owners: &BTreeSet<Approver>) -> bool {
     owners.iter().any(|owner| match owner {
         Approver::Principal(id) => view.identity.active(*id).is_some(),
@@ -118,15 +118,20 @@ async fn status(
 }
 
 /// A request with everything that is said of it, but for the names.
-type Told = (Approval, Wanted, &'static str);
+type RequestWithStatus = (Approval, Wanted, &'static str);
 
-async fn told(tx: &Transaction, tenant: TenantId, approval: Approval, now: Timestamp) -> Result<Told, Error> {
+async fn with_status(
+    tx: &Transaction,
+    tenant: TenantId,
+    approval: Approval,
+    now: Timestamp,
+) -> Result<RequestWithStatus, Error> {
     let wanted = aesp_governance::access_request(tx, tenant, approval.id).await?;
     let status = status(tx, tenant, &approval, &wanted, now).await?;
     Ok((approval, wanted, status))
 }
 
-fn request(view: &View, (approval, wanted, status): Told, now: Timestamp) -> AccessRequest {
+fn request(view: &View, (approval, wanted, status): RequestWithStatus, now: Timestamp) -> AccessRequest {
     let tenant = view.tenant.id();
     AccessRequest {
         request_id: approval.id.to_string(),
@@ -177,7 +182,7 @@ impl Access {
         Ok(owned)
     }
 
-    /// Tells whether the caller sees what others asked for.
+    /// Returns whether the caller sees what others asked for.
     async fn sees_all(&self, granted: &Granted) -> bool {
         let resource = aesp_policy::Resource::Tenant(granted.tenant());
         self.base.access.would_permit(granted.caller(), &SEES_ALL, granted.tenant(), resource).await.is_ok()
@@ -252,7 +257,7 @@ impl access_service_server::AccessService for Access {
         found.sort_by(|a, b| (&a.kind, &a.name).cmp(&(&b.kind, &b.name)));
         let more = found.len() > limit;
         found.truncate(limit);
-        let next = found.last().filter(|_| more).map(|last| format!("{}:{}", last.kind, last.name));
+        let next = if more { found.last().map(|last| format!("{}:{}", last.kind, last.name)) } else { None };
         Ok(Response::new(ListOwnersResponse { resources: found, next_cursor: next.unwrap_or_default() }))
     }
 
@@ -295,7 +300,7 @@ impl access_service_server::AccessService for Access {
                     let filed =
                         aesp_governance::request_access(tx, tenant, id, &wanted, (requester, &wish), now)
                             .await?;
-                    told(tx, tenant, filed.0, now).await
+                    with_status(tx, tenant, filed.0, now).await
                 })
             });
         Ok(Response::new(self::request(&view, filed.await?, now)))
@@ -325,7 +330,7 @@ impl access_service_server::AccessService for Access {
                 let (found, next) = aesp_governance::history(tx, tenant, wanted, before, limit).await?;
                 let mut shown = Vec::with_capacity(found.len());
                 for approval in found {
-                    shown.push(told(tx, tenant, approval, now).await?);
+                    shown.push(with_status(tx, tenant, approval, now).await?);
                 }
                 Ok((shown, next))
             })
@@ -355,7 +360,7 @@ impl access_service_server::AccessService for Access {
                 if !all && approval.requester != caller && approval.on_behalf_of != Some(caller) {
                     return Err(aesp_governance::Error::Unknown("request for access").into());
                 }
-                told(tx, tenant, approval, now).await
+                with_status(tx, tenant, approval, now).await
             })
         });
         let found = read.await?;

@@ -102,7 +102,7 @@ impl AccessReports {
         })
     }
 
-    /// Adds who might call which tool by the rights of now; tells whether not all were decided about.
+    /// Adds who may call which tool under the current permissions. Returns whether some were left undecided.
     async fn could(
         &self,
         view: &View,
@@ -165,7 +165,10 @@ impl AccessReports {
             let counted = self.index.statistics(&question).await?;
             for group in counted.groups {
                 let tool = group.tool.unwrap_or_default();
-                let Some(principal) = group.principal.filter(|_| !tool.is_empty()) else { continue };
+                let Some(principal) = group.principal else { continue };
+                if tool.is_empty() {
+                    continue;
+                }
                 let line = lines.entry((tool, principal)).or_default();
                 let count = match group.outcome {
                     Some(Outcome::Success) => &mut line.succeeded,

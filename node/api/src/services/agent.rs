@@ -30,7 +30,7 @@ pub struct Agent {
 
 type Parts = Pin<Box<dyn Stream<Item = Result<InvokeStreamResponse, Status>> + Send>>;
 
-/// Tells whether somebody may know of a session. With one person's token an agent sees nothing of what it does for others.
+/// Returns whether the caller may see a session. With one user's token, an agent sees nothing of what it does for others.
 pub(super) fn shows(caller: &Caller, session: &SessionInfo) -> bool {
     session.principal != caller.principal_id()
         || caller.on_behalf_of().is_none_or(|person| session.on_behalf_of == Some(person))

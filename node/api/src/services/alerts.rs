@@ -24,7 +24,7 @@ use super::{Base, enter};
 const PLATFORM: TenantId = TenantId::PLATFORM;
 const RULES: &str = "alert-rules";
 
-/// Rules over the audit logs, alerts, silences, and the record of who was told.
+/// Rules over the audit logs, alerts, silences, and the record of who was notified.
 pub struct Alerts {
     pub(super) base: Base,
     pub(super) alerts: aesp_alerts::Alerts,
@@ -445,10 +445,10 @@ impl alert_service_server::AlertService for Alerts {
         let entry = enter(request)?;
         let granted = self.base.access.permit_tenant(&entry.caller, &entry.action, PLATFORM).await?;
         let resource = format!("alert-receiver:{}", entry.message.name);
-        let told = self.alerts.try_receiver(&entry.message.name, entry.caller.principal_id()).await;
-        let told = self.base.settled(&granted, EventType::SystemEvent, &resource, told).await?;
+        let delivery = self.alerts.try_receiver(&entry.message.name, entry.caller.principal_id()).await;
+        let delivery = self.base.settled(&granted, EventType::SystemEvent, &resource, delivery).await?;
         let mut event = granted.event(EventType::SystemEvent, Outcome::Success, resource);
-        let (cause, trouble) = match told.trouble {
+        let (cause, trouble) = match delivery.trouble {
             None => (String::new(), String::new()),
             Some((cause, why)) => (cause.name().to_owned(), why),
         };

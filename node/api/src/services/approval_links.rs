@@ -115,7 +115,7 @@ impl approval_link_service_server::ApprovalLinkService for ApprovalLinks {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let SetContactRequest { principal_id: named, email, .. } = entry.message;
-        // Who gets an account's letters decides in its name, so this takes what a new key for it takes. To own the account is not
+        // Whoever gets an account's notifications decides in its name, so this needs the same permission as a new key. To own the account is not
         // enough: `principal.update` makes anybody its owner.
         self.base.access.permit_tenant(&entry.caller, &actions::PRINCIPAL_ROTATE_KEY, tenant).await?;
         let view = self.view(tenant).await?;
@@ -132,7 +132,7 @@ impl approval_link_service_server::ApprovalLinkService for ApprovalLinks {
             move |tx| {
                 let account = account.clone();
                 let roles = gained.clone();
-                Box::pin(async move { governed::roles(tx, tenant, &account, &roles, (0, "")).await })
+                Box::pin(async move { governed::roles(tx, tenant, &account, &roles, 0, "").await })
             },
             move |tx| {
                 let named = named.clone();

@@ -62,21 +62,21 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         request: Request<LogEventRequest>,
     ) -> Result<Response<LogEventResponse>, Status> {
         let entry = enter(request)?;
-        let told = entry.message.event.clone().unwrap_or_default();
-        let granted = self.base.grant(&entry, &told.tenant_id).await?;
-        if told.event_type() == EventType::Unspecified || told.outcome() == Outcome::Unspecified {
+        let reported = entry.message.event.clone().unwrap_or_default();
+        let granted = self.base.grant(&entry, &reported.tenant_id).await?;
+        if reported.event_type() == EventType::Unspecified || reported.outcome() == Outcome::Unspecified {
             return Err(Error::invalid("event.event_type and event.outcome must be given").into());
         }
         // Who reports stands in the record, whoever the report is about.
-        let mut event = granted.event(told.event_type(), told.outcome(), told.resource);
+        let mut event = granted.event(reported.event_type(), reported.outcome(), reported.resource);
         event.external = true;
-        event.details.reason = told.reason;
-        event.details.risk_score = told.risk_score;
-        event.details.policy_violations = told.policy_violations;
-        event.details.fields = told.metadata.into_iter().collect();
+        event.details.reason = reported.reason;
+        event.details.risk_score = reported.risk_score;
+        event.details.policy_violations = reported.policy_violations;
+        event.details.fields = reported.metadata.into_iter().collect();
         event.details.fields.sort();
-        event.details.fields.push(("reported_action".into(), told.action));
-        event.details.fields.push(("reported_principal".into(), told.principal_id));
+        event.details.fields.push(("reported_action".into(), reported.action));
+        event.details.fields.push(("reported_principal".into(), reported.principal_id));
         let event_id = event.id.to_string();
         let receipt = self.base.recorder.append_with_receipt(event).await.map_err(Error::from)?;
         Ok(Response::new(LogEventResponse { event_id, receipt: Some(receipt.to_wire()) }))

@@ -144,9 +144,9 @@ impl audit_sink_service_server::AuditSinkService for AuditSinks {
             reason: "a test of this sink".into(),
             ..AuditEvent::default()
         };
-        let told = self.sinks.test(&entry.message.name, &sent).await;
-        let told = self.base.settled(&granted, EventType::SystemEvent, &resource, told).await?;
-        let (cause, trouble) = match told {
+        let delivery = self.sinks.test(&entry.message.name, &sent).await;
+        let delivery = self.base.settled(&granted, EventType::SystemEvent, &resource, delivery).await?;
+        let (cause, trouble) = match delivery {
             Ok(()) => (String::new(), String::new()),
             Err((cause, why)) => (cause.name().to_owned(), why),
         };
@@ -172,16 +172,16 @@ impl audit_sink_service_server::AuditSinkService for AuditSinks {
             let tenant = self.tenant(&entry, &asked.tenant_id).await?;
             let after = read_position(&page.cursor)?;
             let limit = super::limit(&page);
-            let letters = self.sinks.dead_letters(&asked.name, tenant, after, limit).await?;
-            let next = letters.last().filter(|_| letters.len() == limit);
+            let undelivered = self.sinks.dead_letters(&asked.name, tenant, after, limit).await?;
+            let next = if undelivered.len() == limit { undelivered.last() } else { None };
             Ok(ListAuditDeadLettersResponse {
                 next_cursor: next.map(|last| HEXLOWER.encode(&last.position)).unwrap_or_default(),
-                dead_letters: letters
+                dead_letters: undelivered
                     .into_iter()
-                    .map(|letter| AuditDeadLetter {
-                        event_id: letter.event.to_string(),
-                        reason: letter.why,
-                        at_ms: letter.at.0,
+                    .map(|dead_letter| AuditDeadLetter {
+                        event_id: dead_letter.event.to_string(),
+                        reason: dead_letter.why,
+                        at_ms: dead_letter.at.0,
                     })
                     .collect(),
             })

@@ -67,7 +67,7 @@ impl Authentication {
         event
     }
 
-    /// Counts a failed login; strangers can't fill the log.
+    /// Counts a failed login, so that unauthenticated clients can't fill the log.
     pub(super) fn failed(&self, source: &Source, action: Action, error: Error) -> Status {
         self.base.recorder.observe_refused(Refused {
             source_ip: source.ip,
@@ -160,7 +160,7 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
             (Some(Method::ApiKeyWithCode(login)), _) => self.by_code(&source, &login).await,
             (Some(Method::UsernamePassword(login)), _) => self.by_password(&source, &tenant_id, &login).await,
             (Some(Method::OauthToken(token)), _) => {
-                self.by_provider_token(&source, (&tenant_id, &provider), &token).await
+                self.by_provider_token(&source, &tenant_id, &provider, &token).await
             }
             (Some(Method::Certificate(_)), None) => {
                 Err(Error::new(ErrorCode::CertificateInvalid, "the connection has no client certificate"))

@@ -179,7 +179,10 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
         let mut rest = roles.into_iter().filter(|role| role.name > page.cursor);
         let roles: Vec<_> = rest.by_ref().take(super::limit(&page)).collect();
         let more = rest.next().is_some();
-        let next_cursor = roles.last().filter(|_| more).map(|role| role.name.clone()).unwrap_or_default();
+        let next_cursor = match roles.last() {
+            Some(role) if more => role.name.clone(),
+            _ => String::new(),
+        };
         Ok(Response::new(ListRolesResponse { roles, next_cursor }))
     }
 
@@ -202,8 +205,15 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
                     let asked = wanted.clone();
                     Box::pin(async move {
                         let id = aesp_identity::find(tx, tenant, &asked.principal_id).await?.id;
-                        let terms = (asked.expires_at_ms, asked.condition.as_str());
-                        governed::roles(tx, tenant, &id.to_string(), &[asked.role], terms).await
+                        governed::roles(
+                            tx,
+                            tenant,
+                            &id.to_string(),
+                            &[asked.role],
+                            asked.expires_at_ms,
+                            &asked.condition,
+                        )
+                        .await
                     })
                 },
                 move |tx| {
@@ -280,8 +290,15 @@ impl enterprise_authorization_service_server::EnterpriseAuthorizationService for
                 move |tx| {
                     let GroupRole { group, role, expires_at_ms, condition } = wanted.clone();
                     Box::pin(async move {
-                        let terms = (expires_at_ms, condition.as_str());
-                        governed::roles(tx, tenant, &format!("group {group}"), &[role], terms).await
+                        governed::roles(
+                            tx,
+                            tenant,
+                            &format!("group {group}"),
+                            &[role],
+                            expires_at_ms,
+                            &condition,
+                        )
+                        .await
                     })
                 },
                 move |tx| {

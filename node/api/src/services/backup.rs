@@ -47,12 +47,13 @@ impl Backup {
                 let info = archive.info().await.map_err(backup::Error::from)?;
                 let snapshot = info.snapshots.into_iter().rfind(|snapshot| snapshot.restorable);
                 let end = info.lines.last().map(|line| (line.to_time, line.to.0));
-                Ok((end.filter(|_| snapshot.is_some()), snapshot.map(Taken::from)))
+                let end = if snapshot.is_some() { end } else { None };
+                Ok((end, snapshot.map(Taken::from)))
             }
         }
     }
 
-    /// Tells what is known here, or what the archive shows.
+    /// Returns what this node knows, or what the archive shows.
     ///
     /// # Errors
     /// Those of the store and the archive.

@@ -6,7 +6,8 @@ use std::{
     time::Duration,
 };
 
-use aesp_call::{Caller, Calls};
+use aesp_call::{Caller, Calls, Source};
+use aesp_catalog::Contract;
 use aesp_governance::ToolReport;
 use aesp_proto::{
     Error, ErrorCode, SessionId, TenantId, actions,
@@ -21,7 +22,7 @@ use super::{Entry, catalog::Catalog, origin};
 
 /// How long the tests of one tool may take.
 const SESSION: Duration = Duration::from_secs(600);
-/// The most bytes of examples.
+/// The most examples in a request.
 const MAX_EXAMPLES: usize = 100;
 
 /// The tool as it is called for its tests.
@@ -89,62 +90,9 @@ impl Catalog {
             })
         });
         let contract = self.base.checked(&granted, &resource, found.await).await?;
-        let prepared = async {
-            if asked.examples_json.len() > MAX_EXAMPLES {
-                return Err(Error::invalid("examples_json allows at most 100"));
-            }
-            let examples: Vec<Value> = asked
-                .examples_json
-                .iter()
-                .map(|json| {
-                    serde_json::from_slice(json).map_err(|_| Error::invalid("an example is not JSON"))
-                })
-                .collect::<Result<_, _>>()?;
-            let source = entry.caller.source().clone();
-            let caller = self.base.authenticator.by_token(&asked.sandbox_token, source).await?;
-            let home = caller.tenant();
-            let view = self.base.views.get(home).await?;
-            let tested = view.catalog.find(&asked.name, Some(&asked.version)).cloned();
-            let tested = tested.filter(|tested| home != tenant && tested.contract().is_same_tool(&contract));
-            let tested = tested.ok_or_else(|| {
-                Error::new(ErrorCode::NotFound, "this exact contract is not active in the sandbox tenant")
-                    .remedy("activate the same contract in another tenant, whose Runtime can do no harm")
-            })?;
-            if view.tenant.config().privacy().mode == aesp_privacy::Mode::Enforce {
-                let message = "the sandbox tenant masks results, which would hide what the tests look for";
-                return Err(Error::new(ErrorCode::StateConflict, message)
-                    .remedy("turn that off there: aesp privacy disable"));
-            }
-            let session = self.base.access.permit_tenant(&caller, &actions::SESSION_CREATE, home).await?;
-            let new = NewSession {
-                principal: caller.principal_id(),
-                on_behalf_of: caller.on_behalf_of(),
-                suggested: None,
-                metadata: BTreeMap::new(),
-                ttl: Some(SESSION),
-            };
-            let created = self.sessions.create(&view.tenant, new, origin(&session)).await?;
-            let call = FunctionCall {
-                name: asked.name.clone(),
-                version: asked.version.clone(),
-                ..FunctionCall::default()
-            };
-            let made = AtomicU32::new(0);
-            let tenant_name = view.tenant.row().name.clone();
-            let sandbox =
-                Sandbox { calls: self.calls.clone(), tenant_name, caller, session: created.id, call, made };
-            let report = Box::pin(aesp_screening::run(
-                &tested,
-                &sandbox,
-                &scanners(),
-                &self.security_tests,
-                &examples,
-            ))
-            .await;
-            self.sessions.destroy(home, created.id, true, origin(&session)).await?;
-            Ok(report)
-        };
-        let report = self.base.checked(&granted, &resource, Box::pin(prepared).await).await?;
+        let source = entry.caller.source().clone();
+        let tested = self.test_in_sandbox(tenant, &contract, &asked, source);
+        let report = self.base.checked(&granted, &resource, Box::pin(tested).await).await?;
         let kept = ToolReport {
             digest: *contract.digest().as_bytes(),
             passed: report.passed,
@@ -163,6 +111,63 @@ impl Catalog {
         stored.await?;
         self.base.access.still(&granted).await?;
         Ok(wire(report, &kept, tenant, &asked))
+    }
+
+    /// Runs the tests of `tenant`'s contract in the sandbox tenant that the request's token belongs to.
+    async fn test_in_sandbox(
+        &self,
+        tenant: TenantId,
+        contract: &Contract,
+        asked: &CheckContractRequest,
+        source: Source,
+    ) -> Result<Report, Error> {
+        if asked.examples_json.len() > MAX_EXAMPLES {
+            return Err(Error::invalid("examples_json allows at most 100"));
+        }
+        let examples: Vec<Value> = asked
+            .examples_json
+            .iter()
+            .map(|json| serde_json::from_slice(json).map_err(|_| Error::invalid("an example is not JSON")))
+            .collect::<Result<_, _>>()?;
+        let caller = self.base.authenticator.by_token(&asked.sandbox_token, source).await?;
+        let sandbox_tenant = caller.tenant();
+        let view = self.base.views.get(sandbox_tenant).await?;
+        let tested = view.catalog.find(&asked.name, Some(&asked.version)).cloned();
+        let tested =
+            tested.filter(|tested| sandbox_tenant != tenant && tested.contract().is_same_tool(contract));
+        let tested = tested.ok_or_else(|| {
+            Error::new(ErrorCode::NotFound, "this exact contract is not active in the sandbox tenant")
+                .remedy("activate the same contract in another tenant, whose Runtime can do no harm")
+        })?;
+        if view.tenant.config().privacy().mode == aesp_privacy::Mode::Enforce {
+            let message = "the sandbox tenant masks results, which would hide what the tests look for";
+            return Err(Error::new(ErrorCode::StateConflict, message)
+                .remedy("turn that off there: aesp privacy disable"));
+        }
+        let session =
+            self.base.access.permit_tenant(&caller, &actions::SESSION_CREATE, sandbox_tenant).await?;
+        let new = NewSession {
+            principal: caller.principal_id(),
+            on_behalf_of: caller.on_behalf_of(),
+            suggested: None,
+            metadata: BTreeMap::new(),
+            ttl: Some(SESSION),
+        };
+        let created = self.sessions.create(&view.tenant, new, origin(&session)).await?;
+        let call = FunctionCall {
+            name: asked.name.clone(),
+            version: asked.version.clone(),
+            ..FunctionCall::default()
+        };
+        let made = AtomicU32::new(0);
+        let tenant_name = view.tenant.row().name.clone();
+        let sandbox =
+            Sandbox { calls: self.calls.clone(), tenant_name, caller, session: created.id, call, made };
+        let report =
+            Box::pin(aesp_screening::run(&tested, &sandbox, &scanners(), &self.security_tests, &examples))
+                .await;
+        self.sessions.destroy(sandbox_tenant, created.id, true, origin(&session)).await?;
+        Ok(report)
     }
 }
 

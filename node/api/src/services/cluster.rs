@@ -117,7 +117,7 @@ fn small(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
-fn wire((node, jobs): (NodeStatus, Vec<JobStatus>)) -> ClusterNode {
+fn wire(node: NodeStatus, jobs: Vec<JobStatus>) -> ClusterNode {
     ClusterNode {
         name: node.name,
         incarnation: node.incarnation.0,
@@ -156,7 +156,7 @@ impl cluster_service_server::ClusterService for Nodes {
         Ok(Response::new(ClusterStatus {
             cluster_id: self.cluster.id().to_owned(),
             answered_by: own.0,
-            nodes: status?.into_iter().zip(jobs).map(wire).collect(),
+            nodes: status?.into_iter().zip(jobs).map(|(node, jobs)| wire(node, jobs)).collect(),
         }))
     }
 

@@ -74,11 +74,12 @@ impl Checks {
         report
     }
 
-    /// Edits the tenant's settings. `edit` tells whether that weakens a profile. `content` is recorded, and shown to approvers.
+    /// Edits the tenant's settings. `edit` returns whether that weakens a profile. `content` is recorded, and shown to approvers.
     async fn edit(
         &self,
         granted: Granted,
-        (key, content): (&'static str, Value),
+        key: &'static str,
+        content: Value,
         edit: impl Fn(&mut Settings) -> Result<bool, Error> + Send + Sync + 'static,
     ) -> Answer<v1::ComplianceSettings> {
         let tenant = granted.tenant();
@@ -151,7 +152,7 @@ impl ComplianceService for Checks {
             settings.add_exception((tenant, owner), &asked, now)?;
             Ok(settings.enforces(&asked.check))
         };
-        self.edit(granted, ("compliance:exceptions", content), edit).await
+        self.edit(granted, "compliance:exceptions", content, edit).await
     }
 
     async fn end_compliance_exception(
@@ -161,8 +162,11 @@ impl ComplianceService for Checks {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let check = entry.message.check;
-        let change = ("compliance:exceptions", json!({ "end": check }));
-        self.edit(granted, change, move |settings| settings.end_exception(&check).map(|()| false)).await
+        let change = json!({ "end": check });
+        self.edit(granted, "compliance:exceptions", change, move |settings| {
+            settings.end_exception(&check).map(|()| false)
+        })
+        .await
     }
 
     async fn set_compliance_limit(
@@ -173,8 +177,8 @@ impl ComplianceService for Checks {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
         let tenant = granted.tenant();
-        let change = ("compliance:limits", json!({ "check": asked.check, "limit": asked.limit }));
-        self.edit(granted, change, move |settings| {
+        let change = json!({ "check": asked.check, "limit": asked.limit });
+        self.edit(granted, "compliance:limits", change, move |settings| {
             settings.set_limit(tenant, &asked.check, &asked.limit).map(|()| false)
         })
         .await
@@ -187,8 +191,11 @@ impl ComplianceService for Checks {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let name = entry.message.name;
-        let change = ("compliance:profiles", json!({ "remove": name }));
-        self.edit(granted, change, move |settings| settings.remove_profile(&name).map(|()| true)).await
+        let change = json!({ "remove": name });
+        self.edit(granted, "compliance:profiles", change, move |settings| {
+            settings.remove_profile(&name).map(|()| true)
+        })
+        .await
     }
 
     async fn apply_compliance_profile(

@@ -59,8 +59,12 @@ async fn next_version(
     // INVARIANT: a secret is shown to nobody, not even as a digest that could be compared with guesses.
     let to = if current.sensitive { "a secret that is not shown".to_owned() } else { to };
     let content = json!({ "setting": key, "after_version": current.version, "to": to });
-    let change = governed::change(Sort::of_setting(key), key, key.to_owned(), content);
-    Ok(vec![governed::weakening(change, aesp_compliance::weakens_setting(tx, tenant, key, value).await?)])
+    let (artifact, content) = governed::change(Sort::of_setting(key), key, key.to_owned(), content);
+    Ok(vec![governed::weakening(
+        artifact,
+        content,
+        aesp_compliance::weakens_setting(tx, tenant, key, value).await?,
+    )])
 }
 
 type Changes = Pin<Box<dyn Stream<Item = Result<ConfigChange, Status>> + Send>>;
@@ -193,8 +197,10 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
         });
         let versions = read.await?;
         let full = versions.len() == limit;
-        let next_cursor =
-            versions.last().filter(|_| full).map(|last| last.version.to_string()).unwrap_or_default();
+        let next_cursor = match versions.last() {
+            Some(last) if full => last.version.to_string(),
+            _ => String::new(),
+        };
         let versions = versions.into_iter().map(Into::into).collect();
         Ok(Response::new(GetConfigHistoryResponse { versions, next_cursor }))
     }

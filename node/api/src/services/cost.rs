@@ -98,7 +98,7 @@ impl Cost {
         let tenant = granted.tenant();
         let now = self.base.clock.now();
         let resource = format!("budget:{}", wanted.name);
-        let before = view.costs.budget(&wanted.name).ok().filter(|_| replace).cloned();
+        let before = if replace { view.costs.budget(&wanted.name).ok().cloned() } else { None };
         let prepared = async {
             if wanted.scope() == BudgetScope::Principal && !wanted.target.is_empty() {
                 wanted.target = principal(view, &wanted.target)?.to_string();

@@ -21,20 +21,20 @@ use super::Base;
 /// How long it is not said again of a log, however often that is read.
 const QUIET: Duration = Duration::from_secs(3_600);
 
-/// When this node last told of damage, by log.
+/// When this node last reported damage, by log.
 #[derive(Clone, Default)]
 pub struct Damage(Arc<Mutex<HashMap<Option<TenantId>, Instant>>>);
 
 impl Damage {
-    fn told(&self) -> MutexGuard<'_, HashMap<Option<TenantId>, Instant>> {
+    fn last_reported(&self) -> MutexGuard<'_, HashMap<Option<TenantId>, Instant>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn is_news(&self, log: Option<TenantId>) -> bool {
-        let mut told = self.told();
-        let news = told.get(&log).is_none_or(|at| at.elapsed() >= QUIET);
+        let mut reported = self.last_reported();
+        let news = reported.get(&log).is_none_or(|at| at.elapsed() >= QUIET);
         if news {
-            told.insert(log, Instant::now());
+            reported.insert(log, Instant::now());
         }
         news
     }
@@ -43,7 +43,10 @@ impl Damage {
 impl Base {
     /// Records `log.damaged` if that is why the log of a tenant, or without one the platform log, could not be read.
     pub(crate) async fn note_damage(&self, log: Option<TenantId>, failure: &Error) {
-        let Some(what) = damage(failure).filter(|_| self.damage.is_news(log)) else { return };
+        let Some(what) = damage(failure) else { return };
+        if !self.damage.is_news(log) {
+            return;
+        }
         let resource = log.map_or_else(|| "platform-log".to_owned(), |tenant| format!("tenant:{tenant}"));
         error!(resource, what, "audit log data does not match what was signed");
         let kind = EventType::SecurityAlert;
@@ -53,7 +56,7 @@ impl Base {
         event.details.reason = what;
         if let Err(error) = self.recorder.append(vec![event]).await {
             warn!(%error, "failed to record that a log is damaged");
-            self.damage.told().remove(&log);
+            self.damage.last_reported().remove(&log);
         }
     }
 }

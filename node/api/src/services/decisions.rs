@@ -38,11 +38,11 @@ impl Base {
         let view = self.views.get(caller.tenant()).await?;
         let members = TenantView::from(&*view);
         let holds = |who: PrincipalId| members.approver_identities(who, tenant, now);
-        let home = caller.tenant();
+        let caller_tenant = caller.tenant();
         let delegated = self.store.run(move |tx| {
-            Box::pin(
-                async move { Ok::<_, Error>(aesp_governance::delegators(tx, home, principal, now).await?) },
-            )
+            Box::pin(async move {
+                Ok::<_, Error>(aesp_governance::delegators(tx, caller_tenant, principal, now).await?)
+            })
         });
         let others = delegated.await?.into_iter().filter(|who| view.identity.active(*who).is_some());
         let stands_for = others.map(|who| (who, holds(who))).collect();
@@ -93,7 +93,7 @@ impl Base {
                     let groups: Vec<_> = who.groups().collect();
                     aesp_policy::check_separation(tx, tenant, who.id, &groups).await?;
                     let mut event = grants.event(EventType::ConfigurationChange, Outcome::Success, "");
-                    tell(&mut event, given, id);
+                    describe_grant(&mut event, given, id);
                     events.push(event);
                 }
                 Ok::<_, Error>(((approval, given.is_some()), events))
@@ -109,7 +109,7 @@ impl Base {
 }
 
 /// Says what was given, to whom, until when, and at which request.
-fn tell(event: &mut Event, given: &AccessRequest, request: ApprovalId) {
+fn describe_grant(event: &mut Event, given: &AccessRequest, request: ApprovalId) {
     event.action = actions::ACCESS_GRANT.into();
     event.details.resource = format!("principal:{} role:{}", given.principal, given.role());
     event.details.fields.extend([

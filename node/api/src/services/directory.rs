@@ -176,8 +176,8 @@ impl directory_service_server::DirectoryService for Directories {
 /// Makes what directories take hold on every node.
 #[tonic::async_trait]
 impl Settle for Base {
-    async fn settle(&self, tenant: TenantId, turned_away: Vec<PrincipalId>) -> Result<(), Error> {
+    async fn settle(&self, tenant: TenantId, revoked: Vec<PrincipalId>) -> Result<(), Error> {
         let why = "its directory does not let it in any more";
-        self.settle_people(tenant, &turned_away, why, Origin::default()).await
+        self.settle_people(tenant, &revoked, why, Origin::default()).await
     }
 }

@@ -122,7 +122,7 @@ impl Certificates {
         Ok(RevokeRuntimeTokenResponse {})
     }
 
-    /// Gives a machine the first certificate of a Runtime, or counts why not: strangers can't fill the log.
+    /// Issues a Runtime's first certificate. Refusals are counted, so that unauthenticated clients can't fill the log.
     pub(super) async fn enrol(
         &self,
         source: &Source,
@@ -179,7 +179,7 @@ impl Certificates {
         let EnrolRuntimeRequest { join_token, certificate_request } = request;
         let token: RuntimeToken =
             join_token.parse().map_err(aesp_identity::Error::from).map_err(because("malformed_token"))?;
-        // Nothing is told to somebody without a token but that it is none.
+        // A client without a valid token learns only that its token is invalid.
         let looked = token.clone();
         let found = context.store.run(move |tx| {
             let token = looked.clone();
@@ -305,8 +305,8 @@ impl Certificates {
         let issued = issued.map_err(|failure| {
             // What an issuer says is for operators.
             tracing::warn!(%failure, runtime_id = registration.runtime_id, "failed to issue a Runtime certificate");
-            let away = failure.cause != Cause::Refused && failure.cause != Cause::Garbled;
-            let (code, reason) = if away {
+            let unavailable = failure.cause != Cause::Refused && failure.cause != Cause::Garbled;
+            let (code, reason) = if unavailable {
                 (ErrorCode::ServiceUnavailable, "issuer_away")
             } else {
                 (ErrorCode::ConfigurationError, "issuer_refused")
@@ -354,10 +354,10 @@ impl Certificates {
         event
     }
 
-    /// Reads whom the nodes believe.
+    /// Reads the certificate authorities that the nodes trust.
     async fn authorities(&self) -> Result<Vec<u8>, Refusal> {
-        let door = Arc::clone(&self.joins);
-        let authorities = tokio::task::spawn_blocking(move || door.authorities()).await;
+        let gate = Arc::clone(&self.joins);
+        let authorities = tokio::task::spawn_blocking(move || gate.authorities()).await;
         authorities.map_err(Error::internal).flatten().map_err(because("store"))
     }
 

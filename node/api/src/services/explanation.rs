@@ -24,14 +24,14 @@ pub(super) fn changes(decision: &Decision, asked: &AuthorizeActionRequest) -> Ve
     }
 }
 
-/// Returns the rights without the tenant's policies that forbade it, to find what else is missing behind them.
-pub(super) fn without_forbids(decision: &Decision, rights: &Snapshot) -> Option<Snapshot> {
+/// Returns the permissions without the tenant's policies that forbade it, to find what else is missing behind them.
+pub(super) fn without_forbids(decision: &Decision, snapshot: &Snapshot) -> Option<Snapshot> {
     let forbidden = matches!(decision, Decision::Denied(denied) if denied.code == ErrorCode::PolicyViolation);
     // Decision points do not hear of what is refused anyway.
-    if !forbidden || rights.asks_others() {
+    if !forbidden || snapshot.asks_others() {
         return None;
     }
-    let mut then = rights.clone();
+    let mut then = snapshot.clone();
     for source in &decision.basis().policies {
         // A canary has its version after the id; a guard-rail is not the tenant's to remove.
         then = then.without_policy(source.split('@').next()?.parse::<TokenId>().ok()?);

@@ -143,7 +143,7 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
             Box::pin(async move { Ok(aesp_governance::open_requests(tx, tenant, after, limit).await?) })
         });
         let found = read.await?;
-        let next = found.last().filter(|_| found.len() == limit).map(|last| last.id.to_string());
+        let next = if found.len() == limit { found.last().map(|last| last.id.to_string()) } else { None };
         let shown = found.iter().filter(|one| may_see(&granted, one).is_ok());
         Ok(Response::new(ListPendingApprovalsResponse {
             approvals: shown.map(|one| one.to_wire(tenant, now)).collect(),
@@ -221,12 +221,12 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         let principal = entry.caller.principal_id();
         let now = self.base.clock.now();
         let asked = entry.message;
-        let home = if tenant == entry.caller.tenant() {
+        let same_tenant = if tenant == entry.caller.tenant() {
             Ok(())
         } else {
             Err(Error::invalid("decisions are delegated within one's own tenant"))
         };
-        self.base.checked(&granted, "delegation", home).await?;
+        self.base.checked(&granted, "delegation", same_tenant).await?;
         let until_ms = if asked.delegate_id.is_empty() { 0 } else { asked.until_ms };
         let resource = format!("principal:{principal} delegate:{}", asked.delegate_id);
         let delegated = self.base.commit(&granted, resource, move |tx| {

@@ -133,7 +133,8 @@ pub(crate) async fn roles(
     tenant: TenantId,
     account: &str,
     roles: &[String],
-    (expires_at_ms, condition): (i64, &str),
+    expires_at_ms: i64,
+    condition: &str,
 ) -> Result<Wanted, Error> {
     let mut wanted = Wanted::new();
     for role in roles {
@@ -171,9 +172,10 @@ pub(crate) fn change(sort: Sort, name: &str, id: String, content: Value) -> (Art
     (Artifact::change(sort, name, id, content.to_string().as_bytes()), content)
 }
 
-/// Has a change that weakens a compliance profile need an approval without any workflow, and tells its approvers so.
+/// Makes a change that weakens a compliance profile need an approval even without a workflow, and shows its approvers why.
 pub(crate) fn weakening(
-    (mut artifact, mut content): (Artifact, Value),
+    mut artifact: Artifact,
+    mut content: Value,
     profile: Option<&str>,
 ) -> (Artifact, Value) {
     if let Some(profile) = profile {
@@ -187,7 +189,8 @@ pub(crate) fn weakening(
 pub(crate) async fn contract(
     tx: &Transaction,
     owner: TenantId,
-    (name, version): (&str, &str),
+    name: &str,
+    version: &str,
 ) -> Result<Wanted, Error> {
     let found = aesp_governance::contract(tx, owner, name, version).await?;
     Ok(found.map(|contract| (Artifact::contract(&contract), contract.document())).into_iter().collect())

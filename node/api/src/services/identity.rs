@@ -137,7 +137,7 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
             format!("principal:{name}"),
             move |tx| {
                 let (account, roles) = new.clone();
-                Box::pin(async move { governed::roles(tx, tenant, &account, &roles, (0, "")).await })
+                Box::pin(async move { governed::roles(tx, tenant, &account, &roles, 0, "").await })
             },
             move |tx| {
                 let name = name.clone();
@@ -242,7 +242,7 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
             move |tx| {
                 let account = account.clone();
                 let roles = gained.clone();
-                Box::pin(async move { governed::roles(tx, tenant, &account, &roles, (0, "")).await })
+                Box::pin(async move { governed::roles(tx, tenant, &account, &roles, 0, "").await })
             },
             move |tx| {
                 let named = key_of.clone();
@@ -422,7 +422,7 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
                     // What it has already it is not given.
                     let mut new = asked.roles;
                     new.retain(|role| !held.iter().any(|held| held.role == *role));
-                    governed::roles(tx, tenant, &id.to_string(), &new, (0, "")).await
+                    governed::roles(tx, tenant, &id.to_string(), &new, 0, "").await
                 })
             },
             move |tx| {

@@ -109,7 +109,7 @@ impl Nodes {
         Ok(GetClusterAuthoritiesResponse { authorities: with(&self.joins, JoinGate::authorities).await? })
     }
 
-    /// Lets a machine in, or counts why not: strangers can't fill the log.
+    /// Admits a machine. Refusals are counted, so that unauthenticated clients can't fill the log.
     pub(super) async fn join(
         &self,
         source: &Source,
@@ -148,7 +148,7 @@ impl Nodes {
         let token: JoinToken = join_token
             .parse()
             .map_err(|error| Refusal::because("malformed_token")(aesp_identity::Error::from(error).into()))?;
-        // Nothing is told to somebody without a token but that it is none.
+        // A client without a valid token learns only that its token is invalid.
         let invitation = self.invitation(&token, &node).await?;
         node_name(&node).map_err(Refusal::because("bad_name"))?;
         let request = SigningRequest::read(&certificate_request).map_err(|error| {
@@ -167,8 +167,8 @@ impl Nodes {
         let name = node.clone();
         let hosts = invitation.hosts.clone();
         let id = self.cluster.id().to_owned();
-        let given = with(&self.joins, move |door| {
-            Ok((door.sign(request, &name, &hosts, now)?, door.gives(&id, seeds)?))
+        let given = with(&self.joins, move |gate| {
+            Ok((gate.sign(request, &name, &hosts, now)?, gate.gives(&id, seeds)?))
         });
         let (signed, answer) = given.await.map_err(Refusal::because("no_authority"))?;
         self.use_up(source, token, node, &signed).await?;
@@ -180,7 +180,7 @@ impl Nodes {
         })
     }
 
-    /// Tells what the token is good for, without using it.
+    /// Returns what the token is valid for, without using it.
     async fn invitation(&self, token: &JoinToken, node: &str) -> Result<Invitation, Refusal> {
         let token = token.clone();
         let node = node.to_owned();
@@ -259,13 +259,13 @@ impl Nodes {
     }
 }
 
-/// Lets the door do what reads files, away from the threads that serve.
+/// Runs an operation of the join gate on a blocking thread, because it reads files.
 async fn with<T: Send + 'static>(
-    door: &Arc<JoinGate>,
+    gate: &Arc<JoinGate>,
     what: impl FnOnce(&JoinGate) -> Result<T, Error> + Send + 'static,
 ) -> Result<T, Error> {
-    let door = Arc::clone(door);
-    tokio::task::spawn_blocking(move || what(&door)).await.map_err(Error::internal)?
+    let gate = Arc::clone(gate);
+    tokio::task::spawn_blocking(move || what(&gate)).await.map_err(Error::internal)?
 }
 
 fn wanted(request: CreateJoinTokenRequest, created_by: aesp_proto::PrincipalId) -> Result<Wanted, Error> {

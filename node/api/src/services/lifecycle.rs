@@ -27,9 +27,17 @@ impl Base {
     }
 }
 
-fn told_of(one: &Unused, principal: v1::Principal, rule: Option<u32>, now: Timestamp) -> UnusedAccount {
+fn unused_account(
+    one: &Unused,
+    principal: v1::Principal,
+    rule: Option<u32>,
+    now: Timestamp,
+) -> UnusedAccount {
     let exempt = one.care.exempt.as_ref().filter(|exempt| exempt.holds(now));
-    let ends = rule.filter(|_| exempt.is_none()).map_or(0, |days| one.since.plus(DAY * days).0);
+    let ends = match rule {
+        Some(days) if exempt.is_none() => one.since.plus(DAY * days).0,
+        _ => 0,
+    };
     let days = now.since(one.since).as_secs() / DAY.as_secs();
     UnusedAccount {
         principal: Some(principal),
@@ -71,10 +79,11 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
                 Ok(principals)
             })
         });
-        let told = shown.iter().zip(read.await?);
-        let told = told.map(|(one, principal)| told_of(one, principal, config.disable_unused_days(), now));
+        let accounts = shown.iter().zip(read.await?);
+        let accounts = accounts
+            .map(|(one, principal)| unused_account(one, principal, config.disable_unused_days(), now));
         Ok(Response::new(ListUnusedAccountsResponse {
-            accounts: told.collect(),
+            accounts: accounts.collect(),
             next_cursor: if more { (skip + limit).to_string() } else { String::new() },
         }))
     }
@@ -112,7 +121,7 @@ impl account_lifecycle_service_server::AccountLifecycleService for Lifecycle {
             principal.created_at.max(used.unwrap_or_default()).max(care.enabled_at.unwrap_or_default());
         let one = Unused { account: principal.into(), since, care };
         let rule = view.tenant.config().disable_unused_days();
-        Ok(Response::new(told_of(&one, wire, rule, self.base.clock.now())))
+        Ok(Response::new(unused_account(&one, wire, rule, self.base.clock.now())))
     }
 
     async fn enable_account(

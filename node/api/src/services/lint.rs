@@ -28,7 +28,7 @@ impl policy_lint_service_server::PolicyLintService for Lint {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
-        // The answer tells who called what.
+        // The response reveals who called what.
         self.base.access.permit_tenant(&entry.caller, &actions::AUDIT_QUERY, tenant).await?;
         let view = TenantView::from(&*self.base.views.get(tenant).await.map_err(Error::from)?);
         let read = self.base.read(&granted, "policies".into(), move |tx| {

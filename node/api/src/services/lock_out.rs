@@ -47,20 +47,20 @@ impl Change {
     }
 }
 
-/// Refuses a change if its author could not take it back with the rights that it `leaves` of those in force.
+/// Refuses a change if its author could not undo it with the permissions that it `leaves` of those in force.
 pub(super) async fn check(
     base: &Base,
     granted: &Granted,
     change: Change,
     leaves: impl FnOnce(&Snapshot) -> Result<Snapshot, Error> + Send,
 ) -> Result<(), Error> {
-    // Operators of the platform have their rights from there.
+    // Operators get their permissions from the platform tenant.
     if granted.caller().tenant() != granted.tenant() {
         return Ok(());
     }
     let view = base.views.get(granted.tenant()).await?;
     let has_way_back =
-        |rights: &Snapshot| change.way_back().iter().all(|action| may(base, granted, action, rights));
+        |snapshot: &Snapshot| change.way_back().iter().all(|action| may(base, granted, action, snapshot));
     // Who may only remove, as in an emergency, has nothing to lose.
     if (change.is_removal() && !has_way_back(&view.policy)) || has_way_back(&leaves(&view.policy)?) {
         return Ok(());
@@ -121,15 +121,15 @@ async fn is_administrator(tx: &Transaction, principal: PrincipalId) -> Result<bo
     Ok(held.iter().any(|given| given.role == "platform-admin"))
 }
 
-/// Tells whether a name or id is that of the author of a change.
+/// Returns whether a name or id is that of the author of a change.
 pub(super) fn is_author(granted: &Granted, named: &str) -> bool {
     let author = granted.caller().principal();
     author.tenant == granted.tenant()
         && (author.name.as_str() == named || named.parse::<PrincipalId>().is_ok_and(|id| id == author.id))
 }
 
-/// Tells whether the author of a change could do something in the tenant under these rights.
-fn may(base: &Base, granted: &Granted, action: &str, rights: &Snapshot) -> bool {
+/// Returns whether the author of a change could do something in the tenant under these permissions.
+fn may(base: &Base, granted: &Granted, action: &str, snapshot: &Snapshot) -> bool {
     let caller = granted.caller();
     let question = Question {
         principal: caller.principal_id(),
@@ -151,5 +151,5 @@ fn may(base: &Base, granted: &Granted, action: &str, rights: &Snapshot) -> bool 
             amr: proof.amr.clone(),
         }),
     };
-    aesp_policy::authorize(rights, &base.entropy, &question.as_request()).verdict() == Verdict::Permit
+    aesp_policy::authorize(snapshot, &base.entropy, &question.as_request()).verdict() == Verdict::Permit
 }

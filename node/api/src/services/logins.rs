@@ -33,16 +33,16 @@ impl Base {
     pub(crate) async fn settle_people(
         &self,
         tenant: TenantId,
-        turned_away: &[PrincipalId],
+        revoked: &[PrincipalId],
         reason: &str,
         origin: Origin,
     ) -> Result<(), Error> {
         let mut settled = self.propagation.apply(tenant).await;
-        // Found once for all of them: it takes a look at every principal.
-        let view = self.views.peek(tenant).filter(|_| turned_away.len() > 1);
+        // Computed once for all of them, because it scans every principal.
+        let view = if revoked.len() > 1 { self.views.peek(tenant) } else { None };
         let owners: Option<HashSet<_>> =
             view.map(|view| view.identity.principals().filter_map(|one| one.owner).collect());
-        for principal in turned_away {
+        for principal in revoked {
             let scope = Scope::Principal(tenant, *principal);
             settled = settled.and(self.propagation.end_sessions(scope, reason, origin.clone()).await);
             if owners.as_ref().is_none_or(|owners| owners.contains(principal)) {
@@ -111,8 +111,8 @@ impl Base {
         })
     }
 
-    /// Finds the tenant that a stranger names by id or name.
-    pub(super) async fn tenant_of_stranger(&self, named: &str) -> Result<TenantId, Error> {
+    /// Finds the tenant that an unauthenticated client names by id or name.
+    pub(super) async fn tenant_before_login(&self, named: &str) -> Result<TenantId, Error> {
         if let Ok(id) = named.parse() {
             return Ok(id);
         }
@@ -148,7 +148,7 @@ fn details(source: &Source) -> Details {
 impl Authentication {
     /// Finds the tenant of a login, and waits until calls leave room for it.
     async fn turn_at(&self, source: &Source, tenant: &str) -> Result<TenantId, Error> {
-        let tenant = self.base.tenant_of_stranger(tenant).await?;
+        let tenant = self.base.tenant_before_login(tenant).await?;
         let known = self.base.views.peek(tenant).map(|_| tenant);
         self.precedence.admit(known, source.ip).await?;
         Ok(tenant)
@@ -158,7 +158,8 @@ impl Authentication {
     pub(super) async fn by_provider_token(
         &self,
         source: &Source,
-        (tenant, named): (&str, &str),
+        tenant: &str,
+        named: &str,
         token: &str,
     ) -> Result<TokenResponse, Error> {
         let tenant = self.turn_at(source, tenant).await?;
@@ -221,7 +222,7 @@ impl Authentication {
     }
 
     pub(super) async fn begin(&self, asked: BeginLoginRequest) -> Result<BeginLoginResponse, Error> {
-        let tenant = self.base.tenant_of_stranger(&asked.tenant_id).await?;
+        let tenant = self.base.tenant_before_login(&asked.tenant_id).await?;
         let named = provider(&asked.provider)?;
         if asked.redirect_uri.is_empty() {
             let (provider, device) = self.federation.begin_device(tenant, named.as_ref()).await?;
@@ -309,7 +310,7 @@ impl Authentication {
         from: &Source,
         asked: EndProviderLoginRequest,
     ) -> Result<(), Error> {
-        let tenant = self.base.tenant_of_stranger(&asked.tenant_id).await?;
+        let tenant = self.base.tenant_before_login(&asked.tenant_id).await?;
         let named = provider(&asked.provider)?.ok_or(aesp_federation::Error::Unknown)?;
         let left = self.federation.logout(tenant, &named, &asked.logout_token).await?;
         self.end_logins_of(from, tenant, left).await

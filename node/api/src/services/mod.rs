@@ -103,8 +103,8 @@ pub use logins::callback;
 pub(crate) use page::{cursor, limit, optional, parse};
 pub use saml::MESSAGE_BYTES as SAML_BYTES;
 
-/// The longest message that strangers may send: they are to cost little.
-pub const STRANGERS_BYTES: usize = 64 << 10;
+/// The longest message that an unauthenticated client may send, which bounds what it can cost.
+pub const UNAUTHENTICATED_BYTES: usize = 64 << 10;
 /// How a client may encode its messages. The limit holds for what is decoded.
 const GZIP: CompressionEncoding = CompressionEncoding::Gzip;
 
@@ -155,14 +155,14 @@ pub fn routes(components: &Components, message_bytes: usize) -> Routes {
         // Unauthenticated clients may call these, so they take small messages and no compression.
         .add_service(
             EnterpriseAuthenticationServiceServer::new(components.authentication_service())
-                .max_decoding_message_size(STRANGERS_BYTES),
+                .max_decoding_message_size(UNAUTHENTICATED_BYTES),
         )
         .add_service(
             ApprovalLinkServiceServer::new(components.approval_links_service())
-                .max_decoding_message_size(STRANGERS_BYTES),
+                .max_decoding_message_size(UNAUTHENTICATED_BYTES),
         )
         .add_service(SamlServiceServer::new(components.saml_service()).max_decoding_message_size(SAML_BYTES))
         .add_service(
-            PkiServiceServer::new(components.pki_service()).max_decoding_message_size(STRANGERS_BYTES),
+            PkiServiceServer::new(components.pki_service()).max_decoding_message_size(UNAUTHENTICATED_BYTES),
         )
 }

@@ -138,7 +138,7 @@ impl Governance {
             Box::pin(async move { Ok(aesp_governance::list_overrides(tx, tenant, before, limit).await?) })
         });
         let found = read.await?;
-        let next = found.last().filter(|_| found.len() == limit).map(|last| last.id.to_string());
+        let next = if found.len() == limit { found.last().map(|last| last.id.to_string()) } else { None };
         Ok(ListOverridesResponse {
             overrides: found.into_iter().map(|one| wire(one, tenant, now)).collect(),
             next_cursor: next.unwrap_or_default(),

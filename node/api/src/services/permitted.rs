@@ -1,4 +1,4 @@
-//! Tells a caller what it may do, so that its client offers nothing else.
+//! Returns what a caller may do, so that its client offers nothing else.
 
 use aesp_call::Caller;
 use aesp_policy::Resource;

@@ -32,7 +32,7 @@ fn standing(from: i64, until: i64, now: Timestamp) -> String {
     CertificateState::of(Timestamp(from), Timestamp(until), now).name().to_owned()
 }
 
-/// Says how everything stands now: it was told some time ago.
+/// Brings the states up to date, because the report was stored some time ago.
 fn as_of(status: &mut PkiStatus, now: Timestamp) {
     for one in
         status.nodes.iter_mut().flat_map(|node| &mut node.certificates).filter(|one| one.not_after_ms > 0)

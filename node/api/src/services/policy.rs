@@ -243,7 +243,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let asked = entry.message;
-        // The answer tells who called what.
+        // The response reveals who called what.
         self.base.access.permit_tenant(&entry.caller, &actions::AUDIT_QUERY, tenant).await?;
         let resource = format!("policy:{}", asked.policy_id);
         let wanted = self.base.checked(&granted, &resource, version(&asked.version)).await?;
@@ -279,7 +279,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let replayed = self.analyser.simulate(&TenantView::from(&*view), &then, &asked).await;
         let answer = self.base.checked(&granted, &resource, replayed).await?;
         // A range without calls has shown nothing about the version.
-        let stored = stored.filter(|_| answer.replayed > 0);
+        let stored = if answer.replayed > 0 { stored } else { None };
         let noted = self.base.read(&granted, resource, move |tx| {
             let stored = stored.clone();
             Box::pin(async move {
@@ -364,7 +364,10 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         });
         let listed = read.await?;
         let full = listed.len() == limit;
-        let next_cursor = listed.last().filter(|_| full).map(|last| last.id.to_string()).unwrap_or_default();
+        let next_cursor = match listed.last() {
+            Some(last) if full => last.id.to_string(),
+            _ => String::new(),
+        };
         let policies = listed.iter().map(|policy| policy.to_wire(tenant)).collect();
         Ok(Response::new(ListPoliciesResponse { policies, next_cursor }))
     }

@@ -54,9 +54,10 @@ impl Providers {
         token: &str,
     ) -> Result<Vec<TokenStep>, Error> {
         let (mut steps, arrival) = self.federation.explain(tenant, name, token).await?;
-        let Some(arrival) = arrival.filter(|_| steps.iter().all(|step| step.passed)) else {
+        let Some(arrival) = arrival else { return Ok(steps) };
+        if !steps.iter().all(|step| step.passed) {
             return Ok(steps);
-        };
+        }
         let now = self.base.clock.now();
         let entropy = self.base.entropy.clone();
         // The login's own steps, in a transaction that always fails, so that nothing of them is kept.
@@ -179,7 +180,7 @@ impl identity_provider_service_server::IdentityProviderService for Providers {
                 problem: String::new(),
                 steps: Vec::new(),
             },
-            // Whoever may test is told what was seen.
+            // A caller who may run the test gets the details of the failure.
             Err(FederationError::Away { failure, .. }) => {
                 TestIdentityProviderResponse { problem: failure.to_string(), ..Default::default() }
             }

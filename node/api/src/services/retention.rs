@@ -81,8 +81,8 @@ impl retention_service_server::RetentionService for Retention {
                         json!({ "name": rule.name, "types": rule.event_types, "action": rule.action_prefix, "classifications": rule.classifications, "days": rule.days })
                     });
                     let content = json!({ "standard_days": new.standard_days, "rules": Vec::from_iter(rules) });
-                    let change = governed::change(Sort::Configuration, "retention", "retention".into(), content);
-                    Ok(Vec::from_iter(profile.is_some().then(|| governed::weakening(change, profile))))
+                    let (artifact, content) = governed::change(Sort::Configuration, "retention", "retention".into(), content);
+                    Ok(Vec::from_iter(profile.is_some().then(|| governed::weakening(artifact, content, profile))))
                 })
             },
             move |tx| {
@@ -213,7 +213,7 @@ impl retention_service_server::RetentionService for Retention {
             Box::pin(async move { Ok(destructions(tx, tenant, read_cursor(&cursor)?, limit).await?) })
         });
         let found = found.await?;
-        let next = found.last().filter(|_| found.len() == limit);
+        let next = if found.len() == limit { found.last() } else { None };
         let next_cursor = next.map(|last| HEXLOWER.encode(&last.key.to_bytes())).unwrap_or_default();
         let destructions = found.into_iter().map(destruction_on_the_wire).collect();
         Ok(Response::new(ListDestructionsResponse { destructions, next_cursor }))

@@ -240,7 +240,7 @@ impl access_review_service_server::AccessReviewService for Reviews {
             Box::pin(async move { Ok(aesp_governance::list_reviews(tx, tenant, before, limit).await?) })
         });
         let found = read.await?;
-        let next = found.last().filter(|_| found.len() == limit).map(|last| last.id.to_string());
+        let next = if found.len() == limit { found.last().map(|last| last.id.to_string()) } else { None };
         let shown = found.iter().filter(|one| !entry.message.open || one.ended.is_none());
         let reviews = shown.map(|one| v1::AccessReview { tenant_id: tenant.to_string(), ..review(one) });
         Ok(Response::new(ListReviewsResponse {
@@ -269,7 +269,7 @@ impl access_review_service_server::AccessReviewService for Reviews {
         });
         let (found, items) = read.await?;
         let view = self.base.views.get(tenant).await.map_err(Error::from)?;
-        let next = items.last().filter(|_| items.len() == limit).map(|last| last.number.to_string());
+        let next = if items.len() == limit { items.last().map(|last| last.number.to_string()) } else { None };
         let shown = items.iter().filter(|one| !asked.open || one.outcome.is_none());
         Ok(Response::new(GetReviewResponse {
             items: shown.map(|one| item(&view, one)).collect(),

@@ -67,21 +67,21 @@ pub(super) async fn update(
 
 /// Says for the record which inherited roles and grants come and go.
 fn difference(edit: &RoleEdit) -> Fields {
-    let before = rights(&edit.before);
-    let after = rights(&edit.after);
-    let list = |rights: BTreeSet<String>| rights.into_iter().collect::<Vec<_>>().join("; ");
+    let before = permissions_of(&edit.before);
+    let after = permissions_of(&edit.after);
+    let list = |names: BTreeSet<String>| names.into_iter().collect::<Vec<_>>().join("; ");
     vec![("added".to_owned(), list(&after - &before)), ("removed".to_owned(), list(&before - &after))]
 }
 
-fn rights(role: &Role) -> BTreeSet<String> {
+fn permissions_of(role: &Role) -> BTreeSet<String> {
     let grants = role.grants.iter().map(|it| format!("{}={}", it.actions.join(","), it.resources.join(",")));
     role.inherits.iter().map(|parent| format!("role:{parent}")).chain(grants).collect()
 }
 
 fn read(asked: v1::UpdateRoleRequest) -> Result<RoleEdit, Error> {
-    let (Some(before), Some(after)) = (asked.expected, asked.role) else {
-        return Err(Error::invalid("role or expected is missing"));
-    };
+    let missing = || Error::invalid("role or expected is missing");
+    let before = asked.expected.ok_or_else(missing)?;
+    let after = asked.role.ok_or_else(missing)?;
     // Its owners agreed to the tool, and to nothing else.
     if aesp_governance::is_role_of_tool(&after.name) {
         return Err(Error::invalid("a role use.TOOL gives that tool and can't be changed")

@@ -8,7 +8,7 @@ use tonic::{Request, Response, Status};
 
 use super::{Base, enter};
 
-/// People and groups that an identity provider tells of.
+/// Users and groups that an identity provider provisions.
 pub struct Scim {
     pub(super) base: Base,
 }

@@ -9,7 +9,7 @@ use tonic::{Request, Response, Status};
 
 use super::{Base, enter};
 
-/// Tells what sessions did, as far as a policy looks at that.
+/// Returns what sessions did, as far as policies read it.
 pub struct SessionHistories {
     pub(super) base: Base,
 }

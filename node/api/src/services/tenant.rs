@@ -78,8 +78,10 @@ impl tenant_service_server::TenantService for Tenants {
         });
         let tenants = read.await?;
         let full = tenants.len() == limit;
-        let next_cursor =
-            tenants.last().filter(|_| full).map(|last| last.tenant_id.clone()).unwrap_or_default();
+        let next_cursor = match tenants.last() {
+            Some(last) if full => last.tenant_id.clone(),
+            _ => String::new(),
+        };
         Ok(Response::new(ListTenantsResponse { tenants, next_cursor }))
     }
 

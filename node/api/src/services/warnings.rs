@@ -117,7 +117,7 @@ impl Base {
         listed.await
     }
 
-    /// Tells whether a draft has the name, version or tag: controls are often set up before a tool is activated.
+    /// Returns whether a draft has the name, version or tag: controls are often set up before a tool is activated.
     async fn has_draft(&self, tenant: TenantId, reference: &Reference) -> Result<bool, Error> {
         let mut filter = Filter { status: ContractStatus::Draft, ..Filter::default() };
         match (reference.kind, reference.name.strip_suffix('*')) {

@@ -76,7 +76,7 @@ pub(super) fn delivery(one: Delivery) -> AlertDelivery {
         at_ms: one.at.0,
         receiver: one.receiver,
         group: one.group,
-        alerts: one.alerts.into_iter().map(|(id, tell)| (id.to_string(), tell)).collect(),
+        alerts: one.alerts.into_iter().map(|(id, notice)| (id.to_string(), notice)).collect(),
         outcome: one.outcome.name().into(),
         attempts: one.attempts,
         cause: one.cause,

@@ -70,9 +70,9 @@ impl Authorization {
                 ));
             }
         };
-        let past = match circumstances.session.filter(|_| policy.looks_back()) {
-            Some(session) => self.past(tenant, session).await?,
-            None => History::default(),
+        let past = match circumstances.session {
+            Some(session) if policy.looks_back() => self.past(tenant, session).await?,
+            _ => History::default(),
         };
         let inquiries = Inquiries::default();
         let question = Question {

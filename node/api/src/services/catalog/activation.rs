@@ -43,7 +43,7 @@ impl Catalog {
             move |tx| {
                 let ContractToActivate { name, version, expected_digest } = named.clone();
                 Box::pin(async move {
-                    let mut needed = governed::contract(tx, owner, (&name, &version)).await?;
+                    let mut needed = governed::contract(tx, owner, &name, &version).await?;
                     // Nobody is asked to approve other content than the caller means: that activation is refused below.
                     needed.retain(|(artifact, _)| {
                         expected_digest.is_empty() || expected_digest == artifact.digest

@@ -32,11 +32,13 @@ impl Catalog {
         let offered = self.offered(&granted, offered_to).await?;
         let mut drafts = Vec::new();
         let mut refused = imported.refused;
-        let how = (origin, imported.timeout_given);
+        let timeout_given = imported.timeout_given;
         let sized = imported.drafts.into_iter().map(|draft| (draft.name.clone(), draft.encoded_len(), draft));
         for batch in batches(sized) {
             self.base.access.still(&granted).await?;
-            for (name, outcome) in self.store_batch(&granted, batch, offered.clone(), how).boxed().await? {
+            let stored =
+                self.store_batch(&granted, batch, offered.clone(), origin, timeout_given).boxed().await?;
+            for (name, outcome) in stored {
                 match outcome {
                     Ok(draft) => drafts.push(draft),
                     Err(error) if error.is_retryable() => return Err(error),
@@ -57,7 +59,8 @@ impl Catalog {
         granted: &Granted,
         batch: Vec<ContractDraft>,
         offered: BTreeSet<TenantId>,
-        how: (Origin, bool),
+        origin: Origin,
+        timeout_given: bool,
     ) -> Result<Vec<(String, Result<EnterpriseToolContract, Error>)>, Error> {
         let checked = aside::compute(move || {
             let check = |draft: ContractDraft| {
@@ -69,8 +72,8 @@ impl Catalog {
         let mut stores = Vec::new();
         for (name, version, contract) in checked.await? {
             stores.push(async move {
-                let stored =
-                    self.store_draft(granted, format!("contract:{name}@{version}"), contract, how).await;
+                let resource = format!("contract:{name}@{version}");
+                let stored = self.store_draft(granted, resource, contract, origin, timeout_given).await;
                 (name, stored)
             });
         }
@@ -82,7 +85,8 @@ impl Catalog {
         granted: &Granted,
         resource: String,
         contract: Result<Contract, aesp_catalog::Error>,
-        (origin, timeout_given): (Origin, bool),
+        origin: Origin,
+        timeout_given: bool,
     ) -> Result<EnterpriseToolContract, Error> {
         let owner = granted.tenant();
         let contract = Arc::new(self.base.checked(granted, &resource, contract).await?);

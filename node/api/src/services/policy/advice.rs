@@ -1,4 +1,4 @@
-//! What the author of a valid policy is told about it.
+//! Advice for the author of a valid policy.
 
 use aesp_analysis::Review;
 use aesp_privacy::Action;

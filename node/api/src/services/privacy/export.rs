@@ -103,7 +103,7 @@ impl Privacy {
                 let (session, after) = within()?;
                 let after =
                     after.map(|key| key.try_into().map(Blind).map_err(|_| malformed())).transpose()?;
-                match self.outcomes(tenant, (session, subject), after, &mut page).await? {
+                match self.outcomes(tenant, session, subject, after, &mut page).await? {
                     Some(Blind(key)) => format!("outcomes:{session}:{}", HEXLOWER.encode(&key)),
                     None => self.after_session(tenant, subject, Some(session)).await?,
                 }
@@ -144,7 +144,8 @@ impl Privacy {
     async fn outcomes(
         &self,
         tenant: TenantId,
-        (session, subject): (SessionId, PrincipalId),
+        session: SessionId,
+        subject: PrincipalId,
         mut after: Option<Blind>,
         page: &mut Page,
     ) -> Result<Option<Blind>, Error> {

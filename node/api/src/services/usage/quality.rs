@@ -62,11 +62,12 @@ impl Quality {
     }
 
     pub(super) fn into_wire(self) -> (Vec<ToolVersionUsage>, Vec<ToolAvailability>) {
-        (self.versions.into_iter().map(version_usage).collect(), self.hours.into_values().collect())
+        let versions = self.versions.into_iter().map(|(version, sample)| version_usage(version, sample));
+        (versions.collect(), self.hours.into_values().collect())
     }
 }
 
-fn version_usage((version, mut sample): (String, Sample)) -> ToolVersionUsage {
+fn version_usage(version: String, mut sample: Sample) -> ToolVersionUsage {
     sample.took_ms.sort_unstable();
     let at = |percent: usize| {
         sample.took_ms.get(sample.took_ms.len() * percent / 100).copied().unwrap_or_default()
@@ -93,7 +94,7 @@ mod tests {
     #[test]
     fn percentiles_are_those_of_the_calls() {
         let sample = Sample { took_ms: (1..=100).rev().collect(), ..Sample::default() };
-        let usage = version_usage(("1.0.0".into(), sample));
+        let usage = version_usage("1.0.0".into(), sample);
         assert_eq!((usage.median_ms, usage.p95_ms), (51, 96));
     }
 

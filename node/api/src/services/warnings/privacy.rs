@@ -34,7 +34,7 @@ pub(in crate::services) fn warnings(view: &View, text: &str, has_name_model: boo
     warnings
 }
 
-/// Tells whether a rule irreversibly masks the arguments of a tool that writes, without saying so.
+/// Returns whether a rule irreversibly masks the arguments of a tool that writes, without saying so.
 fn masks_writes(view: &View, rule: &Value) -> bool {
     let action = serde_json::from_value::<Action>(rule["action"].clone());
     let is_irreversible = matches!(action, Ok(Action::Partial | Action::Hash | Action::Redact));
