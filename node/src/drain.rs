@@ -46,8 +46,8 @@ impl Drain for NodeDrain {
         }
     }
 
-    async fn send_runtimes_away(&self, grace: Duration) {
-        self.runtimes.drain_all(grace).await;
+    async fn drain_runtimes(&self, grace: Duration) {
+        self.runtimes.go_away_all(grace).await;
     }
 
     async fn finish_calls(&self) {

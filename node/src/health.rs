@@ -13,8 +13,8 @@ use crate::{Component, ReadinessProbe};
 
 /// How often the store is asked whether it answers.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// After how long a store that is silent is away.
-const PATIENCE: Duration = Duration::from_secs(2);
+/// After how long a silent store counts as unavailable.
+const STORE_TIMEOUT: Duration = Duration::from_secs(2);
 /// A job counts as hanging when its next success is overdue by this much.
 const MAX_LAG: Duration = Duration::from_secs(600);
 
@@ -78,10 +78,10 @@ fn poll_store(jobs: &Jobs, store: Store) -> Arc<ArcSwapOption<String>> {
         Schedule::new("store-health", INTERVAL),
         (store, Arc::clone(&trouble)),
         |(store, trouble)| async move {
-            let read = store.run(|tx| Box::pin(tx.peek_permissions_position()));
-            let seen = match timeout(PATIENCE, read).await {
+            let read = store.run(|tx| Box::pin(tx.glance_rights_position()));
+            let seen = match timeout(STORE_TIMEOUT, read).await {
                 Ok(read) => read.err().map(|error| error.to_string()),
-                Err(_) => Some(format!("no answer within {} s", PATIENCE.as_secs())),
+                Err(_) => Some(format!("no answer within {} s", STORE_TIMEOUT.as_secs())),
             };
             trouble.store(seen.map(Arc::new));
             Ok::<_, Infallible>(())

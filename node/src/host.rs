@@ -17,7 +17,7 @@ pub struct Component {
     pub needed: bool,
 }
 
-/// Tells how each component is now. The node is ready when all that it needs do their work.
+/// Returns the state of each component. The node is ready when all required components work.
 pub type ReadinessProbe = Arc<dyn Fn() -> Vec<Component> + Send + Sync>;
 
 /// What the wiring hands to the listeners.
@@ -42,7 +42,7 @@ pub struct Host {
     pub gave_up: BoxFuture<'static, String>,
     /// Ends the components in order.
     pub drain: Box<dyn Drain>,
-    /// Told of refused handshakes, for the audit log.
+    /// Notified of refused handshakes, for the audit log.
     pub refused: RefusalObserver,
 }
 
@@ -52,8 +52,8 @@ pub trait Drain: Send + Sync {
     /// Hands over what the node owns to the other nodes, which answer from then on.
     async fn hand_over(&self);
 
-    /// Tells every connected Runtime to finish its calls within `grace` and to connect elsewhere.
-    async fn send_runtimes_away(&self, grace: Duration);
+    /// Asks every connected Runtime to finish its calls within `grace` and to connect elsewhere.
+    async fn drain_runtimes(&self, grace: Duration);
 
     /// Refuses new calls and returns when none runs any more.
     async fn finish_calls(&self);

@@ -74,7 +74,7 @@ impl Node {
     /// Returns where the node listens; for a configured port 0, the one that it got.
     ///
     /// # Errors
-    /// When the system can't tell.
+    /// When the system can't report it.
     pub fn addresses(&self) -> std::io::Result<Addresses> {
         Ok(Addresses {
             grpc: self.grpc.local_addr()?,

@@ -13,7 +13,7 @@ use crate::{
 };
 
 const READINESS_OFF: Duration = Duration::from_secs(1);
-const RUNTIMES_AWAY: Duration = Duration::from_secs(2);
+const RUNTIME_DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 const LINGER: Duration = Duration::from_secs(1);
 const CONNECTIONS_CLOSE: Duration = Duration::from_secs(5);
 const LEAVE: Duration = Duration::from_secs(5);
@@ -41,7 +41,7 @@ impl Shutdown {
         Self { readiness, health, drain, connections, accepting: CancellationToken::new() }
     }
 
-    /// Returns the token that tells the listeners to take nothing new.
+    /// Returns the token that stops the listeners from accepting new work.
     pub(crate) fn accepting(&self) -> CancellationToken {
         self.accepting.clone()
     }
@@ -56,7 +56,7 @@ impl Shutdown {
         // Shard by shard: new calls wait at the successor while those that run here end, with the Runtimes that they run at.
         step("shards handed over", drain_for + HAND_OVER, self.drain.hand_over()).await;
         // Runtimes connect elsewhere before their calls here end.
-        step("runtimes sent away", RUNTIMES_AWAY, self.drain.send_runtimes_away(drain_for)).await;
+        step("runtimes drained", RUNTIME_DRAIN_TIMEOUT, self.drain.drain_runtimes(drain_for)).await;
         // Open connections hear a GOAWAY: running calls and Runtime streams go on.
         self.accepting.cancel();
         let finish = async {

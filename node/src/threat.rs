@@ -92,10 +92,8 @@ impl Host for Node {
         let at = self.clock.now();
         let hold = HoldId::from_bytes(*measure.id.as_bytes());
         // A playbook is no principal.
-        let (by, reason) = (
-            measure.by.parse().unwrap_or(PrincipalId::from_bytes([0; 16])),
-            format!("{} by {}", measure.id, measure.by),
-        );
+        let by = measure.by.parse().unwrap_or(PrincipalId::from_bytes([0; 16]));
+        let reason = format!("{} by {}", measure.id, measure.by);
         match measure.action {
             Action::RevokeTokens => {
                 for person in aesp_identity::revoke_all(tx, tenant, principal(target)?).await?.persons {

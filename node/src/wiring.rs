@@ -84,13 +84,13 @@ async fn start(
     let (audit, mut consumers) = Box::pin(audit::start(&node, config, archive)).await?;
     let base = identity::base(&node, &path, &audit);
     consumers.push(Arc::new(path.handles.calls.costs().clone()));
-    let responder = threat::start(&node, config, (&base, &audit), &feeds, &mut consumers)?;
+    let responder = threat::start(&node, config, &base, &audit, &feeds, &mut consumers)?;
     audit::follow(&node, consumers)?;
     let (operations, keys) = operations::start(&node, config, &prepared, backups)?;
     let components = Components {
         identity: identity::start(&node, config, &base)?,
         policy: policy::start(&node, config, &base, &audit),
-        compliance: compliance::start(&node, config, (&base, &path.handles, &audit, &operations))?,
+        compliance: compliance::start(&node, config, &base, &path.handles, &audit, &operations)?,
         node: operations,
         calls: path.handles,
         audit,

@@ -4,13 +4,13 @@ use serde::{Deserialize, Serialize};
 
 use super::{Config, Error, validate::Check};
 
-/// How approvers are told that somebody waits for them.
+/// How approvers are notified of pending requests.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Approvals {
     /// The receiver of alerts, of the kind email or webhook, by whose way each approver is written to. Nobody is if it is empty.
     pub receiver: String,
-    /// For how long a decision can be taken by the links in a letter.
+    /// For how long a decision can be taken by the links in a notification.
     pub link_hours: u32,
 }
 

@@ -7,10 +7,10 @@ use super::{AuditArchive, Error, validate::Check};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Audit {
-    /// Where they are sent as they happen. The same at every node, because each sends the events of the tenants whose home it is.
+    /// Where they are sent as they happen. The same at every node, because each sends the events of the tenants that it owns.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sinks: Vec<aesp_sinks::Config>,
-    /// Who cosigns the checkpoints of the platform log. The same at every node, because each may be its home.
+    /// Who cosigns the checkpoints of the platform log. The same at every node, because any node may own that log.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub witness: Vec<aesp_witness::Config>,
     /// How many of them must.

@@ -2,7 +2,7 @@ use super::Backup;
 
 const BLOBSTORE: &str = "blobstore://";
 
-/// Tells what is wrong with a target, if anything is.
+/// Returns what is wrong with a target, if anything is.
 pub(super) fn check_target(backup: &Backup) -> Result<(), &'static str> {
     let target = &backup.target;
     if target.strip_prefix("file:///").is_some_and(|path| !path.is_empty() && !path.contains('?')) {

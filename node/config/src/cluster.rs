@@ -23,7 +23,7 @@ pub struct Cluster {
     /// Its private key, PEM.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<PathBuf>,
-    /// For how long the node may act after it last told the store that it lives, 500 to 60,000 ms.
+    /// For how long the node may act after it last renewed its lease, 500 to 60,000 ms.
     pub lease_ms: u32,
     /// The newest protocol that the node speaks with other nodes; 0 for the newest that its release knows. Held down during a
     /// rolling upgrade that may have to be taken back.
@@ -46,7 +46,7 @@ impl Default for Cluster {
 }
 
 impl Cluster {
-    /// Returns for how long the node may act after it last told the store that it lives.
+    /// Returns for how long the node may act after it last renewed its lease.
     #[must_use]
     pub fn lease(&self) -> Duration {
         Duration::from_millis(self.lease_ms.into())
@@ -56,7 +56,9 @@ impl Cluster {
     #[must_use]
     pub fn tls(&self, clients: &Tls) -> Tls {
         let mut tls = clients.clone();
-        if let (Some(certificate), Some(key)) = (&self.certificate, &self.key) {
+        if let Some(certificate) = &self.certificate
+            && let Some(key) = &self.key
+        {
             tls.certificate = certificate.clone();
             tls.key = key.clone();
         }

@@ -14,7 +14,7 @@ pub struct Keys {
     pub provider: KeysProvider,
     /// `provider = "file"`: the file with the master key, mode 0600.
     pub master_key_file: PathBuf,
-    /// How long tenants' keys are held in memory after the provider gave them, 10 s to a day: so long may it be away.
+    /// How long tenants' keys are cached in memory, 10 s to a day. The key provider may be unavailable for this long.
     pub cache_seconds: u32,
     /// `provider = "vault"`: how Vault or OpenBao is reached.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -43,7 +43,7 @@ pub fn load(sources: &Sources) -> Result<Config, Error> {
     validate(config, &loaded)
 }
 
-/// The sources in a form that can tell where a key was set last.
+/// The sources in a form that records where a key was set last.
 pub(super) struct Loaded {
     pub(super) file: Option<PathBuf>,
     text: String,
@@ -68,7 +68,7 @@ impl Loaded {
         Ok(Self { file: sources.file.clone(), text, overrides })
     }
 
-    /// Tells where the key was set last.
+    /// Returns where the key was set last.
     pub(super) fn origin(&self, path: &[String]) -> Origin {
         let overridden = self.overrides.iter().rev().find(|(key, _, _)| key.starts_with(path));
         if let Some((_, origin, _)) = overridden {

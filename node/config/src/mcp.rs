@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Error, validate::Check};
 
-/// The MCP door on the HTTPS listener.
+/// The MCP endpoint on the HTTPS listener.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Mcp {
@@ -31,7 +31,10 @@ impl Mcp {
     /// Returns the HTTPS origin that an entry of `client_metadata_hosts` names, if it is well-formed.
     pub fn origin(host: &str) -> Option<Url> {
         let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':' | '[' | ']');
-        Url::parse(&format!("https://{host}")).ok().filter(|_| host.chars().all(plain))
+        if !host.chars().all(plain) {
+            return None;
+        }
+        Url::parse(&format!("https://{host}")).ok()
     }
 }
 

@@ -42,27 +42,27 @@ pub struct Config {
     /// Whom policies may leave decisions to.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub decision_points: Vec<DecisionPoint>,
-    /// Who is told of alerts.
+    /// Who is notified of alerts.
     #[serde(skip_serializing_if = "aesp_alerts::Config::is_empty")]
     pub alerts: aesp_alerts::Config,
-    /// How approvers are told that somebody waits for them.
+    /// How approvers are notified of pending requests.
     pub approvals: Approvals,
     /// How tools are tested before they are let in.
     pub security_tests: aesp_screening::Settings,
-    /// The door for MCP clients.
+    /// The endpoint for MCP clients.
     pub mcp: Mcp,
     /// The MCP servers that it bridges itself, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bridge: Option<Bridge>,
     /// The access tokens that it issues.
     pub tokens: Tokens,
-    /// What bounds strangers and friends.
+    /// Limits on clients, authenticated or not.
     pub limits: Limits,
     /// The model that finds names in free text.
     pub privacy: Privacy,
     /// Intelligence feeds, and places.
     pub threat: Threat,
-    /// What it tells.
+    /// The node's telemetry.
     pub log: Log,
     /// Traces, and the labels of metrics.
     pub telemetry: Telemetry,
@@ -95,7 +95,7 @@ impl Node {
         self.saml_worker.clone().unwrap_or_else(beside)
     }
 
-    /// Returns where the node runs, as far as it was told.
+    /// Returns where the node runs, as far as that is configured.
     #[must_use]
     pub fn locality(&self) -> Locality {
         let text = |text: &Option<String>| text.clone().unwrap_or_default();
@@ -205,11 +205,11 @@ pub struct Tls {
     pub certificate: PathBuf,
     /// Its private key, PEM.
     pub key: PathBuf,
-    /// The authorities whose client certificates are believed, PEM.
+    /// The authorities whose client certificates are trusted, PEM.
     pub client_ca: PathBuf,
     /// Their revocation lists, PEM. With any, a certificate whose issuer has no current list is refused.
     pub crls: Vec<PathBuf>,
-    /// What holds when a revocation list has ended and there is no newer one: who publishes it may be away.
+    /// What applies when a revocation list has expired and there is no newer one: its publisher may be unavailable.
     pub ended_crls: WhenUnknown,
     /// Which names of a client certificate say who its holder is: the first of these kinds that it has.
     pub identity_from: Vec<NamedBy>,
@@ -253,7 +253,7 @@ impl Default for Tokens {
     }
 }
 
-/// What bounds strangers and friends.
+/// Limits on clients, authenticated or not.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Limits {
@@ -265,7 +265,7 @@ pub struct Limits {
     pub message_bytes: u32,
     /// Calls and streams at once on one connection.
     pub streams_per_connection: u32,
-    /// After this long a connection is asked to be made anew; its running calls and streams go on.
+    /// After this long a client is asked to reconnect; its running calls and streams go on.
     pub connection_age_seconds: u32,
     /// Tool calls at once on the node.
     pub calls_in_flight: u32,
@@ -298,7 +298,7 @@ impl Limits {
     }
 }
 
-/// What the node tells.
+/// The node's telemetry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Log {

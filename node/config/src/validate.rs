@@ -240,7 +240,9 @@ impl Check<'_> {
             let expected = "given together with store.fdb.key and store.fdb.ca, or all three left out";
             return self.invalid("store.fdb.certificate", found, expected);
         }
-        if let (Some(rule), false) = (&fdb.verify_peers, files[0]) {
+        if let Some(rule) = &fdb.verify_peers
+            && fdb.certificate.is_none()
+        {
             let expected = "left out where there is no store.fdb.certificate, store.fdb.key and store.fdb.ca";
             return self.invalid("store.fdb.verify_peers", rule, expected);
         }

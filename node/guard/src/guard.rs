@@ -73,7 +73,7 @@ impl Guard {
         }
     }
 
-    /// Refuses while this node has no place in its cluster: it knows neither whose anything is nor which rights are in force.
+    /// Refuses while this node holds no cluster lease: it knows neither who owns a shard nor which permissions are in force.
     pub fn check_lease(&self) -> Result<(), Error> {
         if self.lease.is_held() {
             return Ok(());
@@ -85,7 +85,7 @@ impl Guard {
 
     async fn admit(&self, request: &mut Request<Body>) -> Result<(), Error> {
         let path = request.uri().path();
-        // Health and reflection tell nothing that is not public.
+        // Health and reflection reveal only public information.
         if path.starts_with("/grpc.health.") || path.starts_with("/grpc.reflection.") {
             return Ok(());
         }

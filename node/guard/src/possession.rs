@@ -50,9 +50,12 @@ impl Possessions {
         }
         let headers = request.headers();
         let mut proofs = headers.get_all(PROOF).iter();
-        let (Some(proof), None) = (proofs.next().and_then(|proof| proof.to_str().ok()), proofs.next()) else {
+        let Some(proof) = proofs.next().and_then(|proof| proof.to_str().ok()) else {
             return Err(refused(Refusal::Malformed));
         };
+        if proofs.next().is_some() {
+            return Err(refused(Refusal::Malformed));
+        }
         let token = credentials(headers, "DPoP").or_else(|| bearer(headers));
         let path = request.uri().path();
         let is_here = |address: &str| {

@@ -30,7 +30,7 @@ use super::{
 /// A comment is at most 4 KiB, written in more.
 const BODY_BYTES: usize = 16 * 1024;
 
-/// Returns the routes of the door.
+/// Returns the routes of the endpoint.
 pub(super) fn router(front: Front) -> Router {
     Router::new()
         .route("/approvals/{token}", get(ask).post(decide))

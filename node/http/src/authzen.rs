@@ -193,7 +193,7 @@ async fn serve(
 }
 
 async fn answer(front: &Front, peer: &PeerInfo, parts: &Parts, body: Body) -> Result<Value, Error> {
-    let services = Services::new(front.visitor(&parts.headers, peer).await?.services);
+    let services = Services::new(front.authenticate(&parts.headers, peer).await?.services);
     let body = to_bytes(body, MAX_BYTES).await;
     let body =
         body.map_err(|_| Error::invalid(format!("the body has more than {MAX_BYTES} bytes, or broke off")))?;

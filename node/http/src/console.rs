@@ -16,7 +16,7 @@ use data_encoding::BASE64URL_NOPAD;
 pub(crate) use self::session::{arrive, authorize};
 use crate::Front;
 
-const HOME: &str = "/console/";
+const CONSOLE_PATH: &str = "/console/";
 /// Only the Host's own files and API, and no text ever becomes markup or script.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; \
                       form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
@@ -32,8 +32,8 @@ pub(super) fn router(front: Front) -> Router {
     Router::new()
         .route("/console/session", post(session::log_in).put(session::renew).delete(session::log_out))
         .route_layer(middleware::from_fn(session::from_console_only))
-        .route("/console", get(async || Redirect::permanent(HOME)))
-        .route(HOME, get(async |headers: HeaderMap| file("index.html", &headers)))
+        .route("/console", get(async || Redirect::permanent(CONSOLE_PATH)))
+        .route(CONSOLE_PATH, get(async |headers: HeaderMap| file("index.html", &headers)))
         .route(
             "/console/{*path}",
             get(async |Path(path): Path<String>, headers: HeaderMap| file(&path, &headers)),

@@ -12,7 +12,7 @@ use futures::future::BoxFuture;
 use http::{HeaderMap, Request, Version, header};
 use tower::Service;
 
-/// The Host's own gRPC services as a door calls them for a client: over no network, but through the same guard, as if the client had
+/// The Host's own gRPC services as an endpoint calls them for a client: over no network, but through the same guard, as if the client had
 /// called itself. Cheap to clone. The generated clients take it as their transport:
 ///
 /// ```ignore

@@ -73,14 +73,14 @@ pub struct Handles {
     pub entropy: Entropy,
 }
 
-/// What the doors have in common. Cheap to clone.
+/// What the endpoints have in common. Cheap to clone.
 #[derive(Clone)]
 pub struct Front {
     pub(crate) handles: Handles,
     pub(crate) guard: Guard,
     /// The Host's own services, behind the guard.
     pub(crate) inside: Inside,
-    /// What other nodes tell of MCP clients comes here, too.
+    /// Other nodes' messages about MCP clients arrive here, too.
     pub conversations: Conversations,
     logins: Arc<Logins>,
 }
@@ -106,7 +106,7 @@ impl Front {
     }
 }
 
-/// Returns the routes of every door.
+/// Returns the routes of every endpoint.
 ///
 /// # Errors
 /// When the registry has metrics of the same names, or the authorities for client metadata documents can't be read.
@@ -115,10 +115,10 @@ pub fn router(front: Front, config: &Config, registry: &Registry) -> anyhow::Res
     let tiles = tiles::router(front.clone(), config.audit.public_platform_log);
     let rest = rest::router(front.clone(), config.limits.message_bytes as usize);
     let oauth = oauth::router(front.clone(), config, registry)?;
-    let doors = tiles.merge(rest).merge(oauth).merge(scim::router(front.clone()));
-    let doors = doors.merge(authzen::router(front.clone())).merge(console::router(front.clone()));
-    let doors = doors.merge(approvals::router(front.clone())).merge(unknown_route::router(front.clone()));
-    Ok(doors
+    let routes = tiles.merge(rest).merge(oauth).merge(scim::router(front.clone()));
+    let routes = routes.merge(authzen::router(front.clone())).merge(console::router(front.clone()));
+    let routes = routes.merge(approvals::router(front.clone())).merge(unknown_route::router(front.clone()));
+    Ok(routes
         .merge(mcp::router(front, config, registry)?)
         .layer(middleware::from_fn_with_state(Arc::new(guard), come_in)))
 }

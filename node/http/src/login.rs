@@ -105,11 +105,16 @@ impl Front {
     ///
     /// # Errors
     /// As over gRPC.
-    pub(crate) async fn visitor(&self, headers: &HeaderMap, peer: &PeerInfo) -> Result<HttpCaller, Error> {
+    pub(crate) async fn authenticate(
+        &self,
+        headers: &HeaderMap,
+        peer: &PeerInfo,
+    ) -> Result<HttpCaller, Error> {
         let mut shown = identifying(headers);
         let key = bearer(headers).filter(|token| token.starts_with(ApiKey::PREFIX));
         let mut entered = self.enter(&mut shown, key, peer).await;
-        if let (Err(_), Some(key)) = (&entered, key)
+        if entered.is_err()
+            && let Some(key) = key
             && self.logins.tokens.remove(&hash(key)).is_some()
         {
             // Its token was revoked, or signed with a key that is gone; the API key may hold all the same.

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 const TYPE: &str = "application/problem+json";
 
-/// Returns what a client over HTTP is told of an error: the same code, text and next step as over gRPC.
+/// Returns an error as HTTP clients get it: the same code, text and next step as over gRPC.
 ///
 /// Source: RFC 9457.
 pub(crate) fn problem(error: &Error) -> Response<Body> {

@@ -3,7 +3,7 @@
 use std::{convert::Infallible, error::Error as _, sync::Arc, time::Duration};
 
 use aesp_call::Caller;
-use aesp_node_api::services::STRANGERS_BYTES;
+use aesp_node_api::services::UNAUTHENTICATED_BYTES;
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{Error, ErrorCode, Id, kind, warning};
 use aesp_rest::{Api, Asked, Dynamic, Found, Refusal};
@@ -75,13 +75,13 @@ async fn serve(State(rest): State<Rest>, Extension(peer): Extension<PeerInfo>, r
     if let Err(error) = console::authorize(&rest.front, &mut parts.headers).await {
         return problem(&error);
     }
-    // A stranger costs little.
+    // Unauthenticated clients get a smaller size limit.
     let needs_caller = NEED_A_CALLER.iter().any(|rpc| found.route.grpc_path().as_str().ends_with(rpc));
     let (caller, services, most) = if found.route.is_public() && !needs_caller {
-        (None, rest.front.inside.as_client(&parts.headers, &peer), STRANGERS_BYTES)
+        (None, rest.front.inside.as_client(&parts.headers, &peer), UNAUTHENTICATED_BYTES)
     } else {
-        match rest.front.visitor(&parts.headers, &peer).await {
-            Ok(visitor) => (Some(visitor.caller), visitor.services, rest.message_bytes),
+        match rest.front.authenticate(&parts.headers, &peer).await {
+            Ok(client) => (Some(client.caller), client.services, rest.message_bytes),
             Err(error) => return problem(&error),
         }
     };
@@ -124,7 +124,9 @@ impl Rest {
         };
         let path = found.route.grpc_path();
         let output = found.route.output();
-        let answer = if let Some(caller) = caller.filter(|_| path == INVOKE) {
+        let answer = if let Some(caller) = caller
+            && path == INVOKE
+        {
             Box::pin(self.invoke(HttpCaller { caller, services }, &message, output))
                 .await
                 .map(tonic::Response::new)

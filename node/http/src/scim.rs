@@ -44,7 +44,7 @@ async fn serve(
 
 async fn answer(front: &Front, peer: &PeerInfo, request: Request) -> Result<ScimResponse, Error> {
     let (parts, body) = request.into_parts();
-    let visitor = front.visitor(&parts.headers, peer).await?;
+    let client = front.authenticate(&parts.headers, peer).await?;
     let body = to_bytes(body, MAX_BYTES).await.map_err(|_| {
         Error::invalid(format!("the body has more than {MAX_BYTES} bytes, or broke off"))
             .remedy("change the members of large groups in parts, with PATCH")
@@ -66,7 +66,7 @@ async fn answer(front: &Front, peer: &PeerInfo, request: Request) -> Result<Scim
         if_none_match: text(header::IF_NONE_MATCH),
         base: format!("{}{ROOT}", address::base(&parts.uri, &parts.headers)),
     };
-    let mut services = ScimServiceClient::new(visitor.services);
+    let mut services = ScimServiceClient::new(client.services);
     let answered = if reads { services.read_scim(asked).await } else { services.write_scim(asked).await };
     answered.map(tonic::Response::into_inner).map_err(|status| Error::from_status(&status))
 }

@@ -37,7 +37,7 @@ async fn serve(
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
 ) -> Response {
-    let services = match front.visitor(&headers, &peer).await {
+    let services = match front.authenticate(&headers, &peer).await {
         Ok(client) => client.services,
         Err(error) => return problem(&error),
     };
@@ -56,7 +56,7 @@ async fn serve_platform(
     let services = if public {
         front.inside.as_client(&headers, &peer)
     } else {
-        match front.visitor(&headers, &peer).await {
+        match front.authenticate(&headers, &peer).await {
             Ok(client) => client.services,
             Err(error) => return problem(&error),
         }

@@ -55,7 +55,7 @@ impl Bound {
     /// # Errors
     /// When a file can't be used, or the address is taken.
     pub async fn bind(
-        notary: WitnessServer,
+        witness: WitnessServer,
         listen: SocketAddr,
         certificate: &Path,
         key: &Path,
@@ -81,14 +81,14 @@ impl Bound {
             .route("/{origin_hash}/checkpoint", get(checkpoint))
             .route("/healthz", get(|| async { "ok\n" }))
             .layer(DefaultBodyLimit::max(REQUEST_BYTES))
-            .with_state(Arc::new(notary));
+            .with_state(Arc::new(witness));
         Ok(Self { listener, acceptor: TlsAcceptor::from(Arc::new(tls)), router })
     }
 
     /// Returns where it listens; for port 0, the one that it got.
     ///
     /// # Errors
-    /// When the system can't tell.
+    /// When the system can't report it.
     pub fn address(&self) -> std::io::Result<SocketAddr> {
         self.listener.local_addr()
     }
@@ -139,18 +139,18 @@ async fn connection(socket: TcpStream, acceptor: TlsAcceptor, router: Router, st
 }
 
 /// What was cosigned last, for those who monitor the log. It waits for the disk, behind whoever is being cosigned for.
-async fn checkpoint(State(notary): State<Arc<WitnessServer>>, At(origin_hash): At<String>) -> Response {
-    match tokio::task::spawn_blocking(move || notary.checkpoint(&origin_hash)).await {
+async fn checkpoint(State(witness): State<Arc<WitnessServer>>, At(origin_hash): At<String>) -> Response {
+    match tokio::task::spawn_blocking(move || witness.checkpoint(&origin_hash)).await {
         Ok(Some(note)) => ([(header::CONTENT_TYPE, "text/plain; charset=utf-8")], note).into_response(),
         Ok(None) => StatusCode::NOT_FOUND.into_response(),
         Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
     }
 }
 
-async fn add(State(notary): State<Arc<WitnessServer>>, body: Bytes) -> Response {
+async fn add(State(witness): State<Arc<WitnessServer>>, body: Bytes) -> Response {
     let time = u64::try_from(SystemClock.now().0.div_euclid(1_000)).unwrap_or_default();
     // It waits for the disk.
-    let answered = tokio::task::spawn_blocking(move || notary.add(&body, time)).await;
+    let answered = tokio::task::spawn_blocking(move || witness.add(&body, time)).await;
     match answered {
         Ok(reply) => {
             let status = StatusCode::from_u16(reply.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);

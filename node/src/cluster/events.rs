@@ -41,7 +41,7 @@ impl ObserveRefusals for ClusterEvents {
     }
 }
 
-/// Returns whether all is well, and what there is to tell.
+/// Returns the outcome and the fields of the audit event.
 fn describe(notice: &Notice) -> (Outcome, Vec<(String, String)>) {
     let fields = |fields: &[(&str, String)]| {
         fields.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect()
@@ -53,8 +53,8 @@ fn describe(notice: &Notice) -> (Outcome, Vec<(String, String)>) {
             (Outcome::Success, fields(&[("node", node.0.to_string()), ("name", name.clone())]))
         }
         Notice::NodeDied { node, name, by } => {
-            let told = [("node", node.0.to_string()), ("name", name.clone()), ("by", by.0.to_string())];
-            (Outcome::Failure, fields(&told))
+            let details = [("node", node.0.to_string()), ("name", name.clone()), ("by", by.0.to_string())];
+            (Outcome::Failure, fields(&details))
         }
         Notice::ShardsTaken { from, count } => {
             (Outcome::Success, fields(&[("from", node(*from)), ("count", count.to_string())]))
@@ -72,7 +72,7 @@ fn describe(notice: &Notice) -> (Outcome, Vec<(String, String)>) {
         | Notice::NodeUnreachable { node, name } => {
             (Outcome::Failure, fields(&[("node", node.0.to_string()), ("name", name.clone())]))
         }
-        // A notice of a later release of the crate is told by its name.
+        // A notice that a later release of the crate adds is recorded by its name.
         _ => (Outcome::Failure, Vec::new()),
     }
 }

@@ -56,7 +56,7 @@ impl Member {
         if self.section.advertise.is_empty() { self.at.to_string() } else { self.section.advertise.clone() }
     }
 
-    /// Returns what tells its cluster from another one on the same store.
+    /// Returns what distinguishes its cluster from another one on the same store.
     pub(crate) fn fingerprints(&self) -> Vec<String> {
         self.secrets.fingerprints()
     }

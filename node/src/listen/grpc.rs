@@ -17,7 +17,7 @@ const KEEPALIVE: Duration = Duration::from_secs(20);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 const HEADER_BYTES: u32 = 64 << 10;
 
-/// Adds health and reflection, which tell nothing that is not public, to the services.
+/// Adds health and reflection, which reveal only public information, to the services.
 ///
 /// # Errors
 /// When the descriptors can't be decoded, or the registry has the metric already.

@@ -54,8 +54,8 @@ mod tests {
         let readiness = Readiness::new(Arc::new(Vec::new));
         let good = [component("store", true, Ok(())), component("peers", false, Err("no links"))];
         assert_eq!(readiness.judge(&good), Ok(()));
-        let bad = [component("store", true, Err("away")), component("audit", true, Err("parked"))];
-        assert_eq!(readiness.judge(&bad), Err("store: away; audit: parked".into()));
+        let bad = [component("store", true, Err("unavailable")), component("audit", true, Err("parked"))];
+        assert_eq!(readiness.judge(&bad), Err("store: unavailable; audit: parked".into()));
         readiness.leave();
         assert_eq!(readiness.judge(&good), Err("shutting down".into()));
     }

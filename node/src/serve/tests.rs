@@ -51,8 +51,8 @@ impl Drain for Recording {
         self.0.lock().unwrap().push("cluster left");
     }
 
-    async fn send_runtimes_away(&self, _grace: Duration) {
-        self.0.lock().unwrap().push("runtimes sent away");
+    async fn drain_runtimes(&self, _grace: Duration) {
+        self.0.lock().unwrap().push("runtimes drained");
     }
 
     async fn finish_calls(&self) {
@@ -70,7 +70,7 @@ struct Running {
     ready: Arc<AtomicBool>,
     steps: Steps,
     stop: CancellationToken,
-    /// Takes the node's place in the cluster away.
+    /// Revokes the node's cluster lease.
     losing: CancellationToken,
     /// Has its actors give up.
     failing: CancellationToken,
@@ -103,7 +103,7 @@ async fn start() -> Running {
         routes: Routes::default(),
         jwks: Arc::new(|| r#"{"keys":[]}"#.into()),
         ready: Arc::new(move || {
-            let state = if probe.load(Ordering::SeqCst) { Ok(()) } else { Err("is away".into()) };
+            let state = if probe.load(Ordering::SeqCst) { Ok(()) } else { Err("is unavailable".into()) };
             let audit = Component { name: "audit", state: Ok(()), needed: true };
             vec![Component { name: "store", state, needed: true }, audit]
         }),
@@ -215,9 +215,9 @@ async fn every_listener_answers_what_it_is_for() {
     assert!(probe(&running, "/readyz").await.starts_with("HTTP/1.1 200"));
     running.ready.store(false, Ordering::SeqCst);
     let answer = probe(&running, "/readyz").await;
-    assert!(answer.starts_with("HTTP/1.1 503") && answer.contains("\nstore: is away\n"), "{answer}");
+    assert!(answer.starts_with("HTTP/1.1 503") && answer.contains("\nstore: is unavailable\n"), "{answer}");
     let answer = probe(&running, "/readyz?verbose").await;
-    assert!(answer.contains("[-] store: is away\n[+] audit\n"), "{answer}");
+    assert!(answer.contains("[-] store: is unavailable\n[+] audit\n"), "{answer}");
 
     let mut client = health(&running).await;
     let mut ticks = tokio::time::interval(Duration::from_millis(20));
@@ -253,7 +253,7 @@ async fn a_shutdown_goes_in_order_and_ends_open_connections() {
     tokio::time::timeout(DEADLINE, running.task).await.expect("bounded").unwrap().unwrap();
     assert_eq!(
         *running.steps.lock().unwrap(),
-        ["shards handed over", "runtimes sent away", "calls finished", "cluster left", "store closed"]
+        ["shards handed over", "runtimes drained", "calls finished", "cluster left", "store closed"]
     );
     let last =
         tokio::time::timeout(DEADLINE, async { while let Ok(Some(_)) = open.message().await {} }).await;

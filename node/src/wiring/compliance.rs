@@ -12,7 +12,10 @@ use crate::compliance::{Platform, configured};
 pub(super) fn start(
     node: &Foundation,
     config: &Config,
-    (base, calls, audit, operations): (&Base, &CallHandles, &AuditHandles, &NodeHandles),
+    base: &Base,
+    calls: &CallHandles,
+    audit: &AuditHandles,
+    operations: &NodeHandles,
 ) -> anyhow::Result<Compliance> {
     let platform = Platform {
         configured: configured(config),

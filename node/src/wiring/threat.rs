@@ -32,7 +32,8 @@ pub(super) async fn feeds(node: &Foundation, config: &Config) -> anyhow::Result<
 pub(super) fn start(
     node: &Foundation,
     config: &Config,
-    (base, audit): (&Base, &AuditHandles),
+    base: &Base,
+    audit: &AuditHandles,
     feeds: &Feeds,
     consumers: &mut Vec<Arc<dyn Follower>>,
 ) -> anyhow::Result<Responder> {

@@ -21,7 +21,7 @@ use crate::world::World;
 
 const SOON: Duration = Duration::from_secs(20);
 
-/// An owner whose services write down by which rights of the tenant they would decide.
+/// An owner whose services write down by which permissions of the tenant they would decide.
 struct Deciding {
     world: World,
     tenant: TenantId,
@@ -81,7 +81,7 @@ impl Deciding {
 }
 
 #[tokio::test]
-async fn what_is_passed_on_is_decided_by_rights_as_new_as_the_gateways() {
+async fn what_is_passed_on_is_decided_by_permissions_as_new_as_the_gateways() {
     let deciding = Deciding::new().await;
     let changed = deciding.change_elsewhere().await;
     let old = deciding.world.node.base.views.peek(deciding.tenant).unwrap().rights().tenant;
@@ -95,12 +95,12 @@ async fn what_is_passed_on_is_decided_by_rights_as_new_as_the_gateways() {
 }
 
 #[tokio::test]
-async fn what_is_passed_on_is_refused_when_the_newer_rights_can_not_be_read() {
+async fn what_is_passed_on_is_refused_when_the_newer_permissions_can_not_be_read() {
     let deciding = Deciding::new().await;
     let changed = deciding.change_elsewhere().await;
-    deciding.world.trap.faults.fail_reads(Some(StoreError::unavailable("the store is away")));
+    deciding.world.trap.faults.fail_reads(Some(StoreError::unavailable("the store is unavailable")));
     let parts = deciding.forward(changed).await;
-    let refusal = parts[0].as_ref().expect_err("it was decided by old rights");
+    let refusal = parts[0].as_ref().expect_err("it was decided by old permissions");
     assert!(refusal.is_retryable(), "{refusal}");
-    assert!(deciding.by.lock().unwrap().is_empty(), "it was decided by old rights");
+    assert!(deciding.by.lock().unwrap().is_empty(), "it was decided by old permissions");
 }

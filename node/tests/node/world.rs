@@ -1,4 +1,4 @@
-//! A node without its front doors, on a store that does what a test says.
+//! A node without its listeners, on a store that the test controls.
 
 use std::sync::{
     Arc,
@@ -29,7 +29,7 @@ use async_trait::async_trait;
 use tokio::sync::{Semaphore, watch};
 use tonic::Request;
 
-/// What a store holds until it is told to go on.
+/// What a store blocks until the test releases it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Hold {
@@ -42,7 +42,7 @@ pub(crate) enum Hold {
 }
 
 tokio::task_local! {
-    /// Set where the caller's request runs, so that the reads of the node's own duties don't fall into the trap.
+    /// Set where the caller's request runs, so that the reads of the node's background jobs don't fall into the trap.
     pub(crate) static CALLER: ();
 }
 
@@ -95,7 +95,7 @@ impl Trap {
     }
 }
 
-/// Tells whether an audit event is written.
+/// Returns whether an audit event is written.
 fn is_event(mutation: &Mutation) -> bool {
     const EVENT: [u8; 2] = Kind::AUDIT_EVENT.to_bytes();
     matches!(mutation, Mutation::StampedKey { prefix, .. } if prefix.get(16..18) == Some(&EVENT))
@@ -174,7 +174,9 @@ impl World {
             let provider = Arc::<FileKeyProvider>::clone(&provider);
             Store::new(engine, provider, Arc::new(SystemClock), Entropy::from_seed(seed))
         };
-        let (store, other) = (store(Arc::<Trap>::clone(&trap), 7), store(base, 8));
+        let trapped = store(Arc::<Trap>::clone(&trap), 7);
+        let other = store(base, 8);
+        let store = trapped;
         store.initialise().await.unwrap();
         let api_key = init::administrator::make_administrator(&store).await.unwrap();
         let cluster = aesp_node_config::Cluster { lease_ms, ..Default::default() };

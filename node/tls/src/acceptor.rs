@@ -176,7 +176,9 @@ impl Acceptor {
             .map_err(|_| "handshake_timeout")?
             .map_err(|error| refusal::reason(&error))?;
         let shown = shown(&stream, &material.named_by)?;
-        if let (Some(responders), Some(shown)) = (&self.responders, &shown) {
+        if let Some(responders) = &self.responders
+            && let Some(shown) = &shown
+        {
             responders.check(&shown.chain).await?;
         }
         let registered = self.connections.register(shown.clone());

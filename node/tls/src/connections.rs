@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{Metrics, PeerIdentity, clock::unix_time, refusal::certificate_reason};
 
-/// How many connections responders are asked about at once: one that is away takes seconds to be given up.
+/// How many connections are checked with OCSP responders at once: an unavailable responder takes seconds to time out.
 const ASKED_AT_ONCE: usize = 16;
 
 /// The open connections of a node, so that those of a certificate that lost its standing are found and closed.
@@ -40,7 +40,7 @@ pub(super) struct Shown {
 }
 
 impl Shown {
-    /// Tells why the certificate would be refused now, if it would.
+    /// Returns why the certificate would be refused now, if it would.
     pub(super) fn refusal(&self, verifier: &dyn ClientCertVerifier, now: Timestamp) -> Option<&'static str> {
         let (end_entity, intermediates) = self.chain.split_first()?;
         let Some(now) = unix_time(now) else { return Some("clock") };

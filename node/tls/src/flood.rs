@@ -21,7 +21,7 @@ pub(super) struct Rates {
 }
 
 impl Rates {
-    /// Counts a connection, and tells whether it is beyond the ordinary.
+    /// Counts a connection, and returns whether it is beyond the ordinary.
     pub(super) fn is_flood(&mut self, now: Timestamp, address: IpAddr) -> bool {
         let window = now.0 / WINDOW_MS;
         if window != self.window {
@@ -47,7 +47,9 @@ mod tests {
     use super::*;
 
     fn floods(rates: &mut Rates, at_ms: i64, address: &str, connections: u32) -> usize {
-        (0..connections).filter(|_| rates.is_flood(Timestamp(at_ms), address.parse().unwrap())).count()
+        (0..connections)
+            .map(|_| usize::from(rates.is_flood(Timestamp(at_ms), address.parse().unwrap())))
+            .sum()
     }
 
     #[test]

@@ -106,7 +106,7 @@ pub(super) fn verifier(
     Ok(Arc::new(KeyUsageVerifier(verifier)))
 }
 
-/// Tells why a client with this certificate would be refused, if it would. Reads the files.
+/// Returns why a client with this certificate would be refused, if it would. Reads the files.
 ///
 /// # Errors
 /// [`Error`], which names the file.
@@ -116,7 +116,10 @@ pub fn refusal(
     now: Timestamp,
 ) -> Result<Option<&'static str>, Error> {
     let verifier = verifier(files, &Arc::new(aws_lc_rs::default_provider()))?;
-    let (Some((end_entity, intermediates)), Some(now)) = (chain.split_first(), unix_time(now)) else {
+    let Some((end_entity, intermediates)) = chain.split_first() else {
+        return Ok(Some("bad_certificate"));
+    };
+    let Some(now) = unix_time(now) else {
         return Ok(Some("bad_certificate"));
     };
     Ok(match verifier.verify_client_cert(end_entity, intermediates, now) {

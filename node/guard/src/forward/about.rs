@@ -38,7 +38,7 @@ pub(super) fn method(path: &str) -> Option<Method> {
     Some(match path.strip_prefix(AGENT)? {
         "Invoke" => Method { nests: true, ..method },
         "InvokeStream" => Method { nests: true, streams: true, ..method },
-        // Each attempt of AuthorizeToolCall draws an id of its own and is decided and recorded anew.
+        // Each attempt of AuthorizeToolCall draws an id of its own and is decided and recorded again.
         "GetSession" | "ListTools" | "GetInvocation" | "RenewSession" | "CancelInvocation"
         | "AuthorizeToolCall" => method,
         "DestroySession" | "ResolveInvocation" | "LogToolResult" => Method { repeatable: false, ..method },
@@ -47,7 +47,7 @@ pub(super) fn method(path: &str) -> Option<Method> {
     })
 }
 
-/// Tells whether the path is that of a tool call.
+/// Returns whether the path is that of a tool call.
 pub(crate) fn is_call(path: &str) -> bool {
     method(path).is_some_and(|method| method.nests)
 }

@@ -42,14 +42,14 @@ impl Gathered {
         }
     }
 
-    /// Tells whether it ends as an answer does: in trailers, or in a head that says how it ended.
+    /// Returns whether the response is complete: it ends in trailers, or its head carries the status.
     pub(super) fn is_whole(&self) -> bool {
         let names = |header: &aesp_proto::v1::ForwardedHeader| header.name == wire::STATUS_HEADER;
         let in_head = || self.head.headers.iter().flat_map(|headers| &headers.headers).any(names);
         self.ended || in_head()
     }
 
-    /// Tells whether it says only that the call may have had its effect.
+    /// Returns whether the response says only that the call's outcome is unknown.
     pub(super) fn is_outcome_unknown(&self) -> bool {
         let status = Status::from_header_map(&wire::headers_from_wire(self.head.headers.clone()));
         self.frames.is_empty()
@@ -74,8 +74,8 @@ pub(super) struct Passing {
     pub(super) session: SessionId,
     /// The request.
     pub(super) body: Bytes,
-    /// The rights that the parts were last passed on by.
-    pub(super) rights: Option<Arc<View>>,
+    /// The permissions under which parts were last passed on.
+    pub(super) checked_view: Option<Arc<View>>,
     pub(super) parts: Answer,
     pub(super) ended: bool,
     /// Lasts as long as the stream.
@@ -128,7 +128,7 @@ impl Passing {
         let handles = &self.gateway.handles;
         // Until no right has changed while it was decided.
         let refusal = loop {
-            // The end of a session moves no revision, so only the store can tell of it here.
+            // Ending a session changes no revision, so this node can learn of it only from the store.
             let lives = handles.sessions.lives(self.caller.tenant(), self.session).await?;
             if !handles.cluster.lease().is_held() {
                 return Err(lost());
@@ -136,14 +136,14 @@ impl Passing {
             if !lives {
                 break Error::from(aesp_session::Error::Invalid);
             }
-            if !self.gateway.changed(&self.caller, self.rights.as_ref()) {
+            if !self.gateway.changed(&self.caller, self.checked_view.as_ref()) {
                 return Ok(());
             }
             let now = handles.views.peek(self.caller.tenant());
             let request = message(&self.body).and_then(|message| InvokeRequest::decode(message).ok());
             let request = request.ok_or_else(|| Error::invalid("the request can't be read"))?;
-            match handles.calls.may_pass_on(&self.caller, request, self.rights.as_deref()).await {
-                Ok(()) => self.rights = now,
+            match handles.calls.may_pass_on(&self.caller, request, self.checked_view.as_deref()).await {
+                Ok(()) => self.checked_view = now,
                 Err(error) => break error,
             }
         };

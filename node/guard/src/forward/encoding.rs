@@ -22,7 +22,10 @@ pub(super) struct TooLarge;
 /// Source: gRPC over HTTP/2, `Compressed-Flag` and `Message-Encoding`.
 pub(super) fn plain(headers: &HeaderMap, body: Bytes, most: usize) -> Result<Bytes, TooLarge> {
     let gzip = headers.get(ENCODING).is_some_and(|encoding| encoding == "gzip");
-    let Some((COMPRESSED, length)) = prefix(&body).filter(|_| gzip) else { return Ok(body) };
+    if !gzip {
+        return Ok(body);
+    }
+    let Some((COMPRESSED, length)) = prefix(&body) else { return Ok(body) };
     let encoded = &body[PREFIX_BYTES..];
     if encoded.len() != length {
         return Ok(body);

@@ -38,7 +38,7 @@ use super::{
 use crate::{forward::Handles, guard::bearer};
 
 /// How long a request waits for an owner: longer than a dead node's shards need to find one.
-const PATIENCE: Duration = Duration::from_secs(25);
+const FORWARD_TIMEOUT: Duration = Duration::from_secs(25);
 /// How long it waits before it looks again by itself.
 const PAUSE: Duration = Duration::from_millis(50);
 
@@ -107,12 +107,12 @@ impl Forward {
         S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
         S::Future: Send,
     {
-        // INVARIANT: forwarded once at most. The owner tells its gateway if it is no longer the owner.
+        // INVARIANT: forwarded once at most. A node that is no longer the owner reports that to the gateway.
         let alone = self.0.handles.others.peers().is_none();
         let kind = method(request.uri().path());
-        let Some(method) = kind.filter(|_| !alone && request.extensions().get::<Forwarded>().is_none())
-        else {
-            return inner.call(request).await;
+        let method = match kind {
+            Some(method) if !alone && request.extensions().get::<Forwarded>().is_none() => method,
+            _ => return inner.call(request).await,
         };
         let (parts, body) = request.into_parts();
         let most = self.0.message_bytes;
@@ -186,7 +186,7 @@ where
                 Err(again) => again,
             };
             self.gateway.metrics.again.with_label_values(&[again.reason]).inc();
-            let end = *until.get_or_insert_with(|| Instant::now() + PATIENCE);
+            let end = *until.get_or_insert_with(|| Instant::now() + FORWARD_TIMEOUT);
             if Instant::now() >= end {
                 self.count("unreachable");
                 if self.method.nests {
@@ -220,10 +220,10 @@ where
     async fn there(&self, owner: Incarnation) -> Result<Response, Again> {
         let Some(peers) = self.gateway.handles.others.peers() else { return Err(Again::because("not_sent")) };
         let began = Instant::now();
-        let rights = self.rights();
+        let checked_view = self.current_view();
         let parent = self.caller.source().trace;
         let span = self.gateway.handles.calls.tracer().span(parent, SpanKind::Client, "forward");
-        let payload = match self.ask(rights.as_deref(), span.as_ref().map(Span::context).or(parent)) {
+        let payload = match self.ask(checked_view.as_deref(), span.as_ref().map(Span::context).or(parent)) {
             Ok(payload) => payload,
             Err(error) => return Ok(self.refusal(error)),
         };
@@ -236,8 +236,8 @@ where
         };
         let head = match self.part(&mut parts).await {
             Ok(Some(Part::Head(head))) => head,
-            Ok(Some(Part::Elsewhere(told))) => {
-                let hint = (told.owner > 0).then_some(Incarnation(told.owner));
+            Ok(Some(Part::Elsewhere(redirect))) => {
+                let hint = (redirect.owner > 0).then_some(Incarnation(redirect.owner));
                 return Err(Again { reason: "moved", hint });
             }
             Ok(_) => return self.lost(),
@@ -252,7 +252,7 @@ where
                 caller: self.caller.clone(),
                 session,
                 body: self.body.clone(),
-                rights,
+                checked_view,
                 parts,
                 ended: false,
                 _span: span,
@@ -271,7 +271,7 @@ where
         }
         // INVARIANT R1: what the owner permitted may have been revoked while it was on its way.
         // An unknown outcome discloses nothing, and a refusal in its place would say that the tool didn't run.
-        if self.gateway.changed(&self.caller, rights.as_ref()) && !gathered.is_outcome_unknown() {
+        if self.gateway.changed(&self.caller, checked_view.as_ref()) && !gathered.is_outcome_unknown() {
             if self.method.repeatable {
                 return Err(Again::because("rights"));
             }
@@ -317,7 +317,7 @@ where
     }
 
     /// Returns the request as it travels. The owner authenticates it again.
-    fn ask(&self, rights: Option<&View>, trace: Option<TraceContext>) -> Result<Bytes, Error> {
+    fn ask(&self, checked_view: Option<&View>, trace: Option<TraceContext>) -> Result<Bytes, Error> {
         let handles = &self.gateway.handles;
         let extensions = &self.parts.extensions;
         let peer = extensions.get::<PeerInfo>().cloned().unwrap_or_default();
@@ -346,8 +346,8 @@ where
             // 0 would stand for no limit.
             timeout_ms: left.map_or(0, |left| u64::try_from(left.as_millis()).unwrap_or(u64::MAX).max(1)),
             tenant_id: self.caller.tenant().to_string(),
-            tenant_revision: rights.map_or(0, |view| view.revision.0),
-            platform_revision: rights.map_or(0, |view| view.platform_revision.0),
+            tenant_revision: checked_view.map_or(0, |view| view.revision.0),
+            platform_revision: checked_view.map_or(0, |view| view.platform_revision.0),
         };
         Ok(PeerAsk { ask: Some(Ask::Request(request)) }.encode_to_vec().into())
     }
@@ -361,7 +361,7 @@ where
         &self.gateway.handles.ownership
     }
 
-    fn rights(&self) -> Option<Arc<View>> {
+    fn current_view(&self) -> Option<Arc<View>> {
         self.gateway.handles.views.peek(self.caller.tenant())
     }
 
@@ -380,7 +380,7 @@ where
 }
 
 impl Gateway {
-    /// Tells whether the caller's rights may be others than they were.
+    /// Returns whether the caller's permissions may have changed.
     pub(super) fn changed(&self, caller: &Caller, before: Option<&Arc<View>>) -> bool {
         let now = self.handles.views.peek(caller.tenant());
         match (before, now) {

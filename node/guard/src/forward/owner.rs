@@ -107,7 +107,7 @@ impl Owner {
         }
     }
 
-    /// INVARIANT R1: what is decided here is decided by rights as new as those that the gateway compares with afterwards.
+    /// INVARIANT R1: the owner decides by permissions at least as new as those that the gateway compares with afterwards.
     async fn catch_up(&self, request: &ForwardedRequest) -> Result<(), Error> {
         let tenant = request.tenant_id.parse().map_err(|_| Error::invalid("the tenant's id is malformed"))?;
         let asked = aesp_runtime::Revisions {
@@ -174,8 +174,8 @@ impl Owner {
     fn elsewhere(&self, ground: Ground) -> Parts {
         self.count("elsewhere");
         let own = self.0.handles.ownership.own();
-        let told = wire::encode(wire::elsewhere(ground.owner().filter(|owner| *owner != own)));
-        stream::once(async { Ok(told) }).boxed()
+        let redirect = wire::encode(wire::elsewhere(ground.owner().filter(|owner| *owner != own)));
+        stream::once(async { Ok(redirect) }).boxed()
     }
 
     async fn end_sessions(&self, ask: EndSessionsAsk) -> Result<usize, Error> {
@@ -202,7 +202,7 @@ impl Owner {
     async fn lost_calls(&self, ask: LostCallsAsk) -> Result<Parts, Error> {
         let tenant = ask.tenant_id.parse().map_err(|_| Error::invalid("the tenant's id is malformed"))?;
         let Handles { views, calls, .. } = &self.0.handles;
-        let mut rights = views.subscribe(tenant).await?;
+        let mut permission_changes = views.subscribe(tenant).await?;
         let running = calls.running(tenant);
         let view = views.get(tenant).await?;
         let principal = view.identity.by_name(&ask.principal).map(|principal| principal.id);
@@ -210,7 +210,7 @@ impl Owner {
         let counted = async move {
             let Some(principal) = principal else { return Ok(done(0)) };
             // A view that is gone takes every call with it.
-            rights.changed().await.ok();
+            permission_changes.changed().await.ok();
             Ok(done(calls.lost(running, principal).await))
         };
         Ok(stream::once(async { Ok(done(0)) }).chain(stream::once(counted)).boxed())

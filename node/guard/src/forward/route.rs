@@ -13,7 +13,7 @@ pub(super) enum Route {
     Nowhere,
 }
 
-/// Returns where a request can be answered. `runs` tells whether a Runtime works on a dispatch of a session of this node: what is
+/// Returns where a request can be answered. `runs` returns whether a Runtime works on a dispatch of a session of this node: what is
 /// within it is answered here also while the session leaves, for it is what the hand-over waits for.
 pub(super) fn route(
     ownership: &Ownership,
@@ -64,7 +64,7 @@ impl Ground {
         }
     }
 
-    /// Tells whether the request has lost its place since: then that it failed says nothing about it.
+    /// Returns whether this node has since lost the request's shard. If so, a failure says nothing about the request itself.
     pub(super) fn is_lost(self, ownership: &Ownership, about: About) -> bool {
         match about {
             About::Session(_) => {

@@ -66,7 +66,7 @@ pub(super) fn headers_from_wire(wire: Option<ForwardedHeaders>) -> HeaderMap {
     headers
 }
 
-/// Tells whether a head or trailers say that the service was not available.
+/// Returns whether a head or trailers say that the service was not available.
 pub(super) fn unavailable(headers: &HeaderMap) -> bool {
     headers.get(STATUS_HEADER).is_some_and(|status| status == UNAVAILABLE)
 }
@@ -77,7 +77,10 @@ pub(super) fn unavailable(headers: &HeaderMap) -> bool {
 pub(super) fn timeout(headers: &HeaderMap) -> Option<Duration> {
     let text = headers.get(TIMEOUT_HEADER)?.to_str().ok()?;
     let (digits, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
-    let value: u64 = digits.parse().ok().filter(|_| digits.len() <= 8)?;
+    if digits.len() > 8 {
+        return None;
+    }
+    let value: u64 = digits.parse().ok()?;
     Some(match unit {
         "H" => Duration::from_secs(value * 3_600),
         "M" => Duration::from_secs(value * 60),

@@ -27,7 +27,7 @@ use serde_json::json;
 use tonic::Status;
 
 use super::{
-    HOME,
+    CONSOLE_PATH,
     cookie::{self, Login},
 };
 use crate::{Front, oauth::leave_for_provider, problem::problem, refresh};
@@ -66,7 +66,7 @@ struct Renewal {
     idle_ms: u32,
 }
 
-/// An error as HTTP tells it.
+/// An error as an HTTP response.
 pub(super) struct Refusal(Error);
 
 impl From<Error> for Refusal {
@@ -147,7 +147,7 @@ pub(super) async fn log_in(
         }
         Credentials::Provider { tenant, provider } => {
             let (address, pending) =
-                leave_for_provider(&front, &mut authentication, (&tenant, &provider), None).await?;
+                leave_for_provider(&front, &mut authentication, &tenant, &provider, None).await?;
             return Ok((pending, Json(json!({ "address": address }))).into_response());
         }
     };
@@ -158,7 +158,7 @@ pub(super) async fn log_in(
 /// Sends a browser that has logged in at an identity provider to the console.
 pub(crate) async fn arrive(front: &Front, tokens: TokenResponse) -> Result<Response, Error> {
     let login = login(front, tokens, front.handles.clock.now()).await?;
-    Ok((login.write(&front.seal().await?)?, Redirect::to(HOME)).into_response())
+    Ok((login.write(&front.seal().await?)?, Redirect::to(CONSOLE_PATH)).into_response())
 }
 
 /// Notes the person's last input, and refreshes the tokens when they are due. Answers when to ask again, as `renew_in_ms`.

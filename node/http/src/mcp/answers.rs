@@ -18,7 +18,7 @@ impl Answers {
         waiting
     }
 
-    /// Takes an answer, and tells whether it was waited for. Without a result it refuses, and whoever asked hears that nothing comes.
+    /// Takes an answer, and returns whether it was awaited. An answer without a result is a refusal: the waiter learns that none will come.
     pub(super) fn take(&self, session: &str, answer: &McpAnswer) -> bool {
         let Some((_, waiting)) = self.0.remove(&(session.to_owned(), answer.id.clone())) else {
             return false;

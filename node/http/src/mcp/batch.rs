@@ -24,19 +24,16 @@ use crate::login::HttpCaller;
 
 impl Endpoint {
     /// Serves the messages concurrently, each as if it had come alone. The answers are one array, unless one of them streams: then all are events.
-    pub(super) async fn batch(
-        self: &Arc<Self>,
-        post: Post,
-        visitor: HttpCaller,
-        all: Vec<Bytes>,
-    ) -> Response {
+    pub(super) async fn batch(self: &Arc<Self>, post: Post, client: HttpCaller, all: Vec<Bytes>) -> Response {
         let headers = post.headers();
         let mut revision = match headers.revision() {
             Ok(revision) => revision,
             Err(why) => return self.malformed(&post, None, &why),
         };
-        if let Some(session) = headers.session.filter(|_| revision.has_sessions()) {
-            match self.sessions.terms(&visitor, session).await {
+        if let Some(session) = headers.session
+            && revision.has_sessions()
+        {
+            match self.sessions.terms(&client, session).await {
                 Ok(terms) => revision = terms.revision.unwrap_or(revision),
                 Err(error) => return post.failed(&error),
             }
@@ -47,10 +44,10 @@ impl Endpoint {
         }
         let post = Arc::new(Post { batched: true, ..post });
         let serve = |(place, message): (usize, Bytes)| {
-            let door = Arc::clone(self);
+            let endpoint = Arc::clone(self);
             let post = Arc::clone(&post);
-            let visitor = visitor.clone();
-            async move { (place, Box::pin(door.message(&post, visitor, &message)).await) }
+            let client = client.clone();
+            async move { (place, Box::pin(endpoint.message(&post, client, &message)).await) }
         };
         let mut running: FuturesUnordered<_> = all.into_iter().enumerate().map(serve).collect();
         let mut done = Vec::new();

@@ -73,15 +73,15 @@ impl Running {
     }
 
     /// Says that a request is answered by another call now.
-    pub(super) fn renew(&self, visit: &McpRequest, invocation: &str) {
-        if let Some(session) = &visit.named {
-            self.0.calls.insert((session.clone(), visit.id.clone()), invocation.to_owned());
+    pub(super) fn renew(&self, mcp_request: &McpRequest, invocation: &str) {
+        if let Some(session) = &mcp_request.named {
+            self.0.calls.insert((session.clone(), mcp_request.id.clone()), invocation.to_owned());
         }
     }
 
-    pub(super) fn keep(&self, visit: &McpRequest, invocation: &str) -> Cancellable {
-        self.renew(visit, invocation);
-        let key = visit.named.clone().map(|session| (session, visit.id.clone()));
+    pub(super) fn keep(&self, mcp_request: &McpRequest, invocation: &str) -> Cancellable {
+        self.renew(mcp_request, invocation);
+        let key = mcp_request.named.clone().map(|session| (session, mcp_request.id.clone()));
         Cancellable { running: self.clone(), key }
     }
 
@@ -101,10 +101,15 @@ enum Begun {
 
 impl Endpoint {
     /// Has a tool, resource or prompt called, and says how it goes if the client wants to know.
-    pub(super) async fn call(self: &Arc<Self>, mut visit: McpRequest, call: Call, meta: Meta) -> Response {
-        let span = self.trace(&mut visit, &call, &meta);
+    pub(super) async fn call(
+        self: &Arc<Self>,
+        mut mcp_request: McpRequest,
+        call: Call,
+        meta: Meta,
+    ) -> Response {
+        let span = self.trace(&mut mcp_request, &call, &meta);
         let running = &self.front.conversations.running;
-        let level = match (&visit.named, visit.revision) {
+        let level = match (&mcp_request.named, mcp_request.revision) {
             (_, Revision::Stateless) => meta.log_level,
             (Some(named), _) => {
                 self.recall(named).await;
@@ -114,21 +119,22 @@ impl Endpoint {
         };
         let request = self.request(&call, &meta);
         let target = Target { sought: call.sought, name: call.name };
-        let told = meta.progress_token.is_some() || level.is_some();
-        let parts = target.sought == Sought::Tool && told && visit.streams;
-        let cancellable = running.keep(&visit, &request.invocation_id);
-        let begun = self.within(&visit.visitor, visit.named.as_deref(), unadmitted, |session_id| {
-            let request = InvokeRequest { session_id, ..request.clone() };
-            let visitor = &visit.visitor;
-            async move {
-                if parts {
-                    return Box::pin(async { begin(agent(visitor).invoke_stream(request).await?).await })
-                        .await;
+        let wants_updates = meta.progress_token.is_some() || level.is_some();
+        let parts = target.sought == Sought::Tool && wants_updates && mcp_request.streams;
+        let cancellable = running.keep(&mcp_request, &request.invocation_id);
+        let begun =
+            self.within(&mcp_request.client, mcp_request.named.as_deref(), unadmitted, |session_id| {
+                let request = InvokeRequest { session_id, ..request.clone() };
+                let client = &mcp_request.client;
+                async move {
+                    if parts {
+                        return Box::pin(async { begin(agent(client).invoke_stream(request).await?).await })
+                            .await;
+                    }
+                    Ok(Begun::Whole(Box::pin(client.invoke(&self.front, request)).await?.into()))
                 }
-                Ok(Begun::Whole(Box::pin(visitor.invoke(&self.front, request)).await?.into()))
-            }
-        });
-        let progress = Progress::new(visit.revision, meta.progress_token.clone(), level);
+            });
+        let progress = Progress::new(mcp_request.revision, meta.progress_token.clone(), level);
         let begun = begun.await;
         match (span, &begun) {
             (Some(span), Err(error) | Ok(Err(error))) => span.fail(error.code().as_str_name()),
@@ -141,26 +147,29 @@ impl Endpoint {
         }
         match begun {
             Ok(Ok(Begun::Parts(parts))) => {
-                Flow::new(Arc::clone(self), visit, target, request, cancellable).listen(parts, progress)
+                Flow::new(Arc::clone(self), mcp_request, target, request, cancellable).listen(parts, progress)
             }
-            Ok(Ok(Begun::Whole(answer))) => match visit.question(&answer) {
+            Ok(Ok(Begun::Whole(answer))) => match mcp_request.question(&answer) {
                 Some(question) => {
-                    Flow::new(Arc::clone(self), visit, target, request, cancellable).ask(question)
+                    Flow::new(Arc::clone(self), mcp_request, target, request, cancellable).ask(question)
                 }
-                None => visit.told(&target, &answer),
+                None => mcp_request.outcome_response(&target, &answer),
             },
-            Ok(Err(error)) => visit.uncalled(&target, &error),
-            Err(error) => visit.failed(&error),
+            Ok(Err(error)) => mcp_request.uncalled(&target, &error),
+            Err(error) => mcp_request.failed(&error),
         }
     }
 
     /// Starts the request's span, if it is sampled. The context in `_meta` comes before that of the HTTP request.
     ///
     /// Source: OpenTelemetry semantic conventions for MCP, "Server" and "Context propagation".
-    fn trace(&self, visit: &mut McpRequest, call: &Call, meta: &Meta) -> Option<Arc<Span>> {
+    fn trace(&self, mcp_request: &mut McpRequest, call: &Call, meta: &Meta) -> Option<Arc<Span>> {
         let tracer = self.front.handles.calls.tracer();
-        let given =
-            meta.traceparent.as_str().and_then(TraceContext::parse).or(visit.visitor.caller.source().trace);
+        let given = meta.traceparent.as_str().and_then(TraceContext::parse).or(mcp_request
+            .client
+            .caller
+            .source()
+            .trace);
         let (method, name_attribute) = match call.sought {
             Sought::Tool => ("tools/call", Some("gen_ai.tool.name")),
             Sought::Prompt => ("prompts/get", Some("gen_ai.prompt.name")),
@@ -170,20 +179,20 @@ impl Endpoint {
         let span = tracer.span(given.or_else(|| tracer.sample()), SpanKind::Server, method).map(Arc::new);
         if let Some(span) = &span {
             span.set("mcp.method.name", method);
-            span.set("mcp.protocol.version", visit.revision.as_str());
-            span.set("jsonrpc.request.id", visit.id.as_json().trim_matches('"'));
+            span.set("mcp.protocol.version", mcp_request.revision.as_str());
+            span.set("jsonrpc.request.id", mcp_request.id.as_json().trim_matches('"'));
             if let Some(attribute) = name_attribute {
                 span.target(&call.name);
                 span.set(attribute, &call.name);
             }
-            if let Some(session) = &visit.named {
+            if let Some(session) = &mcp_request.named {
                 span.set("mcp.session.id", session);
             }
         }
         if let Some(context) = span.as_deref().map(Span::context).or(given) {
-            visit.visitor.caller.join_trace(context);
+            mcp_request.client.caller.join_trace(context);
         }
-        visit.visitor.services.trace(given, span.clone());
+        mcp_request.client.services.trace(given, span.clone());
         span
     }
 
@@ -211,7 +220,7 @@ impl Endpoint {
     /// request did nothing. The outer error is that there was no session, and nothing was done; the inner result is what came of asking.
     pub(super) async fn within<T, F>(
         &self,
-        visitor: &HttpCaller,
+        client: &HttpCaller,
         named: Option<&str>,
         did_nothing: fn(&Status) -> bool,
         ask: impl Fn(String) -> F,
@@ -221,7 +230,7 @@ impl Endpoint {
     {
         let mut again = named.is_none();
         loop {
-            let session = self.sessions.of(visitor, named).await?;
+            let session = self.sessions.of(client, named).await?;
             let status = match ask(session.clone()).await {
                 Ok(answer) => return Ok(Ok(answer)),
                 Err(status) => status,
@@ -230,7 +239,7 @@ impl Endpoint {
             if error.code() != ErrorCode::SessionInvalid {
                 return Ok(Err(error));
             }
-            self.sessions.forget(visitor, &session);
+            self.sessions.forget(client, &session);
             // INVARIANT I1: another session knows nothing of what ran in this one.
             if !did_nothing(&status) {
                 return Ok(Err(error));
@@ -266,7 +275,7 @@ pub(super) fn whole(part: InvokeStreamResponse) -> InvokeResponse {
     InvokeResponse { invocation_id, event_id, result, ..InvokeResponse::default() }
 }
 
-/// Tells whether a call was refused before anything of it began.
+/// Returns whether a call was refused before anything of it began.
 pub(super) fn unadmitted(status: &Status) -> bool {
     Error::from_status(status).told(UNADMITTED).is_some() && !status.metadata().contains_key(REPEATED_HEADER)
 }

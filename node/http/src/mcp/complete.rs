@@ -17,23 +17,24 @@ impl Endpoint {
     /// schema lists are proposed.
     pub(super) async fn complete(
         &self,
-        visit: &McpRequest,
+        mcp_request: &McpRequest,
         asked: &Completing,
     ) -> Result<Response, Response> {
         let (kind, sought, name) = match &asked.of {
             Reference::Prompt { name } => (ContractKind::Prompt, Sought::Prompt, name),
             Reference::Resource { uri } => (ContractKind::Resource, Sought::Resource, uri),
         };
-        let named = visit.named.as_deref();
-        let all = self.all(&visit.visitor, named, kind).await.map_err(|error| visit.failed(&error))?;
+        let named = mcp_request.named.as_deref();
+        let all =
+            self.all(&mcp_request.client, named, kind).await.map_err(|error| mcp_request.failed(&error))?;
         let uri = |one: &ToolSummary| one.traits.as_ref().is_some_and(|traits| traits.uri == *name);
         let one = all.iter().find(|one| if sought == Sought::Prompt { one.name == *name } else { uri(one) });
         let Some(one) = one else {
-            return Err(refused(Some(&visit.id), &Refusal::unknown(sought, name)));
+            return Err(refused(Some(&mcp_request.id), &Refusal::unknown(sought, name)));
         };
         let helper = one.traits.as_ref().map(|traits| traits.completed_by.clone()).unwrap_or_default();
         if helper.is_empty() {
-            return Ok(visit.reply(&proposed(Some(one), &asked.argument)));
+            return Ok(mcp_request.reply(&proposed(Some(one), &asked.argument)));
         }
         let arguments = json!({
             "contract": one.name,
@@ -43,7 +44,7 @@ impl Endpoint {
         });
         let call =
             FunctionCall { name: helper, args_json: arguments.to_string().into(), ..FunctionCall::default() };
-        let answered = self.within(&visit.visitor, named, unadmitted, |session_id| {
+        let answered = self.within(&mcp_request.client, named, unadmitted, |session_id| {
             let request = InvokeRequest {
                 session_id,
                 invocation_id: RequestId::random(&self.front.handles.entropy).to_string(),
@@ -51,10 +52,10 @@ impl Endpoint {
                 unnamed: true,
                 ..InvokeRequest::default()
             };
-            let mut agent = agent(&visit.visitor);
+            let mut agent = agent(&mcp_request.client);
             async move { agent.invoke(request).await.map(tonic::Response::into_inner) }
         });
-        let answered = answered.await.flatten().map_err(|error| visit.failed(&error))?;
-        Ok(visit.reply(&completed(&answered)))
+        let answered = answered.await.flatten().map_err(|error| mcp_request.failed(&error))?;
+        Ok(mcp_request.reply(&completed(&answered)))
     }
 }

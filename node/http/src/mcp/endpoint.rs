@@ -34,11 +34,11 @@ pub(super) const SESSION_HEADER: &str = "mcp-session-id";
 const JSON: &str = "application/json";
 /// The most entries that `ListTools` returns at a time.
 const PAGE: u32 = 1_000;
-/// Clients that are told of changes at this node: one tenant's, and all.
+/// Clients that listen for changes at this node: one tenant's, and all.
 const LISTENERS_A_TENANT: usize = 1_000;
 const LISTENERS: usize = 10_000;
 
-/// What the door's requests have in common.
+/// What the endpoint's requests have in common.
 pub(super) struct Endpoint {
     pub(super) front: Front,
     pub(super) threshold: Threshold,
@@ -52,7 +52,7 @@ pub(super) struct Endpoint {
 
 /// A request whose sender is known.
 pub(super) struct McpRequest {
-    pub(super) visitor: HttpCaller,
+    pub(super) client: HttpCaller,
     pub(super) id: Id,
     pub(super) revision: Revision,
     /// What its client can be asked.
@@ -66,19 +66,19 @@ pub(super) struct McpRequest {
 }
 
 /// Ends a session.
-pub(super) async fn delete(State(door): State<Arc<Endpoint>>, request: Request) -> Response {
+pub(super) async fn delete(State(endpoint): State<Arc<Endpoint>>, request: Request) -> Response {
     let metadata = metadata::address(&request);
     let (parts, _) = request.into_parts();
-    let visitor = match door.enter(&parts, &metadata).await {
-        Ok(visitor) => visitor,
+    let client = match endpoint.enter(&parts, &metadata).await {
+        Ok(client) => client,
         Err(refused) => return refused,
     };
     let Some(session) = text(&parts.headers, SESSION_HEADER) else {
         return StatusCode::METHOD_NOT_ALLOWED.into_response();
     };
-    match door.sessions.end(&visitor, session).await {
+    match endpoint.sessions.end(&client, session).await {
         Ok(()) => {
-            door.front.conversations.subscribed.forget(session);
+            endpoint.front.conversations.subscribed.forget(session);
             StatusCode::NO_CONTENT.into_response()
         }
         Err(error) if error.code() == ErrorCode::SessionInvalid => StatusCode::NOT_FOUND.into_response(),
@@ -118,8 +118,8 @@ impl Endpoint {
         })
     }
 
-    /// Counts what came no further than the door, in the metrics and, together with its like, in the platform's log.
-    pub(super) fn turn_away(&self, extensions: &Extensions, reason: &'static str) {
+    /// Counts a request that the endpoint rejected, in the metrics and, aggregated, in the platform log.
+    pub(super) fn count_rejection(&self, extensions: &Extensions, reason: &'static str) {
         self.metrics.refused.with_label_values(&[reason]).inc();
         self.front.handles.recorder.observe_refused(Refused {
             source_ip: extensions.get::<PeerInfo>().and_then(|peer| peer.remote).map(|address| address.ip()),
@@ -132,8 +132,8 @@ impl Endpoint {
     /// Finds out who sent a request, or says how to become known.
     pub(super) async fn enter(&self, parts: &Parts, metadata: &str) -> Result<HttpCaller, Response> {
         let peer = parts.extensions.get::<PeerInfo>().cloned().unwrap_or_default();
-        let visitor = self.front.visitor(&parts.headers, &peer).await;
-        visitor.map_err(|error| {
+        let client = self.front.authenticate(&parts.headers, &peer).await;
+        client.map_err(|error| {
             self.metrics.refused.with_label_values(&["credentials"]).inc();
             challenge(metadata, bearer(&parts.headers).is_some(), &error)
         })
@@ -141,46 +141,49 @@ impl Endpoint {
 
     pub(super) async fn serve(
         self: &Arc<Self>,
-        visit: McpRequest,
+        mcp_request: McpRequest,
         asked: Asked,
     ) -> Result<Response, Response> {
         // What is seldom is boxed, or each call would carry and move the room that it takes.
         Ok(match asked.method {
             Method::Initialize { abilities } => {
-                let created = self.sessions.create(&visit.visitor, visit.revision, abilities).await;
-                let session = created.map_err(|error| visit.failed(&error))?;
+                let created =
+                    self.sessions.create(&mcp_request.client, mcp_request.revision, abilities).await;
+                let session = created.map_err(|error| mcp_request.failed(&error))?;
                 self.front.conversations.followed.insert(session.clone(), ());
-                let mut response = visit.reply(&Initialized::new(visit.revision));
+                let mut response = mcp_request.reply(&Initialized::new(mcp_request.revision));
                 let session = HeaderValue::try_from(session).expect("an id is ASCII");
                 response.headers_mut().insert(SESSION_HEADER, session);
                 response
             }
-            Method::Discover => visit.reply(&Discovered::new()),
-            Method::Ping => visit.reply(&empty()),
+            Method::Discover => mcp_request.reply(&Discovered::new()),
+            Method::Ping => mcp_request.reply(&empty()),
             Method::SetLevel(level) => {
-                if let Some(session) = &visit.named {
+                if let Some(session) = &mcp_request.named {
                     let said = Said::Level(serde_json::json!(level).to_string());
                     Box::pin(self.relay(session, said, None)).await;
                 }
-                visit.reply(&empty())
+                mcp_request.reply(&empty())
             }
-            Method::Complete(completing) => Box::pin(self.complete(&visit, &completing)).await?,
+            Method::Complete(completing) => Box::pin(self.complete(&mcp_request, &completing)).await?,
             Method::List { of, cursor } => {
-                let page = Box::pin(self.page(&visit, of, cursor)).await;
-                visit.reply(&page.map_err(|error| visit.failed(&error))?)
+                let page = Box::pin(self.page(&mcp_request, of, cursor)).await;
+                mcp_request.reply(&page.map_err(|error| mcp_request.failed(&error))?)
             }
-            Method::Subscribe { uri, wanted } => Box::pin(self.subscribe(&visit, uri, wanted)).await?,
-            Method::Call(call) => self.call(visit, call, asked.meta).await,
-            Method::Listen(filter) => Box::pin(listen::subscribe(Arc::clone(self), visit, filter)).await,
+            Method::Subscribe { uri, wanted } => Box::pin(self.subscribe(&mcp_request, uri, wanted)).await?,
+            Method::Call(call) => self.call(mcp_request, call, asked.meta).await,
+            Method::Listen(filter) => {
+                Box::pin(listen::subscribe(Arc::clone(self), mcp_request, filter)).await
+            }
         })
     }
 
     /// Gathers the service's pages into one that is as large as clients can take.
-    async fn page(&self, visit: &McpRequest, of: List, mut cursor: String) -> Result<Listing, Error> {
+    async fn page(&self, mcp_request: &McpRequest, of: List, mut cursor: String) -> Result<Listing, Error> {
         let list = |limit, cursor| {
-            self.list(&visit.visitor, visit.named.as_deref(), kind(of), Page { limit, cursor })
+            self.list(&mcp_request.client, mcp_request.named.as_deref(), kind(of), Page { limit, cursor })
         };
-        let mut listing = Listing::empty(visit.revision, of);
+        let mut listing = Listing::empty(mcp_request.revision, of);
         loop {
             let listed = list(PAGE, cursor.clone()).await?;
             let taken = listing.fill(&listed.tools);
@@ -201,15 +204,15 @@ impl Endpoint {
     /// Lists what of a kind the caller may use.
     pub(super) async fn list(
         &self,
-        visitor: &HttpCaller,
+        client: &HttpCaller,
         named: Option<&str>,
         kind: ContractKind,
         page: Page,
     ) -> Result<ListToolsResponse, Error> {
         let only_reads = |_: &tonic::Status| true;
-        let listed = self.within(visitor, named, only_reads, |session_id| {
+        let listed = self.within(client, named, only_reads, |session_id| {
             let request = ListToolsRequest { session_id, page: Some(page.clone()), kind: kind.into() };
-            let mut agent = agent(visitor);
+            let mut agent = agent(client);
             async move { agent.list_tools(request).await.map(tonic::Response::into_inner) }
         });
         listed.await?
@@ -218,14 +221,14 @@ impl Endpoint {
     /// As [`list`](Self::list), the whole list.
     pub(super) async fn all(
         &self,
-        visitor: &HttpCaller,
+        client: &HttpCaller,
         named: Option<&str>,
         kind: ContractKind,
     ) -> Result<Vec<ToolSummary>, Error> {
         let mut all = Vec::new();
         let mut page = Page { limit: PAGE, cursor: String::new() };
         loop {
-            let listed = self.list(visitor, named, kind, page.clone()).await?;
+            let listed = self.list(client, named, kind, page.clone()).await?;
             all.extend(listed.tools);
             if listed.next_cursor.is_empty() {
                 return Ok(all);

@@ -19,14 +19,14 @@ use super::{
 };
 
 /// How long somebody may take who is asked something.
-const PATIENCE: Duration = Duration::from_secs(600);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(600);
 /// How often a tool may ask within one call.
 const ROUNDS: usize = 10;
 
-/// A call whose client is told how it goes, and asked what the tool wants to know. When the client leaves, this is dropped, and the call cancelled.
+/// A call that streams progress and the tool's questions to its client. When the client leaves, this is dropped, and the call cancelled.
 pub(super) struct Flow {
-    door: Arc<Endpoint>,
-    visit: McpRequest,
+    endpoint: Arc<Endpoint>,
+    mcp_request: McpRequest,
     target: Target,
     /// The call, to be made again with the answers.
     request: InvokeRequest,
@@ -47,17 +47,17 @@ struct Asked {
 
 impl Flow {
     pub(super) fn new(
-        door: Arc<Endpoint>,
-        visit: McpRequest,
+        endpoint: Arc<Endpoint>,
+        mcp_request: McpRequest,
         target: Target,
         request: InvokeRequest,
         call: Cancellable,
     ) -> Self {
-        let progress = Progress::new(visit.revision, None, None);
+        let progress = Progress::new(mcp_request.revision, None, None);
         let waiting = VecDeque::new();
         Self {
-            door,
-            visit,
+            endpoint,
+            mcp_request,
             target,
             request,
             parts: None,
@@ -70,7 +70,7 @@ impl Flow {
         }
     }
 
-    /// Tells the parts of an answer as they come.
+    /// Streams the parts of a response as they come.
     pub(super) fn listen(self, parts: Parts, progress: Progress) -> Response {
         Self { parts: Some(parts), progress, ..self }.respond()
     }
@@ -89,11 +89,11 @@ impl Flow {
     }
 
     fn put(&mut self, question: Question) {
-        let session = self.visit.named.clone().unwrap_or_default();
+        let session = self.mcp_request.named.clone().unwrap_or_default();
         let mut answers = Vec::new();
         for (name, asked) in &question.requests {
-            let id = self.door.question_id();
-            answers.push((name.clone(), self.door.front.conversations.answers.expect(&session, &id)));
+            let id = self.endpoint.question_id();
+            answers.push((name.clone(), self.endpoint.front.conversations.answers.expect(&session, &id)));
             self.waiting.push_back(event(request(&id, asked).as_bytes()));
         }
         self.asked = Some(Asked { question, answers });
@@ -111,9 +111,9 @@ impl Flow {
             if let Err(error) = self.go_on().await {
                 // Or each call that streams would meet the same ended session.
                 if error.code() == ErrorCode::SessionInvalid {
-                    self.door.sessions.doubt(&self.visit.visitor, self.visit.named.as_deref());
+                    self.endpoint.sessions.doubt(&self.mcp_request.client, self.mcp_request.named.as_deref());
                 }
-                self.end(self.visit.uncallable(&self.target, &error));
+                self.end(self.mcp_request.uncallable(&self.target, &error));
             }
         }
     }
@@ -136,16 +136,16 @@ impl Flow {
             return Ok(());
         }
         let answered = whole(part);
-        match self.visit.question(&answered) {
+        match self.mcp_request.question(&answered) {
             Some(question) if self.rounds < ROUNDS => self.put(question),
-            _ => self.end(self.visit.outcome(&self.target, &answered).1),
+            _ => self.end(self.mcp_request.outcome(&self.target, &answered).1),
         }
         Ok(())
     }
 
     /// Waits for the answers, and makes the call again with them.
     async fn answer(&mut self, asked: Asked) -> Result<(), Error> {
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + ANSWER_TIMEOUT;
         let answers = asked.answers.into_iter().map(|(name, answer)| async move {
             let answer = timeout_at(until, answer).await.ok()?.ok()?;
             Some((name, answer))
@@ -158,14 +158,14 @@ impl Flow {
         self.rounds += 1;
         let inputs_json = asked.question.answered(answers);
         let invocation_id = answering(&self.request.invocation_id, &inputs_json);
-        self.door.front.conversations.running.renew(&self.visit, &invocation_id);
+        self.endpoint.front.conversations.running.renew(&self.mcp_request, &invocation_id);
         let request = InvokeRequest {
-            session_id: self.visit.named.clone().unwrap_or_default(),
+            session_id: self.mcp_request.named.clone().unwrap_or_default(),
             invocation_id,
             inputs_json,
             ..self.request.clone()
         };
-        let parts = agent(&self.visit.visitor).invoke_stream(request).await;
+        let parts = agent(&self.mcp_request.client).invoke_stream(request).await;
         self.parts = Some(parts.map_err(|status| Error::from_status(&status))?.into_inner().boxed());
         Ok(())
     }

@@ -34,23 +34,23 @@ const LOOK: Duration = Duration::from_secs(15);
 /// How long changes are gathered: an administrator seldom makes one alone.
 const GATHER: Duration = Duration::from_millis(100);
 
-/// The lists whose changes are told.
+/// The lists whose changes are notified.
 const LISTS: [List; 3] = [List::Tools, List::Prompts, List::Resources];
 
 type Fingerprint = [u8; 32];
 
-/// A client that is told when what it may use changes.
+/// A client that is notified when what it may use changes.
 struct Listener {
-    door: Arc<Endpoint>,
-    visitor: HttpCaller,
+    endpoint: Arc<Endpoint>,
+    client: HttpCaller,
     /// The request that opened the subscription; sessions have one without a name.
     subscription: Option<Id>,
     wanted: Filter,
-    rights: watch::Receiver<Revisions>,
+    revisions: watch::Receiver<Revisions>,
     /// The resources that a session's client wants to hear of.
     subscribed: Option<watch::Receiver<BTreeSet<String>>>,
     updates: Updates,
-    /// What the client was last told of each list: the XOR of its entries' digests, so that one entry can be added or taken out.
+    /// The state of each list that the client last saw: the XOR of its entries' digests, so that one entry can be added or taken out.
     lists: [Fingerprint; 3],
     /// The view that `lists` are of, if that is known.
     view: Option<Arc<View>>,
@@ -62,32 +62,33 @@ struct Listener {
 /// Opens the stream of a session.
 ///
 /// Source: MCP 2025-11-25, "Listening for Messages from the Server".
-pub(super) async fn get(State(door): State<Arc<Endpoint>>, request: Request) -> Response {
+pub(super) async fn get(State(endpoint): State<Arc<Endpoint>>, request: Request) -> Response {
     let metadata = metadata::address(&request);
     let (parts, _) = request.into_parts();
-    let visitor = match door.enter(&parts, &metadata).await {
-        Ok(visitor) => visitor,
+    let client = match endpoint.enter(&parts, &metadata).await {
+        Ok(client) => client,
         Err(refused) => return refused,
     };
     let session = text(&parts.headers, SESSION_HEADER);
-    let (Some(session), true) = (session, accept(&parts.headers).events) else {
-        return StatusCode::METHOD_NOT_ALLOWED.into_response();
+    let session = match session {
+        Some(session) if accept(&parts.headers).events => session,
+        _ => return StatusCode::METHOD_NOT_ALLOWED.into_response(),
     };
-    match door.sessions.of(&visitor, Some(session)).await {
+    match endpoint.sessions.of(&client, Some(session)).await {
         Ok(_) => {}
         Err(error) if error.code() == ErrorCode::SessionInvalid => {
             return StatusCode::NOT_FOUND.into_response();
         }
         Err(error) => return problem(&error),
     }
-    door.recall(session).await;
+    endpoint.recall(session).await;
     let everything = Filter {
         tools_list_changed: true,
         prompts_list_changed: true,
         resources_list_changed: true,
         resource_subscriptions: Vec::new(),
     };
-    match Listener::begin(door, visitor, Opened::Session(session.to_owned()), everything).await {
+    match Listener::begin(endpoint, client, Opened::Session(session.to_owned()), everything).await {
         Ok(listener) => listener.respond(),
         Err(error) => problem(&error),
     }
@@ -96,25 +97,33 @@ pub(super) async fn get(State(door): State<Arc<Endpoint>>, request: Request) -> 
 /// Opens a subscription.
 ///
 /// Source: MCP 2026-07-28, "Subscriptions".
-pub(super) async fn subscribe(door: Arc<Endpoint>, visit: McpRequest, mut filter: Filter) -> Response {
-    // What can't be told is left out of what is acknowledged.
-    let mut told = Vec::new();
+pub(super) async fn subscribe(
+    endpoint: Arc<Endpoint>,
+    mcp_request: McpRequest,
+    mut filter: Filter,
+) -> Response {
+    // Resources that can't be subscribed to are left out of the acknowledgement.
+    let mut accepted = Vec::new();
     for uri in std::mem::take(&mut filter.resource_subscriptions) {
-        match door.tells(&visit.visitor, None, &uri).await {
-            Ok(true) => told.push(uri),
+        match endpoint.is_subscribable(&mcp_request.client, None, &uri).await {
+            Ok(true) => accepted.push(uri),
             Ok(false) => {}
-            Err(error) => return visit.failed(&error),
+            Err(error) => return mcp_request.failed(&error),
         }
     }
-    filter.resource_subscriptions = told;
-    let begun =
-        Listener::begin(door, visit.visitor.clone(), Opened::Request(visit.id.clone()), filter.clone());
+    filter.resource_subscriptions = accepted;
+    let begun = Listener::begin(
+        endpoint,
+        mcp_request.client.clone(),
+        Opened::Request(mcp_request.id.clone()),
+        filter.clone(),
+    );
     match begun.await {
         Ok(mut listener) => {
-            listener.waiting.push_back(event(acknowledged(&visit.id, &filter).to_json().as_bytes()));
+            listener.waiting.push_back(event(acknowledged(&mcp_request.id, &filter).to_json().as_bytes()));
             listener.respond()
         }
-        Err(error) => visit.failed(&error),
+        Err(error) => mcp_request.failed(&error),
     }
 }
 
@@ -126,28 +135,29 @@ enum Opened {
 
 impl Listener {
     async fn begin(
-        door: Arc<Endpoint>,
-        visitor: HttpCaller,
+        endpoint: Arc<Endpoint>,
+        client: HttpCaller,
         opened: Opened,
         wanted: Filter,
     ) -> Result<Self, Error> {
-        let tenant = visitor.caller.tenant();
-        let place = door.listeners.take(tenant)?;
-        let rights = door.front.handles.views.subscribe(tenant).await?;
+        let tenant = client.caller.tenant();
+        let place = endpoint.listeners.take(tenant)?;
+        let revisions = endpoint.front.handles.views.subscribe(tenant).await?;
         let (session, subscription) = match opened {
             Opened::Session(session) => (Some(session), None),
             Opened::Request(id) => (None, Some(id)),
         };
-        let subscribed = session.as_deref().map(|session| door.front.conversations.subscribed.of(session));
-        let mut updates = Updates::new(Arc::clone(&door), visitor.clone(), session);
+        let subscribed =
+            session.as_deref().map(|session| endpoint.front.conversations.subscribed.of(session));
+        let mut updates = Updates::new(Arc::clone(&endpoint), client.clone(), session);
         updates.follow(&wanted.resource_subscriptions.iter().cloned().collect());
         let waiting = VecDeque::new();
         let mut listener = Self {
-            door,
-            visitor,
+            endpoint,
+            client,
             subscription,
             wanted,
-            rights,
+            revisions,
             subscribed,
             updates,
             lists: Default::default(),
@@ -179,7 +189,7 @@ impl Listener {
                 return None;
             }
             let moved = tokio::select! {
-                moved = timeout(LOOK, self.rights.changed()) => moved,
+                moved = timeout(LOOK, self.revisions.changed()) => moved,
                 uri = self.updates.next() => {
                     let notice = resource_updated(&uri, self.subscription.as_ref());
                     self.waiting.push_back(event(notice.to_json().as_bytes()));
@@ -192,11 +202,11 @@ impl Listener {
             };
             if moved.is_ok() {
                 sleep(GATHER).await;
-                self.rights.mark_unchanged();
+                self.revisions.mark_unchanged();
             }
-            let handles = &self.door.front.handles;
-            // INVARIANT R1: whoever lost the right to ask is told nothing more. A node that leaves sends its clients to others.
-            let may = handles.authenticator.recheck(&self.visitor.caller).await.is_ok();
+            let handles = &self.endpoint.front.handles;
+            // INVARIANT R1: a caller who lost the permission gets no more notifications. A node that leaves sends its clients to others.
+            let may = handles.authenticator.recheck(&self.client.caller).await.is_ok();
             if !may || !handles.ownership.holds_any() || matches!(moved, Ok(Err(_))) {
                 self.end();
                 continue;
@@ -222,7 +232,7 @@ impl Listener {
         }
     }
 
-    /// Compares what the caller may use with the last look, and tells of the lists that are others now. What nobody wants to know costs nothing.
+    /// Compares what the caller may use with the last scan, and notifies it of the lists that changed. Lists that it didn't ask for are skipped.
     async fn compare(&mut self) -> Result<(), Error> {
         let wanted = [
             self.wanted.tools_list_changed,
@@ -232,9 +242,9 @@ impl Listener {
         if !wanted.contains(&true) {
             return Ok(());
         }
-        let door = Arc::clone(&self.door);
-        let handles = &door.front.handles;
-        let caller = &self.visitor.caller;
+        let endpoint = Arc::clone(&self.endpoint);
+        let handles = &endpoint.front.handles;
+        let caller = &self.client.caller;
         let view = handles.views.get(caller.tenant()).await?;
         let changes = self.view.take().and_then(|before| handles.calls.list_changes(caller, &before, &view));
         for (number, of) in LISTS.into_iter().enumerate() {
@@ -248,7 +258,7 @@ impl Listener {
                     };
                     changes.iter().filter(of_kind).cloned().fold(self.lists[number], toggle)
                 }
-                None => door.all(&self.visitor, None, kind(of)).await?.into_iter().fold([0; 32], toggle),
+                None => endpoint.all(&self.client, None, kind(of)).await?.into_iter().fold([0; 32], toggle),
             };
             if std::mem::replace(&mut self.lists[number], list) != list {
                 let notice = list_changed(of, self.subscription.as_ref());

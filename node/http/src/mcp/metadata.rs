@@ -12,13 +12,13 @@ use serde_json::json;
 use super::{endpoint::Endpoint, threshold::host};
 use crate::problem::problem;
 
-/// Says who issues the tokens that the door takes.
+/// Names the issuer of the tokens that the endpoint accepts.
 ///
 /// Source: RFC 9728 §2, §3: `resource` is the address that the client used.
-pub(super) async fn serve(State(door): State<Arc<Endpoint>>, request: Request) -> Response {
+pub(super) async fn serve(State(endpoint): State<Arc<Endpoint>>, request: Request) -> Response {
     let metadata = json!({
         "resource": format!("https://{}{}", host(&request).unwrap_or_default(), path(&request)),
-        "authorization_servers": [door.issuer],
+        "authorization_servers": [endpoint.issuer],
         "bearer_methods_supported": ["header"],
         "resource_name": "AESP Host",
     });
@@ -51,8 +51,8 @@ pub(super) fn challenge(metadata: &str, shown: bool, error: &Error) -> Response 
         _ => None,
     };
     if let Some(code) = code {
-        let told = |c: &char| matches!(c, ' '..='~') && !matches!(c, '"' | '\\');
-        let text: String = error.message().chars().filter(told).collect();
+        let is_quotable = |c: &char| matches!(c, ' '..='~') && !matches!(c, '"' | '\\');
+        let text: String = error.message().chars().filter(is_quotable).collect();
         value = format!("{value}, error=\"{code}\", error_description=\"{text}\"");
     }
     if let Ok(value) = HeaderValue::try_from(value) {
@@ -65,7 +65,7 @@ pub(super) fn challenge(metadata: &str, shown: bool, error: &Error) -> Response 
 mod tests {
     use super::*;
 
-    fn told(shown: bool, error: &Error) -> String {
+    fn challenge_header(shown: bool, error: &Error) -> String {
         let request = Request::get("https://host.example:8443/mcp").body(axum::body::Body::empty()).unwrap();
         let response = challenge(&address(&request), shown, error);
         let value = response.headers().get(header::WWW_AUTHENTICATE);
@@ -73,16 +73,16 @@ mod tests {
     }
 
     #[test]
-    fn a_stranger_hears_where_to_log_in() {
+    fn the_challenge_says_where_to_log_in() {
         let place =
             "resource_metadata=\"https://host.example:8443/.well-known/oauth-protected-resource/mcp\"";
         let unknown = Error::new(ErrorCode::AuthenticationFailed, "no credentials were presented");
-        assert_eq!(told(false, &unknown), format!("Bearer {place}"));
+        assert_eq!(challenge_header(false, &unknown), format!("Bearer {place}"));
         let expired = Error::new(ErrorCode::InvalidCredentials, "the \"token\" has expired");
         let expected = "error=\"invalid_token\", error_description=\"the token has expired\"";
-        assert_eq!(told(true, &expired), format!("Bearer {place}, {expected}"));
+        assert_eq!(challenge_header(true, &expired), format!("Bearer {place}, {expected}"));
         let more = Error::new(ErrorCode::MfaRequired, "prove it again");
-        assert!(told(true, &more).contains("error=\"insufficient_user_authentication\""));
-        assert_eq!(told(true, &Error::new(ErrorCode::ServiceUnavailable, "later")), "");
+        assert!(challenge_header(true, &more).contains("error=\"insufficient_user_authentication\""));
+        assert_eq!(challenge_header(true, &Error::new(ErrorCode::ServiceUnavailable, "later")), "");
     }
 }

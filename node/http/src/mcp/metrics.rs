@@ -1,13 +1,13 @@
 use prometheus::{IntCounterVec, IntGauge, Opts, Registry};
 
-/// What the door counts. No label names a tenant, a session or a tool.
+/// What the endpoint counts. No label names a tenant, a session or a tool.
 #[derive(Clone, Debug)]
 pub(super) struct Metrics {
     /// Messages, by `method` and `revision`; `other` for a method that there is not.
     pub(super) messages: IntCounterVec,
-    /// Requests that came no further than the door, by `reason`.
+    /// Requests that the endpoint rejected, by `reason`.
     pub(super) refused: IntCounterVec,
-    /// Clients that are told of changes.
+    /// Clients that listen for changes.
     pub(super) listening: IntGauge,
 }
 

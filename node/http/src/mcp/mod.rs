@@ -38,19 +38,19 @@ use endpoint::Endpoint;
 
 pub use conversations::Conversations;
 
-/// Returns the routes of the door.
+/// Returns the routes of the endpoint.
 pub(super) fn router(
     front: Front,
     config: &Config,
     registry: &Registry,
 ) -> Result<Router, prometheus::Error> {
-    let door = Arc::new(Endpoint::new(front, config, registry)?);
-    let knock = middleware::from_fn_with_state(Arc::clone(&door), threshold::knock);
+    let endpoint = Arc::new(Endpoint::new(front, config, registry)?);
+    let knock = middleware::from_fn_with_state(Arc::clone(&endpoint), threshold::knock);
     let routes = with_slashes([
         ("/mcp", post(post::post).get(listen::get).delete(endpoint::delete)),
         // Clients look beside the path first, then at the root.
         ("/.well-known/oauth-protected-resource/mcp", get(metadata::serve)),
         ("/.well-known/oauth-protected-resource", get(metadata::serve)),
     ]);
-    Ok(routes.route_layer(knock).with_state(door))
+    Ok(routes.route_layer(knock).with_state(endpoint))
 }

@@ -27,8 +27,8 @@ impl McpRequest {
         Question::read(result, self.abilities).ok().filter(|question| question.fits(self.revision))
     }
 
-    /// Tells what a call came to.
-    pub(super) fn told(&self, target: &Target, answer: &InvokeResponse) -> Response {
+    /// Returns the response for a call's outcome.
+    pub(super) fn outcome_response(&self, target: &Target, answer: &InvokeResponse) -> Response {
         let (status, body) = self.outcome(target, answer);
         json(status, body)
     }
@@ -80,7 +80,7 @@ impl McpRequest {
 }
 
 impl Target {
-    /// Tells the model what it can do something about, and the program the rest. Of what is only read, models hear nothing.
+    /// Reports an error to the model if it can act on it, and otherwise to the client program. Errors of reads never go to the model.
     fn is_for_the_program(&self, error: &Error, named: bool) -> bool {
         self.sought != Sought::Tool
             || failed(error)

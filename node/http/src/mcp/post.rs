@@ -30,8 +30,8 @@ pub(super) struct Post {
 }
 
 /// Answers a message or a batch.
-pub(super) async fn post(State(door): State<Arc<Endpoint>>, request: Request) -> Response {
-    door.take(request).await.unwrap_or_else(|refused| refused)
+pub(super) async fn post(State(endpoint): State<Arc<Endpoint>>, request: Request) -> Response {
+    endpoint.take(request).await.unwrap_or_else(|refused| refused)
 }
 
 impl Post {
@@ -60,20 +60,21 @@ impl Endpoint {
         let (parts, body) = request.into_parts();
         // Pages can send anything else without asking first.
         if !text(&parts.headers, header::CONTENT_TYPE.as_str()).is_some_and(is_json) {
-            self.turn_away(&parts.extensions, "message");
+            self.count_rejection(&parts.extensions, "message");
             let error = Error::invalid("the body must be JSON").remedy("send content-type: application/json");
             return Err((StatusCode::UNSUPPORTED_MEDIA_TYPE, problem(&error)).into_response());
         }
-        let visitor = self.enter(&parts, &metadata).await?;
-        let body = self.read(body).await.inspect_err(|_| self.turn_away(&parts.extensions, "message"))?;
+        let client = self.enter(&parts, &metadata).await?;
+        let body =
+            self.read(body).await.inspect_err(|_| self.count_rejection(&parts.extensions, "message"))?;
         let accept = accept(&parts.headers);
         let post = Post { parts, metadata, accept, batched: false };
         let response = match Message::batch(&body).map_err(|why| self.malformed(&post, None, &why))? {
             Some(all) => {
                 let all = all.into_iter().map(|one| body.slice_ref(one.as_bytes())).collect();
-                Box::pin(self.batch(post, visitor, all)).await
+                Box::pin(self.batch(post, client, all)).await
             }
-            None => self.message(&post, visitor, &body).await,
+            None => self.message(&post, client, &body).await,
         };
         if accept.events && !accept.json && response.status() == StatusCode::OK {
             return Ok(as_events(response).await);
@@ -91,19 +92,21 @@ impl Endpoint {
     }
 
     /// Answers one message.
-    pub(super) async fn message(self: &Arc<Self>, post: &Post, visitor: HttpCaller, body: &[u8]) -> Response {
+    pub(super) async fn message(self: &Arc<Self>, post: &Post, client: HttpCaller, body: &[u8]) -> Response {
         let headers = post.headers();
         let (id, method, params) = match Message::parse(body) {
             Ok(Message::Request { id, method, params }) => (id, method, params),
             Ok(Message::Notification { method, params }) => {
-                if let (Some(session), Some(id)) = (headers.session, Asked::cancelled(&method, params)) {
-                    Box::pin(self.cancel(&visitor, session, id)).await;
+                if let Some(session) = headers.session
+                    && let Some(id) = Asked::cancelled(&method, params)
+                {
+                    Box::pin(self.cancel(&client, session, id)).await;
                 }
                 return StatusCode::ACCEPTED.into_response();
             }
             Ok(Message::Response { id, result }) => {
                 if let Some(session) = headers.session {
-                    Box::pin(self.answered(&visitor, session, id, result)).await;
+                    Box::pin(self.answered(&client, session, id, result)).await;
                 }
                 return StatusCode::ACCEPTED.into_response();
             }
@@ -121,33 +124,37 @@ impl Endpoint {
                 &Refusal::invalid_request("initialize is not sent in a batch"),
             );
         }
-        let mut visit = McpRequest {
-            visitor,
+        let mut mcp_request = McpRequest {
+            client,
             id,
             revision: asked.revision,
             abilities: asked.meta.capabilities(),
-            named: headers.session.filter(|_| asked.revision.has_sessions() && !begins).map(str::to_owned),
+            named: if asked.revision.has_sessions() && !begins {
+                headers.session.map(str::to_owned)
+            } else {
+                None
+            },
             streams: post.accept.events,
             metadata: (!post.batched).then(|| post.metadata.clone()),
         };
-        if let Some(session) = &visit.named {
-            match self.sessions.terms(&visit.visitor, session).await {
+        if let Some(session) = &mcp_request.named {
+            match self.sessions.terms(&mcp_request.client, session).await {
                 Ok(Terms { revision, abilities }) => {
                     // A session that was not begun by `initialize`, or by an earlier release, has none.
                     let usual = headers.version.map_or(Revision::Handshake, |_| asked.revision);
-                    visit.revision = revision.unwrap_or(usual);
-                    visit.abilities = abilities;
+                    mcp_request.revision = revision.unwrap_or(usual);
+                    mcp_request.abilities = abilities;
                 }
-                Err(error) => return visit.failed(&error),
+                Err(error) => return mcp_request.failed(&error),
             }
         }
-        self.metrics.messages.with_label_values(&[&method, visit.revision.as_str()]).inc();
-        self.serve(visit, asked).await.unwrap_or_else(|refused| refused)
+        self.metrics.messages.with_label_values(&[&method, mcp_request.revision.as_str()]).inc();
+        self.serve(mcp_request, asked).await.unwrap_or_else(|refused| refused)
     }
 
     /// Counts and refuses what is no message of the protocol.
     pub(super) fn malformed(&self, post: &Post, id: Option<Id>, why: &Refusal) -> Response {
-        self.turn_away(&post.parts.extensions, "message");
+        self.count_rejection(&post.parts.extensions, "message");
         // JSON-RPC writes null for an id that could not be read; since 2025-11-25 MCP leaves it out.
         let older = post.headers().revision().is_ok_and(|revision| revision < Revision::Handshake);
         refused(id.or_else(|| older.then(Id::null)).as_ref(), why)

@@ -37,25 +37,25 @@ impl Endpoint {
     }
 
     /// Takes an answer: only a client that has the session can answer what it was asked there.
-    pub(super) async fn answered(&self, visitor: &HttpCaller, session: &str, id: Id, result: Option<&str>) {
+    pub(super) async fn answered(&self, client: &HttpCaller, session: &str, id: Id, result: Option<&str>) {
         let Some(id) = id.text() else { return };
         let Some(node) = id.split('-').nth(1).and_then(|node| node.parse().ok()) else { return };
-        if self.sessions.of(visitor, Some(session)).await.is_ok() {
+        if self.sessions.of(client, Some(session)).await.is_ok() {
             let answer = McpAnswer { id, result_json: result.unwrap_or_default().to_owned() };
             self.relay(session, Said::Answer(answer), Some(Incarnation(node))).await;
         }
     }
 
     /// Cancels a call, if it runs.
-    pub(super) async fn cancel(&self, visitor: &HttpCaller, session: &str, id: Id) {
+    pub(super) async fn cancel(&self, client: &HttpCaller, session: &str, id: Id) {
         let id = id.as_json().to_owned();
-        if id.len() > RELAYED_BYTES || self.sessions.of(visitor, Some(session)).await.is_err() {
+        if id.len() > RELAYED_BYTES || self.sessions.of(client, Some(session)).await.is_err() {
             return;
         }
         let Some(call) = self.relay(session, Said::RequestId(id), None).await else { return };
         let request =
             CancelInvocationRequest { session_id: session.to_owned(), invocation_id: call.invocation_id };
-        if let Err(status) = agent(visitor).cancel_invocation(request).await {
+        if let Err(status) = agent(client).cancel_invocation(request).await {
             debug!(code = Error::from_status(&status).code().as_str_name(), "a call was not cancelled");
         }
     }
@@ -75,7 +75,7 @@ impl Endpoint {
         conversations.followed.insert(session.to_owned(), ());
     }
 
-    /// Tells this node and then the others, or `only` one, until one has what is looked for.
+    /// Notifies this node and then the others, or `only` one, until one has what is sought.
     ///
     /// INVARIANT: the caller has checked whose session it is. The other nodes take its word.
     pub(super) async fn relay(

@@ -54,8 +54,8 @@ struct DefaultSession {
 }
 
 /// Returns the client of the services; what they answer is the Host's own, however large.
-pub(super) fn agent(visitor: &HttpCaller) -> AgentServiceClient<AsClient> {
-    AgentServiceClient::new(visitor.services.clone()).max_decoding_message_size(usize::MAX)
+pub(super) fn agent(client: &HttpCaller) -> AgentServiceClient<AsClient> {
+    AgentServiceClient::new(client.services.clone()).max_decoding_message_size(usize::MAX)
 }
 
 fn until(session: &Session) -> Instant {
@@ -76,7 +76,7 @@ impl Sessions {
     /// Creates a session for a client that keeps it.
     pub(super) async fn create(
         &self,
-        visitor: &HttpCaller,
+        client: &HttpCaller,
         revision: Revision,
         abilities: Abilities,
     ) -> Result<String, Error> {
@@ -86,31 +86,31 @@ impl Sessions {
         ]
         .into();
         let request = CreateSessionRequest { metadata, ..CreateSessionRequest::default() };
-        let created = agent(visitor).create_session(request).await;
+        let created = agent(client).create_session(request).await;
         let created = created.map_err(|status| Error::from_status(&status))?.into_inner();
-        let key = (visitor.caller.principal_id(), created.session_id.clone());
+        let key = (client.caller.principal_id(), created.session_id.clone());
         self.renewed.insert(key, kept(&created));
         Ok(created.session_id)
     }
 
     /// Returns the session that a request is in: the one that it names, if the caller has it, or the caller's standing one.
-    pub(super) async fn of(&self, visitor: &HttpCaller, named: Option<&str>) -> Result<String, Error> {
-        let Some(named) = named else { return self.standing(visitor).await };
-        self.kept(visitor, named).await?;
+    pub(super) async fn of(&self, client: &HttpCaller, named: Option<&str>) -> Result<String, Error> {
+        let Some(named) = named else { return self.standing(client).await };
+        self.kept(client, named).await?;
         Ok(named.to_owned())
     }
 
     /// Returns the terms of a session that the caller has, and keeps it alive.
-    pub(super) async fn terms(&self, visitor: &HttpCaller, named: &str) -> Result<Terms, Error> {
-        Ok(self.kept(visitor, named).await?.terms)
+    pub(super) async fn terms(&self, client: &HttpCaller, named: &str) -> Result<Terms, Error> {
+        Ok(self.kept(client, named).await?.terms)
     }
 
-    async fn kept(&self, visitor: &HttpCaller, named: &str) -> Result<Kept, Error> {
-        let key = (visitor.caller.principal_id(), named.to_owned());
+    async fn kept(&self, client: &HttpCaller, named: &str) -> Result<Kept, Error> {
+        let key = (client.caller.principal_id(), named.to_owned());
         loop {
             let kept = self
                 .renewed
-                .get_or_insert_async(&key, async { Box::pin(renew(visitor, named)).await })
+                .get_or_insert_async(&key, async { Box::pin(renew(client, named)).await })
                 .await?;
             if Instant::now() < kept.until {
                 return Ok(kept);
@@ -119,11 +119,11 @@ impl Sessions {
         }
     }
 
-    async fn standing(&self, visitor: &HttpCaller) -> Result<String, Error> {
-        let worker = worker(visitor);
+    async fn standing(&self, client: &HttpCaller) -> Result<String, Error> {
+        let worker = worker(client);
         loop {
             let found =
-                self.standing.get_or_insert_async(&worker, async { Box::pin(stand(visitor)).await }).await?;
+                self.standing.get_or_insert_async(&worker, async { Box::pin(stand(client)).await }).await?;
             if Instant::now() < found.until {
                 return Ok(found.session);
             }
@@ -132,43 +132,43 @@ impl Sessions {
     }
 
     /// Forgets a session that has ended.
-    pub(super) fn forget(&self, visitor: &HttpCaller, session: &str) {
-        self.standing.remove_if(&worker(visitor), |held| held.session == session);
-        self.renewed.remove(&(visitor.caller.principal_id(), session.to_owned()));
+    pub(super) fn forget(&self, client: &HttpCaller, session: &str) {
+        self.standing.remove_if(&worker(client), |held| held.session == session);
+        self.renewed.remove(&(client.caller.principal_id(), session.to_owned()));
     }
 
     /// Has the session that a request was in looked for again.
-    pub(super) fn doubt(&self, visitor: &HttpCaller, named: Option<&str>) {
+    pub(super) fn doubt(&self, client: &HttpCaller, named: Option<&str>) {
         match named {
-            Some(named) => self.forget(visitor, named),
-            None => drop(self.standing.remove(&worker(visitor))),
+            Some(named) => self.forget(client, named),
+            None => drop(self.standing.remove(&worker(client))),
         }
     }
 
     /// Ends a client's session, with what runs in it.
-    pub(super) async fn end(&self, visitor: &HttpCaller, session: &str) -> Result<(), Error> {
-        self.forget(visitor, session);
+    pub(super) async fn end(&self, client: &HttpCaller, session: &str) -> Result<(), Error> {
+        self.forget(client, session);
         let request = DestroySessionRequest { session_id: session.to_owned(), force: true };
-        let ended = agent(visitor).destroy_session(request).await;
+        let ended = agent(client).destroy_session(request).await;
         ended.map(drop).map_err(|status| Error::from_status(&status))
     }
 }
 
-fn worker(visitor: &HttpCaller) -> Worker {
-    (visitor.caller.principal_id(), visitor.caller.on_behalf_of())
+fn worker(client: &HttpCaller) -> Worker {
+    (client.caller.principal_id(), client.caller.on_behalf_of())
 }
 
-async fn renew(visitor: &HttpCaller, session: &str) -> Result<Kept, Error> {
+async fn renew(client: &HttpCaller, session: &str) -> Result<Kept, Error> {
     let request = RenewSessionRequest { session_id: session.to_owned() };
-    let renewed = agent(visitor).renew_session(request).await;
+    let renewed = agent(client).renew_session(request).await;
     Ok(kept(renewed.map_err(|status| Error::from_status(&status))?.get_ref()))
 }
 
-async fn stand(visitor: &HttpCaller) -> Result<DefaultSession, Error> {
+async fn stand(client: &HttpCaller) -> Result<DefaultSession, Error> {
     let ttl_seconds = u32::try_from(STANDING.as_secs()).unwrap_or(u32::MAX);
     let request = CreateSessionRequest { standing: true, ttl_seconds, ..CreateSessionRequest::default() };
-    let found = agent(visitor).create_session(request).await;
+    let found = agent(client).create_session(request).await;
     let session = found.map_err(|status| Error::from_status(&status))?.into_inner().session_id;
-    let until = renew(visitor, &session).await?.until;
+    let until = renew(client, &session).await?.until;
     Ok(DefaultSession { session, until })
 }

@@ -35,12 +35,12 @@ pub(super) struct Subscribed(Cache<String, Arc<watch::Sender<Uris>>>);
 
 /// What is listened to for one client. Dropping it ends that.
 pub(super) struct Updates {
-    door: Arc<Endpoint>,
-    visitor: HttpCaller,
+    endpoint: Arc<Endpoint>,
+    client: HttpCaller,
     session: Option<String>,
     listening: Uris,
     tasks: JoinSet<()>,
-    told: mpsc::Sender<String>,
+    updates_sender: mpsc::Sender<String>,
     updated: mpsc::Receiver<String>,
 }
 
@@ -79,12 +79,12 @@ impl Endpoint {
     /// Notes whether a session's client wants to hear of a resource. It hears on the session's own stream.
     pub(super) async fn subscribe(
         &self,
-        visit: &McpRequest,
+        mcp_request: &McpRequest,
         uri: String,
         wanted: bool,
     ) -> Result<Response, Response> {
-        let refuse = |why: &Refusal| refused(Some(&visit.id), why);
-        let Some(session) = &visit.named else {
+        let refuse = |why: &Refusal| refused(Some(&mcp_request.id), why);
+        let Some(session) = &mcp_request.named else {
             return Err(refuse(&Refusal::invalid_params(
                 "subscriptions need a session: begin one with initialize",
             )));
@@ -93,7 +93,10 @@ impl Endpoint {
             return Err(refuse(&Refusal::invalid_params(format!("a URI has at most {RELAYED_BYTES} bytes"))));
         }
         if wanted
-            && !self.tells(&visit.visitor, Some(session), &uri).await.map_err(|error| visit.failed(&error))?
+            && !self
+                .is_subscribable(&mcp_request.client, Some(session), &uri)
+                .await
+                .map_err(|error| mcp_request.failed(&error))?
         {
             return Err(refuse(&Refusal::unknown(Sought::Resource, &uri)));
         }
@@ -105,17 +108,17 @@ impl Endpoint {
         }
         let said = if wanted { Said::Subscribe(uri) } else { Said::Unsubscribe(uri) };
         self.relay(session, said, None).await;
-        Ok(visit.reply(&empty()))
+        Ok(mcp_request.reply(&empty()))
     }
 
-    /// Tells whether the caller may use a resource that tells of its changes.
-    pub(super) async fn tells(
+    /// Returns whether the caller may use the resource, and the resource reports its changes.
+    pub(super) async fn is_subscribable(
         &self,
-        visitor: &HttpCaller,
+        client: &HttpCaller,
         named: Option<&str>,
         uri: &str,
     ) -> Result<bool, Error> {
-        let all = self.all(visitor, named, ContractKind::Resource).await?;
+        let all = self.all(client, named, ContractKind::Resource).await?;
         let uris = |template: &str| template == uri || aesp_catalog::has_uri(template, uri);
         Ok(all
             .iter()
@@ -124,9 +127,17 @@ impl Endpoint {
 }
 
 impl Updates {
-    pub(super) fn new(door: Arc<Endpoint>, visitor: HttpCaller, session: Option<String>) -> Self {
-        let (told, updated) = mpsc::channel(MOST);
-        Self { door, visitor, session, listening: Uris::new(), tasks: JoinSet::new(), told, updated }
+    pub(super) fn new(endpoint: Arc<Endpoint>, client: HttpCaller, session: Option<String>) -> Self {
+        let (updates_sender, updated) = mpsc::channel(MOST);
+        Self {
+            endpoint,
+            client,
+            session,
+            listening: Uris::new(),
+            tasks: JoinSet::new(),
+            updates_sender,
+            updated,
+        }
     }
 
     /// Listens to these resources, and to no others.
@@ -134,12 +145,18 @@ impl Updates {
         if *wanted == self.listening {
             return;
         }
-        // Seldom, and what is told twice harms nobody.
+        // This is rare, and a duplicate notification is harmless.
         self.tasks = JoinSet::new();
         for uri in wanted.iter().take(MOST).cloned() {
-            let door = Arc::clone(&self.door);
-            let visitor = self.visitor.clone();
-            self.tasks.spawn(listen(door, visitor, self.session.clone(), uri, self.told.clone()));
+            let endpoint = Arc::clone(&self.endpoint);
+            let client = self.client.clone();
+            self.tasks.spawn(listen(
+                endpoint,
+                client,
+                self.session.clone(),
+                uri,
+                self.updates_sender.clone(),
+            ));
         }
         self.listening.clone_from(wanted);
     }
@@ -154,33 +171,33 @@ impl Updates {
     }
 }
 
-/// Has a resource tell of its changes, by a call that is permitted, recorded and ended as any other. Its time is bounded by the contract, and then
-/// it is asked anew.
+/// Listens for a resource's changes, by a call that is authorised, recorded and ended like any other. When the contract's timeout ends
+/// the call, it is made again.
 async fn listen(
-    door: Arc<Endpoint>,
-    visitor: HttpCaller,
+    endpoint: Arc<Endpoint>,
+    client: HttpCaller,
     session: Option<String>,
     uri: String,
-    told: mpsc::Sender<String>,
+    updates_sender: mpsc::Sender<String>,
 ) {
     loop {
         let call = FunctionCall { name: uri.clone(), ..FunctionCall::default() };
-        let begun = door.within(&visitor, session.as_deref(), unadmitted, |session_id| {
+        let begun = endpoint.within(&client, session.as_deref(), unadmitted, |session_id| {
             let request = InvokeRequest {
                 session_id,
-                invocation_id: RequestId::random(&door.front.handles.entropy).to_string(),
+                invocation_id: RequestId::random(&endpoint.front.handles.entropy).to_string(),
                 call: Some(call.clone()),
                 unnamed: true,
                 ..InvokeRequest::default()
             };
-            let mut agent = agent(&visitor);
+            let mut agent = agent(&client);
             async move { agent.invoke_stream(request).await.map(tonic::Response::into_inner) }
         });
         let ended = match begun.await.flatten() {
             Ok(mut parts) => loop {
                 match parts.message().await {
                     Ok(Some(part)) if part.result.is_none() => {
-                        if told.send(uri.clone()).await.is_err() {
+                        if updates_sender.send(uri.clone()).await.is_err() {
                             return;
                         }
                     }
@@ -194,7 +211,7 @@ async fn listen(
             !error.is_retryable()
                 && !matches!(error.code(), ErrorCode::DeadlineExceeded | ErrorCode::TransportError)
         };
-        // INVARIANT R1: whoever lost the right is told nothing more.
+        // INVARIANT R1: a caller who lost the permission gets no more notifications.
         if ended.as_ref().is_some_and(lasting) {
             return;
         }

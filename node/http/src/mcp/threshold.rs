@@ -16,17 +16,17 @@ const ALLOWED_HEADERS: &str =
     "authorization, content-type, accept, mcp-protocol-version, mcp-session-id, mcp-method, mcp-name";
 const EXPOSED_HEADERS: &str = "mcp-session-id, www-authenticate, retry-after";
 
-/// Lets in who came under one of the door's names and, if a browser sent them, from a page that may.
-pub(super) async fn knock(State(door): State<Arc<Endpoint>>, request: Request, next: Next) -> Response {
+/// Admits a request that names one of the endpoint's hosts and, if a browser sent it, comes from an allowed origin.
+pub(super) async fn knock(State(endpoint): State<Arc<Endpoint>>, request: Request, next: Next) -> Response {
     let origin = request.headers().get(header::ORIGIN).cloned();
     let shown = origin.as_ref().map(|origin| origin.to_str().unwrap_or_default());
     // Whoever names it twice names it the same way.
     let header = request.headers().get(header::HOST).map(|host| host.to_str().unwrap_or_default());
-    let admitted = door.threshold.admit(host(&request), shown);
-    let admitted = admitted.and_then(|()| door.threshold.admit(header.or_else(|| host(&request)), shown));
-    if let Err(stranger) = admitted {
-        door.turn_away(request.extensions(), reason(stranger));
-        return problem(&refusal(stranger));
+    let admitted = endpoint.threshold.admit(host(&request), shown);
+    let admitted = admitted.and_then(|()| endpoint.threshold.admit(header.or_else(|| host(&request)), shown));
+    if let Err(foreign) = admitted {
+        endpoint.count_rejection(request.extensions(), reason(foreign));
+        return problem(&refusal(foreign));
     }
     let mut response = if request.method() == Method::OPTIONS {
         StatusCode::NO_CONTENT.into_response()
@@ -60,15 +60,15 @@ fn share(headers: &mut HeaderMap, origin: HeaderValue) {
     }
 }
 
-fn reason(stranger: ForeignRequest) -> &'static str {
-    match stranger {
+fn reason(foreign: ForeignRequest) -> &'static str {
+    match foreign {
         ForeignRequest::Host => "host",
         ForeignRequest::Origin => "origin",
     }
 }
 
-fn refusal(stranger: ForeignRequest) -> Error {
-    let (text, step) = match stranger {
+fn refusal(foreign: ForeignRequest) -> Error {
+    let (text, step) = match foreign {
         ForeignRequest::Host => (
             "the MCP endpoint does not serve this host",
             "connect by a name in mcp.hosts, or have an administrator add this one",

@@ -21,7 +21,7 @@ use axum::{
 use super::{
     Authentication, Server,
     page::{self, Page},
-    told,
+    to_refusal,
 };
 use crate::{
     Front, console,
@@ -35,17 +35,17 @@ const PAGE: &str = "__Host-aesp-page";
 const LOGIN: &str = "__Host-aesp-login";
 
 /// Shows whoever is to log in what a client wants.
-pub(super) async fn ask(State(door): State<Arc<Server>>, RawQuery(query): RawQuery) -> Response {
+pub(super) async fn ask(State(server): State<Arc<Server>>, RawQuery(query): RawQuery) -> Response {
     let query = query.unwrap_or_default();
-    match door.request(&query).await {
-        Ok((request, _)) => door.show(&request, &query, ""),
+    match server.request(&query).await {
+        Ok((request, _)) => server.show(&request, &query, ""),
         Err(response) => *response,
     }
 }
 
 /// Logs somebody in with an API key, or sends it to its identity provider.
 pub(super) async fn log_in(
-    State(door): State<Arc<Server>>,
+    State(server): State<Arc<Server>>,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
     body: String,
@@ -59,23 +59,26 @@ pub(super) async fn log_in(
         return page::problem("the form is from another browser; begin the login again in the program");
     }
     let query = sent.get("request").unwrap_or_default();
-    let (request, seal) = match door.request(query).await {
+    let (request, seal) = match server.request(query).await {
         Ok(known) => known,
         Err(response) => return *response,
     };
-    let mut authentication = door.authentication(&headers, &peer);
+    let mut authentication = server.authentication(&headers, &peer);
     if let Some(api_key) = sent.get("api_key") {
         let login = AuthenticateServiceAccountRequest { api_key: api_key.trim().to_owned() };
         return match authentication.authenticate_service_account(login).await {
-            Ok(tokens) => door.grant(&request, &seal, tokens.into_inner()),
-            Err(status) => door.show(&request, query, Error::from_status(&status).message()),
+            Ok(tokens) => server.grant(&request, &seal, tokens.into_inner()),
+            Err(status) => server.show(&request, query, Error::from_status(&status).message()),
         };
     }
     let named = |name| sent.get(name).unwrap_or_default();
-    let at = (named("tenant"), named("provider"));
-    match leave_for_provider(&door.front, &mut authentication, at, Some(request.clone())).await {
+    let tenant = named("tenant");
+    let provider = named("provider");
+    match leave_for_provider(&server.front, &mut authentication, tenant, provider, Some(request.clone()))
+        .await
+    {
         Ok((address, pending)) => (pending, Redirect::to(&address)).into_response(),
-        Err(error) => door.show(&request, query, error.message()),
+        Err(error) => server.show(&request, query, error.message()),
     }
 }
 
@@ -83,7 +86,8 @@ pub(super) async fn log_in(
 pub(crate) async fn leave_for_provider(
     front: &Front,
     authentication: &mut Authentication<AsClient>,
-    (tenant, provider): (&str, &str),
+    tenant: &str,
+    provider: &str,
     request: Option<AuthorizationRequest>,
 ) -> Result<(String, HeaderMap), Error> {
     let tenant = tenant.trim().to_owned();
@@ -105,17 +109,17 @@ pub(crate) async fn leave_for_provider(
 
 /// Takes the answer of an identity provider.
 pub(super) async fn come_back(
-    State(door): State<Arc<Server>>,
+    State(server): State<Arc<Server>>,
     Extension(peer): Extension<PeerInfo>,
     RawQuery(query): RawQuery,
     headers: HeaderMap,
 ) -> Response {
     let taken = async {
         let answer = Parameters::read(&query.unwrap_or_default())?;
-        let seal = door.front.seal().await.map_err(|error| told(&error))?;
+        let seal = server.front.seal().await.map_err(|error| to_refusal(&error))?;
         let state = answer.need("state")?;
         let brought = cookie(&headers, LOGIN).unwrap_or_default();
-        let pending = Pending::open(brought, state, &seal, door.front.handles.clock.now())?;
+        let pending = Pending::open(brought, state, &seal, server.front.handles.clock.now())?;
         Ok::<_, Refusal>((answer, seal, pending))
     };
     let (answer, seal, pending) = match taken.await {
@@ -124,7 +128,7 @@ pub(super) async fn come_back(
     };
     let text = |name: &str| answer.get(name).unwrap_or_default().to_owned();
     let refuse = |refusal: Refusal| match &pending.request {
-        Some(request) => Redirect::to(&request.refuse(&door.issuer, &refusal)).into_response(),
+        Some(request) => Redirect::to(&request.refuse(&server.issuer, &refusal)).into_response(),
         None => page::problem(&refusal.description),
     };
     if let Some(word) = answer.get("error") {
@@ -133,28 +137,30 @@ pub(super) async fn come_back(
     let finish = FinishLoginRequest {
         tenant_id: pending.tenant,
         provider: pending.provider,
-        redirect_uri: callback(&door.issuer),
+        redirect_uri: callback(&server.issuer),
         state: pending.state,
         code: text("code"),
         issuer: text("iss"),
         device_code: String::new(),
         code_verifier: pending.code_verifier,
     };
-    let finished = door.authentication(&headers, &peer).finish_login(finish).await;
+    let finished = server.authentication(&headers, &peer).finish_login(finish).await;
     let mut response = match finished.map(|finished| finished.into_inner().tokens) {
         Ok(Some(tokens)) => match &pending.request {
-            Some(request) => door.grant(request, &seal, tokens),
-            None => console::arrive(&door.front, tokens).await.unwrap_or_else(|error| refuse(told(&error))),
+            Some(request) => server.grant(request, &seal, tokens),
+            None => console::arrive(&server.front, tokens)
+                .await
+                .unwrap_or_else(|error| refuse(to_refusal(&error))),
         },
         Ok(None) => page::problem("the identity provider has not ended the login"),
-        Err(status) => refuse(told(&Error::from_status(&status))),
+        Err(status) => refuse(to_refusal(&Error::from_status(&status))),
     };
     set(response.headers_mut(), LOGIN, "", "Lax; Max-Age=0");
     response
 }
 
 impl Server {
-    /// Reads what a client wants; what is wrong with it is told to a client of the person's own machine, and to the person if it is none.
+    /// Parses an authorization request. An error is returned to a client on the user's own machine, and otherwise shown to the user.
     async fn request(&self, query: &str) -> Result<(AuthorizationRequest, Seal), Box<Response>> {
         let seal = self.front.seal().await.map_err(|error| super::problem(&error))?;
         let parameters = Parameters::read(query).map_err(|refusal| page::problem(&refusal.description))?;

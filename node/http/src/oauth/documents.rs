@@ -59,7 +59,8 @@ impl Documents {
         let count = |outcome: &str| self.outcomes.with_label_values(&[outcome]).inc();
         let address = document_address(client_id).inspect_err(|_| count("refused"))?;
         let allowed = self.origins.iter().any(|origin| origin.origin() == address.origin());
-        let Some(http) = self.http.as_ref().filter(|_| allowed) else {
+        let http = if allowed { self.http.as_ref() } else { None };
+        let Some(http) = http else {
             count("refused");
             let host = address.authority();
             let why = format!(

@@ -50,11 +50,11 @@ struct Server {
     documents: Documents,
 }
 
-/// Returns the routes of the door.
+/// Returns the routes of the endpoint.
 pub(super) fn router(front: Front, config: &Config, registry: &Registry) -> anyhow::Result<Router> {
     let issuer = front.handles.tokens.issuer().to_owned();
     let names = Threshold::new(&config.mcp.hosts, &[]);
-    let door = Arc::new(Server { front, issuer, names, documents: Documents::new(&config.mcp, registry)? });
+    let server = Arc::new(Server { front, issuer, names, documents: Documents::new(&config.mcp, registry)? });
     let routes = with_slashes([
         ("/.well-known/oauth-authorization-server", get(metadata)),
         ("/oauth/register", post(register)),
@@ -68,8 +68,8 @@ pub(super) fn router(front: Front, config: &Config, registry: &Registry) -> anyh
         .route("/oauth/callback", get(authorize::come_back))
         .route("/identity/{tenant}/{provider}/logout", post(logged_out))
         .layer(DefaultBodyLimit::max(BODY_BYTES))
-        .with_state(Arc::clone(&door))
-        .merge(saml::router(door)))
+        .with_state(Arc::clone(&server))
+        .merge(saml::router(server)))
 }
 
 impl Server {
@@ -79,31 +79,32 @@ impl Server {
     }
 }
 
-async fn metadata(State(door): State<Arc<Server>>) -> Response {
+async fn metadata(State(server): State<Arc<Server>>) -> Response {
     (
         [(header::CACHE_CONTROL, "public, max-age=300")],
-        Json(aesp_oauth::metadata(&door.issuer, door.documents.are_supported())),
+        Json(aesp_oauth::metadata(&server.issuer, server.documents.are_supported())),
     )
         .into_response()
 }
 
-/// Tells whoever takes a tenant's access tokens how they are verified, where they are from an issuer of the tenant's own.
-async fn tenant_metadata(State(door): State<Arc<Server>>, Path(tenant): Path<String>) -> Response {
+/// Describes how a tenant's access tokens are verified, where the tenant has an issuer of its own.
+async fn tenant_metadata(State(server): State<Arc<Server>>, Path(tenant): Path<String>) -> Response {
     let Ok(tenant) = tenant.parse() else { return StatusCode::NOT_FOUND.into_response() };
-    let metadata = aesp_oauth::issuer_metadata(&door.issuer, &aesp_identity::issuer_of(&door.issuer, tenant));
+    let metadata =
+        aesp_oauth::issuer_metadata(&server.issuer, &aesp_identity::issuer_of(&server.issuer, tenant));
     ([(header::CACHE_CONTROL, "public, max-age=300")], Json(metadata)).into_response()
 }
 
 /// Source: RFC 7591 §3.
-async fn register(State(door): State<Arc<Server>>, body: Bytes) -> Response {
+async fn register(State(server): State<Arc<Server>>, body: Bytes) -> Response {
     let Ok(asked) = serde_json::from_slice::<RegistrationRequest>(&body) else {
         return refused(&Refusal::new(ErrorKind::InvalidRequest, "a registration is a JSON object"));
     };
-    let seal = match door.front.seal().await {
+    let seal = match server.front.seal().await {
         Ok(seal) => seal,
         Err(error) => return problem(&error),
     };
-    match Registration::new(asked, door.front.handles.clock.now()) {
+    match Registration::new(asked, server.front.handles.clock.now()) {
         Ok(client) => (StatusCode::CREATED, UNCACHED, Json(client.to_json(&seal))).into_response(),
         Err(refusal) => refused(&refusal),
     }
@@ -111,7 +112,7 @@ async fn register(State(door): State<Arc<Server>>, body: Bytes) -> Response {
 
 /// Source: OpenID Connect Back-Channel Logout §2.5, §2.8.
 async fn logged_out(
-    State(door): State<Arc<Server>>,
+    State(server): State<Arc<Server>>,
     Path((tenant_id, provider)): Path<(String, String)>,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
@@ -123,9 +124,9 @@ async fn logged_out(
     };
     let logout_token = parameters.get("logout_token").unwrap_or_default().to_owned();
     let request = EndProviderLoginRequest { tenant_id, provider, logout_token };
-    match door.authentication(&headers, &peer).end_provider_login(request).await {
+    match server.authentication(&headers, &peer).end_provider_login(request).await {
         Ok(_) => (StatusCode::OK, UNCACHED).into_response(),
-        Err(status) => refused(&told(&Error::from_status(&status))),
+        Err(status) => refused(&to_refusal(&Error::from_status(&status))),
     }
 }
 
@@ -141,7 +142,7 @@ fn refused(refusal: &Refusal) -> Response {
     (status, UNCACHED, Json(refusal.to_json())).into_response()
 }
 
-/// Answers a request whose proof of a key is not good, at any door.
+/// Answers a request whose proof of a key is not good, at any endpoint.
 ///
 /// Source: RFC 9449 §5, §7.1.
 pub(super) fn unproven(path: &str, error: &Error) -> Response {
@@ -151,8 +152,8 @@ pub(super) fn unproven(path: &str, error: &Error) -> Response {
     (status, UNCACHED, challenge, Json(refusal)).into_response()
 }
 
-/// Says in the words of the protocol what a service refused.
-fn told(error: &Error) -> Refusal {
+/// Maps a service's error to an OAuth error.
+fn to_refusal(error: &Error) -> Refusal {
     let kind = match error.code() {
         ErrorCode::InvalidCredentials | ErrorCode::AuthenticationFailed => ErrorKind::InvalidGrant,
         ErrorCode::InvalidRequest => ErrorKind::InvalidRequest,

@@ -46,7 +46,7 @@ struct Form<'a> {
     fields: &'a HashMap<String, String>,
 }
 
-/// Shows what can't be told to the client.
+/// Shows the user an error that can't be returned to the client.
 pub(super) fn problem(text: &str) -> Response {
     page(StatusCode::BAD_REQUEST, &Notice { title: "This login can't go on", problem: text, lines: &[] })
 }
@@ -63,7 +63,7 @@ pub(super) fn send(provider: &str, address: &str, fields: &HashMap<String, Strin
     response
 }
 
-/// Tells somebody that its logins have ended.
+/// Shows the user that their logins have ended.
 pub(super) fn logged_out() -> Response {
     page(StatusCode::OK, &Notice { title: "You are logged out", problem: "", lines: &[] })
 }

@@ -26,7 +26,7 @@ use super::{Server, UNCACHED, page};
 type Named = Path<(String, String)>;
 
 /// Returns the routes.
-pub(super) fn router(door: Arc<Server>) -> Router {
+pub(super) fn router(server: Arc<Server>) -> Router {
     Router::new()
         .route("/identity/{tenant}/{provider}/saml", axum::routing::post(log_in))
         .route("/identity/{tenant}/{provider}/saml/metadata", get(metadata))
@@ -34,16 +34,16 @@ pub(super) fn router(door: Arc<Server>) -> Router {
         .route("/identity/{tenant}/{provider}/saml/logout", get(log_out_by_query).post(log_out_by_form))
         // A form escapes some of what base64 has.
         .layer(DefaultBodyLimit::max(SAML_BYTES * 3 / 2))
-        .with_state(door)
+        .with_state(server)
 }
 
 async fn metadata(
-    State(door): State<Arc<Server>>,
+    State(server): State<Arc<Server>>,
     Path((tenant_id, provider)): Named,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
 ) -> Response {
-    let mut saml = SamlServiceClient::new(door.front.inside.as_client(&headers, &peer));
+    let mut saml = SamlServiceClient::new(server.front.inside.as_client(&headers, &peer));
     match saml.get_saml_metadata(GetSamlMetadataRequest { tenant_id, provider }).await {
         Ok(answer) => {
             ([(header::CONTENT_TYPE, "application/samlmetadata+xml")], answer.into_inner().metadata)
@@ -54,14 +54,14 @@ async fn metadata(
 }
 
 async fn form(
-    State(door): State<Arc<Server>>,
+    State(server): State<Arc<Server>>,
     Path((tenant_id, provider)): Named,
     Extension(peer): Extension<PeerInfo>,
     RawQuery(query): RawQuery,
     headers: HeaderMap,
 ) -> Response {
     let query = query.unwrap_or_default();
-    let mut saml = SamlServiceClient::new(door.front.inside.as_client(&headers, &peer));
+    let mut saml = SamlServiceClient::new(server.front.inside.as_client(&headers, &peer));
     let form = saml.get_saml_form(GetSamlFormRequest { tenant_id, provider: provider.clone(), query }).await;
     match form.map(tonic::Response::into_inner) {
         Ok(form) => page::send(&provider, &form.address, &form.fields),
@@ -70,7 +70,7 @@ async fn form(
 }
 
 async fn log_in(
-    State(door): State<Arc<Server>>,
+    State(server): State<Arc<Server>>,
     Path((tenant_id, provider)): Named,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
@@ -82,7 +82,7 @@ async fn log_in(
     let tenant = tenant_id.clone();
     let name = provider.clone();
     let request = TakeSamlAnswerRequest { tenant_id, provider, saml_response, relay_state };
-    let services = door.front.inside.as_client(&headers, &peer);
+    let services = server.front.inside.as_client(&headers, &peer);
     let mut saml = SamlServiceClient::new(services).max_encoding_message_size(SAML_BYTES);
     match saml.take_saml_answer(request).await.map(tonic::Response::into_inner) {
         Ok(answer) if answer.address.is_empty() => page::arrived(&tenant, &name, &answer.code),
@@ -92,7 +92,7 @@ async fn log_in(
 }
 
 async fn log_out_by_query(
-    State(door): State<Arc<Server>>,
+    State(server): State<Arc<Server>>,
     Path((tenant_id, provider)): Named,
     Extension(peer): Extension<PeerInfo>,
     RawQuery(query): RawQuery,
@@ -103,11 +103,11 @@ async fn log_out_by_query(
         return page::problem("a parameter is repeated");
     };
     let request = TakeSamlLogoutRequest { tenant_id, provider, query, relay_state, ..Default::default() };
-    log_out(&door, &headers, &peer, request).await
+    log_out(&server, &headers, &peer, request).await
 }
 
 async fn log_out_by_form(
-    State(door): State<Arc<Server>>,
+    State(server): State<Arc<Server>>,
     Path((tenant_id, provider)): Named,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
@@ -126,16 +126,16 @@ async fn log_out_by_form(
         relay_state,
         query: String::new(),
     };
-    log_out(&door, &headers, &peer, request).await
+    log_out(&server, &headers, &peer, request).await
 }
 
 async fn log_out(
-    door: &Server,
+    server: &Server,
     headers: &HeaderMap,
     peer: &PeerInfo,
     request: TakeSamlLogoutRequest,
 ) -> Response {
-    let mut saml = SamlServiceClient::new(door.front.inside.as_client(headers, peer));
+    let mut saml = SamlServiceClient::new(server.front.inside.as_client(headers, peer));
     match saml.take_saml_logout(request).await.map(tonic::Response::into_inner) {
         Ok(answer) if answer.address.is_empty() => page::logged_out(),
         Ok(answer) => (UNCACHED, Redirect::to(&answer.address)).into_response(),

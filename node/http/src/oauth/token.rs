@@ -18,7 +18,7 @@ use data_encoding::BASE64;
 use serde_json::{Value, json};
 use tonic::Status;
 
-use super::{Server, UNCACHED, refused, told};
+use super::{Server, UNCACHED, refused, to_refusal};
 use crate::refresh;
 
 const EXCHANGE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
@@ -28,7 +28,7 @@ const ACCESS_TOKEN: &str = "urn:ietf:params:oauth:token-type:access_token";
 ///
 /// Source: RFC 6749 §4.1.3, §4.4, §6; RFC 8693 §2.
 pub(super) async fn give(
-    State(door): State<Arc<Server>>,
+    State(server): State<Arc<Server>>,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
     body: String,
@@ -36,17 +36,17 @@ pub(super) async fn give(
     let given = async {
         let parameters = Parameters::read(&body)?;
         match parameters.need("grant_type")? {
-            "authorization_code" => door.by_code(&headers, &peer, &parameters).await,
+            "authorization_code" => server.by_code(&headers, &peer, &parameters).await,
             "refresh_token" => {
                 let token = parameters.need("refresh_token")?.to_owned();
-                door.by_refresh(&headers, &peer, token, refreshing_client(&headers, &parameters)).await
+                server.by_refresh(&headers, &peer, token, refreshing_client(&headers, &parameters)).await
             }
             // Of a program for itself: its API key is its secret. It can ask again, so that there is nothing to refresh.
             "client_credentials" => {
-                let tokens = door.by_key(&headers, &peer, &parameters).await?;
+                let tokens = server.by_key(&headers, &peer, &parameters).await?;
                 Ok(answer(TokenResponse { refresh_token: String::new(), ..tokens }, &peer))
             }
-            EXCHANGE => door.for_another(&headers, &peer, &parameters).await,
+            EXCHANGE => server.for_another(&headers, &peer, &parameters).await,
             _ => Err(Refusal::new(ErrorKind::UnsupportedGrantType, "there is no such grant_type here")),
         }
     };
@@ -58,7 +58,7 @@ pub(super) async fn give(
 
 /// Source: RFC 7009 §2.
 pub(super) async fn revoke(
-    State(door): State<Arc<Server>>,
+    State(server): State<Arc<Server>>,
     Extension(peer): Extension<PeerInfo>,
     headers: HeaderMap,
     body: String,
@@ -70,7 +70,7 @@ pub(super) async fn revoke(
             let why = "access tokens end by themselves within minutes; revoke the refresh token, and they end with it";
             return Err(Refusal::new(ErrorKind::UnsupportedTokenType, why));
         }
-        let ended = door.authentication(&headers, &peer).logout(LogoutRequest { refresh_token }).await;
+        let ended = server.authentication(&headers, &peer).logout(LogoutRequest { refresh_token }).await;
         match ended.map_err(said) {
             // A token that is not good any more is what the client wanted.
             Err(refusal) if refusal.kind != ErrorKind::InvalidGrant => Err(refusal),
@@ -84,7 +84,7 @@ pub(super) async fn revoke(
 }
 
 fn said(status: Status) -> Refusal {
-    told(&Error::from_status(&status))
+    to_refusal(&Error::from_status(&status))
 }
 
 fn answer(tokens: TokenResponse, peer: &PeerInfo) -> Value {
@@ -106,7 +106,7 @@ impl Server {
         peer: &PeerInfo,
         shown: &Parameters,
     ) -> Result<Value, Refusal> {
-        let seal = self.front.seal().await.map_err(|error| told(&error))?;
+        let seal = self.front.seal().await.map_err(|error| to_refusal(&error))?;
         let shown = Redemption {
             code: shown.need("code")?,
             client_id: shown.need("client_id")?,

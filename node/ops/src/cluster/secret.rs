@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_read_in_both_spellings_and_told_apart_from_what_is_none() {
+    fn secrets_are_read_in_both_spellings_and_other_text_is_refused() {
         let text = format!("# the newest\n{}\n\n{}\n", "ab".repeat(32), "q".repeat(42) + "o");
         assert_eq!(format!("{:?}", read(&text).unwrap()), "Secrets(2)");
         assert!(read(&fresh_secret().unwrap()).is_ok());

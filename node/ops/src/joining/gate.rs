@@ -64,7 +64,7 @@ impl JoinGate {
         Ok(Self { shares, development, client_ca, throttle: Throttle::default(), attempts })
     }
 
-    /// Lets a stranger try, or not yet.
+    /// Admits or throttles an unauthenticated client's attempt.
     ///
     /// # Errors
     /// `RATE_LIMIT_EXCEEDED`, with the time to wait.
@@ -80,7 +80,7 @@ impl JoinGate {
         self.attempts.with_label_values(&[outcome]).inc();
     }
 
-    /// Returns the authorities whose certificates the nodes believe, PEM.
+    /// Returns the authorities whose certificates the nodes trust, PEM.
     ///
     /// # Errors
     /// That the file can't be read.

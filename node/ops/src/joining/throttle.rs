@@ -11,10 +11,10 @@ use tokio::time::Instant;
 const INTERVAL: Duration = Duration::from_secs(1);
 /// and so many more at once after a pause.
 const BURST: u32 = 20;
-/// Networks that are told apart; all others share one allowance.
+/// Networks that are tracked separately; all others share one allowance.
 const NETWORKS: usize = 1_024;
 
-/// Bounds how often strangers may try to join, by the network that they come from.
+/// Bounds how often unauthenticated clients may try to join, by the network that they come from.
 #[derive(Default)]
 pub(super) struct Throttle(Mutex<HashMap<Option<IpAddr>, Instant>>);
 
@@ -41,7 +41,7 @@ impl Throttle {
     }
 }
 
-/// Wider than [`aesp_identity::network`], which tells IPv4 addresses apart: here a /24 shares one allowance.
+/// Wider than [`aesp_identity::network`], which distinguishes IPv4 addresses: here a /24 shares one allowance.
 fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V4(v4) => Ipv4Addr::from_bits(v4.to_bits() & (u32::MAX << 8)).into(),

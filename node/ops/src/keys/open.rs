@@ -7,7 +7,7 @@ use aesp_storage::{Error, FileKeyProvider, KeyProvider};
 /// Opens the provider of the master key that is configured.
 ///
 /// # Errors
-/// Within seconds, with what is wrong: it is missing, away, refuses, or has no such key.
+/// Within seconds, with the cause: it is missing, is unavailable, refuses, or has no such key.
 pub async fn open(keys: &Keys) -> Result<Arc<dyn KeyProvider>, Error> {
     let missing = || Error::KeyProvider(format!("there is no section [keys.{}]", keys.provider.name()));
     match keys.provider {

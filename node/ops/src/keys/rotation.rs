@@ -18,7 +18,7 @@ use super::{Metrics, Watch};
 const PLATFORM: TenantId = TenantId::PLATFORM;
 /// How often it is looked whether something is to be done.
 const LOOK: Duration = Duration::from_secs(5);
-/// The most tenants in one step of wrapping anew: two questions to the key provider each, within one transaction.
+/// The most tenants in one rewrapping step: two requests to the key provider each, within one transaction.
 const TENANTS_A_STEP: usize = 10;
 /// Rotations that are looked at in one round.
 const ROTATIONS: usize = 1_000;
@@ -27,7 +27,7 @@ const SHORTEST_PAUSE: Duration = Duration::from_millis(10);
 /// A wrapped key that nobody opens is looked for again after that.
 const LOOKED_AGAIN: Duration = Duration::from_secs(3_600);
 
-/// What follows a rotation, done by the home of whose keys they are: tenants' keys are wrapped under the new master key, rows sealed under
+/// Completes key rotations on the keys' owner node: tenants' keys are wrapped under the new master key, rows sealed under
 /// the new data key. Each step is a small transaction that notes how far it came, so that another node goes on after a crash.
 #[derive(Clone)]
 pub struct Rotation {
@@ -42,7 +42,7 @@ impl Rotation {
         Self { wake: Arc::default(), apart: file && matches!(config.store.engine(), Some(Engine::Fdb(_))) }
     }
 
-    /// Tells whether each node may have a master key file of its own: only the nodes of an embedded store are on one machine.
+    /// Returns whether each node may have a master key file of its own: only the nodes of an embedded store are on one machine.
     pub fn keys_lie_apart(&self) -> bool {
         self.apart
     }
@@ -118,7 +118,7 @@ impl Work {
         }
     }
 
-    /// Goes on with the rotations of the tenants whose home this node is, a step each in turn.
+    /// Continues the rotations of the tenants that this node owns, a step each in turn.
     async fn reseal(&self) -> Result<(), Error> {
         loop {
             let rotations = self.store.run(|tx| {
@@ -157,7 +157,7 @@ impl Work {
     }
 }
 
-/// Wraps the keys of the next tenants anew; tells whether there are more, and how many were.
+/// Rewraps the keys of the next tenants. Returns whether there are more, and how many were rewrapped.
 async fn rewrap(
     tx: &Transaction,
     current: &KeyVersion,

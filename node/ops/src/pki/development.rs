@@ -26,7 +26,7 @@ impl Development {
         Self { folder: config.authority(), client_ca: config.tls.client_ca.clone(), clock, entropy }
     }
 
-    /// Opens the authority, with its certificate; it must be one that the nodes believe. Reads files.
+    /// Opens the authority, with its certificate; it must be one that the nodes trust. Reads files.
     ///
     /// # Errors
     /// That nothing can be signed here.

@@ -71,7 +71,7 @@ struct ReportJob(Work, Reported);
 #[async_trait]
 impl Job for ReportJob {
     async fn run(&mut self) -> Result<(), JobError> {
-        Ok(self.0.tell(&mut self.1).await?)
+        Ok(self.0.report_certificates(&mut self.1).await?)
     }
 }
 
@@ -109,8 +109,8 @@ impl Work {
     }
 
     async fn fetch(&self) {
-        let (away, back) = self.pki.0.lists.lock().await.step(self.wiring.clock.now()).await;
-        for url in away {
+        let (unavailable, back) = self.pki.0.lists.lock().await.step(self.wiring.clock.now()).await;
+        for url in unavailable {
             let why = "what was fetched before holds until its end";
             self.note(actions::PKI_LIST_AWAY, Outcome::Failure, why.into(), &[("url", url)]);
         }
@@ -120,11 +120,11 @@ impl Work {
     }
 
     /// Looks at everything, and stores what has changed.
-    async fn tell(&self, told: &mut Reported) -> Result<(), Error> {
+    async fn report_certificates(&self, reported: &mut Reported) -> Result<(), Error> {
         let now = self.wiring.clock.now();
         let report = self.pki.look(self.wiring.node.0, now).await;
         for one in report.certificates.iter().filter(|one| one.state != CertificateState::Good.name()) {
-            let recorded = told.ending.entry(format!("{} {}", one.serial, one.state)).or_default();
+            let recorded = reported.ending.entry(format!("{} {}", one.serial, one.state)).or_default();
             if now.since(*recorded) >= REMIND {
                 *recorded = now;
                 let fields = [
@@ -140,17 +140,17 @@ impl Work {
                 );
             }
         }
-        let known = told.report.as_ref().is_some_and(|before| {
+        let known = reported.report.as_ref().is_some_and(|before| {
             let same = NodeCertificates { seen_at_ms: before.seen_at_ms, ..report.clone() } == *before;
             same && now.since(Timestamp(before.seen_at_ms)) < SAY_AGAIN
         });
         let node = report.node.clone();
-        let telling = (!known).then(|| report.clone());
+        let to_store = (!known).then(|| report.clone());
         let asked = self.wiring.store.run(move |tx| {
             let node = node.clone();
-            let telling = telling.clone();
+            let to_store = to_store.clone();
             Box::pin(async move {
-                if let Some(report) = telling {
+                if let Some(report) = to_store {
                     aesp_pki::tell(tx, report, now).await?;
                 }
                 Ok::<_, Error>(aesp_pki::asked_for_renewal(tx, &node).await?)
@@ -158,7 +158,7 @@ impl Work {
         });
         self.pki.0.asked.store(asked.await?.unwrap_or_default().0, Ordering::Relaxed);
         if !known {
-            told.report = Some(report);
+            reported.report = Some(report);
         }
         Ok(())
     }

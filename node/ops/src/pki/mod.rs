@@ -36,8 +36,8 @@ use tokio::{
 pub use development::Development;
 pub use jobs::Wiring;
 
-/// How long a starting node waits for an issuer or a revocation list that is away, where it can't do without.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// How long a starting node waits for a required issuer or revocation list that is unavailable.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// The certificates of this node, and who makes those of Runtimes. Cheap to clone.
@@ -149,7 +149,7 @@ impl Pki {
         obtain(&*self.0.issuer, &order, now).await
     }
 
-    /// Tells whether an identity is a node's: no Runtime may be given it.
+    /// Returns whether an identity is a node's: no Runtime may be given it.
     pub fn is_of_a_node(&self, identity: &str) -> bool {
         identity
             .strip_prefix("spiffe://")
@@ -194,9 +194,9 @@ pub fn configured_issuer(config: &Config, folder: &Path) -> anyhow::Result<Optio
     Ok(Some(issuer))
 }
 
-/// Tries again while somebody is away who may come back.
+/// Retries while the other side is unavailable, until the startup timeout.
 pub async fn patiently<T>(mut what: impl AsyncFnMut() -> Result<T, Failure>) -> Result<T, Failure> {
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + STARTUP_TIMEOUT;
     loop {
         match what().await {
             Err(failure) if Instant::now() < until && failure.cause != Cause::Refused => {

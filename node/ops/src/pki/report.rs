@@ -9,7 +9,7 @@ use aesp_proto::{
 
 use super::Pki;
 
-/// The purposes that a report tells apart.
+/// The purposes that a report distinguishes.
 const NODE: &str = "node";
 const LINKS: &str = "links";
 const AUTHORITY: &str = "authority";
@@ -58,7 +58,7 @@ impl Pki {
     }
 }
 
-/// Describes the certificates of a file. One that can't be read is told as such.
+/// Describes the certificates of a file. An unreadable one is reported as such.
 fn read(file: &Path, purpose: &str, now: Timestamp) -> Vec<CertificateStatus> {
     let place = || CertificateStatus {
         purpose: purpose.into(),

@@ -39,7 +39,7 @@ async fn damage_that_a_proof_finds_is_on_record_once() {
         assert!(!proven().await);
     }
     let filter = Filter { actions: vec!["log.damaged".into()], ..Filter::default() };
-    let told = query(store, &Query { filter, ..Query::new(TenantId::PLATFORM) }).await.unwrap();
-    let logs: Vec<String> = told.events.into_iter().map(|event| event.resource).collect();
+    let recorded = query(store, &Query { filter, ..Query::new(TenantId::PLATFORM) }).await.unwrap();
+    let logs: Vec<String> = recorded.events.into_iter().map(|event| event.resource).collect();
     assert_eq!(logs, [format!("tenant:{tenant}")]);
 }

@@ -22,7 +22,7 @@ fn emergency(number: u8) -> Emergency {
 }
 
 #[tokio::test]
-async fn the_node_ends_an_override_in_time_and_tells_of_a_late_review() {
+async fn the_node_ends_an_override_in_time_and_reports_a_late_review() {
     let world = World::new().await;
     let node = &world.node;
     let tenant = world.tenant().await.parse::<TenantId>().unwrap();

@@ -1,4 +1,4 @@
-//! What must end does end, also when the rights can't be read after the change.
+//! What must end does end, also when the permissions can't be read after the change.
 
 mod damage;
 mod lapses;
@@ -23,27 +23,27 @@ const SOON: Duration = Duration::from_secs(20);
 const IDENTITY: &str = "spiffe://test/runtime/worker";
 
 #[tokio::test]
-async fn a_revoked_account_loses_its_calls_though_the_rights_can_not_be_read() {
+async fn a_revoked_account_loses_its_calls_though_the_permissions_can_not_be_read() {
     let world = World::new().await;
     let tenant = world.tenant().await;
     let (principal_id, running) = world.running(&tenant).await;
     let request = RevokeServiceAccountRequest { tenant_id: tenant, principal_id };
     let request = world.request("EnterpriseIdentityService/RevokeServiceAccount", request);
     world.trap.spring();
-    // Refused, or answered because the node has dropped the rights it could not read: either way nothing runs on.
+    // Refused, or answered because the node has dropped the permissions it could not read: either way nothing runs on.
     drop(world.node.identity_service().revoke_service_account(request).await);
     timeout(SOON, running.cancellation().cancelled()).await.expect("the call runs on");
 }
 
 #[tokio::test]
-async fn a_suspended_tenant_loses_its_calls_though_the_rights_can_not_be_read() {
+async fn a_suspended_tenant_loses_its_calls_though_the_permissions_can_not_be_read() {
     let world = World::new().await;
     let tenant = world.tenant().await;
     let (_, running) = world.running(&tenant).await;
     let request = SuspendTenantRequest { tenant_id: tenant, reason: "test".into() };
     let request = world.request("TenantService/SuspendTenant", request);
     world.trap.spring();
-    // Refused, or answered because the node has dropped the rights it could not read: either way nothing runs on.
+    // Refused, or answered because the node has dropped the permissions it could not read: either way nothing runs on.
     drop(world.node.tenant_service().suspend_tenant(request).await);
     timeout(SOON, running.cancellation().cancelled()).await.expect("the call runs on");
 }

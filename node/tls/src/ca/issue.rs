@@ -120,7 +120,7 @@ impl SigningRequest {
 }
 
 impl Authority {
-    /// Signs a certificate for the key of a request, of which nothing but the key is believed.
+    /// Signs a certificate for the key of a request. Nothing else in the request is trusted.
     pub fn sign(
         &self,
         request: SigningRequest,
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_key_of_a_request_is_believed() {
+    fn only_the_key_of_a_request_is_trusted() {
         let folder = tempfile::tempdir().unwrap();
         let now = SystemClock.now();
         let authority = Authority::create(folder.path(), now, &Entropy::from_system()).unwrap();

@@ -23,7 +23,7 @@ impl Revoked {
         Some(Self { next_number: number + 1, certificates })
     }
 
-    /// Adds a serial number in hexadecimal; tells whether it is new. `None` if it is no number.
+    /// Adds a serial number in hexadecimal; returns whether it is new. `None` if it is no number.
     pub(super) fn add(&mut self, serial: &str, at: OffsetDateTime) -> Option<bool> {
         let digits: String = serial.chars().filter(|c| !matches!(c, ':' | ' ')).collect();
         let even = if digits.len().is_multiple_of(2) { digits } else { format!("0{digits}") };

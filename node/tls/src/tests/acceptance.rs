@@ -39,8 +39,8 @@ async fn certificates_without_standing_are_refused() {
     assert_eq!(host.refusal(Some(&later)).await, "not_yet_valid");
 
     let elsewhere = tempfile::tempdir().unwrap();
-    let stranger = client(&authority(elsewhere.path(), 2), elsewhere.path(), "stranger", START, DAY);
-    assert_eq!(host.refusal(Some(&stranger)).await, "unknown_authority");
+    let untrusted = client(&authority(elsewhere.path(), 2), elsewhere.path(), "stranger", START, DAY);
+    assert_eq!(host.refusal(Some(&untrusted)).await, "unknown_authority");
 
     let counted = |reason| host.metrics.handshakes.with_label_values(&["grpc", reason]).get();
     assert_eq!((counted("expired"), counted("not_yet_valid"), counted("unknown_authority")), (1, 1, 1));
@@ -67,7 +67,7 @@ async fn a_client_refuses_a_node_of_another_name() {
 }
 
 #[tokio::test]
-async fn a_silent_stranger_is_left_and_a_crowd_is_bounded() {
+async fn a_silent_client_is_dropped_and_a_crowd_is_bounded() {
     let mut host = Fixture::with(1, Duration::from_millis(300)).await;
     let _silent = TcpStream::connect(host.address).await.unwrap();
     let refusals = host.refusals.clone();

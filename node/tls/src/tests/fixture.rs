@@ -99,10 +99,10 @@ impl Fixture {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let mut incoming = acceptor.incoming(listener);
-        let (told, peers) = mpsc::unbounded_channel();
+        let (sender, peers) = mpsc::unbounded_channel();
         let serving = tokio::spawn(async move {
             while let Some(Ok(mut connection)) = incoming.next().await {
-                told.send(connection.peer().clone()).unwrap();
+                sender.send(connection.peer().clone()).unwrap();
                 // Ends when either side closes.
                 tokio::spawn(async move { drop(connection.read_u8().await) });
             }
