@@ -56,7 +56,7 @@ impl Access {
         self.client(Credentials::ApiKey(self.api_key.as_str().into()), node)
     }
 
-    /// Returns the command `aesp`, told where the cluster is, as its administrator, with JSON output.
+    /// Returns the command `aesp`, pointed at the cluster, as its administrator, with JSON output.
     pub(crate) fn command(&self) -> tokio::process::Command {
         let mut command = tokio::process::Command::new(&self.binary);
         command

@@ -30,7 +30,7 @@ pub(crate) struct Record {
 }
 
 impl Record {
-    /// Tells whether it settles the outcome of its call: there must be one at most.
+    /// Returns whether it settles the outcome of its call: there must be one at most.
     pub(crate) fn settles(&self) -> bool {
         match self.action.as_str() {
             "tool.settle" => true,
@@ -40,7 +40,7 @@ impl Record {
         }
     }
 
-    /// Tells whether only the session's owner can have written it, because its shard's fence was checked in the same
+    /// Returns whether only the session's owner can have written it, because its shard's fence was checked in the same
     /// transaction.
     pub(crate) fn is_fenced(&self) -> bool {
         self.settles() || self.action == "tool.intent"

@@ -159,7 +159,7 @@ fn nodes(text: &str) -> Result<usize, String> {
     }
 }
 
-/// Runs the command; the exit code tells what came of it.
+/// Runs the command; the exit code reports the outcome.
 ///
 /// # Errors
 /// When it could not be run at all.
@@ -265,7 +265,7 @@ async fn play(run: Run) -> anyhow::Result<ExitCode> {
             keep: run.keep,
         };
         let row = Box::pin(run::scenario(scenario, &plan)).await;
-        told(&row);
+        print_summary(&row);
         rows.push(row);
         // After each, so that what is known is there however the run ends.
         report::write(&run.out, &rows)?;
@@ -289,7 +289,7 @@ async fn play_one(
     ));
     let plan = Plan { binary, release, nodes: 3, seed, length, storm: 0, keep: single.keep };
     let rows = [Box::pin(run::scenario(scenario, &plan)).await];
-    told(&rows[0]);
+    print_summary(&rows[0]);
     report::write(&single.out, &rows)?;
     end(&single.out, &rows)
 }
@@ -315,14 +315,14 @@ async fn attach(run: Run) -> anyhow::Result<ExitCode> {
     let load =
         Load { sessions: 12, callers: 2, pace: Duration::from_millis(40), born: all.clone(), called: all };
     let row = run::attached(&access, certificate, &load, seed, length).await;
-    told(&row);
+    print_summary(&row);
     let rows = [row];
     report::write(&run.out, &rows)?;
     end(&run.out, &rows)
 }
 
-/// Tells people in a line or two what came of a scenario.
-fn told(row: &Row) {
+/// Prints the outcome of a scenario in a line or two.
+fn print_summary(row: &Row) {
     match (&row.skipped, &row.error) {
         (Some(why), _) => say(&format!("  skipped: {why}")),
         (None, Some(error)) => say(&format!("  not finished: {error}")),

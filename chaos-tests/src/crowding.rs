@@ -19,7 +19,7 @@ pub(crate) struct Attempt {
     pub(crate) node: usize,
     pub(crate) asked_us: u64,
     pub(crate) ended_us: u64,
-    /// Which dispatch answered it, as the tool told; none if it was refused or not answered.
+    /// Which dispatch answered it, as the tool reported; none if it was refused or not answered.
     pub(crate) dispatch: Option<String>,
 }
 

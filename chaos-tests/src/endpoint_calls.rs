@@ -67,12 +67,12 @@ impl Register {
 
 const CONNECTED: &str = "connected";
 
-/// Reads what the files of a folder tell, in no order. Unfinished lines are left out.
+/// Reads the calls recorded in the files of a folder, in no order. Unfinished lines are left out.
 ///
 /// # Errors
 /// When a file can't be read.
 pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<EndpointCall>> {
-    let mut visits: HashMap<String, EndpointCall> = HashMap::new();
+    let mut held_calls: HashMap<String, EndpointCall> = HashMap::new();
     let mut left = Vec::new();
     for text in lines::read_all(folder)? {
         for line in text.lines() {
@@ -80,8 +80,9 @@ pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<EndpointCall>> {
                 ["came", session, invocation, dispatch, at] => {
                     let Ok(came_us) = at.parse() else { continue };
                     let key = CallKey { session: session.into(), invocation: invocation.to_owned() };
-                    let visit = EndpointCall { key, dispatch: dispatch.to_owned(), came_us, left: None };
-                    visits.insert(dispatch.to_owned(), visit);
+                    let endpoint_call =
+                        EndpointCall { key, dispatch: dispatch.to_owned(), came_us, left: None };
+                    held_calls.insert(dispatch.to_owned(), endpoint_call);
                 }
                 ["left", dispatch, at, how] => {
                     let Ok(at_us) = at.parse() else { continue };
@@ -92,11 +93,11 @@ pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<EndpointCall>> {
         }
     }
     for (dispatch, left) in left {
-        if let Some(visit) = visits.get_mut(&dispatch) {
-            visit.left = Some(left);
+        if let Some(endpoint_call) = held_calls.get_mut(&dispatch) {
+            endpoint_call.left = Some(left);
         }
     }
-    Ok(visits.into_values().collect())
+    Ok(held_calls.into_values().collect())
 }
 
 #[cfg(test)]
@@ -104,16 +105,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn visits_are_read_as_they_were_written_and_one_that_broke_off_has_not_left() {
+    fn calls_are_read_as_they_were_written_and_one_that_broke_off_has_not_left() {
         let folder = tempfile::tempdir().unwrap();
         let key = |invocation: &str| CallKey { session: "ses_1".into(), invocation: invocation.into() };
         let register = Register::open(&folder.path().join("worker-1")).unwrap();
         register.comes(&key("a"), "dsp_1").unwrap();
         register.comes(&key("b"), "dsp_2").unwrap();
         register.leaves("dsp_1", true).unwrap();
-        let mut visits = read(folder.path()).unwrap();
-        visits.sort_by_key(|visit| visit.came_us);
-        let [first, second] = &visits[..] else { panic!("{visits:?}") };
+        let mut held_calls = read(folder.path()).unwrap();
+        held_calls.sort_by_key(|endpoint_call| endpoint_call.came_us);
+        let [first, second] = &held_calls[..] else { panic!("{held_calls:?}") };
         assert_eq!((&first.key, &second.key, second.left), (&key("a"), &key("b"), None));
         let left = first.left.unwrap();
         assert!(left.connected && left.at_us >= first.came_us, "{first:?}");

@@ -35,7 +35,7 @@ use crate::{
 const REPEATS: usize = 1_000;
 const ASKED_AT_ONCE: usize = 16;
 /// How long the Host has, with all faults over, to answer what it answered before.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// What a client hears when it asks again for a call that had ended.
@@ -83,7 +83,7 @@ pub(crate) enum Verified {
 pub(crate) struct Traces {
     /// The folders in which the tools wrote.
     pub(crate) effects: PathBuf,
-    pub(crate) visits: PathBuf,
+    pub(crate) held_calls: PathBuf,
     pub(crate) folder: PathBuf,
     pub(crate) seed: u64,
 }
@@ -91,8 +91,8 @@ pub(crate) struct Traces {
 impl Traces {
     /// Returns where everything is below the folder of a run.
     pub(crate) fn in_folder(folder: &Path, seed: u64) -> Self {
-        let [effects, visits] = ["effects", "visits"].map(|name| folder.join(name));
-        Self { effects, visits, folder: folder.to_owned(), seed }
+        let [effects, held_calls] = ["effects", "visits"].map(|name| folder.join(name));
+        Self { effects, held_calls, folder: folder.to_owned(), seed }
     }
 
     /// Makes the folders in which the tools write.
@@ -101,7 +101,7 @@ impl Traces {
     /// When one can't be made.
     pub(crate) fn make(&self) -> std::io::Result<()> {
         fs::create_dir_all(&self.effects)?;
-        fs::create_dir_all(&self.visits)
+        fs::create_dir_all(&self.held_calls)
     }
 }
 
@@ -120,7 +120,7 @@ pub(crate) struct Evidence {
     /// Of the tenant at its limits.
     pub(crate) limits: Limits,
     /// Of its calls at their tool.
-    pub(crate) visits: Vec<EndpointCall>,
+    pub(crate) held_calls: Vec<EndpointCall>,
     /// What the Host says was spent; none without a budget.
     pub(crate) books: Option<Books>,
 }
@@ -135,7 +135,7 @@ pub(crate) async fn gather(
     history: History,
     traces: &Traces,
 ) -> anyhow::Result<Evidence> {
-    let Traces { effects, visits, folder, seed } = traces;
+    let Traces { effects, held_calls, folder, seed } = traces;
     let administrator = access.administrator()?;
     let client = access.client(ground.credentials(), 0)?;
     let repeats = ask_again(&client, &history, *seed).await;
@@ -156,7 +156,7 @@ pub(crate) async fn gather(
         repeats,
         roles: Some(roles),
         limits: LIMITS,
-        visits: endpoint_calls::read(visits)?,
+        held_calls: endpoint_calls::read(held_calls)?,
         books: None,
     })
 }
@@ -193,7 +193,7 @@ async fn again(client: &Client, key: &CallKey, tool: Tool) -> Asked {
             Err(error)
                 if verdict(error.code()) != Verdict::Again
                     || error.told("budget").is_some()
-                    || begun.elapsed() > PATIENCE =>
+                    || begun.elapsed() > TIMEOUT =>
             {
                 return Asked::Refused(error.code().as_str_name().to_owned());
             }
@@ -218,7 +218,7 @@ async fn status(client: &Client, key: &CallKey) -> Asked {
             }
             Err(refusal) => {
                 let code = Error::from_status(&refusal).code();
-                if verdict(code) != Verdict::Again || begun.elapsed() > PATIENCE {
+                if verdict(code) != Verdict::Again || begun.elapsed() > TIMEOUT {
                     return Asked::Refused(code.as_str_name().to_owned());
                 }
                 sleep(PAUSE).await;
@@ -283,7 +283,7 @@ where
     loop {
         match ask().await {
             Ok(answer) => return Ok(answer),
-            Err(error) if begun.elapsed() > PATIENCE => {
+            Err(error) if begun.elapsed() > TIMEOUT => {
                 return Err(error.context(format!("{what}: no answer after the last fault")));
             }
             Err(_) => sleep(PAUSE).await,

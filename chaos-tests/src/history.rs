@@ -44,12 +44,12 @@ pub(crate) enum End {
     Unknown,
     /// Refused for good.
     Refused(ErrorCode),
-    /// Never answered within the client's patience; the last reason.
+    /// Never answered within the client's timeout; the last reason.
     GaveUp(ErrorCode),
 }
 
 impl End {
-    /// Tells whether the call came to what it was made for. The tools of the workload never fail by themselves.
+    /// Returns whether the call came to what it was made for. The tools of the workload never fail by themselves.
     pub(crate) fn is_success(&self) -> bool {
         matches!(self, Self::Answered { failure: None, .. })
     }
@@ -99,7 +99,7 @@ pub(crate) struct Revocation {
 /// What `aesp cluster status` said of one node at one time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Sighting {
-    /// Tells the answers apart.
+    /// Distinguishes the answers.
     pub(crate) round: u64,
     pub(crate) node: String,
     pub(crate) incarnation: String,

@@ -7,11 +7,11 @@ use serde::{Deserialize, Serialize};
 /// The variable that names the file of a node's orders. Without it nothing breaks.
 pub const ORDERS: &str = "AESP_FAULTS";
 
-/// What a node is told to do wrong. Everything else is in order; without a file, everything is.
+/// What a node is ordered to do wrong. Everything else is in order; without a file, everything is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Orders {
-    /// Tells these orders from the same ones given before, and decides what is random.
+    /// Distinguishes these orders from the same ones given before, and decides what is random.
     pub seed: u64,
     /// What the store does.
     pub store: StoreFault,
@@ -29,7 +29,7 @@ pub enum StoreFault {
     None,
     /// Refuses everything.
     Unavailable,
-    /// Answers nothing until it is told otherwise; what waits goes on then.
+    /// Answers nothing until the orders change; what waits goes on then.
     Stalled,
     /// Takes so long for each read and each commit.
     Slow {

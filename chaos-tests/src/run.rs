@@ -118,7 +118,7 @@ async fn on(topology: &mut Topology, scenario: &Scenario, plan: &Plan, row: &mut
     finished
 }
 
-/// Waits until every session is served again; tells which are not.
+/// Waits until every session is served again; returns those that are not.
 async fn recover(workload: &Workload, healed: anyhow::Result<()>) -> Option<Violation> {
     let after = workload.recorder().now_ms();
     let served = match healed {
@@ -173,7 +173,7 @@ async fn finish(
     if let Some(spending) = &spending {
         evidence.books = Some(Box::pin(spending.books(&traces.folder)).await?);
     }
-    anyhow::ensure!(!evidence.visits.is_empty(), "no call of the tenant at its limits came to a tool");
+    anyhow::ensure!(!evidence.held_calls.is_empty(), "no call of the tenant at its limits came to a tool");
     anyhow::ensure!(!evidence.history.checkpoints.is_empty(), "no node showed a checkpoint");
     row.checked = counted(&evidence);
     row.violations = check::all(&evidence);
@@ -198,7 +198,7 @@ fn counted(evidence: &Evidence) -> BTreeMap<String, u64> {
         ("cluster states", history.sightings.len()),
         ("calls at limits", history.crowding.attempts.len()),
         ("sessions at limits", history.crowding.stays.len()),
-        ("held calls", evidence.visits.len()),
+        ("held calls", evidence.held_calls.len()),
     ];
     let counts = counts.into_iter().map(|(name, count)| (name.to_owned(), count as u64));
     counts.chain([("verified events".to_owned(), events)]).collect()

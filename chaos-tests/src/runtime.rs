@@ -88,11 +88,11 @@ pub async fn run(arguments: Arguments) -> anyhow::Result<()> {
         runs.spawn(runtime.run());
     }
     let mut terminate = signal(SignalKind::terminate())?;
-    let mut told = None;
+    let mut last_reported = None;
     loop {
         let now = serving(&handles);
-        if told != Some(now) {
-            told = Some(now);
+        if last_reported != Some(now) {
+            last_reported = Some(now);
             let line = serde_json::to_string(&now)?;
             // Nobody reads it when aesp-chaos is gone.
             drop(writeln!(std::io::stderr().lock(), "{line}"));

@@ -20,7 +20,7 @@ Event = dict[str, Any]
 
 
 def fits(value: types.SigmaType, found: str | None, field: str) -> bool:
-    """Tells whether the value of an event's field is the one that a rule asks for."""
+    """Returns whether the value of an event's field is the one that a rule asks for."""
     if isinstance(value, types.SigmaExists):
         return bool(value.exists) == (found is not None)
     if found is None:
@@ -48,7 +48,7 @@ def holds(node: object, event: Event) -> bool:
 
 
 def correlates(rule: SigmaCorrelationRule, matched: list[set[int]], events: list[Event], last: int) -> bool:
-    """Tells whether a correlation holds for the group of the event `last`, given the events that each of its rules matches."""
+    """Returns whether a correlation holds for the group of the event `last`, given the events that each of its rules matches."""
     if not isinstance(rule.condition, SigmaCorrelationCondition):
         raise TypeError(rule.condition)
     now = events[last]

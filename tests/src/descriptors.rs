@@ -17,7 +17,7 @@ use tonic::{
     codegen::{Body as HttpBody, StdError, http::uri::PathAndQuery},
 };
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_DEPTH: usize = 4;
 
 /// One RPC of the interface.
@@ -50,7 +50,7 @@ pub fn every_rpc() -> Vec<Rpc> {
 }
 
 impl Rpc {
-    /// Tells whether it comes before authentication.
+    /// Returns whether it comes before authentication.
     #[must_use]
     pub fn is_public(&self) -> bool {
         self.operation.access == Access::Public
@@ -91,7 +91,7 @@ impl Rpc {
     {
         let mut grpc = Grpc::new(channel);
         let path = PathAndQuery::try_from(self.path.as_str()).expect("is a path");
-        let answer = timeout(PATIENCE, async {
+        let answer = timeout(TIMEOUT, async {
             grpc.ready().await.map_err(|error| Status::unavailable(error.into().to_string()))?;
             let request = Request::new(stream::iter([request]));
             let mut answers = grpc.streaming(request, path, Raw).await?.into_inner();

@@ -36,7 +36,7 @@ pub struct FdbFiles {
     pub certificate: PathBuf,
     /// Its key, PEM.
     pub key: PathBuf,
-    /// The authorities that are believed, PEM.
+    /// The authorities that are trusted, PEM.
     pub ca: PathBuf,
 }
 

@@ -73,7 +73,7 @@ impl Host {
         settings: Vec<String>,
     ) -> anyhow::Result<Self> {
         let reserved = Addresses::reserve(name.is_some())?;
-        let (process, addresses) = node(&site, &config, name.as_deref(), (&settings, &[]), reserved).await?;
+        let (process, addresses) = node(&site, &config, name.as_deref(), &settings, &[], reserved).await?;
         Ok(Self { site, config, name, settings, variables: Vec::new(), addresses, process })
     }
 
@@ -95,7 +95,7 @@ impl Host {
         let name = self.name.as_deref();
         let addresses = self.addresses;
         (self.process, self.addresses) =
-            node(&self.site, &self.config, name, (&self.settings, &self.variables), addresses).await?;
+            node(&self.site, &self.config, name, &self.settings, &self.variables, addresses).await?;
         Ok(())
     }
 
@@ -202,7 +202,7 @@ impl Host {
         self.site.issue(&["issue", "--name", runtime_id, "--runtime", runtime_id]).await
     }
 
-    /// Returns the command `aesp`, told where the Host is, with JSON output. It has no credentials yet.
+    /// Returns the command `aesp`, pointed at the Host, with JSON output. It has no credentials yet.
     #[must_use]
     pub fn command(&self) -> Command {
         let mut command = self.site.command();
@@ -233,7 +233,8 @@ async fn node(
     site: &Site,
     config: &Path,
     name: Option<&str>,
-    (settings, variables): (&[String], &[(&str, String)]),
+    settings: &[String],
+    variables: &[(&str, String)],
     addresses: Addresses,
 ) -> anyhow::Result<(Process, Addresses)> {
     let mut command = Command::new(site.binary());

@@ -22,7 +22,7 @@ pub enum HttpsClient {
     Rest,
 }
 
-/// An agent at a door, in a session of its own. Cheap to clone.
+/// An agent at an endpoint, in a session of its own. Cheap to clone.
 #[derive(Clone)]
 pub struct Guest(At);
 
@@ -46,7 +46,7 @@ pub struct Made {
 }
 
 impl HttpsClient {
-    /// Every door.
+    /// Every endpoint.
     pub const ALL: [Self; 3] = [Self::Grpc, Self::Mcp, Self::Rest];
 
     /// Lets an agent in, which begins a session.
@@ -193,10 +193,11 @@ fn said(answer: anyhow::Result<Value>) -> Result<Value, Error> {
 }
 
 /// Returns the Host's refusal as the SDK has it.
-fn refusal(told: &Value, message: &Value) -> Error {
-    let code = told["code"].as_str().and_then(ErrorCode::from_str_name).unwrap_or(ErrorCode::InternalError);
+fn refusal(details: &Value, message: &Value) -> Error {
+    let code =
+        details["code"].as_str().and_then(ErrorCode::from_str_name).unwrap_or(ErrorCode::InternalError);
     let error = Error::new(code, message.as_str().unwrap_or_default());
-    match told["next"].as_str() {
+    match details["next"].as_str() {
         Some(next) => error.remedy(next),
         None => error,
     }

@@ -47,7 +47,7 @@ pub async fn measure(
 
 async fn run(call: &Call, in_flight: usize, duration: Duration) -> anyhow::Result<Histogram<u64>> {
     let end = Instant::now() + duration;
-    let lanes = (0..in_flight).map(|_| {
+    let workers = (0..in_flight).map(|_| {
         let call = Arc::clone(call);
         async move {
             tokio::spawn(async move {
@@ -63,8 +63,8 @@ async fn run(call: &Call, in_flight: usize, duration: Duration) -> anyhow::Resul
         }
     });
     let mut all = Histogram::new(3)?;
-    for lane in timeout_at(end + DEADLINE, try_join_all(lanes)).await?? {
-        all.add(lane)?;
+    for worker in timeout_at(end + DEADLINE, try_join_all(workers)).await?? {
+        all.add(worker)?;
     }
     Ok(all)
 }

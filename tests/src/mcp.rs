@@ -1,4 +1,4 @@
-//! An MCP client that says exactly what it is told to, so that tests see what clients see.
+//! An MCP client that sends exactly what it is given, so that tests see what clients see.
 
 use anyhow::{Context, ensure};
 use reqwest::{Client, Identity, RequestBuilder, Response};
@@ -11,7 +11,7 @@ pub const STATELESS: &str = "2026-07-28";
 /// The revision that begins with a handshake.
 pub const HANDSHAKE: &str = "2025-11-25";
 
-/// A client of a Host's MCP door. Cheap to clone.
+/// A client of a Host's MCP endpoint. Cheap to clone.
 #[derive(Clone)]
 pub struct McpClient {
     http: Client,
@@ -43,7 +43,7 @@ impl McpClient {
         Self { http: Client::new(), url: url.to_owned(), token: None, session: None }
     }
 
-    /// Returns the address of the door.
+    /// Returns the address of the endpoint.
     #[must_use]
     pub fn url(&self) -> &str {
         &self.url
@@ -70,7 +70,7 @@ impl McpClient {
         }
     }
 
-    /// Begins a request to the door that says what it accepts, and its session.
+    /// Begins a request to the endpoint that says what it accepts, and its session.
     pub fn post(&self) -> RequestBuilder {
         let request = self.request(reqwest::Method::POST, &self.url);
         let request = request.header("accept", "application/json, text/event-stream");

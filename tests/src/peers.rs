@@ -165,7 +165,7 @@ pub fn weed() -> anyhow::Result<PathBuf> {
     find("AESP_SEAWEED_BIN", "seaweed", "weed")
 }
 
-/// Returns a command of the linter of OpenAPI documents, which runs on the Node.js beside it and tells nobody.
+/// Returns a command of the linter of OpenAPI documents, which runs on the Node.js beside it and sends no telemetry.
 ///
 /// # Errors
 /// When it is not installed.

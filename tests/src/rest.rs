@@ -1,4 +1,4 @@
-//! A REST client that says exactly what it is told to, so that tests see what clients see.
+//! A REST client that sends exactly what it is given, so that tests see what clients see.
 
 use anyhow::Context;
 use reqwest::{Client, Method, Response, StatusCode, header::HeaderMap};
@@ -30,7 +30,7 @@ impl Rest {
     ///
     /// # Errors
     /// When the authority can't be read.
-    pub fn stranger(host: &Host) -> anyhow::Result<Self> {
+    pub fn anonymous(host: &Host) -> anyhow::Result<Self> {
         let authority = reqwest::Certificate::from_pem(&std::fs::read(host.ca())?)?;
         let http = Client::builder().tls_certs_only([authority]).build()?;
         Ok(Self { http, node: address(host), token: None })
@@ -41,10 +41,10 @@ impl Rest {
     /// # Errors
     /// When the node refuses.
     pub async fn by_key(host: &Host, api_key: &str) -> anyhow::Result<Self> {
-        let stranger = Self::stranger(host)?;
-        let answer = stranger.post("/v1/auth/token", json!({ "api_key": api_key })).await?;
+        let anonymous = Self::anonymous(host)?;
+        let answer = anonymous.post("/v1/auth/token", json!({ "api_key": api_key })).await?;
         let token = answer.body["access_token"].as_str().with_context(|| format!("no token: {answer:?}"))?;
-        Ok(Self { token: Some(token.to_owned()), ..stranger })
+        Ok(Self { token: Some(token.to_owned()), ..anonymous })
     }
 
     /// Logs in at a node as an account.

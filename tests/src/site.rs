@@ -115,8 +115,8 @@ impl Site {
     /// # Errors
     /// When it does not come up, with what it said.
     pub async fn node_by(&self, name: &str, config: PathBuf) -> anyhow::Result<Host> {
-        // Where the client library lies is each machine's own affair: no node is told when it joins.
-        let library = std::env::var("AESP_TEST_FDB_LIBRARY").ok().filter(|_| on_foundationdb());
+        // The path of the client library is local to each machine: a node does not receive it when it joins.
+        let library = if on_foundationdb() { std::env::var("AESP_TEST_FDB_LIBRARY").ok() } else { None };
         let settings = library.map(|path| format!("store.fdb.library={path}")).into_iter().collect();
         Host::by(self.clone(), config, Some(name.to_owned()), settings).await
     }
@@ -218,7 +218,7 @@ pub async fn balanced(administrator: &Client, count: usize) -> anyhow::Result<Ve
     .await
 }
 
-/// Tells whether `AESP_TEST_STORE` puts stores onto a FoundationDB cluster.
+/// Returns whether `AESP_TEST_STORE` puts stores onto a FoundationDB cluster.
 #[must_use]
 pub fn on_foundationdb() -> bool {
     std::env::var("AESP_TEST_STORE").is_ok_and(|store| store.starts_with("fdb:"))

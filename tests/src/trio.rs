@@ -90,21 +90,21 @@ impl Trio {
         Ok(workers)
     }
 
-    /// Returns the number of the node that is the tenant's home.
+    /// Returns the number of the node that owns the tenant.
     ///
     /// # Errors
     /// When it has none within the deadline.
-    pub async fn home(&self) -> anyhow::Result<usize> {
+    pub async fn owner_node(&self) -> anyhow::Result<usize> {
         until("the tenant has a home", async || {
-            // Whoever is asked for a session asks the home.
+            // Whoever is asked for a session asks the owner node.
             self.session(0).await?;
             let request = GetTenantUsageRequest { tenant_id: self.acme.id().to_owned() };
             let usage = self.administrator.tenants().get_tenant_usage(request).await?.into_inner();
-            let home = usage.nodes.iter().find(|node| node.home).with_context(|| format!("{usage:?}"))?;
+            let owner = usage.nodes.iter().find(|node| node.home).with_context(|| format!("{usage:?}"))?;
             self.nodes
                 .iter()
-                .position(|node| node.name() == Some(&home.name))
-                .with_context(|| home.name.clone())
+                .position(|node| node.name() == Some(&owner.name))
+                .with_context(|| owner.name.clone())
         })
         .await
     }

@@ -4,7 +4,7 @@ use aesp_proto::Entropy;
 
 use super::Crash;
 
-/// Makes actors panic as it was told.
+/// Makes actors panic as ordered.
 #[derive(Default)]
 pub(super) struct Crashing(Mutex<Option<Ordered>>);
 

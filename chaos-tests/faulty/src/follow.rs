@@ -70,8 +70,8 @@ impl Follower {
     fn obey(&mut self, orders: Orders) {
         warn!(?orders, "new orders to break");
         self.faults.stall(orders.store == StoreFault::Stalled);
-        let away = (orders.store == StoreFault::Unavailable).then(|| Error::unavailable("as ordered"));
-        self.faults.fail(away);
+        let outage = (orders.store == StoreFault::Unavailable).then(|| Error::unavailable("as ordered"));
+        self.faults.fail(outage);
         self.faults.turbulence(turbulence(&orders));
         self.crashing.order(orders.crash.clone(), orders.seed);
         self.random = Entropy::from_seed(orders.seed);

@@ -50,18 +50,18 @@ fn crowded(mut spans: Vec<Span>, limit: u32) -> Option<(u64, Vec<String>)> {
 
 fn calls(evidence: &Evidence, attempts: &HashMap<&CallKey, &Attempt>) -> Option<String> {
     let limit = evidence.limits.calls_in_flight;
-    let held = evidence.visits.iter().filter_map(|visit| {
-        let attempt = attempts.get(&visit.key)?;
-        let left = visit.left?;
-        let to_us = if attempt.dispatch.as_ref() == Some(&visit.dispatch) {
+    let held = evidence.held_calls.iter().filter_map(|endpoint_call| {
+        let attempt = attempts.get(&endpoint_call.key)?;
+        let left = endpoint_call.left?;
+        let to_us = if attempt.dispatch.as_ref() == Some(&endpoint_call.dispatch) {
             left.at_us
-        } else if is_orphan(evidence, attempt, visit, left) {
+        } else if is_orphan(evidence, attempt, endpoint_call, left) {
             left.at_us.saturating_sub(CANCELLED_US)
         } else {
             return None;
         };
-        let what = format!("{} ({})", visit.key, visit.dispatch);
-        (to_us > visit.came_us).then_some(Span { from_us: visit.came_us, to_us, what })
+        let what = format!("{} ({})", endpoint_call.key, endpoint_call.dispatch);
+        (to_us > endpoint_call.came_us).then_some(Span { from_us: endpoint_call.came_us, to_us, what })
     });
     let (at_us, names) = crowded(held.collect(), limit)?;
     Some(format!(
@@ -72,12 +72,12 @@ fn calls(evidence: &Evidence, attempts: &HashMap<&CallKey, &Attempt>) -> Option<
     ))
 }
 
-/// Tells whether what runs at the tool was left behind by a node that was killed: not by that of its client nor that of its
+/// Returns whether what runs at the tool was left behind by a node that was killed: not by that of its client nor that of its
 /// Runtime, so by its session's owner. Its place is kept for it. What living nodes give up they cancel.
-fn is_orphan(evidence: &Evidence, attempt: &Attempt, visit: &EndpointCall, left: Left) -> bool {
+fn is_orphan(evidence: &Evidence, attempt: &Attempt, endpoint_call: &EndpointCall, left: Left) -> bool {
     let owner_died = evidence.history.crowding.killed.iter().any(|killed| {
         killed.node != attempt.node
-            && (visit.came_us..left.at_us).contains(&killed.at_us)
+            && (endpoint_call.came_us..left.at_us).contains(&killed.at_us)
             && attempt.ended_us > killed.at_us
     });
     left.connected && owner_died
@@ -87,9 +87,9 @@ fn is_orphan(evidence: &Evidence, attempt: &Attempt, visit: &EndpointCall, left:
 fn starts(evidence: &Evidence, attempts: &HashMap<&CallKey, &Attempt>) -> Option<String> {
     let rate = u64::from(evidence.limits.calls_per_second);
     let mut first: BTreeMap<&CallKey, u64> = BTreeMap::new();
-    for visit in &evidence.visits {
-        let came = first.entry(&visit.key).or_insert(visit.came_us);
-        *came = visit.came_us.min(*came);
+    for endpoint_call in &evidence.held_calls {
+        let came = first.entry(&endpoint_call.key).or_insert(endpoint_call.came_us);
+        *came = endpoint_call.came_us.min(*came);
     }
     let mut begun: Vec<(u64, u64)> =
         first.iter().filter_map(|(key, came)| Some((attempts.get(*key)?.asked_us, *came))).collect();
@@ -154,7 +154,7 @@ mod tests {
             let key = key(&format!("h{n}"));
             let dispatch = format!("dsp_h{n}");
             let left = Some(Left { at_us: left_us, connected: true });
-            evidence.visits.push(EndpointCall {
+            evidence.held_calls.push(EndpointCall {
                 key: key.clone(),
                 dispatch: dispatch.clone(),
                 came_us,
@@ -202,11 +202,11 @@ mod tests {
             // Its client's own node was the one, so that its owner gave it up.
             (|evidence| evidence.history.crowding.killed[0].node = 0) as fn(&mut Evidence),
             // The Host could not have cancelled it.
-            |evidence| evidence.visits[0].left = Some(Left { at_us: 4 * SECOND_US, connected: false }),
+            |evidence| evidence.held_calls[0].left = Some(Left { at_us: 4 * SECOND_US, connected: false }),
             // It was refused before.
             |evidence| evidence.history.crowding.attempts[0].ended_us = 2 * SECOND_US,
             // It was cancelled.
-            |evidence| evidence.visits[0].left = None,
+            |evidence| evidence.held_calls[0].left = None,
         ] {
             let mut evidence = held(&THREE);
             evidence.history.crowding.attempts[0].dispatch = None;

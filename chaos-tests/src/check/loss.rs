@@ -61,11 +61,11 @@ fn lost_changes(evidence: &Evidence) -> Vec<String> {
         last.insert(&change.role, change.exists);
     }
     let wrong = last.into_iter().filter(|(role, exists)| roles.contains(*role) != *exists);
-    let tell = |(role, exists): (&str, bool)| match exists {
+    let describe = |(role, exists): (&str, bool)| match exists {
         true => format!("the role {role} was created, and is not there"),
         false => format!("the role {role} was deleted, and is there"),
     };
-    wrong.map(tell).collect()
+    wrong.map(describe).collect()
 }
 
 #[cfg(test)]
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn an_outcome_that_was_forgotten_and_made_anew_is_found() {
+    fn an_outcome_that_was_forgotten_and_made_again_is_found() {
         let mut evidence = faultless();
         evidence.repeats[0].heard = Asked::Answer { event: "evt_7".into(), replayed: false, faithful: true };
         assert!(run(check, &evidence)[0].what.contains("ran again"));

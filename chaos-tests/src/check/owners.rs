@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// No shard moves away and back within a lease: a take-over waits longer, and a hand-over is not taken back at once. Records
-/// of one writer that lie so close around another's are of two who both believed to own the session.
+/// of one writer that lie so close around another's are of two who both assumed that they owned the session.
 const LEASE_MS: u64 = 2_000;
 /// As the cluster is created.
 const SHARDS: u64 = 256;

@@ -16,7 +16,7 @@ pub(super) fn check(evidence: &Evidence, index: &Index<'_>) -> Vec<Violation> {
     found.into_iter().map(|what| Violation::new(Invariant::R1, what)).collect()
 }
 
-/// Tells how a call that was sent after the revocation used the right.
+/// Returns how a call that was sent after the revocation used the right.
 fn used(call: &Call, revocation: &Revocation, index: &Index<'_>) -> Option<String> {
     let Revocation { principal, returned_ms, .. } = revocation;
     let key = &call.key;
@@ -27,7 +27,10 @@ fn used(call: &Call, revocation: &Revocation, index: &Index<'_>) -> Option<Strin
         ));
     }
     // An earlier attempt, from before the revocation, may have run.
-    let effects = index.effects.get(key).filter(|_| call.attempts == 1)?;
+    if call.attempts != 1 {
+        return None;
+    }
+    let effects = index.effects.get(key)?;
     let dispatches: Vec<&str> = effects.iter().map(|effect| effect.dispatch.as_str()).collect();
     Some(format!(
         "{key} of {principal} was sent at {asked} ms and ran ({}); the revocation had returned at {returned_ms} ms",

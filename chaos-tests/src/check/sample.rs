@@ -82,7 +82,7 @@ pub(super) fn faultless() -> Evidence {
         repeats: vec![repeat("c1", "evt_1"), repeat("c2", "evt_2"), repeat("c3", "evt_3")],
         roles: Some(["chaos-1".to_owned()].into()),
         limits: Limits { sessions: 1, calls_in_flight: 1, calls_per_second: 1 },
-        visits: Vec::new(),
+        held_calls: Vec::new(),
         books: None,
     }
 }

@@ -16,20 +16,20 @@ use crate::{
 /// For how long a sink is blocked at least.
 const BLOCKED: Duration = Duration::from_secs(4);
 
-/// Kills the tenant's home, which stays down until another node has sealed more.
+/// Kills the tenant's owner node, which stays down until another node has sealed more.
 pub(super) async fn kill_sealer(field: &mut Field<'_>) -> anyhow::Result<()> {
     sealed_further(field).await?;
     // Anywhere between two checkpoints.
     field.pause(0, 1_000).await;
     let administrator = field.topology.access().administrator()?;
-    let home = until("the tenant has a home", async || {
+    let owner = until("the tenant has a home", async || {
         let request = GetTenantUsageRequest { tenant_id: field.ground.tenant.id().to_owned() };
         let usage = administrator.tenants().get_tenant_usage(request).await?.into_inner();
-        let home = usage.nodes.iter().find(|node| node.home).context("no node says so")?;
-        field.topology.nodes.iter().position(|node| node.name() == home.name).context("it has no name")
+        let owner = usage.nodes.iter().find(|node| node.home).context("no node says so")?;
+        field.topology.nodes.iter().position(|node| node.name() == owner.name).context("it has no name")
     });
-    let home = home.await?;
-    field.kill(home).await?;
+    let owner = owner.await?;
+    field.kill(owner).await?;
     let begun = Instant::now();
     // The last checkpoint of the dead is seen by then, and its lease has not ended yet.
     field.pause(1_500, 1_500).await;
@@ -37,7 +37,7 @@ pub(super) async fn kill_sealer(field: &mut Field<'_>) -> anyhow::Result<()> {
         Ok(()) => field.measure("sealed_again_ms", begun.elapsed().as_secs_f64() * 1e3),
         Err(error) => field.violations.push(Violation::new(Invariant::Recovery, format!("{error:#}"))),
     }
-    up_again(field, home).await
+    up_again(field, owner).await
 }
 
 async fn sealed_further(field: &Field<'_>) -> anyhow::Result<()> {

@@ -42,7 +42,7 @@ pub(crate) struct Field<'a> {
 }
 
 impl Field<'_> {
-    /// Tells whether the time is over.
+    /// Returns whether the time is over.
     pub(crate) fn is_over(&self) -> bool {
         Instant::now() >= self.until
     }

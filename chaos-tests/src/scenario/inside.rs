@@ -20,7 +20,7 @@ const UNKNOWN: [u64; 3] = [3, 8, 25];
 const LATE_PERCENT: u64 = 20;
 /// How many of the syncs fail, in percent.
 const FAILING_SYNCS: [u32; 3] = [100, 100, 20];
-/// Kinds of actors that are not restarted by a supervisor but made anew by those who need them, with how many messages it
+/// Kinds of actors that are not restarted by a supervisor but made again by those who need them, with how many messages it
 /// takes for one to crash.
 const TEMPORARY: [(&str, u64); 2] = [("session", 12), ("runtime_connection", 40)];
 /// A kind that a supervisor restarts. One crashes as often as it starts.
@@ -30,30 +30,31 @@ const GAVE_UP: &str = "actor tenant-duty crashed beyond its restart intensity";
 /// How soon a node must end by itself whose actor crashes in a loop: the messages that it takes, and the shutdown.
 const GIVES_UP: Duration = Duration::from_secs(25);
 
-/// Lets the store of one node, or of all, be away or answer nothing, for less or more than a lease.
+/// Lets the store of one node, or of all, be unavailable or answer nothing, for less or more than a lease.
 pub(super) async fn store_unavailable(field: &mut Field<'_>) -> anyhow::Result<()> {
     let fault = field.one_of(&[StoreFault::Unavailable, StoreFault::Stalled]);
     let how = if fault == StoreFault::Stalled { "answers nothing" } else { "is away" };
-    break_store(field, fault, how, (800, 4_500)).await
+    break_store(field, fault, how, 800, 4_500).await
 }
 
 pub(super) async fn store_slow(field: &mut Field<'_>) -> anyhow::Result<()> {
     let (read_ms, commit_ms) = field.one_of(&SLOW);
     let how = format!("takes {read_ms} ms for a read, {commit_ms} ms for a commit");
-    break_store(field, StoreFault::Slow { read_ms, commit_ms }, &how, (2_500, 5_000)).await
+    break_store(field, StoreFault::Slow { read_ms, commit_ms }, &how, 2_500, 5_000).await
 }
 
 pub(super) async fn commit_unknown(field: &mut Field<'_>) -> anyhow::Result<()> {
     let one_in = field.one_of(&UNKNOWN);
     let how = format!("can't say of one commit in {one_in} whether it landed");
-    break_store(field, StoreFault::Unknown { one_in, late_percent: LATE_PERCENT }, &how, (2_500, 5_000)).await
+    break_store(field, StoreFault::Unknown { one_in, late_percent: LATE_PERCENT }, &how, 2_500, 5_000).await
 }
 
 async fn break_store(
     field: &mut Field<'_>,
     store: StoreFault,
     how: &str,
-    (least_ms, most_ms): (u64, u64),
+    least_ms: u64,
+    most_ms: u64,
 ) -> anyhow::Result<()> {
     field.pause(500, 1_000).await;
     let nodes = field.topology.nodes.len();
@@ -101,7 +102,7 @@ pub(super) async fn fail_syncs(field: &mut Field<'_>) -> anyhow::Result<()> {
     field.topology.raise(victim).await
 }
 
-/// Lets actors of sessions or Runtimes crash now and then; whoever needs them next makes them anew.
+/// Lets actors of sessions or Runtimes crash now and then; whoever needs them next makes them again.
 pub(super) async fn crash_some(field: &mut Field<'_>) -> anyhow::Result<()> {
     field.pause(500, 1_000).await;
     let victim = field.pick(field.topology.nodes.len());

@@ -32,7 +32,7 @@ const PACE: Duration = Duration::from_millis(40);
 const DISK_MIB: u32 = 64;
 
 impl Scenario {
-    /// Tells why it can't be played here, if so.
+    /// Returns why it can't be played here, if so.
     pub(crate) fn unmet(&self, nodes: usize) -> Option<String> {
         if self.nodes == Nodes::Three && nodes < 3 {
             return Some("it needs three nodes: --nodes 3".into());

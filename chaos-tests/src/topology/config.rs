@@ -109,7 +109,7 @@ impl Base {
         self.write(name, &table)
     }
 
-    /// Tells whether it names the certificate of the first node's membership already.
+    /// Returns whether it names the certificate of the first node's membership already.
     pub(super) fn has_identity(&self) -> bool {
         self.table.get("cluster").and_then(|cluster| cluster.get("certificate")).is_some()
     }

@@ -53,7 +53,7 @@ pub(crate) struct Shape {
     pub(crate) clocks: bool,
     /// The size of the disk that the store has for itself.
     pub(crate) disk_mib: Option<u32>,
-    /// Whether the nodes are of the program whose store and actors break when told.
+    /// Whether the nodes are of the program whose store and actors break on order.
     pub(crate) faulty: bool,
     /// Whether the nodes' syncs can be made to fail.
     pub(crate) failing_syncs: bool,
@@ -194,7 +194,7 @@ impl Topology {
         endpoints.rotate_left(by);
         let mut worker = Worker {
             effects: traces.effects.join(&id),
-            visits: traces.visits.join(&id),
+            held_calls: traces.held_calls.join(&id),
             log: self.folder.path().join(format!("{id}.log")),
             ca: self.access.ca.clone(),
             id,
@@ -289,7 +289,7 @@ pub(crate) async fn attach(
     traces.make()?;
     let mut worker = Worker {
         effects: traces.effects.join(&id),
-        visits: traces.visits.join(&id),
+        held_calls: traces.held_calls.join(&id),
         log: folder.join(format!("{id}.log")),
         ca: access.ca.clone(),
         id,
@@ -333,12 +333,12 @@ async fn register(
     Ok(())
 }
 
-/// Tells whether this process is root, which mounts and namespaces need.
+/// Returns whether this process is root, which mounts and namespaces need.
 pub(crate) fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 
-/// Tells why what is done to the store's disk, or to the network around it, can't be done, if so.
+/// Returns why what is done to the store's disk, or to the network around it, can't be done, if so.
 pub(crate) fn no_own_store() -> Option<String> {
     on_foundationdb().then(|| {
         "AESP_TEST_STORE puts the store onto FoundationDB's servers, which this neither breaks nor moves"
@@ -346,28 +346,28 @@ pub(crate) fn no_own_store() -> Option<String> {
     })
 }
 
-/// Tells why there can be no disk for the store alone, if so.
+/// Returns why there can be no disk for the store alone, if so.
 pub(crate) fn no_disk() -> Option<String> {
     (!is_root()).then(|| "a small disk is mounted for the store, which needs root".to_owned())
 }
 
-/// Tells why syncs can't be made to fail, if so.
+/// Returns why syncs can't be made to fail, if so.
 pub(crate) fn no_failing_syncs() -> Option<String> {
     let missing = preload::Syncs::find(PathBuf::new()).is_none();
     missing.then(|| "there is no libfiu: run scripts/install-fault-tools".to_owned())
 }
 
-/// Tells why stores and actors can't be made to break, if so.
+/// Returns why stores and actors can't be made to break, if so.
 pub(crate) fn no_orders() -> Option<String> {
     faulty_binary().err().map(|error| format!("{error:#}"))
 }
 
-/// The node that breaks when told.
+/// The node that breaks on order.
 fn faulty_binary() -> anyhow::Result<PathBuf> {
     program_beside("aesp-faulty", "cargo build -p aesp-faulty")
 }
 
-/// Tells why clocks can't be set, if so.
+/// Returns why clocks can't be set, if so.
 pub(crate) fn no_clocks() -> Option<String> {
     preload::faketime()
         .is_none()

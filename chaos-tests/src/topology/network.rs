@@ -78,7 +78,7 @@ impl Network {
         ["ip", "netns", "exec", self.namespaces[node].as_str()].map(str::to_owned).into()
     }
 
-    /// Lets nothing that `from` sends arrive at `to`, without telling anybody.
+    /// Lets nothing that `from` sends arrive at `to`, silently.
     ///
     /// # Errors
     /// When the system refuses.
@@ -114,7 +114,7 @@ impl Network {
         Ok(())
     }
 
-    /// Delays, mixes up and loses what arrives at every node, without telling who sent it.
+    /// Delays, mixes up and loses what arrives at every node, whoever sent it.
     ///
     /// # Errors
     /// When the system refuses.
@@ -171,7 +171,7 @@ pub(crate) struct Weather {
     pub(crate) seed: u64,
 }
 
-/// What a namespace does to packets that arrive. Where they arrive and not where they leave: a sender would be told.
+/// What a namespace does to packets that arrive. Where they arrive and not where they leave: a sender would get an error.
 struct Rules<'a> {
     namespace: &'a str,
     /// The share that is lost, 0 to 1.
@@ -210,7 +210,7 @@ fn outer(namespace: &str) -> String {
     namespace.replacen("chaos", "out", 1)
 }
 
-/// Tells why there can be no namespaces here, if so.
+/// Returns why there can be no namespaces here, if so.
 pub(crate) fn no_namespaces() -> Option<String> {
     let probe = format!("chaosprobe{}", id() % 10_000);
     match ip(&["netns", "add", &probe]) {
@@ -219,7 +219,7 @@ pub(crate) fn no_namespaces() -> Option<String> {
     }
 }
 
-/// Tells why packets can't be lost and delayed here, if so.
+/// Returns why packets can't be lost and delayed here, if so.
 pub(crate) fn no_filters() -> Option<String> {
     let probe = format!("chaosprobe{}", id() % 10_000);
     let tried = ip(&["netns", "add", &probe]).and_then(|()| {

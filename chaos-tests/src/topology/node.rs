@@ -47,7 +47,7 @@ impl Node {
         &self.name
     }
 
-    /// Tells it what to break from now on.
+    /// Sets what it breaks from now on.
     ///
     /// # Errors
     /// When it is not of the program that can.
@@ -69,7 +69,7 @@ impl Node {
     /// Undoes what [`Node::order`] and [`Node::fail_syncs`] did.
     ///
     /// # Errors
-    /// When it can't be told.
+    /// When the orders can't be passed on.
     pub(super) fn mend(&mut self) -> anyhow::Result<()> {
         if self.orders.is_some() {
             self.order(&Orders::default())?;
@@ -80,7 +80,7 @@ impl Node {
         Ok(())
     }
 
-    /// Tells whether its process, while there is one or since it ended by itself, said so in its log.
+    /// Returns whether its process, while there is one or since it ended by itself, said so in its log.
     pub(crate) fn has_said(&self, words: &str) -> bool {
         self.process.as_ref().is_some_and(|process| process.log().iter().any(|line| line.contains(words)))
     }
@@ -209,7 +209,7 @@ impl Node {
         }
     }
 
-    /// Tells whether its process has ended, or was never started.
+    /// Returns whether its process has ended, or was never started.
     pub(crate) fn is_down(&mut self) -> bool {
         self.process.as_mut().is_none_or(Process::has_ended)
     }

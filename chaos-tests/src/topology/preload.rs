@@ -11,7 +11,7 @@ use anyhow::{Context, ensure};
 /// What a sync of a failing disk says, as Linux numbers it.
 const EIO: u32 = 5;
 /// How long a process may take to hear that its disk fails.
-const PATIENCE_SECONDS: &str = "5";
+const TIMEOUT_SECONDS: &str = "5";
 
 /// Variables of a node's environment.
 pub(crate) type Variables = Vec<(String, String)>;
@@ -68,7 +68,7 @@ pub(crate) fn faketime() -> Option<PathBuf> {
 #[derive(Clone, Debug)]
 pub(crate) struct Syncs {
     libraries: [PathBuf; 2],
-    /// What the names of the pipes begin with through which the process is told.
+    /// What the names of the pipes begin with through which the process is controlled.
     pipes: PathBuf,
 }
 
@@ -94,7 +94,7 @@ impl Syncs {
     /// When the process does not listen.
     pub(crate) fn fail(&self, process: u32, percent: u32) -> anyhow::Result<()> {
         let mut command = Command::new("timeout");
-        command.args([PATIENCE_SECONDS, "fiu-ctrl", "-f"]).arg(&self.pipes);
+        command.args([TIMEOUT_SECONDS, "fiu-ctrl", "-f"]).arg(&self.pipes);
         for call in ["fsync", "fdatasync"] {
             let name = format!("name=posix/io/sync/{call}");
             let order = match percent {

@@ -97,9 +97,10 @@ pub(super) async fn initialise(
             ),
             false => None,
         };
-        let told = orders.iter().map(|file| (ORDERS.to_owned(), file.display().to_string()));
+        let orders_variable = orders.iter().map(|file| (ORDERS.to_owned(), file.display().to_string()));
         let clock = clocks.get(n).map(FakeClock::variables).unwrap_or_default();
-        let variables = joined(clock.into_iter().chain(syncs.iter().flat_map(Syncs::variables)).chain(told));
+        let variables =
+            joined(clock.into_iter().chain(syncs.iter().flat_map(Syncs::variables)).chain(orders_variable));
         nodes.push(Node {
             config,
             addresses,

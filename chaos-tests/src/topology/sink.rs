@@ -66,7 +66,7 @@ impl Sink {
         self.inside.blocked.send_replace(blocked);
     }
 
-    /// Tells whether a batch waits for its answer.
+    /// Returns whether a batch waits for its answer.
     pub(crate) fn holds(&self) -> bool {
         self.inside.blocked.receiver_count() > 0
     }

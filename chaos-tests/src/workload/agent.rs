@@ -12,9 +12,9 @@ use crate::{
 };
 
 /// How long a client goes on asking for one answer.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// How long it goes on when the Host says that the outcome is unknown: a Runtime that lives redelivers sooner.
-const OPEN_PATIENCE: Duration = Duration::from_secs(1);
+const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// A client that calls, one call after the other, each under its id until it is settled.
@@ -76,23 +76,23 @@ impl Agent {
         }
     }
 
-    /// Tells how a call ends with this refusal, if it does.
+    /// Returns how a call ends with this refusal, if it does.
     fn end(&self, error: &Error, after: Duration) -> Option<End> {
         let code = error.code();
         match verdict(code) {
             _ if error.told("budget").is_some() => Some(End::Refused(code)),
             Verdict::Final => Some(End::Refused(code)),
-            Verdict::Open if after >= OPEN_PATIENCE => Some(match code {
+            Verdict::Open if after >= OPEN_TIMEOUT => Some(match code {
                 ErrorCode::OutcomeUnknown => End::Unknown,
                 _ => End::Refused(code),
             }),
-            _ if after >= PATIENCE || self.stop.is_cancelled() => Some(End::GaveUp(code)),
+            _ if after >= TIMEOUT || self.stop.is_cancelled() => Some(End::GaveUp(code)),
             _ => None,
         }
     }
 }
 
-/// Tells whether the node should be left for another. One whose connection broke is left by the client itself.
+/// Returns whether the node should be left for another. One whose connection broke is left by the client itself.
 fn is_silent(error: &Error) -> bool {
     error.code() == ErrorCode::DeadlineExceeded
 }

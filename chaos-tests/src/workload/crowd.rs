@@ -80,7 +80,7 @@ pub(super) struct Crowd {
 
 impl Crowd {
     pub(super) async fn run(self) {
-        // One for each node, and for no other: it is told which node was called when that is killed.
+        // One for each node, and for no other: so it is known which node was called when one is killed.
         let credentials = Credentials::ApiKey(self.crowded.account.api_key.as_str().into());
         let to = |endpoint: &aesp_sdk::Endpoint| {
             let access = Access { endpoints: vec![endpoint.clone()], ..self.access.clone() };
@@ -88,7 +88,7 @@ impl Crowd {
         };
         let clients: anyhow::Result<Arc<[Client]>> = self.access.endpoints.iter().map(to).collect();
         let Ok(clients) = clients else { return };
-        let door = Arc::new(Endpoint::default());
+        let entry_point = Arc::new(Endpoint::default());
         let mut tasks = JoinSet::new();
         for n in 0..SESSIONS {
             let client = &clients[n % clients.len()];
@@ -97,7 +97,7 @@ impl Crowd {
                 Ok(client.agent().create_session(request).await?.into_inner().session_id)
             });
             let Some(Ok(session)) = session.await else { continue };
-            door.knows(&session);
+            entry_point.knows(&session);
             let session: Arc<str> = session.into();
             let stay = Stay { session: Arc::clone(&session), made_us: steady::now_us(), closed_us: u64::MAX };
             self.recorder.stay(stay);
@@ -116,7 +116,7 @@ impl Crowd {
         for n in 0..OPENERS {
             let opener = Opener {
                 clients: Arc::clone(&clients),
-                door: Arc::clone(&door),
+                endpoint: Arc::clone(&entry_point),
                 random: self.random.clone(),
                 recorder: self.recorder.clone(),
                 stop: self.stop.clone(),
@@ -181,7 +181,7 @@ async fn call(client: &Client, key: &CallKey, hold_ms: u64) -> Result<String, Er
     dispatch.ok_or_else(|| Error::new(ErrorCode::ToolFailed, "the tool failed"))
 }
 
-/// Tells whether the node should be left for another.
+/// Returns whether the node should be left for another.
 fn is_lost(code: ErrorCode) -> bool {
     matches!(code, ErrorCode::DeadlineExceeded | ErrorCode::TransportError | ErrorCode::ServiceUnavailable)
 }

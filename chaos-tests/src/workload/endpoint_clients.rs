@@ -32,8 +32,8 @@ impl EndpointClients {
         let mut number = 0_u64;
         while !self.stop.is_cancelled() {
             number += 1;
-            // One that can't be made at the moment is no visit.
-            self.visit(&format!("visitor-{number}")).await;
+            // One that can't be made at the moment is skipped.
+            self.call_and_revoke(&format!("visitor-{number}")).await;
             tokio::select! {
                 () = sleep(BETWEEN) => {}
                 () = self.stop.cancelled() => {}
@@ -41,8 +41,8 @@ impl EndpointClients {
         }
     }
 
-    /// Lets one visitor come, call, and go on calling when its role was taken.
-    async fn visit(&self, name: &str) -> Option<()> {
+    /// Creates one caller, which calls and goes on calling after its role is revoked.
+    async fn call_and_revoke(&self, name: &str) -> Option<()> {
         let made = persist(&self.stop, async || {
             let request = CreateServiceAccountRequest {
                 tenant_id: self.tenant_id.clone(),

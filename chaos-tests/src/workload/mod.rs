@@ -1,4 +1,4 @@
-//! What goes on while things break: agents that call, an administrator who changes things, visitors who lose their right.
+//! What goes on while things break: agents that call, an administrator who changes things, callers who lose their permission.
 
 mod administrator;
 mod agent;
@@ -165,7 +165,7 @@ impl Workload {
                 checkpoints::collect(access.administrator_at(node)?, tenant_id.clone(), recorder.clone());
             tasks.spawn(stop.clone().run_until_cancelled_owned(collecting).map(drop));
         }
-        let visitors = EndpointClients {
+        let endpoint_clients = EndpointClients {
             access: access.clone(),
             administrator,
             tenant_id,
@@ -173,7 +173,7 @@ impl Workload {
             random: Entropy::from_seed(seed ^ 0x7151),
             stop: stop.clone(),
         };
-        tasks.spawn(visitors.run());
+        tasks.spawn(endpoint_clients.run());
         let crowd = Crowd {
             access: access.clone(),
             crowded: ground.crowded.clone(),

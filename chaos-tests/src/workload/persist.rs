@@ -7,7 +7,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 const ATTEMPT: Duration = Duration::from_secs(8);
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// Sends a request until it is answered or refused for good. `None` when neither came in time, or before `stop`.
@@ -27,14 +27,14 @@ where
                 },
             }
         }
-        if stop.is_cancelled() || begun.elapsed() > PATIENCE {
+        if stop.is_cancelled() || begun.elapsed() > TIMEOUT {
             return None;
         }
         sleep(PAUSE).await;
     }
 }
 
-/// Tells whether an administrator hears the same when asking again.
+/// Returns whether an administrator hears the same when asking again.
 fn is_final(code: ErrorCode) -> bool {
     use ErrorCode as E;
     matches!(

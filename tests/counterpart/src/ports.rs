@@ -16,7 +16,7 @@ use std::{
 
 use anyhow::Context;
 
-/// Below Linux's default ephemeral range, and so is each port plus 10,000, which SeaweedFS takes for gRPC unless it is told otherwise.
+/// Below Linux's default ephemeral range, and so is each port plus 10,000, which SeaweedFS takes for gRPC by default.
 const PORTS: Range<u16> = 12_000..22_000;
 /// Ports are locked in blocks, so that a long run needs few file descriptors.
 const BLOCK: u16 = 20;

@@ -210,7 +210,7 @@ impl Process {
         self.signal(Signal::CONT);
     }
 
-    /// Tells whether it has ended by itself or by a signal.
+    /// Returns whether it has ended by itself or by a signal.
     pub fn has_ended(&mut self) -> bool {
         !matches!(self.child.try_wait(), Ok(None))
     }

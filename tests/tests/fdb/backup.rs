@@ -86,18 +86,24 @@ async fn a_store_comes_back_from_foundationdbs_own_backup() {
     let point = SystemClock.now();
     tokio::time::sleep(Duration::from_secs(2)).await;
     let lost = calls(&world, "late").await;
-    let told = backed_up(&world.host, SystemClock.now()).await;
-    assert!(told.trouble.is_empty() && told.restorable_version > 0, "{told:?}");
-    assert!(told.target.starts_with("file://") && told.last_snapshot.starts_with("backup-"), "{told:?}");
+    let backup_status = backed_up(&world.host, SystemClock.now()).await;
+    assert!(backup_status.trouble.is_empty() && backup_status.restorable_version > 0, "{backup_status:?}");
+    assert!(
+        backup_status.target.starts_with("file://") && backup_status.last_snapshot.starts_with("backup-"),
+        "{backup_status:?}"
+    );
     let leads = scrape(&world.host, "aesp_backup_leader").await.unwrap();
     let age = scrape(&world.host, "aesp_backup_restorable_to_age_seconds").await.unwrap();
     println!("restorable to {age} s ago");
     assert!(leads > 0.5 && (0.0..120.0).contains(&age), "{leads} {age}");
 
     let listed = json_of(aesp(&world.host, &["backup", "list"])).await.unwrap();
-    assert_eq!(listed["backups"][0]["backup_id"], told.last_snapshot, "{listed}");
+    assert_eq!(listed["backups"][0]["backup_id"], backup_status.last_snapshot, "{listed}");
     let verified = json_of(aesp(&world.host, &["backup", "verify"])).await.unwrap();
-    assert!(verified["restorable_version"].as_u64().unwrap() >= told.restorable_version, "{verified}");
+    assert!(
+        verified["restorable_version"].as_u64().unwrap() >= backup_status.restorable_version,
+        "{verified}"
+    );
 
     let drilled = json_of(aesp(&world.host, &["drill"])).await.unwrap();
     assert!(drilled["passed"] == true && drilled["rows"].as_u64().unwrap() > 100, "{drilled}");
@@ -135,7 +141,7 @@ pub(crate) async fn events(world: &World) -> Vec<String> {
 
 #[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]
 #[tokio::test]
-async fn a_cluster_that_goes_away_is_restored_from_its_backup_alone() {
+async fn a_cluster_that_is_lost_is_restored_from_its_backup_alone() {
     let cluster = FdbCluster::single().await.unwrap();
     let fresh = FdbCluster::single().await.unwrap();
     let archive = tempfile::tempdir().unwrap();

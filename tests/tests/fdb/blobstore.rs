@@ -12,7 +12,11 @@ use crate::backup::{NO_DRILLS, aesp, backed_up, calls, events, settings, status}
 const WRONG: &str = "canary7z";
 
 /// Waits for a status, for longer than FoundationDB takes to hand out a failed task again.
-async fn told(host: &Host, what: &str, mut wanted: impl FnMut(&BackupStatus) -> bool) -> BackupStatus {
+async fn wait_for_status(
+    host: &Host,
+    what: &str,
+    mut wanted: impl FnMut(&BackupStatus) -> bool,
+) -> BackupStatus {
     let end = Instant::now() + 3 * DEADLINE;
     loop {
         match status(host).await {
@@ -28,12 +32,14 @@ async fn agents_are_prompt(host: &Host, first: &BackupStatus) {
     json_of(aesp(host, &["backup", "now"])).await.unwrap();
     let mut last = first.restorable_version;
     // In versions, a million a second. Left to themselves, agents make no step below twenty seconds.
-    told(host, "a step below ten seconds", |status| {
+    wait_for_status(host, "a step below ten seconds", |status| {
         let before = std::mem::replace(&mut last, status.restorable_version);
         (1..10_000_000).contains(&last.saturating_sub(before))
     })
     .await;
-    let second = told(host, "a second snapshot", |status| status.last_snapshot != first.last_snapshot).await;
+    let second =
+        wait_for_status(host, "a second snapshot", |status| status.last_snapshot != first.last_snapshot)
+            .await;
     let listed = json_of(aesp(host, &["backup", "list"])).await.unwrap();
     assert_eq!(listed["backups"][1]["backup_id"], second.last_snapshot, "{listed}");
     json_of(aesp(host, &["backup", "verify"])).await.unwrap();
@@ -41,7 +47,7 @@ async fn agents_are_prompt(host: &Host, first: &BackupStatus) {
 
 #[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]
 #[tokio::test]
-async fn a_store_comes_back_from_a_blob_store_that_refused_and_was_away() {
+async fn a_store_comes_back_from_a_blob_store_that_refused_and_was_unavailable() {
     let seaweed = match peers::weed() {
         Ok(weed) => Seaweed::start(weed).await.unwrap(),
         Err(error) => return peers::skip(&error.to_string()),
@@ -60,21 +66,23 @@ async fn a_store_comes_back_from_a_blob_store_that_refused_and_was_away() {
     let _worker = world.echo().await.unwrap();
 
     let refused =
-        told(&world.host, "the refusal", |status| status.trouble.contains("backup container")).await;
+        wait_for_status(&world.host, "the refusal", |status| status.trouble.contains("backup container"))
+            .await;
     assert!(refused.restorable_to_ms == 0 && !refused.trouble.contains(WRONG), "{refused:?}");
     let mut kept = calls(&world, "refused").await;
     give(None);
-    let first = told(&world.host, "a snapshot", |status| !status.last_snapshot.is_empty()).await;
+    let first = wait_for_status(&world.host, "a snapshot", |status| !status.last_snapshot.is_empty()).await;
     agents_are_prompt(&world.host, &first).await;
 
     seaweed.freeze(true);
     kept.extend(calls(&world, "away").await);
     let point = SystemClock.now();
-    let late = told(&world.host, "the alarm", |status| status.trouble.contains("the archive ends")).await;
+    let late =
+        wait_for_status(&world.host, "the alarm", |status| status.trouble.contains("the archive ends")).await;
     assert!(late.restorable_to_ms < point.0 + 5_000, "{late:?}");
     seaweed.freeze(false);
     backed_up(&world.host, SystemClock.now()).await;
-    told(&world.host, "the end of the alarm", |status| status.trouble.is_empty()).await;
+    wait_for_status(&world.host, "the end of the alarm", |status| status.trouble.is_empty()).await;
 
     world.host.process().kill().await.unwrap();
     drop(cluster);

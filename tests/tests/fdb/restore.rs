@@ -62,8 +62,8 @@ async fn export_slowly(engine: &Arc<dyn Engine>, key: &Path, file: &Path) -> u64
     let source = logical::Source { engine, cluster, kept, tenant: None };
     let mut out = File::create(file).unwrap();
     let mut pause = Duration::from_secs(6);
-    let told = &mut |_: &logical::Manifest| std::thread::sleep(std::mem::take(&mut pause));
-    logical::export(&source, &wrapping, &SystemClock, &mut out, told).await.unwrap().manifest.rows
+    let on_manifest = &mut |_: &logical::Manifest| std::thread::sleep(std::mem::take(&mut pause));
+    logical::export(&source, &wrapping, &SystemClock, &mut out, on_manifest).await.unwrap().manifest.rows
 }
 
 #[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]

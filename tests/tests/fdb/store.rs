@@ -45,13 +45,13 @@ pub(crate) async fn read(store: &Store) -> Result<Option<u64>, Error> {
 }
 
 /// Tries to commit until it succeeds; returns after how long.
-pub(crate) async fn written_within(store: &Store, value: u64, patience: Duration) -> Duration {
+pub(crate) async fn written_within(store: &Store, value: u64, time_limit: Duration) -> Duration {
     let began = Instant::now();
     loop {
         match write(store, value).await {
             Ok(()) => return began.elapsed(),
-            Err(error) if began.elapsed() > patience => {
-                panic!("no commit within {patience:?}: {error}");
+            Err(error) if began.elapsed() > time_limit => {
+                panic!("no commit within {time_limit:?}: {error}");
             }
             Err(_) => sleep(Duration::from_millis(100)).await,
         }

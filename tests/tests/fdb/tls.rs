@@ -76,7 +76,7 @@ async fn the_right_files_open_a_store() {
 
 #[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]
 #[tokio::test]
-async fn another_authority_is_told_as_a_reason() {
+async fn another_authority_is_reported_as_a_reason() {
     let (cluster, authority) = cluster().await;
     let other = Authority::new("another authority");
     let files = FdbFiles { ca: other.files().ca, ..authority.files() };
@@ -86,7 +86,7 @@ async fn another_authority_is_told_as_a_reason() {
 
 #[cfg_attr(not(fdb_server), ignore = "AESP_TEST_FDB_BIN names no folder with the server's programs")]
 #[tokio::test]
-async fn a_rule_that_no_server_meets_is_told_as_a_reason() {
+async fn a_rule_that_no_server_meets_is_reported_as_a_reason() {
     let (cluster, authority) = cluster().await;
     let mut options = options(&cluster.file(), Some(&authority.files()));
     options.tls.as_mut().unwrap().verify_peers = Some("Check.Valid=1,S.O=Somebody else".into());

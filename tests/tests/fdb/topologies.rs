@@ -13,8 +13,8 @@ use tokio::time::Instant;
 
 use crate::store::{open, options, read, written_within};
 
-/// How long a cluster may be away after the loss of what it survives, with all of it on one busy machine.
-const AWAY: Duration = Duration::from_secs(90);
+/// How long a cluster may be unavailable after the loss of what it survives, with all of it on one busy machine.
+const MAX_OUTAGE: Duration = Duration::from_secs(90);
 
 fn topology(name: &str) -> PathBuf {
     Path::new(env!("AESP_REPOSITORY")).join("deploy/foundationdb").join(name)
@@ -41,7 +41,7 @@ fn configure(topology: &Path) -> String {
 async fn opened(cluster: &FdbCluster) -> (Store, TempDir) {
     let folder = tempfile::tempdir().unwrap();
     let store = open(options(&cluster.file(), None), folder.path()).await.unwrap();
-    written_within(&store, 1, AWAY).await;
+    written_within(&store, 1, MAX_OUTAGE).await;
     (store, folder)
 }
 
@@ -50,13 +50,13 @@ async fn survives(cluster: &mut FdbCluster, store: &Store, lost: &[&str]) {
     let last = &row_key(TenantId::PLATFORM, Kind::SESSION, b"the last commit");
     store.run_borrowing(|tx| Box::pin(async move { tx.set_raw(last, b"kept") })).await.unwrap();
     cluster.kill(lost).await.unwrap();
-    let away = written_within(store, 2, AWAY).await;
-    println!("{lost:?} lost: commits after {away:?}");
+    let outage = written_within(store, 2, MAX_OUTAGE).await;
+    println!("{lost:?} lost: commits after {outage:?}");
     let kept = store.run_borrowing(|tx| Box::pin(tx.get_raw(last))).await.unwrap();
     assert_eq!(kept.as_deref(), Some(&b"kept"[..]));
 }
 
-/// Returns how many reads the storage servers of a data centre have told of.
+/// Returns how many reads the storage servers of a data centre have reported.
 async fn served_in(cluster: &FdbCluster, datacenter: &str) -> u64 {
     let status = cluster.status().await.unwrap();
     let processes = status["cluster"]["processes"].as_object().unwrap().values();
@@ -77,7 +77,7 @@ async fn reads_nearby(cluster: &FdbCluster, datacenter: &str) {
             snapshot.get(b"any").await.unwrap();
         }
     }
-    // Servers tell their counts every five seconds. Waiting for the count instead would let their own reads make it up.
+    // Servers report their counts every five seconds. Waiting for the count instead would let their own reads make it up.
     tokio::time::sleep(Duration::from_secs(7)).await;
     let served = served_in(cluster, datacenter).await - before;
     println!("{datacenter} served {served} reads while its client made {READS}");
@@ -159,7 +159,7 @@ async fn two_regions_go_on_without_one_when_an_operator_says_so() {
     let mut last = 1;
     while begun.elapsed() < Duration::from_secs(10) {
         last += 1;
-        written_within(&store, last, AWAY).await;
+        written_within(&store, last, MAX_OUTAGE).await;
     }
     cluster.kill(&["a1", "a2", "a3", "s1", "s2"]).await.unwrap();
     assert!(read(&store).await.is_err(), "the cluster does not give up commits by itself");
@@ -169,7 +169,7 @@ async fn two_regions_go_on_without_one_when_an_operator_says_so() {
         .await
         .unwrap();
     let kept = until("the store answers", async || Ok(read(&store).await?)).await.unwrap().unwrap();
-    written_within(&store, 0, AWAY).await;
+    written_within(&store, 0, MAX_OUTAGE).await;
     println!(
         "a region lost: commits {:?} after the order; commit {kept} of {last} was kept",
         ordered.elapsed()

@@ -18,7 +18,7 @@ fn ok<T>(answer: Result<tonic::Response<T>, tonic::Status>) -> T {
     answer.map_err(|status| Error::from_status(&status)).unwrap().into_inner()
 }
 
-fn told<T>(answer: Result<tonic::Response<T>, tonic::Status>) -> Result<T, Error> {
+fn into_result<T>(answer: Result<tonic::Response<T>, tonic::Status>) -> Result<T, Error> {
     answer.map(tonic::Response::into_inner).map_err(|status| Error::from_status(&status))
 }
 
@@ -46,16 +46,16 @@ async fn approve(by: &Client, approval_id: &str) -> Result<v1::Approval, Error> 
     let decision = v1::ApprovalDecision::Approve.into();
     let request =
         v1::AdjudicateApprovalRequest { approval_id: approval_id.into(), decision, ..Default::default() };
-    told(by.governance().adjudicate_approval(request).await)
+    into_result(by.governance().adjudicate_approval(request).await)
 }
 
 async fn pay(session: &Session) -> Result<(), Error> {
     session.call("pay", json!({ "text": "x" })).await.map(drop)
 }
 
-/// Asks for a tool, has its owner agree, and has a review take it back, whose tenant's home dies meanwhile.
+/// Asks for a tool, has its owner agree, and has a review take it back, whose tenant's owner node dies meanwhile.
 #[tokio::test]
-async fn what_nobody_confirmed_is_taken_back_once_though_the_home_dies() {
+async fn what_nobody_confirmed_is_taken_back_once_though_the_owner_node_dies() {
     let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     trio.offer(Contract::new("pay")).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("pay", async |_, args| Ok(args))).await.unwrap();
@@ -63,9 +63,9 @@ async fn what_nobody_confirmed_is_taken_back_once_though_the_home_dies() {
     own(&trio.administrator, &trio.acme, "pay", "principal:finance").await;
     let asker = trio.acme.account("asker", &["agent"]).await.unwrap();
 
-    let home = trio.home().await.unwrap();
-    let first = (home + 1) % 3;
-    let second = (home + 2) % 3;
+    let owner_node = trio.owner_node().await.unwrap();
+    let first = (owner_node + 1) % 3;
+    let second = (owner_node + 2) % 3;
     let asking = asker.client(&trio.nodes[first]).unwrap();
     let deciding = finance.client(&trio.nodes[second]).unwrap();
     let session = asking.session(HOUR).await.unwrap();
@@ -96,7 +96,7 @@ async fn what_nobody_confirmed_is_taken_back_once_though_the_home_dies() {
     };
     let review = ok(trio.administrator.access_reviews().begin_review(begin).await);
     assert_eq!(review.open, 2, "the asker, and who may call everything: {review:?}");
-    trio.nodes[home].process().kill().await.unwrap();
+    trio.nodes[owner_node].process().kill().await.unwrap();
     let request = v1::GetReviewRequest { review_id: review.review_id.clone(), ..Default::default() };
     let ended = until("another home ends the review", async || {
         let found = deciding.access_reviews().get_review(request.clone()).await?.into_inner();
@@ -127,21 +127,21 @@ async fn what_nobody_confirmed_is_taken_back_once_though_the_home_dies() {
     assert!(line.contains("\"LAPSED\"") && line.contains(&asked.request_id), "{text}");
 }
 
-/// Takes what a receiver is told, and returns the letters.
-async fn letters() -> (String, Arc<Mutex<Vec<Value>>>) {
+/// Starts a webhook receiver; returns its address and the notifications that it receives.
+async fn notifications() -> (String, Arc<Mutex<Vec<Value>>>) {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}/", listener.local_addr().unwrap());
-    let letters = Arc::<Mutex<Vec<Value>>>::default();
-    let taken = Arc::clone(&letters);
+    let notifications = Arc::<Mutex<Vec<Value>>>::default();
+    let taken = Arc::clone(&notifications);
     let taking = axum::Router::new().fallback(move |body: String| {
         let taken = Arc::clone(&taken);
         async move { taken.lock().await.push(serde_json::from_str(&body).unwrap()) }
     });
     tokio::spawn(async move { axum::serve(listener, taking).await.unwrap() });
-    (address, letters)
+    (address, notifications)
 }
 
-/// Adds a section to the configuration of a Host, which begins anew.
+/// Adds a section to the configuration of a Host, which restarts.
 pub(crate) async fn configure(host: &mut Host, section: &str) {
     let mut config = fs::OpenOptions::new().append(true).open(host.site().config()).unwrap();
     config.write_all(section.as_bytes()).unwrap();
@@ -149,7 +149,7 @@ pub(crate) async fn configure(host: &mut Host, section: &str) {
     host.restart().await.unwrap();
 }
 
-/// Makes a Host with the tool `pay`, whose letters go to a webhook.
+/// Makes a Host with the tool `pay`, whose notifications go to a webhook.
 async fn writing_to(hook: &str, timeout_ms: u32) -> World {
     let mut world = World::new().await.unwrap();
     let secret = world.host.folder().join("hook.secret");
@@ -167,7 +167,7 @@ async fn writing_to(hook: &str, timeout_ms: u32) -> World {
 
 #[tokio::test]
 async fn an_owner_decides_by_a_link_that_asks_once_more_and_is_good_once() {
-    let (hook, letters) = letters().await;
+    let (hook, notifications) = notifications().await;
     let world = writing_to(&hook, 10_000).await;
     let tenant_id = world.acme.id().to_owned();
     let finance = world.acme.account("finance", &["approver"]).await.unwrap().principal.principal_id;
@@ -182,19 +182,20 @@ async fn an_owner_decides_by_a_link_that_asks_once_more_and_is_good_once() {
     let asker = world.acme.account("asker", &["agent"]).await.unwrap().client(&world.host).unwrap();
     let asked = ok(asker.access().request_access(wanted("pay")).await);
 
-    let letter =
-        until("the owner is told", async || letters.lock().await.first().cloned().context("nobody was told"));
-    let letter = letter.await.unwrap()["letter"].clone();
-    assert_eq!(letter["to"], "finance@example.com");
-    let text = letter["text"].as_str().unwrap();
+    let notification = until("the owner is told", async || {
+        notifications.lock().await.first().cloned().context("nobody was told")
+    });
+    let notification = notification.await.unwrap()["letter"].clone();
+    assert_eq!(notification["to"], "finance@example.com");
+    let text = notification["text"].as_str().unwrap();
     assert!(text.contains("asker asks in acme") && text.contains("invoices of the quarter"), "{text}");
     let path = |which: &str| {
-        let link = letter["about"][which].as_str().unwrap();
+        let link = notification["about"][which].as_str().unwrap();
         link[link.find("/approvals/").unwrap()..].to_owned()
     };
     let approve = path("approve");
     let reject = path("reject");
-    let browser = Rest::stranger(&world.host).unwrap();
+    let browser = Rest::anonymous(&world.host).unwrap();
     let open = async |method: reqwest::Method, path: &str| {
         let answer = browser.request(method, path).body("comments=fine").send().await.unwrap();
         (answer.status().as_u16(), answer.text().await.unwrap())
@@ -223,13 +224,13 @@ async fn an_owner_decides_by_a_link_that_asks_once_more_and_is_good_once() {
     assert!(
         decided.iter().any(|event| event.principal_id == finance && event.outcome() == v1::Outcome::Success)
     );
-    assert_eq!(letters.lock().await.len(), 1, "nobody else is told");
+    assert_eq!(notifications.lock().await.len(), 1, "nobody else is told");
     let log = fs::read_to_string(world.host.folder().join("node.log")).unwrap();
     for path in [&approve, &reject, &forged] {
         assert!(!log.contains(path.rsplit('/').next().unwrap()), "who reads the log could have decided");
     }
 
-    // Who reviews is told as well; the links are for approvals alone.
+    // The reviewer is notified as well; the links are for approvals alone.
     let begin = v1::BeginReviewRequest {
         tenant_id,
         kind: "tool".into(),
@@ -239,11 +240,11 @@ async fn an_owner_decides_by_a_link_that_asks_once_more_and_is_good_once() {
         ..Default::default()
     };
     let review = ok(world.administrator.access_reviews().begin_review(begin).await);
-    let letter =
-        until("the reviewer is told", async || letters.lock().await.get(1).cloned().context("not yet"));
-    let letter = letter.await.unwrap()["letter"].clone();
+    let notification =
+        until("the reviewer is told", async || notifications.lock().await.get(1).cloned().context("not yet"));
+    let notification = notification.await.unwrap()["letter"].clone();
     assert_eq!(
-        (&letter["to"], &letter["about"]["review_id"]),
+        (&notification["to"], &notification["about"]["review_id"]),
         (&json!("other@example.com"), &json!(review.review_id))
     );
 }
@@ -285,7 +286,7 @@ async fn accounts_are_handed_over_when_their_owner_leaves() {
 }
 
 #[tokio::test]
-async fn lint_finds_policies_that_never_mattered_and_rights_that_nobody_used() {
+async fn lint_finds_policies_that_never_mattered_and_permissions_that_nobody_used() {
     let world = World::new().await.unwrap();
     let _worker = world.echo().await.unwrap();
     world.acme.offer(Contract::new("pay")).await.unwrap();
@@ -324,5 +325,5 @@ async fn lint_finds_policies_that_never_mattered_and_rights_that_nobody_used() {
 async fn refused_code(world: &World) -> ErrorCode {
     let request =
         v1::LintPoliciesRequest { tenant_id: world.acme.id().into(), limit: 1_000_000, ..Default::default() };
-    told(world.administrator.policy_lint().lint_policies(request).await).unwrap_err().code()
+    into_result(world.administrator.policy_lint().lint_policies(request).await).unwrap_err().code()
 }

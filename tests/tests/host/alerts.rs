@@ -1,4 +1,4 @@
-//! Alerts of three real nodes, told to Alertmanager itself and to webhooks, while homes are killed.
+//! Alerts of three real nodes, sent to Alertmanager itself and to webhooks, while owner nodes are killed.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{
@@ -52,7 +52,7 @@ struct Receivers {
     _folder: TempDir,
 }
 
-/// Alertmanager, which tells `/am`, and the webhooks `/soc` and `/duty`.
+/// Alertmanager, which notifies `/am`, and the webhooks `/soc` and `/duty`.
 async fn receivers() -> anyhow::Result<Receivers> {
     let program = peers::alertmanager()?;
     let inside = Arc::<Inside>::default();
@@ -150,7 +150,7 @@ const KNOCKS: &str = "[[rules]]\nname = \"knocks\"\nseverity = \"high\"\ncount =
     until = \"1m\"\nexpect = [{ rule = \"knocks\" }]\n";
 
 #[tokio::test]
-async fn failed_logins_and_events_are_told_once_though_homes_are_killed() {
+async fn failed_logins_and_events_are_notified_once_though_owner_nodes_are_killed() {
     let receivers = match receivers().await {
         Ok(receivers) => receivers,
         Err(error) => return peers::skip(&error.to_string()),
@@ -158,7 +158,7 @@ async fn failed_logins_and_events_are_told_once_though_homes_are_killed() {
     let inside = &receivers.inside;
     let mut trio = trio(&receivers.section).await;
 
-    // Strangers guess at any node: it is in the platform's log, and its built-in rule is tuned.
+    // Unauthenticated clients guess at any node: it is in the platform's log, and its built-in rule is tuned.
     apply(&trio, "", "[builtin.failed-authentications]\ncount = 5\n").await.unwrap();
     for node in [0, 1, 2, 0, 1, 2] {
         let request = v1::AuthenticateServiceAccountRequest { api_key: "not-a-key".into() };
@@ -166,10 +166,10 @@ async fn failed_logins_and_events_are_told_once_though_homes_are_killed() {
         let refused = authentication.authenticate_service_account(request).await;
         assert!(refused.is_err(), "{refused:?}");
     }
-    let told = inside.has("/am", "failed-authentications").await;
-    assert_eq!(told["labels"]["source_ip"], "127.0.0.0/24", "{told}");
+    let delivered = inside.has("/am", "failed-authentications").await;
+    assert_eq!(delivered["labels"]["source_ip"], "127.0.0.0/24", "{delivered}");
 
-    // A home that is killed between the events, and another after the alert.
+    // An owner node that is killed between the events, and another after the alert.
     let acme = trio.acme.id().to_owned();
     let text = format!(
         "{}receivers = [\"ops\", \"soc\"]\n{}",
@@ -179,21 +179,21 @@ async fn failed_logins_and_events_are_told_once_though_homes_are_killed() {
     let applied = apply(&trio, &acme, &text).await.unwrap();
     assert_eq!(applied["version"], 1, "{applied}");
     knock(&trio, "front", 3).await;
-    let first = trio.home().await.unwrap();
+    let first = trio.owner_node().await.unwrap();
     trio.nodes[first].process().kill().await.unwrap();
     knock(&trio, "front", 3).await;
-    let told = inside.has("/soc", "knocks").await;
-    assert_eq!(told["annotations"]["summary"], "6 knocks at door:front", "{told}");
+    let delivered = inside.has("/soc", "knocks").await;
+    assert_eq!(delivered["annotations"]["summary"], "6 knocks at door:front", "{delivered}");
     inside.has("/am", "knocks").await;
     trio.nodes[first].restart().await.unwrap();
     balanced(&trio.administrator, 3).await.unwrap();
-    let second = trio.home().await.unwrap();
+    let second = trio.owner_node().await.unwrap();
     trio.nodes[second].process().kill().await.unwrap();
     knock(&trio, "back", 6).await;
     until("the other is told, too", async || {
-        let doors: BTreeSet<String> =
+        let resources: BTreeSet<String> =
             inside.of("/soc", "knocks").iter().map(|alert| alert["labels"]["resource"].to_string()).collect();
-        ensure!(doors.len() == 2, "{doors:?}");
+        ensure!(resources.len() == 2, "{resources:?}");
         Ok(())
     })
     .await
@@ -222,7 +222,7 @@ async fn failed_logins_and_events_are_told_once_though_homes_are_killed() {
 }
 
 #[tokio::test]
-async fn what_is_silenced_is_not_told_and_what_nobody_acknowledges_is_told_to_others() {
+async fn what_is_silenced_is_not_sent_and_what_nobody_acknowledges_is_sent_to_others() {
     let receivers = match receivers().await {
         Ok(receivers) => receivers,
         Err(error) => return peers::skip(&error.to_string()),
@@ -257,19 +257,19 @@ async fn what_is_silenced_is_not_told_and_what_nobody_acknowledges_is_told_to_ot
     run(&["ack", cared["alert_id"].as_str().unwrap(), "--note", "on it"]).await;
     let quiet = of("quiet").await;
     assert!(quiet["silenced_until_ms"].as_i64().is_some_and(|until| until > 0), "{quiet}");
-    let told = inside.has("/duty", "knocks").await;
-    assert_eq!(told["labels"]["resource"], "door:loud", "{told}");
-    let doors = |path: &str| -> BTreeSet<String> {
+    let delivered = inside.has("/duty", "knocks").await;
+    assert_eq!(delivered["labels"]["resource"], "door:loud", "{delivered}");
+    let resources = |path: &str| -> BTreeSet<String> {
         inside
             .of(path, "knocks")
             .iter()
             .map(|alert| alert["labels"]["resource"].as_str().unwrap().to_owned())
             .collect()
     };
-    assert!(!doors("/soc").contains("door:quiet") && !doors("/duty").contains("door:cared"));
+    assert!(!resources("/soc").contains("door:quiet") && !resources("/duty").contains("door:cared"));
     run(&["unsilence", silence["silence_id"].as_str().unwrap()]).await;
     until("what was silenced is told", async || {
-        ensure!(doors("/soc").contains("door:quiet"));
+        ensure!(resources("/soc").contains("door:quiet"));
         Ok(())
     })
     .await

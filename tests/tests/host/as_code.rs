@@ -231,7 +231,7 @@ async fn a_fault_in_any_file_is_named_and_nothing_is_changed() {
     let apply = || aesp_for(&world, &["apply", "-d", folder.to_str().unwrap()]);
     write(&folder, "contracts/pay.json", CONTRACT);
     json_of(apply()).await.unwrap();
-    for (name, text, told) in [
+    for (name, text, expected_text) in [
         ("roles.toml", ROLES.replace("inherits", "inherit"), ["roles.toml", "line 4"]),
         ("roles.toml", ROLES.replace("clerk", "payer"), ["role payer", "twice"]),
         ("assignments.toml", ASSIGNMENTS.replace("2099-01-01", "\"90d\""), ["line 5", "not a duration"]),
@@ -248,7 +248,7 @@ async fn a_fault_in_any_file_is_named_and_nothing_is_changed() {
         write_all(&folder, str::to_owned);
         write(&folder, name, &text);
         let refused = fails(apply()).await;
-        assert!(told.iter().all(|part| refused.contains(part)), "{name}: {refused}");
+        assert!(expected_text.iter().all(|part| refused.contains(part)), "{name}: {refused}");
         fs::remove_file(folder.join(name)).unwrap();
     }
     let tenant = json_of(aesp_for(&world, &["tenant", "show", world.acme.name()])).await.unwrap();

@@ -149,7 +149,7 @@ async fn take(
 }
 
 #[tokio::test]
-async fn events_are_followed_and_found_at_any_node_also_when_their_home_was_killed() {
+async fn events_are_followed_and_found_at_any_node_also_when_their_owner_node_was_killed() {
     let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let reporter: Account = trio.acme.account("reporter", &["tenant-admin"]).await.unwrap();
     let clients: Vec<Client> = trio.nodes.iter().map(|node| reporter.client(node).unwrap()).collect();
@@ -188,7 +188,7 @@ async fn events_are_followed_and_found_at_any_node_also_when_their_home_was_kill
     let again = take(&clients[2], v1::FollowEventsRequest { cursor, ..now }, rest.len()).await.unwrap();
     assert_eq!(again.into_iter().map(|(reason, _)| reason).collect::<Vec<_>>(), rest);
 
-    // A segment of the index, and another after the home has moved.
+    // A segment of the index, and another after the owner node has moved.
     let segments = async |client: &Client, at_least: u64| {
         let request = v1::GetAuditIndexRequest { tenant_id: tenant_id.clone() };
         let index = client.audit().get_audit_index(request).await?.into_inner();

@@ -85,7 +85,7 @@ async fn every_event_comes_though_nodes_die_and_the_sink_fails() {
     trio.session(0).await.unwrap();
     has_all(&trio, &inside).await;
 
-    // A node dies: the tenant's home is where it is, and each node has its part of the others'.
+    // A node dies: the tenant's owner node is where it is, and each node has its part of the others'.
     trio.nodes[2].process().kill().await.unwrap();
     for node in [0, 1, 0, 1] {
         trio.session(node).await.unwrap();

@@ -13,8 +13,8 @@ async fn a_gateway_asks_for_decisions_and_hears_what_the_host_would_do() {
     let gateway = Rest::login(&world.host, &account).await.unwrap();
 
     // Where to ask is said to everybody.
-    let stranger = Rest::stranger(&world.host).unwrap();
-    let metadata = stranger.get("/.well-known/authzen-configuration").await.unwrap();
+    let anonymous = Rest::anonymous(&world.host).unwrap();
+    let metadata = anonymous.get("/.well-known/authzen-configuration").await.unwrap();
     let address = metadata.body["policy_decision_point"].as_str().unwrap();
     assert_eq!(metadata.body["access_evaluation_endpoint"], format!("{address}/access/v1/evaluation"));
     let may = |subject: &str, action: &str, tool: &str| {
@@ -25,7 +25,7 @@ async fn a_gateway_asks_for_decisions_and_hears_what_the_host_would_do() {
         })
     };
     let question = may("assistant", "tool.invoke", "echo");
-    let refused = stranger.post("/access/v1/evaluation", question.clone()).await.unwrap();
+    let refused = anonymous.post("/access/v1/evaluation", question.clone()).await.unwrap();
     assert_eq!(refused.status, StatusCode::UNAUTHORIZED);
     let agent = Rest::login(&world.host, &world.agent).await.unwrap();
     let refused = agent.post("/access/v1/evaluation", question.clone()).await.unwrap();
@@ -91,9 +91,9 @@ async fn a_gateway_asks_for_decisions_and_hears_what_the_host_would_do() {
 
     let query = v1::QueryEventsRequest { action: "authorization.evaluate".into(), ..Default::default() };
     let events = world.acme.events(query).await.unwrap();
-    let told: Vec<_> = events.iter().filter(|event| event.metadata.contains_key("answer")).collect();
+    let recorded: Vec<_> = events.iter().filter(|event| event.metadata.contains_key("answer")).collect();
     assert!(
-        told.iter().any(|event| event.resource == "principal:assistant tool.invoke tool:echo"),
-        "{told:?}"
+        recorded.iter().any(|event| event.resource == "principal:assistant tool.invoke tool:echo"),
+        "{recorded:?}"
     );
 }

@@ -285,7 +285,7 @@ fn newest(folder: &Path, part: &str) -> PathBuf {
 }
 
 #[tokio::test]
-async fn a_drill_passes_and_one_on_a_damaged_archive_fails_and_is_told() {
+async fn a_drill_passes_and_one_on_a_damaged_archive_fails_and_is_reported() {
     let archive: TempDir = tempfile::tempdir().unwrap();
     let target = format!("file://{}", archive.path().display());
     let mut options = aesp_tests::HostOptions { set: settings(archive.path()), ..Default::default() };
@@ -440,10 +440,10 @@ async fn one_tenant_moves_to_another_cluster_with_its_calls_and_its_log() {
 #[tokio::test]
 async fn a_store_whose_old_events_lie_in_the_audit_archive_is_restored() {
     let archive = tempfile::tempdir().unwrap();
-    let shelf = tempfile::tempdir().unwrap();
+    let cold_archive = tempfile::tempdir().unwrap();
     let target = format!("file://{}", archive.path().display());
-    let shelf_url = format!("file://{}", shelf.path().display());
-    let init = vec![format!("audit.archive.target={shelf_url}"), "audit.archive.after_days=0".into()];
+    let archive_url = format!("file://{}", cold_archive.path().display());
+    let init = vec![format!("audit.archive.target={archive_url}"), "audit.archive.after_days=0".into()];
     let world = World::with(aesp_tests::HostOptions { init, set: settings(archive.path()) }).await.unwrap();
     let host = &world.host;
     until("events are moved", async || {

@@ -128,9 +128,9 @@ async fn a_certificate_of_another_name_is_nobody_and_a_node_of_another_name_is_l
         ("elsewhere", "spiffe://other.local/runtime/worker"),
         ("case", "spiffe://aesp.local/runtime/Worker"),
     ] {
-        let stranger =
+        let outsider =
             own.issue(world.host.folder(), name, |params| params.subject_alt_names = vec![uri(identity)]);
-        let runtime = aesp_tests::Worker::builder(&world.host, "worker", &stranger).unwrap();
+        let runtime = aesp_tests::Worker::builder(&world.host, "worker", &outsider).unwrap();
         let runtime = runtime.tool("echo", async |_, args| Ok(args));
         assert!(aesp_tests::Worker::start(runtime).await.is_err(), "{identity} serves as another's Runtime");
     }

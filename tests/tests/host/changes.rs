@@ -82,8 +82,8 @@ async fn what_is_refused_after_the_grant_is_on_record() {
         refused(heard(owner.authentication().revoke_token(request).await), &[ErrorCode::TenantAccessDenied]);
         assert_eq!(events(&world, "authentication.revoke", Outcome::Denied).await, before + 1);
     }
-    let visitor = world.host.client(Credentials::Token(tokens.access_token.as_str().into())).unwrap();
-    visitor.session(aesp_tests::HOUR).await.expect("the token works still");
+    let other_caller = world.host.client(Credentials::Token(tokens.access_token.as_str().into())).unwrap();
+    other_caller.session(aesp_tests::HOUR).await.expect("the token works still");
 }
 
 #[tokio::test]

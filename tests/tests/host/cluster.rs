@@ -326,17 +326,17 @@ async fn a_call_within_another_is_let_in_while_their_session_leaves() {
 }
 
 #[tokio::test]
-async fn of_two_processes_under_one_name_the_newer_stays_and_the_older_is_told() {
+async fn of_two_processes_under_one_name_the_newer_stays_and_the_older_is_notified() {
     let trio = Trio::new().await.unwrap();
     let certificate = platform::register(&trio.nodes[0], "worker", &[&trio.acme]).await.unwrap();
     let runtime = Worker::builder(&trio.nodes[0], "worker", &certificate).unwrap();
     let mut older = Worker::start(runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     // One that does not say which process it is may be the same.
     let mut newer = Raw::connect_to(&trio.nodes[1], "worker", &certificate, &["echo"]).await;
-    let told = |status: &RuntimeStatus| {
+    let reported = |status: &RuntimeStatus| {
         status.last_error.as_ref().is_some_and(|why| why.contains("newer connection"))
     };
-    older.status("the older one is told", told).await.unwrap();
+    older.status("the older one is told", reported).await.unwrap();
     // It comes back, and is the newer one then.
     let reason = newer.hear(|frame| match frame {
         v1::host_frame::Frame::GoAway(go) => Some(go.reason),
@@ -429,8 +429,8 @@ async fn a_lone_node_and_a_cluster_do_not_share_a_store() {
     let administrator = member.administrator().unwrap();
     assert_eq!(balanced(&administrator, 1).await.unwrap()[0].name, "n1");
     let query = v1::QueryEventsRequest { action: "cluster.store_contested".into(), ..Default::default() };
-    let told = administrator.audit().query_events(query).await.unwrap().into_inner().events;
-    assert_eq!(told[0].metadata.get("name").map(String::as_str), Some("n1"), "{told:?}");
+    let reported = administrator.audit().query_events(query).await.unwrap().into_inner().events;
+    assert_eq!(reported[0].metadata.get("name").map(String::as_str), Some("n1"), "{reported:?}");
     member.process().stop().await.unwrap();
     let mut process = aesp_tests::Process::start(lone_node(), &site.folder().join("lone.log")).unwrap();
     let listens = process.line("the lone node listens", |line| line.contains("\"listening\"").then_some(()));

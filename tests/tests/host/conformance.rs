@@ -64,7 +64,7 @@ impl Driver {
     }
 }
 
-/// Tells whether the answer has everything that is expected: objects may have more members, all else is the same.
+/// Returns whether the answer has everything that is expected: objects may have more members, all else is the same.
 fn fits(answer: &Value, expected: &Value) -> bool {
     match expected.as_object() {
         Some(members) => members.iter().all(|(name, value)| fits(&answer[name], value)),

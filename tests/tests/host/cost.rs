@@ -16,7 +16,7 @@ use crate::{
 
 const PRICES: &str = "tool,unit,price,per,charge\nllm,token,2,1000,\nflaky,call,0.50,,failed\n";
 
-/// `search` and `pay` cost 1.00 by their contracts; `llm` reports the tokens that it is told to.
+/// `search` and `pay` cost 1.00 by their contracts; `llm` reports the tokens that it is given.
 async fn offer(tenant: &Tenant) {
     let pay = Contract::new("pay").effects(Effects::NonIdempotent);
     for mut contract in [Contract::new("search").effects(Effects::ReadOnly), pay] {

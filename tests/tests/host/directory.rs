@@ -121,10 +121,10 @@ async fn loses_everywhere(ldap: &Ldap, changes: Changes) {
     assert!(left < SOON, "{left:?}");
 
     // The node that follows the directory is killed; bob's session is another's.
-    let home = site.trio.home().await.unwrap();
-    let other = (home + 1) % 3;
+    let owner = site.trio.owner_node().await.unwrap();
+    let other = (owner + 1) % 3;
     let elsewhere = site.log_in(&site.trio.nodes[other], "bob").await.unwrap();
-    site.trio.nodes[home].process().kill().await.unwrap();
+    site.trio.nodes[owner].process().kill().await.unwrap();
     let session = until("a session", async || Ok(elsewhere.session(HOUR).await?)).await.unwrap();
     let disabled = site.ends(ldap, &changes.disable, &session).await;
     assert!(disabled < SOON, "{disabled:?}");
@@ -133,7 +133,7 @@ async fn loses_everywhere(ldap: &Ldap, changes: Changes) {
         &[ErrorCode::AccountLocked, ErrorCode::InvalidCredentials],
     );
     drop(bob);
-    site.trio.nodes[home].restart().await.unwrap();
+    site.trio.nodes[owner].restart().await.unwrap();
     balanced(&site.trio.administrator, 3).await.unwrap();
 }
 
@@ -174,7 +174,7 @@ async fn a_person_logs_in_to_the_console_with_a_password() {
     };
     let site = Site::new(&ldap).await;
     let post = |node: usize, path| {
-        let browser = Rest::stranger(&site.trio.nodes[node]).unwrap();
+        let browser = Rest::anonymous(&site.trio.nodes[node]).unwrap();
         browser.request(reqwest::Method::POST, path).header("x-aesp-console", "1")
     };
     let log_in = async |password| {

@@ -1,4 +1,4 @@
-//! What holds of every call, at every door: rights as they are now, and the record.
+//! What holds of every call, at every endpoint: permissions as they are now, and the record.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use aesp_sdk::{
@@ -18,10 +18,10 @@ async fn nobody_calls_more_than_what_roles_and_policies_allow_at_this_moment() {
     world.acme.offer(Contract::new("secret")).await.unwrap();
     world.acme.role("narrow", &["tool:echo"]).await.unwrap();
     let args = json!({ "text": "x" });
-    for door in HttpsClient::ALL {
-        let account = world.acme.account(&format!("{door:?}").to_lowercase(), &["narrow"]).await.unwrap();
-        let guest = door.enter(&world.host, &account).await.unwrap();
-        assert_eq!(guest.tools().await.unwrap(), ["echo"], "{door:?}");
+    for endpoint in HttpsClient::ALL {
+        let account = world.acme.account(&format!("{endpoint:?}").to_lowercase(), &["narrow"]).await.unwrap();
+        let guest = endpoint.enter(&world.host, &account).await.unwrap();
+        assert_eq!(guest.tools().await.unwrap(), ["echo"], "{endpoint:?}");
         refused(guest.call("secret", &json!({}), "one").await, &DENIALS);
         refused(guest.call("echo", &json!({ "text": 1 }), "two").await, &[ErrorCode::SchemaViolation]);
 
@@ -30,7 +30,7 @@ async fn nobody_calls_more_than_what_roles_and_policies_allow_at_this_moment() {
         let running = tokio::spawn(async move { running.0.call("echo", &running.1, "three").await });
         gate.arrival().await;
         let cancelled = world.acme.revoke_role(&account.principal.principal_id, "narrow").await.unwrap();
-        assert_eq!(cancelled, 1, "{door:?}");
+        assert_eq!(cancelled, 1, "{endpoint:?}");
         let gone = [DENIALS.as_slice(), &[ErrorCode::Cancelled]].concat();
         refused(soon("the call ends", running).await.unwrap().unwrap(), &gone);
         refused(guest.call("echo", &args, "four").await, &gone);
@@ -41,8 +41,8 @@ async fn nobody_calls_more_than_what_roles_and_policies_allow_at_this_moment() {
     let tenant_id = world.acme.id().into();
     let name = "quiet".into();
     let mut guests = Vec::new();
-    for door in HttpsClient::ALL {
-        guests.push(door.enter(&world.host, &world.agent).await.unwrap());
+    for endpoint in HttpsClient::ALL {
+        guests.push(endpoint.enter(&world.host, &world.agent).await.unwrap());
     }
     let quiet = CreatePolicyRequest { tenant_id, name, text: text.into(), ..Default::default() };
     world.administrator.policies().create_policy(quiet).await.unwrap();
@@ -56,14 +56,14 @@ async fn nobody_calls_more_than_what_roles_and_policies_allow_at_this_moment() {
 async fn what_is_answered_and_what_is_refused_is_on_record() {
     let world = World::new().await.unwrap();
     let _worker = world.echo().await.unwrap();
-    for door in HttpsClient::ALL {
-        let guest = door.enter(&world.host, &world.agent).await.unwrap();
+    for endpoint in HttpsClient::ALL {
+        let guest = endpoint.enter(&world.host, &world.agent).await.unwrap();
         let answered = guest.call("echo", &json!({ "text": "x" }), "one").await.unwrap();
         refused(guest.call("echo", &json!({ "text": 1 }), "two").await, &[ErrorCode::SchemaViolation]);
         let query = QueryEventsRequest { session_id: guest.session().into(), ..Default::default() };
         let events = world.acme.events(query).await.unwrap();
         let calls: Vec<_> = events.iter().filter(|event| event.action == "tool.invoke").collect();
-        assert_eq!(calls.len(), 2, "{door:?}: one record each: {calls:?}");
+        assert_eq!(calls.len(), 2, "{endpoint:?}: one record each: {calls:?}");
         for call in &calls {
             assert_eq!(call.event_type(), EventType::ToolInvocation);
             assert_eq!(call.principal_id, world.agent.principal.principal_id);
@@ -73,9 +73,9 @@ async fn what_is_answered_and_what_is_refused_is_on_record() {
         assert_eq!(
             (done.outcome(), done.resource.as_str()),
             (Outcome::Success, "tool:echo@1.0.0"),
-            "{door:?}"
+            "{endpoint:?}"
         );
-        assert!(calls.iter().any(|call| call.outcome() == Outcome::Denied), "{door:?}");
+        assert!(calls.iter().any(|call| call.outcome() == Outcome::Denied), "{endpoint:?}");
     }
 }
 
@@ -105,7 +105,7 @@ fn recorded(event: &AuditEvent) -> Value {
 }
 
 #[tokio::test]
-async fn the_same_calls_get_the_same_answers_refusals_and_records_at_every_door() {
+async fn the_same_calls_get_the_same_answers_refusals_and_records_at_every_endpoint() {
     let world = World::new().await.unwrap();
     for name in ["broken", "secret", "absent", "quiet"] {
         world.acme.offer(Contract::new(name)).await.unwrap();
@@ -124,9 +124,9 @@ async fn the_same_calls_get_the_same_answers_refusals_and_records_at_every_door(
     let _worker = Worker::start(runtime).await.unwrap();
 
     let mut all = Vec::new();
-    for door in HttpsClient::ALL {
-        let guest = door.enter(&world.host, &account).await.unwrap();
-        let mut told = Vec::new();
+    for endpoint in HttpsClient::ALL {
+        let guest = endpoint.enter(&world.host, &account).await.unwrap();
+        let mut answers = Vec::new();
         for (tool, args, key) in [
             ("echo", json!({ "text": "x" }), "one"),
             ("echo", json!({ "text": "x" }), "one"),
@@ -138,7 +138,7 @@ async fn the_same_calls_get_the_same_answers_refusals_and_records_at_every_door(
             ("absent", json!({}), "six"),
             ("quiet", json!({}), "seven"),
         ] {
-            told.push(heard(guest.call(tool, &args, key).await));
+            answers.push(heard(guest.call(tool, &args, key).await));
         }
         let query = QueryEventsRequest {
             session_id: guest.session().into(),
@@ -147,13 +147,13 @@ async fn the_same_calls_get_the_same_answers_refusals_and_records_at_every_door(
         };
         let mut records: Vec<_> = world.acme.events(query).await.unwrap().iter().map(recorded).collect();
         records.reverse();
-        all.push((door, told, records));
+        all.push((endpoint, answers, records));
     }
-    let (_, told, records) = &all[0];
-    assert_eq!(told.len(), 9);
+    let (_, answers, records) = &all[0];
+    assert_eq!(answers.len(), 9);
     assert!(records.len() >= 8, "{records:#?}");
-    for (door, heard, recorded) in &all[1..] {
-        assert_eq!(heard, told, "{door:?}");
-        assert_eq!(recorded, records, "{door:?}");
+    for (endpoint, heard, recorded) in &all[1..] {
+        assert_eq!(heard, answers, "{endpoint:?}");
+        assert_eq!(recorded, records, "{endpoint:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! CEL and remote decision points, through the front door of three nodes.
+//! CEL and remote decision points, through the public API of three nodes.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{fs, io::Write};
@@ -26,7 +26,7 @@ async fn trio(points: &str) -> Trio {
 }
 
 #[tokio::test]
-async fn a_decision_point_has_the_last_word_and_one_that_is_away_denies() {
+async fn a_decision_point_has_the_last_word_and_one_that_is_unavailable_denies() {
     // A stub of AuthZEN's Access Evaluation, which also hangs and talks nonsense.
     let decide = async |headers: axum::http::HeaderMap, Json(asked): Json<serde_json::Value>| {
         assert_eq!(headers["authorization"], "Bearer sesame");

@@ -36,17 +36,17 @@ fn plausible(world: &World, session: &str, field: &FieldDescriptor) -> Option<St
 async fn nobody_reaches_anything_without_proof_of_who_they_are() {
     let world = World::new().await.unwrap();
     let session = world.session().await.unwrap();
-    let stranger = world.host.issue("stranger").await.unwrap();
+    let outsider = world.host.issue("stranger").await.unwrap();
     let by_certificate =
-        Client::builder(world.host.tls(Some(&stranger)).unwrap()).endpoint(world.host.endpoint());
-    let strangers = [
+        Client::builder(world.host.tls(Some(&outsider)).unwrap()).endpoint(world.host.endpoint());
+    let outsiders = [
         ("an empty token", world.host.client(Credentials::Token("".into())).unwrap()),
         ("a made-up token", world.host.client(Credentials::Token("a.b.c".into())).unwrap()),
         ("a certificate that nobody bound", by_certificate.build().unwrap()),
     ];
     let mut wrong = Vec::new();
     for rpc in every_rpc().iter().filter(|rpc| !rpc.is_public()) {
-        for (who, client) in &strangers {
+        for (who, client) in &outsiders {
             let request = rpc.request(&mut |field| plausible(&world, session.id(), field));
             match rpc.call(client, request).await {
                 Err(error) if UNAUTHENTICATED.contains(&error.code()) => {}

@@ -26,7 +26,7 @@ impl SmallDisk {
         std::fs::rename(folder, &aside).unwrap();
         std::fs::create_dir(folder).unwrap();
         let disk = Self::mount(folder, megabytes)?;
-        // The lock file of an environment that nobody uses is made anew.
+        // The lock file of an environment that nobody uses is made again.
         std::fs::copy(aside.join("data.mdb"), folder.join("data.mdb")).unwrap();
         Some(disk)
     }
@@ -113,11 +113,13 @@ async fn a_full_disk_refuses_calls_takes_revocations_and_loses_nothing() {
 }
 
 /// Waits until the platform's log has this event about that part of the backups.
-async fn told(world: &World, action: &str, what: &str) {
+async fn wait_for_event(world: &World, action: &str, what: &str) {
     until("it is on record", async || {
         let query = v1::QueryEventsRequest { action: action.into(), ..Default::default() };
         let events = world.administrator.audit().query_events(query).await?.into_inner().events;
-        let found = events.iter().any(|event| event.metadata.get("what").is_some_and(|told| told == what));
+        let found = events
+            .iter()
+            .any(|event| event.metadata.get("what").is_some_and(|wait_for_event| wait_for_event == what));
         ensure!(found, "no {action} of {what}: {events:?}");
         Ok(())
     })
@@ -134,7 +136,7 @@ async fn failed(world: &World, what: &str) {
     })
     .await
     .unwrap();
-    told(world, "backup.failed", what).await;
+    wait_for_event(world, "backup.failed", what).await;
 }
 
 /// Makes calls whose outcomes take more than a megabyte, and returns their events.
@@ -149,7 +151,7 @@ async fn megabyte(session: &Session, prefix: &str) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn an_archive_that_fills_during_a_snapshot_is_told_and_nothing_is_lost() {
+async fn an_archive_that_fills_during_a_snapshot_is_reported_and_nothing_is_lost() {
     let folder = tempfile::tempdir().unwrap();
     let Some(disk) = SmallDisk::mount(folder.path(), 32) else { return };
     let archive = folder.path().join("archive");
@@ -183,7 +185,7 @@ async fn an_archive_that_fills_during_a_snapshot_is_told_and_nothing_is_lost() {
 
     std::fs::remove_file(ballast).unwrap();
     for what in ["snapshot", "ship", "age"] {
-        told(&world, "backup.recovered", what).await;
+        wait_for_event(&world, "backup.recovered", what).await;
     }
     shipped(&world.host, moment().await).await;
     let well = status(&world.host).await.unwrap();

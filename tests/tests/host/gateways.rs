@@ -77,7 +77,7 @@ async fn parts_that_wait_at_a_gateway_are_withheld_when_their_session_or_their_r
 }
 
 #[tokio::test]
-async fn a_gateway_asks_again_under_new_rights_cancels_and_admits_what_it_does_not_know() {
+async fn a_gateway_asks_again_under_new_permissions_cancels_and_admits_what_it_does_not_know() {
     let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let gate = Gate::new();
     let _workers = trio.workers(|runtime| gate.echo(runtime)).await.unwrap();

@@ -125,12 +125,12 @@ async fn a_rule_about_the_past_is_tested_and_tried_on_calls_on_record() {
     let tests = folder.path().join("leaks.tests.toml");
     std::fs::write(&file, RULES).unwrap();
     let file = file.display().to_string();
-    let told = |expect: &str| TESTS.replace("EXPECT", expect);
-    std::fs::write(&tests, told("nothing")).unwrap();
+    let tests_expecting = |expect: &str| TESTS.replace("EXPECT", expect);
+    std::fs::write(&tests, tests_expecting("nothing")).unwrap();
     assert!(
         fails(aesp_for(&world, &["policy", "test", &file])).await.contains("it says forbid, not nothing")
     );
-    std::fs::write(&tests, told("forbid")).unwrap();
+    std::fs::write(&tests, tests_expecting("forbid")).unwrap();
     assert!(aesp_for(&world, &["policy", "test", &file]).output().await.unwrap().status.success());
 
     // The calls are gone through from the oldest on: mail before the files is none of its business.

@@ -165,8 +165,8 @@ impl Shared {
 
     /// Opens a session of the other tenant.
     async fn theirs(&self) -> Session {
-        let visitor = self.globex.account("visitor", &["caller"]).await.unwrap();
-        visitor.client(&self.world.host).unwrap().session(HOUR).await.unwrap()
+        let other_caller = self.globex.account("visitor", &["caller"]).await.unwrap();
+        other_caller.client(&self.world.host).unwrap().session(HOUR).await.unwrap()
     }
 }
 
@@ -174,26 +174,26 @@ impl Shared {
 async fn two_tenants_share_a_runtime_and_an_invocation_id_and_never_meet() {
     let shared = Shared::new().await;
     let _worker = shared.runtime().await;
-    let visitor = shared.globex.account("visitor", &["caller"]).await.unwrap();
-    for door in HttpsClient::ALL {
-        let ours = door.enter(&shared.world.host, &shared.world.agent).await.unwrap();
-        let theirs = door.enter(&shared.world.host, &visitor).await.unwrap();
+    let other_caller = shared.globex.account("visitor", &["caller"]).await.unwrap();
+    for endpoint in HttpsClient::ALL {
+        let ours = endpoint.enter(&shared.world.host, &shared.world.agent).await.unwrap();
+        let theirs = endpoint.enter(&shared.world.host, &other_caller).await.unwrap();
         for (guest, tenant) in [(&ours, &shared.world.acme), (&theirs, &shared.globex)] {
             let result = guest.call("whose", &json!({}), "same").await.unwrap();
             assert_eq!(
                 (result.replayed, result.content),
                 (false, json!({ "tenant": tenant.id() })),
-                "{door:?}"
+                "{endpoint:?}"
             );
             let events = tenant.events(v1::QueryEventsRequest::default()).await.unwrap();
             assert!(events.iter().all(|event| event.tenant_id == tenant.id()));
-            assert!(events.iter().any(|event| event.event_id == result.event), "{door:?}");
+            assert!(events.iter().any(|event| event.event_id == result.event), "{endpoint:?}");
         }
         // In the session of the other there is nothing: no tools, no outcome, no call.
         let intruder = theirs.within(ours.session());
         refused(intruder.tools().await, &[ErrorCode::SessionInvalid]);
         refused(intruder.call("whose", &json!({}), "same").await, &[ErrorCode::SessionInvalid]);
-        assert!(ours.call("whose", &json!({}), "same").await.unwrap().replayed, "{door:?}");
+        assert!(ours.call("whose", &json!({}), "same").await.unwrap().replayed, "{endpoint:?}");
     }
 }
 

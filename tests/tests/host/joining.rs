@@ -143,7 +143,7 @@ async fn tokens_that_are_wrong_in_one_thing_let_nobody_in_and_are_counted() {
     let host = site.node("n1").await.unwrap();
     let administrator = host.administrator().unwrap();
     balanced(&administrator, 1).await.unwrap();
-    let stranger = host.client(Credentials::Token(String::new().into())).unwrap();
+    let anonymous = host.client(Credentials::Token(String::new().into())).unwrap();
     let token = |invitation: &Value| text(invitation, "join_token").to_owned();
     let good = token(&invited(&host, &["--node", "n4"]).await);
     let short = token(&invited(&host, &["--ttl", "1s"]).await);
@@ -184,7 +184,7 @@ async fn tokens_that_are_wrong_in_one_thing_let_nobody_in_and_are_counted() {
         ("bad_name", any.as_str(), "../n1", csr(), ErrorCode::InvalidRequest),
     ];
     for (reason, token, node, request, code) in wrong {
-        let error = refused(ask(&stranger, token, node, request).await, &[code]);
+        let error = refused(ask(&anonymous, token, node, request).await, &[code]);
         assert!(error.remediation().is_some() || code == ErrorCode::InvalidRequest, "{reason}: {error}");
         recorded(&administrator, v1::Outcome::Denied, reason).await;
         let metric = format!("aesp_cluster_join_attempts_total{{outcome=\"{reason}\"}}");
@@ -192,7 +192,7 @@ async fn tokens_that_are_wrong_in_one_thing_let_nobody_in_and_are_counted() {
     }
     // None of that has used the good one up; two at once get in once.
     let (first, second) =
-        tokio::join!(ask(&stranger, &good, "n4", csr()), ask(&stranger, &good, "n4", csr()));
+        tokio::join!(ask(&anonymous, &good, "n4", csr()), ask(&anonymous, &good, "n4", csr()));
     let late = first.err().or(second.err()).expect("one of two is late");
     assert_eq!(late.code(), ErrorCode::StateConflict, "{late}");
     assert!(scrape(&host, "aesp_cluster_join_attempts_total{outcome=\"joined\"}").await.unwrap() == 1.0);
@@ -200,7 +200,7 @@ async fn tokens_that_are_wrong_in_one_thing_let_nobody_in_and_are_counted() {
     // A flood is held off before anything is looked at, and is one event.
     let mut held_off = None;
     for _ in 0..60 {
-        if let Err(error) = ask(&stranger, &elsewhere, "n4", csr()).await
+        if let Err(error) = ask(&anonymous, &elsewhere, "n4", csr()).await
             && error.code() == ErrorCode::RateLimitExceeded
         {
             held_off = Some(error);

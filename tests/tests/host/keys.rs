@@ -1,4 +1,4 @@
-//! Keys in a key manager: what a node does while they are rotated, while the manager is away, and after a key is gone.
+//! Keys in a key manager: what a node does while they are rotated, while the manager is unavailable, and after a key is gone.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::{fs, path::Path, time::Duration};
@@ -144,21 +144,21 @@ async fn a_rotation_goes_on_without_the_node_that_did_it() {
     let rotated = key(&trio.nodes[0], &["rotate", "--tenant", "acme"]).await.unwrap();
     assert_eq!(rotated["version"], 2);
     rotated_to(&trio.nodes[0], 2).await;
-    // Who has done it is the tenant's home, and would do the next one.
-    let mut home = None;
+    // Who has done it is the tenant's owner node, and would do the next one.
+    let mut owner = None;
     for (place, node) in trio.nodes.iter().enumerate() {
         if scrape(node, "aesp_keys_resealed_rows_total").await.unwrap() > 0.0 {
-            home = Some(place);
+            owner = Some(place);
         }
     }
-    let mut home = trio.nodes.remove(home.expect("somebody has done it"));
+    let mut owner = trio.nodes.remove(owner.expect("somebody has done it"));
     let mut before = 0.0;
     for node in &trio.nodes {
         before += scrape(node, "aesp_keys_resealed_rows_total").await.unwrap();
     }
     assert_eq!(before, 0.0);
     let rotated = key(&trio.nodes[0], &["rotate", "--tenant", "acme"]).await.unwrap();
-    home.process().kill().await.unwrap();
+    owner.process().kill().await.unwrap();
     assert_eq!(rotated["version"], 3);
     rotated_to(&trio.nodes[0], 3).await;
     let mut after = 0.0;
@@ -189,18 +189,18 @@ async fn rotated_to(host: &Host, version: u32) {
 #[tokio::test]
 async fn without_the_key_manager_calls_go_on_for_the_life_of_the_keys_and_then_fail_closed() {
     let Some(mut kept) = Kept::new().await else { return };
-    kept.goes_away(async |bao| bao.kill().await, async |bao| bao.restart().await).await;
+    kept.survives_outage(async |bao| bao.kill().await, async |bao| bao.restart().await).await;
 }
 
 #[tokio::test]
-async fn a_key_manager_that_hangs_is_as_one_that_is_away() {
+async fn a_key_manager_that_hangs_is_as_one_that_is_unavailable() {
     let Some(mut kept) = Kept::new().await else { return };
-    kept.goes_away(async |bao| bao.freeze(), async |bao| bao.thaw()).await;
+    kept.survives_outage(async |bao| bao.freeze(), async |bao| bao.thaw()).await;
 }
 
 impl Kept {
-    /// Takes the key manager away while calls run, and brings it back.
-    async fn goes_away(
+    /// Makes the key manager unavailable while calls run, and brings it back.
+    async fn survives_outage(
         &mut self,
         go: impl AsyncFnOnce(&mut Bao) -> anyhow::Result<()>,
         come_back: impl AsyncFnOnce(&mut Bao) -> anyhow::Result<()>,
@@ -209,14 +209,14 @@ impl Kept {
         let session = self.world.session().await.unwrap();
         echo(&session, "before").await.unwrap();
         go(&mut self.bao).await.unwrap();
-        let away = Instant::now();
+        let outage = Instant::now();
         // The keys were given at most so long before: half a life is certain.
-        while away.elapsed() < LIFE / 2 - Duration::from_secs(1) {
+        while outage.elapsed() < LIFE / 2 - Duration::from_secs(1) {
             soon("a call with keys in memory", echo(&session, "cached")).await.unwrap().unwrap();
             sleep(Duration::from_millis(100)).await;
         }
         let refused = loop {
-            let asked = away.elapsed();
+            let asked = outage.elapsed();
             match soon("an answer or a refusal", echo(&session, "late")).await.unwrap() {
                 Ok(_) => assert!(asked < LIFE, "answered {asked:?} after the key manager was gone"),
                 Err(error) => break error,
@@ -264,8 +264,8 @@ async fn refused(host: &Host) -> Value {
     let said = String::from_utf8_lossy(&output.stderr).into_owned();
     assert!(!output.status.success(), "{said}");
     let last = said.lines().last().unwrap_or_default();
-    let told: Value = serde_json::from_str(last).unwrap_or_else(|_| panic!("no JSON: {said}"));
-    told["error"].clone()
+    let last_line: Value = serde_json::from_str(last).unwrap_or_else(|_| panic!("no JSON: {said}"));
+    last_line["error"].clone()
 }
 
 #[track_caller]
@@ -275,7 +275,7 @@ fn says(error: &Value, message: &str, next: &str) {
 }
 
 #[tokio::test]
-async fn a_key_manager_that_does_not_give_the_key_is_told_at_the_start() {
+async fn a_key_manager_that_does_not_give_the_key_is_reported_at_the_start() {
     let Some(mut kept) = Kept::new().await else { return };
     kept.world.host.process().stop().await.unwrap();
     let host = &kept.world.host;

@@ -258,14 +258,14 @@ async fn the_rate_is_one_over_all_nodes() {
 }
 
 #[tokio::test]
-async fn a_killed_home_lets_nobody_exceed_a_limit_and_is_replaced_within_seconds() {
+async fn a_killed_owner_node_lets_nobody_exceed_a_limit_and_is_replaced_within_seconds() {
     let mut limits = Limits::new().await;
     limits.quotas(|quotas| quotas.calls_in_flight = 4).await;
     let sessions = limits.sessions().await;
     sessions[0].call("brief", json!({})).send().await.unwrap();
     let usage = limits.usage(0).await;
-    let home = usage.nodes.iter().find(|node| node.home).expect("somebody has granted the call");
-    let at = limits.trio.nodes.iter().position(|node| node.name() == Some(&home.name)).unwrap();
+    let owner = usage.nodes.iter().find(|node| node.home).expect("somebody has granted the call");
+    let at = limits.trio.nodes.iter().position(|node| node.name() == Some(&owner.name)).unwrap();
     let alive = (at + 1) % 3;
     let other = (at + 2) % 3;
     // What the dead node may have run is reserved for as long as its longest call may take.

@@ -38,24 +38,31 @@ async fn what_is_listed_can_be_called_and_what_can_be_called_is_listed() {
     let _worker = Worker::start(runtime).await.unwrap();
 
     let mut seen = [0; 2];
-    // Every policy alone at every door, whatever is drawn.
-    let alone =
-        POLICIES.into_iter().flat_map(|text| HttpsClient::ALL.map(|door| (door, vec!["*"], vec![text])));
-    let drawn =
-        HttpsClient::ALL.into_iter().cycle().take(24).map(|door| (door, some(GRANTS), some(POLICIES)));
-    for (round, (door, grants, policies)) in alone.chain(drawn).enumerate() {
+    // Every policy alone at every endpoint, whatever is drawn.
+    let alone = POLICIES
+        .into_iter()
+        .flat_map(|text| HttpsClient::ALL.map(|endpoint| (endpoint, vec!["*"], vec![text])));
+    let drawn = HttpsClient::ALL
+        .into_iter()
+        .cycle()
+        .take(24)
+        .map(|endpoint| (endpoint, some(GRANTS), some(POLICIES)));
+    for (round, (endpoint, grants, policies)) in alone.chain(drawn).enumerate() {
         let name = format!("r{round}");
         world.acme.role(&name, &grants).await.unwrap();
         for (number, text) in policies.iter().enumerate() {
             world.acme.policy(&format!("p{number}"), text).await.unwrap();
         }
         let account = world.acme.account(&name, &[&name]).await.unwrap();
-        let guest = door.enter(&world.host, &account).await.unwrap();
+        let guest = endpoint.enter(&world.host, &account).await.unwrap();
         for tool in TOOLS {
             let listed = guest.tools().await.unwrap().iter().any(|listed| listed == tool);
             let refusal = guest.call(tool, &json!({}), tool).await.err().map(|error| error.code());
             let callable = matches!(refusal, None | Some(ErrorCode::ApprovalRequired));
-            assert_eq!(listed, callable, "{tool} at {door:?}: {refusal:?} under {grants:?} and {policies:?}");
+            assert_eq!(
+                listed, callable,
+                "{tool} at {endpoint:?}: {refusal:?} under {grants:?} and {policies:?}"
+            );
             seen[usize::from(listed)] += 1;
         }
         for number in 0..policies.len() {

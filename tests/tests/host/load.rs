@@ -23,7 +23,7 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    /// Connects a Runtime to each node, which goes to another one when its own is away, and begins to call.
+    /// Connects a Runtime to each node, which goes to another one when its own is unavailable, and begins to call.
     pub(crate) async fn start(trio: &Trio) -> Self {
         let all: Vec<_> = trio.nodes.iter().map(Host::endpoint).collect();
         trio.offer(Contract::new("pay").effects(Effects::NonIdempotent)).await.unwrap();

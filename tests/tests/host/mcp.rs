@@ -1,4 +1,4 @@
-//! The MCP door, as clients with and without a session see it.
+//! The MCP endpoint, as clients with and without a session see it.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use std::collections::BTreeSet;
@@ -26,7 +26,7 @@ fn names(listed: &Value) -> Vec<&str> {
 }
 
 /// A World with its worker, and a client of the agent.
-async fn door() -> (World, Worker, McpClient) {
+async fn start_world() -> (World, Worker, McpClient) {
     let world = World::new().await.unwrap();
     let worker = world.echo().await.unwrap();
     let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
@@ -35,7 +35,7 @@ async fn door() -> (World, Worker, McpClient) {
 
 #[tokio::test]
 async fn an_agent_lists_and_calls_by_key_token_or_certificate_and_is_recorded() {
-    let (world, _worker, by_key) = door().await;
+    let (world, _worker, by_key) = start_world().await;
     let login = aesp_sdk::v1::AuthenticateServiceAccountRequest { api_key: world.agent.api_key.clone() };
     let issued = world.administrator.authentication().authenticate_service_account(login).await.unwrap();
     let by_token = McpClient::new(&world.host, Some(&issued.into_inner().access_token), None).unwrap();
@@ -69,16 +69,16 @@ async fn an_agent_lists_and_calls_by_key_token_or_certificate_and_is_recorded() 
 
 #[tokio::test]
 async fn whoever_is_not_known_hears_where_to_log_in() {
-    let (world, _worker, client) = door().await;
+    let (world, _worker, client) = start_world().await;
     for token in [None, Some("a.b.c"), Some("aesp_nonsense")] {
-        let stranger = McpClient::new(&world.host, token, None).unwrap();
-        let response = stranger.send(1, "tools/list", json!({})).await.unwrap();
+        let anonymous = McpClient::new(&world.host, token, None).unwrap();
+        let response = anonymous.send(1, "tools/list", json!({})).await.unwrap();
         assert_eq!(response.status(), 401);
         let challenge = response.headers()["www-authenticate"].to_str().unwrap().to_owned();
         assert_eq!(challenge.contains("error=\"invalid_token\""), token.is_some(), "{challenge}");
         let (_, rest) = challenge.split_once("resource_metadata=\"").unwrap();
         let place = rest.split('"').next().unwrap();
-        let metadata = stranger.request(reqwest::Method::GET, place).send().await.unwrap();
+        let metadata = anonymous.request(reqwest::Method::GET, place).send().await.unwrap();
         let metadata: Value = metadata.json().await.unwrap();
         assert_eq!(metadata["resource"], client.url());
         assert!(metadata["authorization_servers"][0].as_str().unwrap().starts_with("https://"));
@@ -99,8 +99,8 @@ async fn whoever_is_not_known_hears_where_to_log_in() {
 }
 
 #[tokio::test]
-async fn foreign_names_pages_and_messages_come_no_further_than_the_door() {
-    let (world, _worker, client) = door().await;
+async fn foreign_names_pages_and_messages_come_no_further_than_the_endpoint() {
+    let (world, _worker, client) = start_world().await;
     let body = json!({ "jsonrpc": "2.0", "id": 1, "method": "initialize", "params": { "protocolVersion": "2025-11-25" } });
     for (name, value, status) in [
         ("host", "evil.example", 403),
@@ -156,7 +156,7 @@ async fn foreign_names_pages_and_messages_come_no_further_than_the_door() {
 
 #[tokio::test]
 async fn a_key_makes_a_call_once_and_the_number_of_a_message_does_not() {
-    let (world, _worker, client) = door().await;
+    let (world, _worker, client) = start_world().await;
     let key = |key: &str| json!({ "aesp/idempotencyKey": key });
     let args = json!({ "text": "once" });
     let first = client.call("echo", args.clone(), key("order-7")).await.unwrap();
@@ -199,7 +199,7 @@ async fn a_call_goes_to_a_new_standing_session_only_if_it_had_not_begun() {
 
 #[tokio::test]
 async fn a_page_of_a_list_ends_at_eight_mebibytes_and_not_at_a_count() {
-    let (world, _worker, client) = door().await;
+    let (world, _worker, client) = start_world().await;
     for number in 0..110 {
         world.acme.offer(Contract::new(&format!("tool_{number}"))).await.unwrap();
     }
@@ -255,7 +255,7 @@ async fn a_client_that_never_reads_holds_nobody_up() {
 
 #[tokio::test]
 async fn a_refusal_tells_the_model_what_to_do() {
-    let (world, _worker, client) = door().await;
+    let (world, _worker, client) = start_world().await;
     world.acme.offer(Contract::new("secret")).await.unwrap();
     world.acme.role("narrow", &["tool:echo"]).await.unwrap();
     let narrow = world.acme.account("narrow", &["narrow"]).await.unwrap();
@@ -267,8 +267,8 @@ async fn a_refusal_tells_the_model_what_to_do() {
     let wrong = client.call("echo", json!({ "text": 1 }), json!({})).await.unwrap();
     assert_eq!(wrong["_meta"]["aesp/error"]["code"], "SCHEMA_VIOLATION");
     assert!(text(&wrong).contains("text"), "{wrong}");
-    let away = client.call("secret", json!({}), json!({})).await.unwrap();
-    assert_eq!(away["isError"], true, "no Runtime has it: {away}");
+    let unavailable = client.call("secret", json!({}), json!({})).await.unwrap();
+    assert_eq!(unavailable["isError"], true, "no Runtime has it: {unavailable}");
     let params = json!({ "name": "nothing", "arguments": {} });
     let unknown = client.ask("tools/call", params).await.unwrap();
     assert_eq!(
@@ -291,7 +291,7 @@ async fn a_refusal_tells_the_model_what_to_do() {
 
 #[tokio::test]
 async fn a_session_is_its_owners_until_it_ends() {
-    let (world, _worker, client) = door().await;
+    let (world, _worker, client) = start_world().await;
     let own = client.clone().shake_hands().await.unwrap();
     assert_eq!(own.ask("ping", json!({})).await.unwrap()["result"], json!({}));
     own.call("echo", json!({ "text": "x" }), json!({})).await.unwrap();
@@ -333,8 +333,11 @@ async fn a_streaming_tool_says_how_far_it_is() {
     let params = json!({ "name": "steps", "arguments": {}, "_meta": meta });
     let mut events = Events::of(client.send(7, "tools/call", params).await.unwrap());
     for progress in [0, 50, 100] {
-        let told = events.next().await.unwrap().unwrap();
-        assert_eq!(told["params"], json!({ "progressToken": "p", "progress": progress, "total": 100 }));
+        let notification = events.next().await.unwrap().unwrap();
+        assert_eq!(
+            notification["params"],
+            json!({ "progressToken": "p", "progress": progress, "total": 100 })
+        );
     }
     assert_eq!(events.next().await.unwrap().unwrap()["method"], "notifications/message");
     let answer = events.next().await.unwrap().unwrap();
@@ -382,7 +385,7 @@ async fn a_client_that_cancels_or_leaves_ends_its_call() {
 
 #[tokio::test]
 async fn clients_of_both_revisions_hear_that_their_tools_changed() {
-    let (world, _worker, client) = door().await;
+    let (world, _worker, client) = start_world().await;
     let filter = json!({ "notifications": { "toolsListChanged": true } });
     let mut subscribed = Events::of(client.send(9, "subscriptions/listen", filter).await.unwrap());
     let first = subscribed.next().await.unwrap().unwrap();
@@ -394,10 +397,10 @@ async fn clients_of_both_revisions_hear_that_their_tools_changed() {
 
     world.acme.offer(Contract::new("more").takes(&object(&json!({})))).await.unwrap();
     for events in [&mut subscribed, &mut opened] {
-        let told = soon("the change is told", events.next()).await.unwrap().unwrap().unwrap();
-        assert_eq!(told["method"], "notifications/tools/list_changed");
+        let notification = soon("the change is told", events.next()).await.unwrap().unwrap().unwrap();
+        assert_eq!(notification["method"], "notifications/tools/list_changed");
     }
-    // Whoever loses the right to ask is told nothing more.
+    // Whoever loses the right to ask gets no more notifications.
     let id = world.agent.principal.principal_id.clone();
     let revoke =
         aesp_sdk::v1::RevokeServiceAccountRequest { tenant_id: world.acme.id().into(), principal_id: id };

@@ -1,5 +1,5 @@
-//! MCP's own conformance suite before the door. What it calls and reads comes from a Runtime like any other's; what the door does not pass is
-//! listed in `mcp_conformance/REVISION.yaml` with the reason, and fails the test as soon as it passes.
+//! MCP's own conformance suite before the endpoint. What it calls and reads comes from a Runtime like any other's; what the endpoint does not pass
+//! is listed in `mcp_conformance/REVISION.yaml` with the reason, and fails the test as soon as it passes.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 mod features;

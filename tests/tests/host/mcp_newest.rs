@@ -44,7 +44,7 @@ async fn theirs(world: &World, globex: &Tenant) -> Worker {
 }
 
 #[tokio::test]
-async fn a_server_of_the_newest_revision_asks_tells_and_knows_who_calls() {
+async fn a_server_of_the_newest_revision_asks_notifies_and_knows_who_calls() {
     let world = World::new().await.unwrap();
     let globex = platform::create_tenant(&world.administrator, "globex").await.unwrap();
     let _theirs = theirs(&world, &globex).await;
@@ -97,6 +97,6 @@ async fn a_server_of_the_newest_revision_asks_tells_and_knows_who_calls() {
     let mut subscribed = Events::of(client.send(9, "subscriptions/listen", wanted.clone()).await.unwrap());
     let first = subscribed.next().await.unwrap().unwrap();
     assert_eq!(first["params"]["notifications"], wanted["notifications"], "{first}");
-    let told = soon("the change is told", subscribed.next()).await.unwrap().unwrap().unwrap();
-    assert_eq!(told["params"]["uri"], "docs://manual", "{told}");
+    let notification = soon("the change is told", subscribed.next()).await.unwrap().unwrap().unwrap();
+    assert_eq!(notification["params"]["uri"], "docs://manual", "{notification}");
 }

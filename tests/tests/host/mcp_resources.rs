@@ -15,7 +15,7 @@ use tokio::sync::Notify;
 
 use crate::support::{DENIALS, refused};
 
-/// Offers a manual, a folder of documents, a secret, and a prompt. `changed` has the manual tell that it is another.
+/// Offers a manual, a folder of documents, a secret, and a prompt. `changed` has the manual announce a change.
 async fn library(world: &World, changed: Arc<Notify>) -> Worker {
     let updated = object(&json!({ "updated": { "type": "string" } }));
     let tone = json!({ "type": "object", "properties": { "tone": { "enum": ["formal", "friendly"] } } });
@@ -82,8 +82,12 @@ async fn resources_and_prompts_are_governed_as_tools_are() {
         assert_eq!((record.resource.as_str(), record.outcome()), ("tool:manual@1.0.0", Outcome::Success));
         let one = ask("resources/read", json!({ "uri": "docs://folder/a/b.md" })).await;
         assert_eq!(one["result"]["contents"][0]["mimeType"], "application/json");
-        let letter = ask("prompts/get", json!({ "name": "letter", "arguments": { "tone": "formal" } })).await;
-        assert_eq!(letter["result"]["messages"][0]["content"]["text"], "Write a formal letter", "{letter}");
+        let prompt_result =
+            ask("prompts/get", json!({ "name": "letter", "arguments": { "tone": "formal" } })).await;
+        assert_eq!(
+            prompt_result["result"]["messages"][0]["content"]["text"], "Write a formal letter",
+            "{prompt_result}"
+        );
         let argument = json!({ "name": "tone", "value": "fr" });
         let proposed = json!({ "ref": { "type": "ref/prompt", "name": "letter" }, "argument": argument });
         let proposed = ask("completion/complete", proposed).await;
@@ -99,7 +103,7 @@ async fn resources_and_prompts_are_governed_as_tools_are() {
         let wrong = ask("prompts/get", json!({ "name": "letter", "arguments": { "tone": "rude" } })).await;
         assert_eq!(wrong["error"]["data"]["code"], "SCHEMA_VIOLATION", "{wrong}");
     }
-    // By its URI over the other door, too.
+    // By its URI over the other endpoint, too.
     let grpc = account.client(&world.host).unwrap();
     let session_id = grpc.session(aesp_tests::HOUR).await.unwrap().id().to_owned();
     for (uri, may) in [("docs://manual", true), ("vault://keys", false)] {
@@ -145,18 +149,19 @@ async fn clients_of_both_revisions_hear_that_a_resource_changed_while_they_may_r
     });
     two.await.unwrap();
     for events in [&mut subscribed, &mut opened] {
-        let told = async {
+        let notification = async {
             loop {
                 changed.notify_waiters();
-                let told = tokio::time::timeout(std::time::Duration::from_millis(100), events.next()).await;
-                if let Ok(told) = told {
-                    return told.unwrap().unwrap();
+                let notification =
+                    tokio::time::timeout(std::time::Duration::from_millis(100), events.next()).await;
+                if let Ok(notification) = notification {
+                    return notification.unwrap().unwrap();
                 }
             }
         };
-        let told = soon("the change is told", told).await.unwrap();
+        let notification = soon("the change is told", notification).await.unwrap();
         assert_eq!(
-            (&told["method"], &told["params"]["uri"]),
+            (&notification["method"], &notification["params"]["uri"]),
             (&json!("notifications/resources/updated"), &json!("docs://manual"))
         );
     }
@@ -186,8 +191,8 @@ async fn nobody_else_takes_the_subscriptions_of_a_session_away() {
     let mut opened =
         Events::of(opened.header("mcp-session-id", own.session().unwrap()).send().await.unwrap());
     changed.notify_one();
-    let told = soon("the change is told", opened.next()).await.unwrap().unwrap().unwrap();
-    assert_eq!(told["params"]["uri"], "docs://manual");
+    let notification = soon("the change is told", opened.next()).await.unwrap().unwrap().unwrap();
+    assert_eq!(notification["params"]["uri"], "docs://manual");
 }
 
 #[tokio::test]

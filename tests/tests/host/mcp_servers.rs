@@ -102,15 +102,15 @@ async fn a_server_over_http_and_one_over_stdio_serve_side_by_side() {
     let proposed = ask("completion/complete", proposed).await;
     assert_eq!(proposed["completion"]["values"], json!(["David", "Eve", "Frank"]), "{proposed}");
 
-    // What the server tells of its resources comes through.
+    // What the server reports about its resources comes through.
     let wanted = json!({ "notifications": { "resourceSubscriptions": [uri] } });
     let mut subscribed = Events::of(client.send(9, "subscriptions/listen", wanted).await.unwrap());
     let first = subscribed.next().await.unwrap().unwrap();
     assert_eq!(first["params"]["notifications"]["resourceSubscriptions"], json!([uri]), "{first}");
     calls(&client, "all_toggle-subscriber-updates", json!({})).await;
-    let told = soon("the change is told", subscribed.next()).await.unwrap().unwrap().unwrap();
+    let notification = soon("the change is told", subscribed.next()).await.unwrap().unwrap().unwrap();
     assert_eq!(
-        (&told["method"], &told["params"]["uri"]),
+        (&notification["method"], &notification["params"]["uri"]),
         (&json!("notifications/resources/updated"), &json!(uri))
     );
 }
@@ -139,7 +139,7 @@ for line in sys.stdin:
 }
 
 #[tokio::test]
-async fn a_tool_that_its_server_changed_is_refused_until_it_is_reviewed_anew() {
+async fn a_tool_that_its_server_changed_is_refused_until_it_is_reviewed_again() {
     let world = World::new().await.unwrap();
     let folder = tempfile::tempdir().unwrap();
     let reviewed = server(folder.path(), "Reads.");

@@ -81,7 +81,7 @@ async fn an_inner_call_counts_in_its_callers_session() {
 }
 
 #[tokio::test]
-async fn an_inner_call_needs_the_rights_of_both() {
+async fn an_inner_call_needs_the_permissions_of_both() {
     let (world, _worker) = nesting().await;
     world.acme.role("outer-only", &["tool:outer"]).await.unwrap();
     let runtime = bind(&world, &["outer-only"]).await;
@@ -125,8 +125,8 @@ async fn calls_are_nested_so_deep_and_no_deeper() {
     let tenant_id = world.acme.id().to_owned();
     let policy_id = "flat".to_owned();
     let request = v1::SimulatePolicyRequest { tenant_id, policy_id, text, ..Default::default() };
-    let told = world.administrator.policies().simulate_policy(request).await.unwrap().into_inner();
-    assert_eq!(told.changed, 2, "{told:?}");
+    let response = world.administrator.policies().simulate_policy(request).await.unwrap().into_inner();
+    assert_eq!(response.changed, 2, "{response:?}");
 }
 
 #[tokio::test]

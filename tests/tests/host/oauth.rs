@@ -38,10 +38,10 @@ async fn a_token_is_worth_nothing_without_its_key_and_says_what_the_tenant_wants
         trio.administrator.configuration().set_config_value(request).await.unwrap();
     }
 
-    let told = client(&trio).await.unwrap();
-    assert_eq!(told["token_type"], "dpop", "{told}");
+    let response = client(&trio).await.unwrap();
+    assert_eq!(response["token_type"], "dpop", "{response}");
     assert_eq!(
-        told["statuses"],
+        response["statuses"],
         json!({
             "proven": 200,
             "replayed": 401,
@@ -49,9 +49,9 @@ async fn a_token_is_worth_nothing_without_its_key_and_says_what_the_tenant_wants
             "another_key": [401, 401, 401],
             "stolen": [401, 401, 401],
         }),
-        "{told}"
+        "{response}"
     );
-    let claims = &told["claims"];
+    let claims = &response["claims"];
     assert_eq!(claims["iss"], format!("{ISSUER}/tenants/{}", trio.acme.id()));
     assert_eq!(claims["sub"], trio.agent.principal.principal_id.as_str());
     assert_eq!(

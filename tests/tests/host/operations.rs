@@ -11,7 +11,7 @@ use tokio::time::{interval, timeout};
 use crate::{load::Load, support::freeze};
 
 /// How long the removal of a silent node may take: its lease and some more.
-const PATIENCE: Duration = Duration::from_secs(12);
+const TIMEOUT: Duration = Duration::from_secs(12);
 
 async fn cluster(host: &Host, arguments: &[&str]) -> (Option<i32>, Value, String) {
     let mut command = host.command();
@@ -105,7 +105,7 @@ async fn a_living_node_is_never_removed_and_a_silent_one_is() {
     assert!(said.contains("aesp cluster status"), "{said}");
 }
 
-/// Has a stopped node removed once its lease is over; tells whether that came about in time.
+/// Has a stopped node removed once its lease is over; returns whether that came about in time.
 async fn removed(host: &Host, name: &str) -> bool {
     let administrator = host.administrator().unwrap();
     let removing = async {
@@ -120,7 +120,7 @@ async fn removed(host: &Host, name: &str) -> bool {
             }
         }
     };
-    timeout(PATIENCE, removing).await.is_ok()
+    timeout(TIMEOUT, removing).await.is_ok()
 }
 
 #[tokio::test]
@@ -243,7 +243,7 @@ async fn the_secret_is_rotated_under_running_nodes_and_the_old_one_is_no_good_in
     // Gossip decides nothing: the node renews its lease, and keeps what is its own.
     let seen = nodes(&administrator).await.unwrap();
     assert!(seen.len() == 3 && named(&seen, "n3").unwrap().shards > 0, "{seen:?}");
-    // The rows tell of the new secret, and the forgotten node keeps nobody out who has it.
+    // The rows record the new secret, and the forgotten node keeps nobody out who has it.
     secrets.nodes[1].process().stop().await.unwrap();
     secrets.nodes[1].restart().await.unwrap();
     drop(secrets.site);

@@ -183,7 +183,7 @@ impl Owned {
             "backup.drill_hours=0".into(),
         ];
         let mut world = World::with(HostOptions { set, ..HostOptions::default() }).await.unwrap();
-        // A sink is one of a list, which stands in the file only; so is a witness, here one that is away.
+        // A sink is one of a list, which stands in the file only; so is a witness, here one that is unavailable.
         let witness = aesp_merkle::Cosigner::new("w", [7; 32]).unwrap();
         let sink = format!(
             "\n[audit]\nwitness_quorum = 1\n\n[[audit.witness]]\nname = \"away\"\nurl = \"http://127.0.0.1:1\"\nkey = \"{witness}\"\n\n[[audit.sinks]]\nname = \"soc\"\nkind = \"objects\"\ntarget = \"file://{}\"\n",
@@ -193,7 +193,7 @@ impl Owned {
             archive.path().join("shelf").display()
         );
         let config = world.host.site().config();
-        // And so is a receiver of alerts, which takes whatever it is told.
+        // And so is a receiver of alerts, which takes whatever it is sent.
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let hook = listener.local_addr().unwrap();
         let taking = axum::Router::new().fallback(async || axum::http::StatusCode::OK);

@@ -60,7 +60,7 @@ async fn trust(
     idp.tell("/__people", &json!({ "ann": { "groups": ["eng"] }, "bob": { "groups": [] } })).await
 }
 
-/// Tells whether the provider is there; a test without it shows nothing.
+/// Returns whether the provider is there; a test without it shows nothing.
 fn there() -> bool {
     oidc::package().inspect_err(|error| peers::skip(&error.to_string())).is_ok()
 }
@@ -78,14 +78,15 @@ async fn log_in(host: &Host, idp: &OidcProvider, person: &str) -> anyhow::Result
     };
     let begun = authentication.begin_login(begin).await?.into_inner();
     let back = idp.browse(&begun.authorization_url, person).await?;
-    let told = |name: &str| back.query_pairs().find(|(key, _)| key == name).map(|pair| pair.1.into_owned());
+    let returned =
+        |name: &str| back.query_pairs().find(|(key, _)| key == name).map(|pair| pair.1.into_owned());
     let finish = v1::FinishLoginRequest {
         tenant_id: "acme".into(),
         provider: begun.provider,
         redirect_uri,
-        state: told("state").unwrap_or_default(),
-        code: told("code").with_context(|| back.to_string())?,
-        issuer: told("iss").unwrap_or_default(),
+        state: returned("state").unwrap_or_default(),
+        code: returned("code").with_context(|| back.to_string())?,
+        issuer: returned("iss").unwrap_or_default(),
         device_code: String::new(),
         code_verifier: "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk".into(),
     };
@@ -152,8 +153,8 @@ async fn who_is_in_a_group_there_may_do_what_the_group_may_here() {
     let tenant_id = world.acme.id().to_owned();
     let policy_id = "codes".to_owned();
     let request = v1::SimulatePolicyRequest { tenant_id, policy_id, text: text.into(), ..Default::default() };
-    let told = world.administrator.policies().simulate_policy(request).await.unwrap().into_inner();
-    assert_eq!(told.changed, 1, "{told:?}");
+    let returned = world.administrator.policies().simulate_policy(request).await.unwrap().into_inner();
+    assert_eq!(returned.changed, 1, "{returned:?}");
     let bob = log_in(&world.host, &idp, "bob").await.unwrap();
     refused(with(&world.host, &bob.access_token).session(HOUR).await, &[ErrorCode::InsufficientPermissions]);
 
@@ -175,7 +176,7 @@ async fn who_is_in_a_group_there_may_do_what_the_group_may_here() {
     revoke("idp:ops", false).await.expect("she is not in it");
     revoke("idp:eng", true).await.unwrap();
 
-    // A lost group is a lost right, as soon as the next login tells.
+    // A lost group is a lost right, as soon as the next login shows it.
     idp.tell("/__people", &json!({ "ann": { "groups": [] } })).await.unwrap();
     log_in(&world.host, &idp, "ann").await.unwrap();
     let lost = session.call("echo", json!({ "text": "x" })).await;
@@ -244,8 +245,11 @@ async fn a_program_of_the_provider_acts_for_itself_and_for_people() {
         ..Default::default()
     };
     let token = idp.program_token("svc").await.unwrap();
-    for stranger in ["nobody", "platform"] {
-        assert!(authentication.authenticate_user(by(stranger, token.clone())).await.is_err(), "{stranger}");
+    for other_tenant in ["nobody", "platform"] {
+        assert!(
+            authentication.authenticate_user(by(other_tenant, token.clone())).await.is_err(),
+            "{other_tenant}"
+        );
     }
     let svc = authentication.authenticate_user(by("acme", token)).await.unwrap().into_inner();
     let me = with(&world.host, &svc.access_token).authentication().who_am_i(v1::WhoAmIRequest {}).await;
@@ -320,7 +324,7 @@ async fn who_logs_out_there_is_out_on_every_node_here() {
     assert!(authentication.refresh_token(refresh).await.is_err());
 }
 
-/// A browser at the Host's own HTTPS doors.
+/// A browser at the Host's own HTTPS endpoints.
 fn browser(host: &Host) -> reqwest::Client {
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_file(host.ca()).unwrap()).unwrap();

@@ -104,7 +104,7 @@ fn settings(bao: &Bao, token: &Path) -> Vec<String> {
     ]
 }
 
-/// Has nodes believe an authority beside the development authority, and the clients of these tests as well.
+/// Has nodes trust an authority beside the development authority, and the clients of these tests as well.
 fn add_authority(file: &Path, root: &str) {
     let mut authorities = OpenOptions::new().append(true).open(file).unwrap();
     authorities.write_all(format!("{}\n", root.trim()).as_bytes()).unwrap();

@@ -256,10 +256,10 @@ async fn a_decision_is_explained_and_a_version_in_shadow_leaves_its_mark() {
     let [change] = &now["conditions"].as_array().unwrap()[..] else { panic!("{now}") };
     assert!(change.as_str().unwrap().contains(activated["policy_id"].as_str().unwrap()), "{now}");
     world.acme.account("stranger", &["approver"]).await.unwrap();
-    let of_stranger = ["explain", "--principal", "stranger", "--resource", "tool:echo"];
+    let of_outsider = ["explain", "--principal", "stranger", "--resource", "tool:echo"];
     let grant = "without these policies, a role or policy must grant tool.invoke on tool:echo";
-    let told = json_of(policy(&world, "acme", &of_stranger)).await.unwrap();
-    assert_eq!(told["conditions"], json!([change, grant]));
+    let response = json_of(policy(&world, "acme", &of_outsider)).await.unwrap();
+    assert_eq!(response["conditions"], json!([change, grant]));
     json_of(policy(&world, "acme", &["delete", "loud"])).await.unwrap();
     assert_eq!(json_of(policy(&world, "acme", &ask)).await.unwrap()["authorized"], true);
 }
@@ -283,13 +283,13 @@ async fn recorded_calls_are_decided_again_before_a_policy_decides() {
         when { context.arguments.longs.hasTag("/amount") && context.arguments.longs.getTag("/amount") > 100 };"#;
     let file = write(folder.path(), "large.cedar", large);
 
-    let told = json_of(policy(&world, "acme", &["simulate", &file])).await.unwrap();
+    let response = json_of(policy(&world, "acme", &["simulate", &file])).await.unwrap();
     assert_eq!(
-        (&told["replayed"], &told["changed"], &told["not_replayable"]),
+        (&response["replayed"], &response["changed"], &response["not_replayable"]),
         (&json!(5), &json!(2), &json!(0)),
-        "{told}"
+        "{response}"
     );
-    let line = &told["differences"][0];
+    let line = &response["differences"][0];
     assert_eq!((&line["principal_name"], &line["tool"]), (&json!("assistant"), &json!("pay")));
     assert_eq!((&line["now"], &line["then"], &line["count"]), (&json!("PERMIT"), &json!("DENY"), &json!(2)));
 
@@ -300,8 +300,8 @@ async fn recorded_calls_are_decided_again_before_a_policy_decides() {
     assert_eq!(versions["versions"][0]["stage"], "SIMULATED");
     json_of(policy(&world, "acme", &["activate", "large"])).await.unwrap();
     refused(session.call("pay", json!({ "amount": 101 })).await, &[ErrorCode::PolicyViolation]);
-    let told = json_of(policy(&world, "acme", &["simulate", "large"])).await.unwrap();
-    assert_eq!((&told["replayed"], &told["changed"]), (&json!(6), &json!(0)), "{told}");
+    let response = json_of(policy(&world, "acme", &["simulate", "large"])).await.unwrap();
+    assert_eq!((&response["replayed"], &response["changed"]), (&json!(6), &json!(0)), "{response}");
 
     // Who may not read the log learns nothing of it.
     let author = world.acme.account("author", &["approver"]).await.unwrap();
@@ -317,8 +317,8 @@ async fn recorded_calls_are_decided_again_before_a_policy_decides() {
         let policy_id = "large".to_owned();
         let request =
             v1::SimulatePolicyRequest { tenant_id, policy_id, start_ms, end_ms, ..Default::default() };
-        let told = world.administrator.policies().simulate_policy(request).await.unwrap().into_inner();
-        assert_eq!(told.replayed, calls, "{told:?}");
+        let response = world.administrator.policies().simulate_policy(request).await.unwrap().into_inner();
+        assert_eq!(response.replayed, calls, "{response:?}");
     }
 
     // What was erased proves nothing of a version.
@@ -330,6 +330,6 @@ async fn recorded_calls_are_decided_again_before_a_policy_decides() {
     let versions = json_of(policy(&world, "acme", &["versions", "loud"])).await.unwrap();
     assert_eq!(versions["versions"][0]["stage"], "VALIDATED");
     echoes(&session).await.unwrap();
-    let told = json_of(policy(&world, "acme", &["simulate", "loud"])).await.unwrap();
-    assert_eq!((&told["changed"], &told["not_replayable"]), (&json!(1), &json!(6)), "{told}");
+    let response = json_of(policy(&world, "acme", &["simulate", "loud"])).await.unwrap();
+    assert_eq!((&response["changed"], &response["not_replayable"]), (&json!(1), &json!(6)), "{response}");
 }

@@ -1,4 +1,4 @@
-//! Policies see the arguments that they read, or somebody is told that they can't.
+//! Policies see the arguments that they read, or it is reported that they can't.
 
 use std::{fs, sync::Arc};
 
@@ -65,8 +65,8 @@ async fn a_policy_decides_on_an_imported_argument_that_the_log_does_not_keep() {
     session.call("say2", json!({"text": "x"})).await.unwrap();
 
     let file = write(&world, "no-x.cedar", &forbid_x("say2"));
-    let told = run(&world, &["policy", "simulate", &file]).await;
-    assert_eq!((&told["replayed"], &told["not_replayable"]), (&json!(0), &json!(1)), "{told}");
+    let response = run(&world, &["policy", "simulate", &file]).await;
+    assert_eq!((&response["replayed"], &response["not_replayable"]), (&json!(0), &json!(1)), "{response}");
     assert_eq!(run(&world, &["policy", "create", "no-x", "--file", &file]).await["warnings"], json!([]));
     refused(session.call("say2", json!({"text": "x"})).await, &[ErrorCode::PolicyViolation]);
     for text in [json!("private-words"), Value::Null] {
@@ -92,8 +92,8 @@ async fn a_policy_decides_on_an_imported_argument_that_the_log_does_not_keep() {
     run(&world, &["policy", "delete", "no-x"]).await;
     run(&world, &["tenant", "config", "set", "audit.capture", r#"{"say2":"CONTENT"}"#]).await;
     session.call("say2", json!({"text": "x"})).await.unwrap();
-    let told = run(&world, &["policy", "simulate", &file]).await;
-    assert_eq!((&told["replayed"], &told["changed"]), (&json!(1), &json!(1)), "{told}");
+    let response = run(&world, &["policy", "simulate", &file]).await;
+    assert_eq!((&response["replayed"], &response["changed"]), (&json!(1), &json!(1)), "{response}");
 }
 
 #[tokio::test]
@@ -258,8 +258,8 @@ async fn a_role_grants_tools_by_prefix() {
     run(&world, &["role", "update", "r", "--description", "edited"]).await;
     world.acme.account("a", &["r"]).await.unwrap();
     for (tool, expected) in [("tool:git_log", true), ("tool:echo", false)] {
-        let told = run(&world, &["policy", "explain", "--principal", "a", "--resource", tool]).await;
-        assert_eq!(told["authorized"], expected, "{told}");
+        let response = run(&world, &["policy", "explain", "--principal", "a", "--resource", tool]).await;
+        assert_eq!(response["authorized"], expected, "{response}");
     }
     let said = fails(aesp_for(&world, &["role", "create", "s", "--grant", "tool.invoke=tool:*_log"])).await;
     assert!(said.contains("can never match"), "{said}");

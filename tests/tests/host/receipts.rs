@@ -19,7 +19,7 @@ async fn keys(tenant: &Tenant, administrator: &Client) -> (String, Vec<PublicKey
 /// Runs a command; returns its answer, or nothing and what it said instead.
 async fn run(mut command: Command, args: &[&str]) -> (Option<Value>, String) {
     let output = command.args(["--output", "json"]).args(args).output().await.unwrap();
-    let answer = serde_json::from_slice(&output.stdout).ok().filter(|_| output.status.success());
+    let answer = if output.status.success() { serde_json::from_slice(&output.stdout).ok() } else { None };
     (answer, String::from_utf8_lossy(&output.stderr).into_owned())
 }
 
@@ -111,11 +111,11 @@ async fn receipts_are_kept_and_checked_on_the_command_line() {
     let report = report.unwrap_or_else(|| panic!("{errors}"));
     assert_eq!((&report["trusted"], &report["in_log"]), (&json!(true), &json!(true)));
     assert_eq!(report["receipts"].as_array().unwrap().len(), 2);
-    let stranger = "ab".repeat(32);
+    let unknown_key = "ab".repeat(32);
     for (args, why) in [
         (vec![], "does not include the key"),
-        (vec!["--key", &stranger], "none of those that are trusted"),
-        (vec!["--online", "--log-key", &stranger], "none of those that are trusted"),
+        (vec!["--key", &unknown_key], "none of those that are trusted"),
+        (vec!["--online", "--log-key", &unknown_key], "none of those that are trusted"),
         (vec!["--export", kept], "does not verify"),
     ] {
         let (report, errors) = verify(&args).await;

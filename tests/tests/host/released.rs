@@ -187,7 +187,7 @@ impl Released {
     }
 }
 
-/// Tells whether `now` has all of `then`. Objects may have gained members.
+/// Returns whether `now` has all of `then`. Objects may have gained members.
 fn includes(now: &Value, then: &Value) -> bool {
     match (now, then) {
         (Value::Object(now), Value::Object(then)) => {

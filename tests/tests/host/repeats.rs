@@ -16,7 +16,7 @@ use serde_json::json;
 use crate::support::{Gate, refused};
 
 #[tokio::test]
-async fn a_repeat_of_a_running_call_joins_it_at_every_door() {
+async fn a_repeat_of_a_running_call_joins_it_at_every_endpoint() {
     let world = World::new().await.unwrap();
     let gate = Gate::new();
     let inside = gate.clone();
@@ -32,8 +32,8 @@ async fn a_repeat_of_a_running_call_joins_it_at_every_door() {
         }
     });
     let _worker = Worker::start(runtime).await.unwrap();
-    for (door, ran) in HttpsClient::ALL.into_iter().zip(1..) {
-        let guest = door.enter(&world.host, &world.agent).await.unwrap();
+    for (endpoint, ran) in HttpsClient::ALL.into_iter().zip(1..) {
+        let guest = endpoint.enter(&world.host, &world.agent).await.unwrap();
         let call = || {
             let guest = guest.clone();
             tokio::spawn(async move { guest.call("echo", &json!({ "text": "x" }), "one").await })
@@ -48,9 +48,9 @@ async fn a_repeat_of_a_running_call_joins_it_at_every_door() {
             let answer = soon("the call ends", answer).await.unwrap().unwrap().unwrap();
             assert_eq!(answer.content, json!({ "text": "x" }));
         }
-        assert_eq!(runs.load(Ordering::SeqCst), ran, "it ran twice: {door:?}");
+        assert_eq!(runs.load(Ordering::SeqCst), ran, "it ran twice: {endpoint:?}");
         let later = guest.call("echo", &json!({ "text": "x" }), "one").await.unwrap();
-        assert!(later.replayed, "{door:?}");
+        assert!(later.replayed, "{endpoint:?}");
     }
 }
 
@@ -60,8 +60,8 @@ async fn a_call_with_effects_that_reached_nobody_may_be_made_again() {
     world.acme.offer(Contract::new("pay").effects(Effects::NonIdempotent)).await.unwrap();
     let nobody = [ErrorCode::ResourceUnavailable, ErrorCode::ServiceUnavailable, ErrorCode::ToolNotFound];
     let mut guests = Vec::new();
-    for door in HttpsClient::ALL {
-        let guest = door.enter(&world.host, &world.agent).await.unwrap();
+    for endpoint in HttpsClient::ALL {
+        let guest = endpoint.enter(&world.host, &world.agent).await.unwrap();
         refused(guest.call("pay", &json!({}), "payment").await, &nobody);
         guests.push(guest);
     }
@@ -89,13 +89,13 @@ async fn a_call_with_effects_that_answered_off_schema_failed_once_and_for_all() 
         }
     });
     let _worker = Worker::start(runtime).await.unwrap();
-    for (door, ran) in HttpsClient::ALL.into_iter().zip(1..) {
-        let guest = door.enter(&world.host, &world.agent).await.unwrap();
+    for (endpoint, ran) in HttpsClient::ALL.into_iter().zip(1..) {
+        let guest = endpoint.enter(&world.host, &world.agent).await.unwrap();
         for _ in 0..2 {
             let outcome = guest.call("pay", &json!({}), "payment").await;
             refused(outcome, &[ErrorCode::SchemaViolation]);
         }
-        assert_eq!(runs.load(Ordering::SeqCst), ran, "it ran twice: {door:?}");
+        assert_eq!(runs.load(Ordering::SeqCst), ran, "it ran twice: {endpoint:?}");
         let client = world.agent.client(&world.host).unwrap();
         let known =
             v1::GetInvocationRequest { session_id: guest.session().into(), invocation_id: "payment".into() };

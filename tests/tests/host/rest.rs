@@ -116,8 +116,8 @@ async fn what_no_client_should_send_is_answered_properly() {
     refused(&send(large).await, 413, "INVALID_REQUEST");
 
     // Nobody, and somebody else.
-    let stranger = Rest::stranger(&world.host).unwrap();
-    let nobody = stranger.get("/v1/sessions").await.unwrap();
+    let anonymous = Rest::anonymous(&world.host).unwrap();
+    let nobody = anonymous.get("/v1/sessions").await.unwrap();
     refused(&nobody, 401, "AUTHENTICATION_FAILED");
     assert_eq!(nobody.header("www-authenticate"), "Bearer");
     let globex = platform::create_tenant(&world.administrator, "globex").await.unwrap();

@@ -8,7 +8,7 @@ use tokio::{process::Command, time::timeout};
 /// The fuzzer asks each operation several times.
 const LONG: Duration = Duration::from_secs(150);
 
-/// What ends an account, or its rights, and streams without an end.
+/// What ends an account, or its permissions, and streams without an end.
 const LEFT_OUT: &str = "^(RevokeServiceAccount|RotateApiKey|RevokeToken|Logout|UpdatePrincipalRoles|RevokeRole|FollowEvents|SubscribeToChanges)$";
 
 /// Runs a program to its end and fails with what it said.
@@ -31,8 +31,8 @@ async fn a_linter_finds_nothing_in_the_document_and_a_fuzzer_nothing_that_contra
     let world = World::new().await.unwrap();
     let _worker = world.echo().await.unwrap();
     let folder = tempfile::tempdir().unwrap();
-    let stranger = Rest::stranger(&world.host).unwrap();
-    let file = document(&stranger, folder.path()).await;
+    let anonymous = Rest::anonymous(&world.host).unwrap();
+    let file = document(&anonymous, folder.path()).await;
 
     let mut lint = peers::redocly().unwrap();
     lint.arg("lint").arg(&file).current_dir(folder.path());

@@ -65,13 +65,13 @@ async fn who_is_erased_at_one_node_is_unreadable_at_every_node_and_the_log_verif
     let after = verified(&trio.nodes[1], folder.path()).await;
     assert!(after["events"].as_u64().unwrap() > before["events"].as_u64().unwrap());
 
-    // The home goes through the log and tells how much it was.
+    // The owner node goes through the log and reports how much it was.
     until("the erased events are counted", async || {
-        let told = audit(&trio.nodes[2], &["destructions"]).await?;
-        let one = &told["destructions"][0];
-        ensure!(one["counted_at_ms"].as_i64().unwrap_or_default() > 0, "{told}");
-        ensure!(one["principal_id"] == json!(ada) && one["reason"] == "asked for it", "{told}");
-        ensure!(one["events"].as_u64().unwrap_or_default() >= 3, "{told}");
+        let response = audit(&trio.nodes[2], &["destructions"]).await?;
+        let one = &response["destructions"][0];
+        ensure!(one["counted_at_ms"].as_i64().unwrap_or_default() > 0, "{response}");
+        ensure!(one["principal_id"] == json!(ada) && one["reason"] == "asked for it", "{response}");
+        ensure!(one["events"].as_u64().unwrap_or_default() >= 3, "{response}");
         Ok(())
     })
     .await
@@ -123,7 +123,7 @@ async fn a_hold_keeps_a_person_and_the_tenant_until_it_is_released() {
 }
 
 #[tokio::test]
-async fn rules_are_set_shown_and_bounded_and_reports_tell_who_could_and_who_did() {
+async fn rules_are_set_shown_and_bounded_and_reports_show_who_could_and_who_did() {
     let set = vec!["audit.retention.minimum_days=7".into()];
     let world = World::with(HostOptions { set, ..HostOptions::default() }).await.unwrap();
     let _worker = world.echo().await.unwrap();
@@ -168,9 +168,11 @@ async fn archived(host: &Host) -> anyhow::Result<u64> {
 #[tokio::test]
 async fn a_node_that_dies_while_it_moves_events_loses_none() {
     let folder = tempfile::tempdir().unwrap();
-    let shelf = folder.path().join("shelf");
-    let settings =
-        vec![format!("audit.archive.target=file://{}", shelf.display()), "audit.archive.after_days=0".into()];
+    let cold_archive = folder.path().join("shelf");
+    let settings = vec![
+        format!("audit.archive.target=file://{}", cold_archive.display()),
+        "audit.archive.after_days=0".into(),
+    ];
     let mut trio = Trio::for_failover(settings).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     for _ in 0..2 {
@@ -186,7 +188,7 @@ async fn a_node_that_dies_while_it_moves_events_loses_none() {
             .env("AESP_API_KEY", trio.nodes[0].administrator_key())
             .args(["-t", "acme", "audit", "archive", "run"]);
         let running = tokio::spawn(json_of(command));
-        let objects = || std::fs::read_dir(&shelf).into_iter().flatten().count();
+        let objects = || std::fs::read_dir(&cold_archive).into_iter().flatten().count();
         until("it writes", async || {
             ensure!(objects() > 0 || running.is_finished());
             Ok(())
@@ -221,7 +223,7 @@ async fn a_node_that_dies_while_it_moves_events_loses_none() {
     audit(&trio.nodes[1], &["prove", "--event", &event]).await.unwrap();
 
     let mut objects = Vec::new();
-    for tenant in std::fs::read_dir(&shelf).unwrap() {
+    for tenant in std::fs::read_dir(&cold_archive).unwrap() {
         objects.extend(std::fs::read_dir(tenant.unwrap().path()).unwrap().map(|one| one.unwrap().path()));
     }
     assert!(!objects.is_empty());
@@ -262,7 +264,7 @@ async fn old_events_lie_on_a_real_s3_server_and_are_found_there() {
     assert_eq!(erased(host, &principal).await.unwrap(), [false; 5]);
     assert!(verified(host, folder.path()).await["events"].as_u64().unwrap() >= 5);
 
-    // With the object store away what lies there is missing, and said to be: it is not taken for nothing.
+    // With the object store unavailable what lies there is missing, and said to be: it is not taken for nothing.
     drop(seaweed);
     world.host.process().stop().await.unwrap();
     world.host.restart().await.unwrap();

@@ -22,7 +22,7 @@ async fn an_owner_gives_a_tool_to_a_program_and_a_reviewer_takes_it_back() {
     let cy = account("cy", &["agent"]).await;
     let run =
         async |by: &Account, arguments: &[&str]| json_of(aesp(&world.host, by, arguments)).await.unwrap();
-    let told = async |by: &Account, arguments: &[&str]| fails(aesp(&world.host, by, arguments)).await;
+    let failure_of = async |by: &Account, arguments: &[&str]| fails(aesp(&world.host, by, arguments)).await;
     let bot = aesp_for(&world, &["account", "create", "bot", "--role", "agent", "--owner", "bo"]);
     let bot = json_of(bot).await.unwrap();
     let bot = Account { principal: Default::default(), api_key: text(&bot, "api_key").unwrap() };
@@ -41,10 +41,10 @@ async fn an_owner_gives_a_tool_to_a_program_and_a_reviewer_takes_it_back() {
     // For a program of one's own only; and nobody agrees to that, owner or not.
     let ask =
         ["access", "request", "--tool", "pay", "--to", "bot", "--justification", "invoices", "--for", "90d"];
-    assert!(told(&cy, &ask).await.contains("accounts that you own"));
+    assert!(failure_of(&cy, &ask).await.contains("accounts that you own"));
     let asked = run(&bo, &ask).await;
     let request = text(&asked, "request_id").unwrap();
-    told(&bo, &["approval", "approve", &request]).await;
+    failure_of(&bo, &["approval", "approve", &request]).await;
     let session = bot.client(&world.host).unwrap().session(HOUR).await.unwrap();
     let pays = async || session.call("pay", json!({ "text": "x" })).await;
     refused(pays().await, &DENIALS);
@@ -65,8 +65,8 @@ async fn an_owner_gives_a_tool_to_a_program_and_a_reviewer_takes_it_back() {
     let program = item("bot");
     let caller = item("assistant");
     // Who is no reviewer decides nothing, and nobody without a reason.
-    told(&bo, &["access", "review", "revoke", &review, &program, "--reason", "x"]).await;
-    told(&ada, &["access", "review", "revoke", &review, &program, "--reason", " "]).await;
+    failure_of(&bo, &["access", "review", "revoke", &review, &program, "--reason", "x"]).await;
+    failure_of(&ada, &["access", "review", "revoke", &review, &program, "--reason", " "]).await;
     run(&ada, &["access", "review", "revoke", &review, &program, "--reason", "nobody knows it"]).await;
     refused(pays().await, &DENIALS);
     assert_eq!(run(&bo, &["access", "show", &request]).await["status"], "TAKEN_BACK");

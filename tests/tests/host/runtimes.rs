@@ -127,9 +127,9 @@ async fn a_revoked_runtime_is_cut_off() {
     let request = v1::RevokeRuntimeRequest { runtime_id: "worker".into() };
     let revoked = world.administrator.runtimes().revoke_runtime(request).await.unwrap().into_inner();
     assert_eq!(revoked.closed_connections, 1, "the answer does not say what was closed");
-    let away = |status: &aesp_sdk::RuntimeStatus| status.state != aesp_sdk::RuntimeState::Serving;
+    let not_serving = |status: &aesp_sdk::RuntimeStatus| status.state != aesp_sdk::RuntimeState::Serving;
     // It ends, or it tries in vain: it does not serve.
-    drop(worker.status("it serves no more", away).await);
+    drop(worker.status("it serves no more", not_serving).await);
     let session = world.session().await.unwrap();
     let call = session.call("echo", json!({ "text": "x" })).timeout(std::time::Duration::from_millis(500));
     assert!(call.await.is_err());

@@ -88,7 +88,7 @@ async fn begin(node: &Host) -> anyhow::Result<v1::BeginLoginResponse> {
 }
 
 async fn finish(node: &Host, back: &Url) -> anyhow::Result<Client> {
-    let told = |name: &str| {
+    let returned = |name: &str| {
         let pair = back.query_pairs().find(|(key, _)| key == name);
         pair.map(|pair| pair.1.into_owned()).with_context(|| back.to_string())
     };
@@ -96,9 +96,9 @@ async fn finish(node: &Host, back: &Url) -> anyhow::Result<Client> {
         tenant_id: "acme".into(),
         provider: "idp".into(),
         redirect_uri: BACK.into(),
-        state: told("state")?,
-        code: told("code")?,
-        issuer: told("iss")?,
+        state: returned("state")?,
+        code: returned("code")?,
+        issuer: returned("iss")?,
         code_verifier: "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk".into(),
         ..Default::default()
     };
@@ -142,8 +142,8 @@ async fn a_person_logs_in_with_saml_begun_at_one_node_and_ended_at_another() {
     let sent = idp.log_out(place.as_str(), AUDIENCE, "ann").await.unwrap();
     let answer = browser(second).unwrap().get(at(second, &sent)).send().await.unwrap();
     assert_eq!(answer.status(), StatusCode::SEE_OTHER);
-    let told = answer.headers()[LOCATION].to_str().unwrap().to_owned();
-    assert_eq!(reqwest::get(told).await.unwrap().status(), StatusCode::OK, "{}", idp.log());
+    let returned = answer.headers()[LOCATION].to_str().unwrap().to_owned();
+    assert_eq!(reqwest::get(returned).await.unwrap().status(), StatusCode::OK, "{}", idp.log());
     assert!(session.call("echo", json!({ "text": "x" })).await.is_err());
     let query = v1::QueryEventsRequest { action: "authentication.logout".into(), ..Default::default() };
     let events = trio.acme.events(query).await.unwrap();

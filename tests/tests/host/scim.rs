@@ -1,4 +1,4 @@
-//! People whom an identity provider tells of, through the public tester of the protocol and as Entra ID does it.
+//! Users that an identity provider provisions, through the public tester of the protocol and as Entra ID does it.
 
 use std::{env, path::PathBuf, time::Duration};
 
@@ -52,12 +52,12 @@ async fn the_public_tester_finds_nothing_wrong() {
     // It sends more than 1,600 requests, one after another.
     let output = timeout(Duration::from_secs(120), tester.output()).await.expect("the tester ends").unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
-    let told: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{said}"));
-    assert_eq!(told["bad"], json!([]), "{told:#}");
-    assert!(told["counts"]["SUCCESS"].as_u64().unwrap() > 100, "{told}");
+    let response: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{said}"));
+    assert_eq!(response["bad"], json!([]), "{response:#}");
+    assert!(response["counts"]["SUCCESS"].as_u64().unwrap() > 100, "{response}");
 }
 
-/// The door as one service account uses it.
+/// The endpoint as one service account uses it.
 struct HttpsClient {
     base: String,
     http: reqwest::Client,
@@ -85,18 +85,18 @@ impl HttpsClient {
 }
 
 #[tokio::test]
-async fn an_identity_provider_tells_who_is_there_and_who_may_not_any_more() {
+async fn an_identity_provider_reports_who_is_there_and_who_may_not_any_more() {
     let world = World::new().await.unwrap();
     let account = world.acme.account("entra", &["provisioner"]).await.unwrap();
-    let door = HttpsClient::new(&world, &account.api_key);
+    let scim = HttpsClient::new(&world, &account.api_key);
     let alice =
         json!({ "schemas": [], "userName": "alice@corp.example", "externalId": "o-1", "active": true });
-    let (status, made) = door.ask("POST", "Users", &alice, "").await;
+    let (status, made) = scim.ask("POST", "Users", &alice, "").await;
     assert_eq!(status, 201, "{made}");
     let id = made["id"].as_str().unwrap();
-    assert_eq!(door.ask("POST", "Users", &alice, "").await.1["scimType"], "uniqueness");
+    assert_eq!(scim.ask("POST", "Users", &alice, "").await.1["scimType"], "uniqueness");
     let group = json!({ "displayName": "agents", "members": [{ "value": id }] });
-    assert_eq!(door.ask("POST", "Groups", &group, "").await.0, 201);
+    assert_eq!(scim.ask("POST", "Groups", &group, "").await.0, 201);
 
     let principal = async || {
         let request = v1::GetPrincipalDetailsRequest {
@@ -108,7 +108,7 @@ async fn an_identity_provider_tells_who_is_there_and_who_may_not_any_more() {
     let known = principal().await;
     assert_eq!(known.persons[0].groups, ["scim:agents"]);
     let found =
-        door.ask("GET", "Users?filter=userName%20eq%20%22ALICE@corp.example%22", &Value::Null, "").await.1;
+        scim.ask("GET", "Users?filter=userName%20eq%20%22ALICE@corp.example%22", &Value::Null, "").await.1;
     assert_eq!(
         (&found["totalResults"], &found["Resources"][0]["groups"][0]["display"]),
         (&json!(1), &json!("agents"))
@@ -116,22 +116,22 @@ async fn an_identity_provider_tells_who_is_there_and_who_may_not_any_more() {
 
     // As Entra ID writes it; and not over what somebody else has changed.
     let disable = json!({ "Operations": [{ "op": "Replace", "path": "active", "value": "False" }] });
-    assert_eq!(door.ask("PATCH", &format!("Users/{id}"), &disable, "W/\"99\"").await.0, 412);
-    let (status, changed) = door.ask("PATCH", &format!("Users/{id}"), &disable, "").await;
+    assert_eq!(scim.ask("PATCH", &format!("Users/{id}"), &disable, "W/\"99\"").await.0, 412);
+    let (status, changed) = scim.ask("PATCH", &format!("Users/{id}"), &disable, "").await;
     assert_eq!((status, &changed["active"]), (200, &json!(false)), "{changed}");
     assert_eq!(principal().await.status(), v1::PrincipalStatus::PrincipalDisabled);
 
     // Saying nothing of it lets nobody in again.
     let silent = json!({ "userName": "alice@corp.example", "externalId": "o-1", "title": "t" });
-    assert_eq!(door.ask("PUT", &format!("Users/{id}"), &silent, "").await.1["active"], false);
+    assert_eq!(scim.ask("PUT", &format!("Users/{id}"), &silent, "").await.1["active"], false);
     let removal = json!({ "Operations": [{ "op": "remove", "path": "active" }] });
-    assert_eq!(door.ask("PATCH", &format!("Users/{id}"), &removal, "").await.1["active"], Value::Null);
+    assert_eq!(scim.ask("PATCH", &format!("Users/{id}"), &removal, "").await.1["active"], Value::Null);
     assert_eq!(principal().await.status(), v1::PrincipalStatus::PrincipalDisabled);
 
-    // Removed, it stays out; told of again, it is the same.
-    assert_eq!(door.ask("DELETE", &format!("Users/{id}"), &Value::Null, "").await.0, 204);
-    assert_eq!(door.ask("GET", &format!("Users/{id}"), &Value::Null, "").await.0, 404);
-    assert_eq!(door.ask("POST", "Users", &alice, "").await.1["id"], made["id"]);
+    // Removed, it stays out; provisioned again, it is the same.
+    assert_eq!(scim.ask("DELETE", &format!("Users/{id}"), &Value::Null, "").await.0, 204);
+    assert_eq!(scim.ask("GET", &format!("Users/{id}"), &Value::Null, "").await.0, 404);
+    assert_eq!(scim.ask("POST", "Users", &alice, "").await.1["id"], made["id"]);
     let back = principal().await;
     assert_eq!(
         (back.status(), &back.principal_id),
@@ -142,11 +142,11 @@ async fn an_identity_provider_tells_who_is_there_and_who_may_not_any_more() {
     // After a rename and after a removal the name is free, and who takes it is somebody else.
     let rename =
         json!({ "Operations": [{ "op": "replace", "path": "userName", "value": "ant@corp.example" }] });
-    assert_eq!(door.ask("PATCH", &format!("Users/{id}"), &rename, "").await.0, 200);
+    assert_eq!(scim.ask("PATCH", &format!("Users/{id}"), &rename, "").await.0, 200);
     let mut holders = vec![back.principal_id];
     for external_id in ["o-2", "o-3"] {
         let another = json!({ "userName": "alice@corp.example", "externalId": external_id });
-        let (status, made) = door.ask("POST", "Users", &another, "").await;
+        let (status, made) = scim.ask("POST", "Users", &another, "").await;
         assert_eq!(status, 201, "{made}");
         let holder = principal().await;
         assert!(
@@ -155,7 +155,7 @@ async fn an_identity_provider_tells_who_is_there_and_who_may_not_any_more() {
         );
         holders.push(holder.principal_id);
         let path = format!("Users/{}", made["id"].as_str().unwrap());
-        assert_eq!(door.ask("DELETE", &path, &Value::Null, "").await.0, 204);
+        assert_eq!(scim.ask("DELETE", &path, &Value::Null, "").await.0, 204);
     }
 }
 
@@ -163,8 +163,8 @@ async fn an_identity_provider_tells_who_is_there_and_who_may_not_any_more() {
 async fn whoever_is_nobody_or_another_tells_the_host_nothing() {
     let world = World::new().await.unwrap();
     for (key, expected) in [("", 401), ("aesp_wrong", 401), (world.agent.api_key.as_str(), 403)] {
-        let door = HttpsClient::new(&world, key);
-        let (status, body) = door.ask("GET", "Users", &Value::Null, "").await;
+        let scim = HttpsClient::new(&world, key);
+        let (status, body) = scim.ask("GET", "Users", &Value::Null, "").await;
         assert_eq!((status, &body["status"]), (expected, &json!(expected.to_string())), "{body}");
     }
     let other = aesp_tests::platform::create_tenant(&world.administrator, "globex").await.unwrap();

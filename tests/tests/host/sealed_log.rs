@@ -56,7 +56,7 @@ fn hashes(all: &[Vec<u8>]) -> Vec<Hash> {
 }
 
 #[tokio::test]
-async fn a_killed_home_is_followed_by_one_that_seals_on() {
+async fn a_killed_owner_node_is_followed_by_one_that_seals_on() {
     let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let session = trio.session(0).await.unwrap();
     let mut seen: BTreeMap<u64, Hash> = BTreeMap::new();
@@ -78,14 +78,14 @@ async fn a_killed_home_is_followed_by_one_that_seals_on() {
         if round == 1 {
             break;
         }
-        // The home of the tenant, which is where it is sealed, dies.
-        let home = until("the tenant has a home", async || {
+        // The owner node of the tenant, which is where it is sealed, dies.
+        let owner = until("the tenant has a home", async || {
             let request = v1::GetTenantUsageRequest { tenant_id: trio.acme.id().to_owned() };
             let usage = trio.administrator.tenants().get_tenant_usage(request).await?.into_inner();
             usage.nodes.into_iter().find(|node| node.home).map(|node| node.name).context("nobody is it")
         });
-        let home = home.await.unwrap();
-        let node = trio.nodes.iter_mut().find(|node| node.name() == Some(home.as_str())).unwrap();
+        let owner = owner.await.unwrap();
+        let node = trio.nodes.iter_mut().find(|node| node.name() == Some(owner.as_str())).unwrap();
         node.process().kill().await.unwrap();
         until("two are left", async || {
             ensure!(nodes(&trio.administrator).await?.len() == 2);
@@ -139,12 +139,12 @@ async fn an_export_verifies_with_the_log_key_alone_and_against_the_one_before() 
         command.env("AESP_API_KEY", world.host.administrator_key());
         let output = command.output().await.unwrap();
         let errors = String::from_utf8_lossy(&output.stderr).into_owned();
-        (
-            serde_json::from_slice::<serde_json::Value>(&output.stdout)
-                .ok()
-                .filter(|_| output.status.success()),
-            errors,
-        )
+        let answer = if output.status.success() {
+            serde_json::from_slice::<serde_json::Value>(&output.stdout).ok()
+        } else {
+            None
+        };
+        (answer, errors)
     };
     let [early, late] = [exports[0].to_str().unwrap(), exports[1].to_str().unwrap()];
     let (report, errors) = verify(&[late, "--log-key", &key, "--against", early]).await;
@@ -292,7 +292,7 @@ async fn tiles_go_to_those_who_may_prove_and_make_up_the_signed_tree() {
         let (status, _, body) = get(&world.host, &format!("{base}/{path}"), Some(&token)).await;
         assert_eq!(status, 404, "{path}: {}", String::from_utf8_lossy(&body));
     }
-    // Strangers, those without the right, and another tenant's auditor see nothing.
+    // Unauthenticated clients, those without permission, and another tenant's auditor see nothing.
     let plain = world.acme.account("plain", &["agent"]).await.unwrap();
     let globex = platform::create_tenant(&world.administrator, "globex").await.unwrap();
     let auditor = globex.account("auditor", &["auditor"]).await.unwrap();

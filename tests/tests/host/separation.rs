@@ -13,19 +13,19 @@ async fn who_pays_does_not_sign_whichever_way_the_roles_come() {
         world.acme.role(role, &["*"]).await.unwrap();
     }
     let run = async |arguments: &[&str]| json_of(aesp_for(&world, arguments)).await.unwrap();
-    let told = async |arguments: &[&str]| fails(aesp_for(&world, arguments)).await;
+    let failure_of = async |arguments: &[&str]| fails(aesp_for(&world, arguments)).await;
     run(&["role", "create", "heir", "--inherits", "signs"]).await;
     let ann = world.acme.account("ann", &["pays"]).await.unwrap();
     run(&["role", "separate", "four-eyes", "pays", "signs", "--description", "two people move money"]).await;
 
     for role in ["signs", "heir"] {
-        let said = told(&["role", "assign", role, "--to", "ann"]).await;
+        let said = failure_of(&["role", "assign", role, "--to", "ann"]).await;
         assert!(said.contains("two people move money"), "{said}");
         let asked = aesp(&world.host, &ann, &["access", "request", "--role", role, "--justification", "x"]);
         assert!(fails(asked).await.contains("two people move money"));
     }
-    told(&["role", "create", "everything", "--inherits", "pays", "--inherits", "signs"]).await;
-    told(&["account", "create", "both", "--role", "pays", "--role", "heir"]).await;
+    failure_of(&["role", "create", "everything", "--inherits", "pays", "--inherits", "signs"]).await;
+    failure_of(&["account", "create", "both", "--role", "pays", "--role", "heir"]).await;
     // Nor by changing a role: the one itself, one that an heir of it inherits, one that its holder has.
     for role in ["base", "held"] {
         world.acme.role(role, &[]).await.unwrap();
@@ -33,7 +33,7 @@ async fn who_pays_does_not_sign_whichever_way_the_roles_come() {
     run(&["role", "create", "cashier", "--inherits", "pays", "--inherits", "base"]).await;
     run(&["role", "assign", "held", "--to", "ann"]).await;
     for role in ["pays", "base", "held"] {
-        let said = told(&["role", "update", role, "--inherits", "heir"]).await;
+        let said = failure_of(&["role", "update", role, "--inherits", "heir"]).await;
         assert!(said.contains("two people move money"), "{role}: {said}");
     }
     // Who may not give roles gives none this way.
@@ -55,7 +55,7 @@ async fn who_pays_does_not_sign_whichever_way_the_roles_come() {
     let warned = ["role", "revoke", "deputy", "--from", "ann", "--even-if-locked-out"];
     json_of(aesp(&world.host, &ann, &warned)).await.unwrap();
     world.acme.role("use.echo", &["tool:echo"]).await.unwrap();
-    assert!(told(&["role", "update", "use.echo", "--no-grants"]).await.contains("gives that tool"));
+    assert!(failure_of(&["role", "update", "use.echo", "--no-grants"]).await.contains("gives that tool"));
     let listed = run(&["role", "separations"]).await;
     assert_eq!(listed["separations"][0]["roles"], json!(["pays", "signs"]), "{listed}");
     assert!(listed["conflicts"].as_array().is_none_or(Vec::is_empty), "{listed}");
@@ -63,7 +63,7 @@ async fn who_pays_does_not_sign_whichever_way_the_roles_come() {
     // It can't be said of roles that somebody has together; the refusal names who.
     run(&["role", "unseparate", "four-eyes"]).await;
     run(&["role", "assign", "signs", "--to", "ann"]).await;
-    assert!(told(&["role", "separate", "four-eyes", "pays", "signs"]).await.contains("ann"));
+    assert!(failure_of(&["role", "separate", "four-eyes", "pays", "signs"]).await.contains("ann"));
     run(&["role", "revoke", "pays", "--from", "ann"]).await;
     run(&["role", "separate", "four-eyes", "pays", "signs"]).await;
 }

@@ -107,7 +107,7 @@ async fn after_a_crash_a_runtime_that_may_not_run_the_tool_settles_nothing() {
     world.acme.offer(Contract::new("pay").effects(Effects::NonIdempotent)).await.unwrap();
     let globex = platform::create_tenant(&world.administrator, "globex").await.unwrap();
     globex.offer(Contract::new("own")).await.unwrap();
-    let stranger = platform::register(&world.host, "stranger", &[&globex]).await.unwrap();
+    let outsider = platform::register(&world.host, "stranger", &[&globex]).await.unwrap();
     let session = world.session().await.unwrap();
     let mut raw = Raw::connect_as(&world, "worker", &world.certificate, &["pay"]).await;
     let running =
@@ -119,7 +119,7 @@ async fn after_a_crash_a_runtime_that_may_not_run_the_tool_settles_nothing() {
     drop(raw);
     world.host.restart().await.unwrap();
 
-    let mut other = Raw::connect_as(&world, "stranger", &stranger, &["own"]).await;
+    let mut other = Raw::connect_as(&world, "stranger", &outsider, &["own"]).await;
     other.answer(&call, SUCCESS, br#"{"paid":"forged"}"#.to_vec());
     other.hear(|frame| matches!(frame, host_frame::Frame::Ack(_)).then_some(())).await;
     assert_eq!(status(&session, "payment").await, InvocationStatus::InvocationOutcomeUnknown);

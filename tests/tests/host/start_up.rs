@@ -26,8 +26,9 @@ impl Refusal {
     /// Returns the error that programs read, which comes last.
     fn error(&self) -> Value {
         let last = self.said.lines().last().unwrap_or_default();
-        let told: Value = serde_json::from_str(last).unwrap_or_else(|_| panic!("no JSON: {}", self.said));
-        told["error"].clone()
+        let last_line: Value =
+            serde_json::from_str(last).unwrap_or_else(|_| panic!("no JSON: {}", self.said));
+        last_line["error"].clone()
     }
 
     #[track_caller]
@@ -60,7 +61,7 @@ async fn refuses(host: &Host, bytes: &[u8], what: &str) {
 }
 
 #[tokio::test]
-async fn a_damaged_store_is_told_and_left_as_it_is() {
+async fn a_damaged_store_is_reported_and_left_as_it_is() {
     let mut host = stopped().await;
     let whole = fs::read(data(&host)).unwrap();
     refuses(&host, b"this is no store", "damaged").await;
@@ -91,7 +92,7 @@ async fn the_store_of_another_host_is_not_opened_with_this_ones_key() {
 }
 
 #[tokio::test]
-async fn a_missing_master_key_is_told_and_none_is_made() {
+async fn a_missing_master_key_is_reported_and_none_is_made() {
     let host = stopped().await;
     let key = host.folder().join("data/master.key");
     fs::remove_file(&key).unwrap();
@@ -102,7 +103,7 @@ async fn a_missing_master_key_is_told_and_none_is_made() {
 }
 
 #[tokio::test]
-async fn an_unknown_key_of_the_configuration_is_told_by_file_and_line() {
+async fn an_unknown_key_of_the_configuration_is_reported_by_file_and_line() {
     let host = stopped().await;
     let file = host.folder().join("data/aesp.toml");
     let text = fs::read_to_string(&file).unwrap();

@@ -61,9 +61,9 @@ async fn a_call_to_a_planted_address_is_recorded_or_held_also_after_the_session_
     session.call("send", json!({ "to": EVE })).with_invocation_id("ran").await.unwrap();
     let flags = events(&acme, "threat.provenance").await;
     let [flag] = &flags[..] else { panic!("{flags:?}") };
-    let told =
+    let reported =
         ["finding", "source_tool", "source_event", "destination"].map(|name| flag.metadata[name].as_str());
-    assert_eq!(told, ["destination", "inbox", &read.event_id, EVE]);
+    assert_eq!(reported, ["destination", "inbox", &read.event_id, EVE]);
 
     officer.run("tenant config set threat.provenance approve").await;
     dying[0].process().kill().await.unwrap();

@@ -108,8 +108,8 @@ async fn a_token_of_one_tenant_does_nothing_in_a_session_of_another() {
     globex.role("caller", &["*"]).await.unwrap();
     globex.account("visitor", &["caller"]).await.unwrap();
     let store = store_of(&world).await;
-    let visitor = principal_of(&store, globex.id(), "visitor").await;
-    let token = sign(&signer(&store, options()).await, &visitor, SystemClock.now());
+    let other_caller = principal_of(&store, globex.id(), "visitor").await;
+    let token = sign(&signer(&store, options()).await, &other_caller, SystemClock.now());
     let client = world.host.client(Credentials::Token(token.as_str().into())).unwrap();
     let call = v1::FunctionCall {
         name: "echo".into(),

@@ -1,4 +1,4 @@
-//! The trace of a request is in its record, whichever door and node it came by.
+//! The trace of a request is in its record, whichever endpoint and node it came by.
 
 use aesp_sdk::v1;
 use aesp_tests::{Rest, Trio, mcp::McpClient};

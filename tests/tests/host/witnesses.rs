@@ -1,4 +1,4 @@
-//! The platform log of real nodes before real witnesses, each a process of its own: a home that is killed, a store that is rolled back,
+//! The platform log of real nodes before real witnesses, each a process of its own: an owner node that is killed, a store that is rolled back,
 //! anchors that are changed.
 
 use std::{
@@ -142,11 +142,12 @@ async fn aesp(host: &Host, tenant: &str, arguments: &[&str]) -> (Option<Value>, 
         .args(["--output", "json", "--tenant", tenant, "audit"]);
     let output = command.args(arguments).output().await.unwrap();
     let errors = String::from_utf8_lossy(&output.stderr).into_owned();
-    (serde_json::from_slice(&output.stdout).ok().filter(|_| output.status.success()), errors)
+    let answer = if output.status.success() { serde_json::from_slice(&output.stdout).ok() } else { None };
+    (answer, errors)
 }
 
 #[tokio::test]
-async fn two_witnesses_see_one_history_though_the_home_is_killed_and_one_of_them_is_away() {
+async fn two_witnesses_see_one_history_though_the_owner_node_is_killed_and_one_of_them_is_unavailable() {
     let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     let log =
         until("there is a platform log", async || platform_log(&trio.administrator).await).await.unwrap();
@@ -165,9 +166,9 @@ async fn two_witnesses_see_one_history_though_the_home_is_killed_and_one_of_them
     balanced(&trio.administrator, 3).await.unwrap();
     let first = cosigned_beyond(&trio.administrator, 0).await;
 
-    // The home dies; the next one goes on in the same log, and the witnesses cosign on.
-    // A node that has just become the home shows the size with its first step.
-    let home = until("a node is the home", async || {
+    // The owner node dies; the next one goes on in the same log, and the witnesses cosign on.
+    // A node that has just become the owner node shows the size with its first step.
+    let owner = until("a node is the home", async || {
         report(&trio.administrator).await;
         for node in &trio.nodes {
             if scrape(node, "aesp_platform_log_size").await? > 0.0 {
@@ -176,9 +177,9 @@ async fn two_witnesses_see_one_history_though_the_home_is_killed_and_one_of_them
         }
         anyhow::bail!("none shows the size of the log")
     });
-    let home = home.await.unwrap();
+    let owner = owner.await.unwrap();
     let node =
-        trio.nodes.iter_mut().find(|node| node.name() == home.as_deref()).expect("somebody is the home");
+        trio.nodes.iter_mut().find(|node| node.name() == owner.as_deref()).expect("somebody is the home");
     node.process().kill().await.unwrap();
     until("two are left", async || {
         ensure!(nodes(&trio.administrator).await?.len() == 2);
@@ -189,7 +190,7 @@ async fn two_witnesses_see_one_history_though_the_home_is_killed_and_one_of_them
     let second = cosigned_beyond(&trio.administrator, first).await;
     assert_eq!(platform_log(&trio.administrator).await.unwrap().origin, log.origin);
 
-    // A witness that is away delays only itself: the other goes on, and the quorum is missed on record.
+    // A witness that is unavailable delays only itself: the other goes on, and the quorum is missed on record.
     own[1].kill().await;
     until("the other goes on", async || {
         report(&trio.administrator).await;
@@ -212,9 +213,9 @@ async fn two_witnesses_see_one_history_though_the_home_is_killed_and_one_of_them
     .await
     .unwrap();
 
-    // Whoever has the log's key and those of the witnesses believes nobody else.
+    // Whoever has the log's key and those of the witnesses need trust nobody else.
     let key = log_key(&trio.administrator).await;
-    let host = trio.nodes.iter().find(|node| node.name() != home.as_deref()).unwrap();
+    let host = trio.nodes.iter().find(|node| node.name() != owner.as_deref()).unwrap();
     let trusted = ["--log-key", &key, "--witness", &own[0].key, "--witness", &own[1].key];
     let acme = trio.acme.id().to_owned();
     let proof = until("the tenant's head is cosigned", async || {
@@ -307,9 +308,9 @@ async fn a_store_that_was_rolled_back_is_refused_by_the_witness_and_the_record_s
     .await
     .unwrap();
     assert!(why.contains("rolled back") || why.contains("rewritten"), "{why}");
-    let told = events(&client, "witness.contradicted").await.unwrap();
-    assert_eq!((told.len(), told[0].resource.as_str()), (1, "witness:w1"));
-    assert!(told[0].reason == why && told[0].risk_score >= 0.9, "{:?}", told[0]);
+    let reported = events(&client, "witness.contradicted").await.unwrap();
+    assert_eq!((reported.len(), reported[0].resource.as_str()), (1, "witness:w1"));
+    assert!(reported[0].reason == why && reported[0].risk_score >= 0.9, "{:?}", reported[0]);
     assert_eq!(witness.memory(&log.origin), remembered, "the witness goes on from what it saw");
     until("the metrics show it", async || {
         ensure!(scrape(&host, "aesp_witness_contradicts").await? > 0.0);
@@ -347,17 +348,17 @@ fn copy_folder(from: &Path, to: &Path) {
 }
 
 #[tokio::test]
-async fn anchors_are_written_told_and_checked_and_the_first_that_does_not_fit_is_named() {
+async fn anchors_are_written_reported_and_checked_and_the_first_that_does_not_fit_is_named() {
     let (host, client, witness, _) = witnessed(true).await;
-    let told = until("three checkpoints are anchored", async || {
+    let reported = until("three checkpoints are anchored", async || {
         report(&client).await;
-        let told = events(&client, "log.anchored").await?;
-        ensure!(told.len() >= 3, "{} are", told.len());
-        Ok(told)
+        let reported = events(&client, "log.anchored").await?;
+        ensure!(reported.len() >= 3, "{} are", reported.len());
+        Ok(reported)
     });
-    let told = told.await.unwrap();
+    let reported = reported.await.unwrap();
     // The event itself carries the signed checkpoint to wherever events are sent.
-    assert!(told[0].metadata["checkpoint"].contains("\u{2014} w1 "), "{:?}", told[0].metadata);
+    assert!(reported[0].metadata["checkpoint"].contains("\u{2014} w1 "), "{:?}", reported[0].metadata);
     let folder = host.folder().join("anchors");
     let from = format!("file://{}", folder.display());
     let key = log_key(&client).await;

@@ -1,4 +1,4 @@
-//! Nodes that were told where they run.
+//! Nodes that are configured with their zone.
 
 use aesp_sdk::{Credentials, Session};
 use aesp_tests::{HOUR, Host, Site, Worker, balanced, echo, platform, soon, until};

@@ -44,7 +44,7 @@ impl Endpoint {
 /// A client that opens a session wherever it finds a place, and closes it soon.
 pub(super) struct Opener {
     pub(super) clients: Arc<[Client]>,
-    pub(super) door: Arc<Endpoint>,
+    pub(super) endpoint: Arc<Endpoint>,
     pub(super) random: Entropy,
     pub(super) recorder: Recorder,
     pub(super) stop: CancellationToken,
@@ -69,7 +69,7 @@ impl Opener {
             rest(&self.stop, between(&self.random, STAYS_MS)).await;
             let closed_us = steady::now_us();
             self.recorder.stay(Stay { session: session.as_str().into(), made_us, closed_us });
-            self.door.forgets(&session);
+            self.endpoint.forgets(&session);
             for n in 0..CLOSES {
                 if close(&self.clients[(at + n) % self.clients.len()], &session).await {
                     break;
@@ -80,17 +80,17 @@ impl Opener {
 
     /// Opens a session; returns it with when the answer came.
     async fn open(&self, client: &Client) -> Option<(String, u64)> {
-        let _making = self.door.making.read().await;
+        let _making = self.endpoint.making.read().await;
         let request = CreateSessionRequest { ttl_seconds: SESSION_SECONDS, ..Default::default() };
         let made = timeout(ATTEMPT, client.agent().create_session(request)).await.ok()?.ok()?.into_inner();
         let made_us = steady::now_us();
-        self.door.knows(&made.session_id);
+        self.endpoint.knows(&made.session_id);
         Some((made.session_id, made_us))
     }
 
     /// Ends the sessions whose makers never heard of them, and those that nobody could close: they would take up all places.
     async fn end_unknown(&self, client: &Client) {
-        let _alone = self.door.making.write().await;
+        let _alone = self.endpoint.making.write().await;
         let mut cursor = String::new();
         loop {
             let page = Some(Page { limit: 1_000, cursor });
@@ -101,7 +101,7 @@ impl Opener {
             let answer = answer.into_inner();
             for session in answer.sessions {
                 let lives = session.status() == SessionStatus::Active;
-                if lives && !self.door.edit(|known| known.contains(&session.session_id)) {
+                if lives && !self.endpoint.edit(|known| known.contains(&session.session_id)) {
                     close(client, &session.session_id).await;
                 }
             }
@@ -113,7 +113,7 @@ impl Opener {
     }
 }
 
-/// Tells whether the session is over by this.
+/// Returns whether the session is over by this.
 async fn close(client: &Client, session: &str) -> bool {
     let request = DestroySessionRequest { session_id: session.to_owned(), force: true };
     match timeout(ATTEMPT, client.agent().destroy_session(request)).await {

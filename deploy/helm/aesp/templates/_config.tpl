@@ -36,7 +36,7 @@ store: {path: "lmdb:/var/lib/aesp-store/store"}
 {{- end }}
 {{- end }}
 
-{{/* Helm reads every number as a float, which TOML tells from an integer. Changes the whole ones of a map in place. */}}
+{{/* Helm reads every number as a float, which TOML distinguishes from an integer. Changes the whole ones of a map in place. */}}
 {{- define "aesp.integers" -}}
 {{- range $key, $value := . }}
   {{- if kindIs "map" $value }}

@@ -41,7 +41,7 @@ pub(crate) struct Stage {
     pub(crate) globex: Tenant,
     pub(crate) agent: Account,
     pub(crate) session: Session,
-    pub(crate) stranger: Session,
+    pub(crate) outsider: Session,
     pub(crate) bridges: Vec<(Server, Process)>,
     worker: Worker,
 }
@@ -95,7 +95,7 @@ impl Stage {
         let key = Credentials::ApiKey(agent.api_key.as_str().into());
         let session = site.client(&[&owner, &host, &third], key)?.session(HOUR).await?;
         globex.role("caller", &["*"]).await?;
-        let stranger = globex.account("visitor", &["caller"]).await?.client(&host)?.session(HOUR).await?;
+        let outsider = globex.account("visitor", &["caller"]).await?.client(&host)?.session(HOUR).await?;
         let shown = vec![
             format!(
                 "tenants acme and globex; {} drafts imported from four servers and activated",
@@ -105,7 +105,7 @@ impl Stage {
                 .into(),
         ];
         report.step("three nodes, tenants, contracts, Runtimes", begun, Ok(shown));
-        Ok(Self { host, owner, third, repository, acme, globex, agent, session, stranger, bridges, worker })
+        Ok(Self { host, owner, third, repository, acme, globex, agent, session, outsider, bridges, worker })
     }
 
     /// Returns a link that logs in to the console once, as an administrator of acme who may also call its tools.

@@ -104,8 +104,8 @@ async fn not_granted(stage: &Stage) -> Shown {
 async fn other_tenant(stage: &Stage) -> Shown {
     let args = json!({ "query": "SELECT 1" });
     let codes = [ErrorCode::ToolNotFound, ErrorCode::PermissionDenied];
-    let tool = refused(stage.stranger.call("db_read_query", args).await, &codes)?;
-    let taken = stage.stranger.client().resume(stage.session.id()).await;
+    let tool = refused(stage.outsider.call("db_read_query", args).await, &codes)?;
+    let taken = stage.outsider.client().resume(stage.session.id()).await;
     let session =
         refused(taken, &[ErrorCode::SessionInvalid, ErrorCode::NotFound, ErrorCode::TenantAccessDenied])?;
     Ok(vec![

@@ -10,7 +10,7 @@ async fn write_to(by: &Client, tenant: &Tenant, account: &str) -> Result<v1::Con
     let tenant_id = tenant.id().into();
     let email = format!("{account}@example.com");
     let request = v1::SetContactRequest { tenant_id, principal_id: account.into(), email };
-    told(by.approval_links().set_contact(request).await)
+    into_result(by.approval_links().set_contact(request).await)
 }
 
 async fn approver(world: &World, name: &str) {
@@ -27,7 +27,7 @@ async fn make_owner(by: &Client, tenant: &Tenant, account: &str, owner: &str) {
 }
 
 #[tokio::test]
-async fn only_who_could_have_an_approvers_key_says_where_its_letters_go() {
+async fn only_who_could_have_an_approvers_key_says_where_its_notifications_go() {
     let world = World::new().await.unwrap();
     world.acme.account("finance", &["approver"]).await.unwrap();
     for action in ["principal.update", "principal.rotate_key", "role.assign"] {
@@ -50,7 +50,7 @@ async fn only_who_could_have_an_approvers_key_says_where_its_letters_go() {
 
 #[tokio::test]
 async fn a_link_that_is_sent_many_times_at_once_counts_in_one_stage() {
-    let (hook, letters) = letters().await;
+    let (hook, notifications) = notifications().await;
     let world = writing_to(&hook, 10_000).await;
     approver(&world, "finance").await;
     let stage = |name: &str| v1::ApprovalStage {
@@ -69,12 +69,13 @@ async fn a_link_that_is_sent_many_times_at_once_counts_in_one_stage() {
     let asker = world.acme.account("asker", &["agent"]).await.unwrap().client(&world.host).unwrap();
     ok(asker.access().request_access(wanted("pay")).await);
     for stage in 0..2 {
-        let letter = until("a letter", async || letters.lock().await.get(stage).cloned().context("none"));
-        let letter = letter.await.unwrap();
-        let token = letter["letter"]["about"]["approve"].as_str().unwrap().rsplit('/').next().unwrap();
+        let notification =
+            until("a letter", async || notifications.lock().await.get(stage).cloned().context("none"));
+        let notification = notification.await.unwrap();
+        let token = notification["letter"]["about"]["approve"].as_str().unwrap().rsplit('/').next().unwrap();
         let send = async |_| {
             let request = v1::DecideByLinkRequest { token: token.into(), ..Default::default() };
-            told(asker.approval_links().decide_by_link(request).await)
+            into_result(asker.approval_links().decide_by_link(request).await)
         };
         let counted: Vec<_> = join_all((0..16).map(send)).await.into_iter().flatten().collect();
         assert_eq!(counted.len(), 1, "{counted:?}");
@@ -97,12 +98,15 @@ async fn an_agent_that_acts_for_a_person_asks_for_no_third_account() {
     let both = world.host.client(Credentials::Token(both.as_str().into())).unwrap();
 
     let for_puppet = v1::RequestAccessRequest { principal_id: "puppet".into(), ..wanted("pay") };
-    refused(told(both.access().request_access(for_puppet.clone()).await), &[ErrorCode::AuthorizationDenied]);
+    refused(
+        into_result(both.access().request_access(for_puppet.clone()).await),
+        &[ErrorCode::AuthorizationDenied],
+    );
     ok(both.access().request_access(wanted("pay")).await);
     ok(agent.access().request_access(for_puppet).await);
 }
 
-/// Makes a Host with three approvers whose letters are never answered, while the listener lives.
+/// Makes a Host with three approvers whose notifications are never answered, while the listener lives.
 async fn unheard(timeout_ms: u32) -> (World, tokio::net::TcpListener) {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let world = writing_to(&format!("http://{}/", listener.local_addr().unwrap()), timeout_ms).await;
@@ -114,7 +118,7 @@ async fn unheard(timeout_ms: u32) -> (World, tokio::net::TcpListener) {
 }
 
 #[tokio::test]
-async fn access_is_taken_back_while_a_letter_hangs() {
+async fn access_is_taken_back_while_a_notification_hangs() {
     let (world, listener) = unheard(300_000).await;
     let session = world.session().await.unwrap();
     let _worker = world.echo().await.unwrap();
@@ -125,7 +129,7 @@ async fn access_is_taken_back_while_a_letter_hangs() {
         kind: "role".into(),
         name: "caller".into(),
         reviewers: vec!["role:approver".into()],
-        // Nobody is told of a review that is over: time for a slow commit, and for the next look after it.
+        // Nobody is notified of a review that is over: time for a slow commit, and for the next look after it.
         due_at_ms: SystemClock.now().0 + 8_000,
         ..Default::default()
     };

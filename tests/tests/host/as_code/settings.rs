@@ -233,7 +233,7 @@ async fn a_fault_in_a_file_of_settings_is_named_before_any_change() {
     let world = World::new().await.unwrap();
     let terminal = Terminal::of(&world);
     terminal.write("files/quotas.toml", "sessions = 50");
-    for (name, text, told) in [
+    for (name, text, expected_text) in [
         ("settings.toml", "privacy.mdoe = 'OFF'", "privacy.mdoe"),
         ("settings.toml", "privacy.mode = 'LOUD'", "must be one of"),
         ("settings.toml", "notification.webhook_secret = 'x'", "is a secret"),
@@ -246,7 +246,7 @@ async fn a_fault_in_a_file_of_settings_is_named_before_any_change() {
     ] {
         terminal.write(&format!("files/{name}"), text);
         let refusal = terminal.fails("apply -d files").await;
-        assert!(refusal.contains(name) && refusal.contains(told), "{text}: {refusal}");
+        assert!(refusal.contains(name) && refusal.contains(expected_text), "{text}: {refusal}");
         fs::remove_file(world.host.folder().join("files").join(name)).unwrap();
     }
     assert_ne!(terminal.run(&format!("tenant show {}", terminal.tenant)).await["quotas"]["sessions"], 50);

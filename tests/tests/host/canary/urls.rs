@@ -42,12 +42,12 @@ async fn the_import_and_setup_show_no_secret_of_a_server_that_fails() {
     let folder = tempfile::tempdir().unwrap();
     let origin = mcp_mock::start().await;
     let closed = reserve_port().unwrap();
-    let tells = "echo cannot log in with $API_TOKEN to $0 >&2";
+    let script = "echo cannot log in with $API_TOKEN to $0 >&2";
     let servers = json!({ "mcpServers": {
         "gone": { "url": format!("{origin}/gone/{SECRET_PARTS}"), "headers": { "Authorization": "Bearer canary-header-5c6" } },
         "down": { "url": format!("http://bob:canary-user-7d8@127.0.0.1:{closed}/{SECRET_PARTS}") },
         "wrong": { "url": format!("ftp://bob:canary-user-7d8@127.0.0.1/{SECRET_PARTS}") },
-        "child": { "command": "sh", "args": ["-c", tells, "db://bob:canary-argument-9e0@db"], "env": { "API_TOKEN": "canary-variable-1f2" } },
+        "child": { "command": "sh", "args": ["-c", script, "db://bob:canary-argument-9e0@db"], "env": { "API_TOKEN": "canary-variable-1f2" } },
     } });
     let file = write(folder.path(), "mcp.json", &servers.to_string());
     let imported = fails(aesp_for(&world, &["import", "mcp", "--file", &file])).await;

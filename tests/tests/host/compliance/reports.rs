@@ -26,8 +26,8 @@ async fn the_next_owner_records_a_change_once_and_a_report_shows_it_and_the_gap_
     let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     // The job leaves a tenant alone in its first minute.
     let is_a_minute_old = sleep(Duration::from_secs(60));
-    let home = trio.home().await.unwrap();
-    trio.nodes.swap(0, home);
+    let owner = trio.owner_node().await.unwrap();
+    trio.nodes.swap(0, owner);
     let acme = trio.acme.through(trio.nodes[1].administrator().unwrap());
     let (dying, living) = trio.nodes.split_at_mut(1);
     let operator = Operator::of(&living[0], "acme");
@@ -72,7 +72,7 @@ async fn the_next_owner_records_a_change_once_and_a_report_shows_it_and_the_gap_
 async fn an_auditor_s_bundle_holds_one_tenant_verifies_offline_and_shows_any_change() {
     let world = World::new().await.unwrap();
     let globex = platform::create_tenant(&world.administrator, "globex").await.unwrap();
-    let stranger = globex.account("canary", &["tenant-admin"]).await.unwrap();
+    let outsider = globex.account("canary", &["tenant-admin"]).await.unwrap();
     let other = Operator::of(&world.host, "globex");
     let operator = Operator::of(&world.host, "acme");
     other.write("own.toml", OWN);
@@ -103,7 +103,7 @@ async fn an_auditor_s_bundle_holds_one_tenant_verifies_offline_and_shows_any_cha
         let path = file.unwrap().path();
         let text = fs::read_to_string(&path).unwrap();
         let name = path.file_name().unwrap().to_str().unwrap();
-        for foreign in ["canary", "globex", globex.id(), &stranger.principal.principal_id] {
+        for foreign in ["canary", "globex", globex.id(), &outsider.principal.principal_id] {
             assert!(!text.contains(foreign), "{foreign} is in {name}");
         }
         for at in [text.len() / 2, text.len() - 1] {

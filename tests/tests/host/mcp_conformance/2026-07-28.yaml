@@ -1,2 +1,2 @@
-# What the door does not pass of what a server must do: nothing.
+# What the MCP endpoint does not pass of what a server must do: nothing.
 server: []

@@ -42,7 +42,7 @@ pub(crate) fn code(secret: &str, ahead: i64) -> String {
 }
 
 #[tokio::test]
-async fn who_is_told_to_step_up_does_so_with_a_one_time_code() {
+async fn who_is_asked_to_step_up_does_so_with_a_one_time_code() {
     let world = World::new().await.unwrap();
     let _worker = world.echo().await.unwrap();
     let policy = r#"@step_up("log in with a code")
@@ -53,8 +53,11 @@ async fn who_is_told_to_step_up_does_so_with_a_one_time_code() {
         client.session(HOUR).await.unwrap().call("echo", json!({ "text": "x" })).await
     };
     let agent = world.agent.client(&world.host).unwrap();
-    let told = refused(calls(&agent).await, &[ErrorCode::MfaRequired]);
-    assert!(format!("{} {:?}", told.message(), told.remediation()).contains("log in with a code"), "{told}");
+    let refusal = refused(calls(&agent).await, &[ErrorCode::MfaRequired]);
+    assert!(
+        format!("{} {:?}", refusal.message(), refusal.remediation()).contains("log in with a code"),
+        "{refusal}"
+    );
 
     let enroll = async |code: String| {
         let request = v1::EnrollOneTimeCodesRequest { code };

@@ -1,4 +1,4 @@
-//! Three nodes with certificates of one PKI, which goes away for a while.
+//! Three nodes with certificates of one PKI, which is unavailable for a while.
 
 use aesp_sdk::v1;
 use aesp_tests::{Bao, Site, Trio, bao, command::json_of, peers, scrape, until};
@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::{add_authority, echo, own, settings};
 
 #[tokio::test]
-async fn nodes_serve_on_while_the_issuer_is_away_say_so_and_renew_when_it_is_back() {
+async fn nodes_serve_on_while_the_issuer_is_unavailable_say_so_and_renew_when_it_is_back() {
     if let Err(error) = bao::binary() {
         return peers::skip(&error.to_string());
     }
@@ -47,8 +47,12 @@ async fn nodes_serve_on_while_the_issuer_is_away_say_so_and_renew_when_it_is_bac
             && one["state"] == "good"
             && one["serial"] == before[node]["serial"]
     };
-    let told = certificates("each node says that it tries in vain", &failing).await;
-    assert!(told[0]["trouble"].as_str().is_some_and(|why| why.contains("unreachable")), "{}", told[0]);
+    let reported = certificates("each node says that it tries in vain", &failing).await;
+    assert!(
+        reported[0]["trouble"].as_str().is_some_and(|why| why.contains("unreachable")),
+        "{}",
+        reported[0]
+    );
     for node in 0..3 {
         let session = trio.session(node).await.expect("a new connection to every node");
         echo(&session, "as before").await.unwrap();

@@ -34,29 +34,29 @@ async fn who_has_no_right_to_a_certificate_gets_none_and_uses_up_nobodys_token()
     let own = governed.invite("git-1").await;
     let other = governed.invite("git-2").await;
     let own = token(&own);
-    let stranger = host.client(Credentials::Anonymous).unwrap();
+    let anonymous = host.client(Credentials::Anonymous).unwrap();
 
     // Another Runtime's name, a node's, and a request that its sender has no key for.
     for name in ["spiffe://aesp.local/runtime/git-2", "spiffe://aesp.local/node/n1"] {
-        let error = refused(enrol(&stranger, &own, request(&[name])).await, &[ErrorCode::InvalidRequest]);
+        let error = refused(enrol(&anonymous, &own, request(&[name])).await, &[ErrorCode::InvalidRequest]);
         assert!(error.message().contains("asks for names"), "{error}");
     }
     let mut stolen = request(&[]);
     *stolen.last_mut().unwrap() ^= 1;
-    refused(enrol(&stranger, &own, stolen).await, &[ErrorCode::InvalidRequest]);
+    refused(enrol(&anonymous, &own, stolen).await, &[ErrorCode::InvalidRequest]);
 
     // A secret that is nobody's, and a credential of another kind.
     let known: RuntimeToken = own.parse().unwrap();
     let guessed = RuntimeToken::new(known.tenant(), known.id(), Secret::from_bytes([7; 32])).reveal();
-    refused(enrol(&stranger, &guessed, request(&[])).await, &[ErrorCode::InvalidCredentials]);
-    let other_kind = enrol(&stranger, host.administrator_key(), request(&[])).await;
+    refused(enrol(&anonymous, &guessed, request(&[])).await, &[ErrorCode::InvalidCredentials]);
+    let other_kind = enrol(&anonymous, host.administrator_key(), request(&[])).await;
     refused(other_kind, &[ErrorCode::InvalidRequest]);
 
     // One that was taken back, and one whose time is over.
     let id = other["token"]["token_id"].as_str().unwrap();
     governed.administer(&["runtime", "revoke-join-token", id]).await;
     let ended = [ErrorCode::AuthenticationFailed];
-    refused(enrol(&stranger, &token(&other), request(&[])).await, &ended);
+    refused(enrol(&anonymous, &token(&other), request(&[])).await, &ended);
     let brief = governed.administer(&["runtime", "join-token", "git-2", "--ttl", "1s"]).await;
     until("the token expires", async || {
         let listed = governed.administer(&["runtime", "join-tokens"]).await;
@@ -67,7 +67,7 @@ async fn who_has_no_right_to_a_certificate_gets_none_and_uses_up_nobodys_token()
     })
     .await
     .unwrap();
-    refused(enrol(&stranger, &token(&brief), request(&[])).await, &ended);
+    refused(enrol(&anonymous, &token(&brief), request(&[])).await, &ended);
 
     // Nobody of a tenant lets machines in, not even for its own Runtimes.
     let agent = governed.world.agent.client(host).unwrap();
@@ -76,12 +76,12 @@ async fn who_has_no_right_to_a_certificate_gets_none_and_uses_up_nobodys_token()
     refused(made, &DENIALS);
 
     // All that has cost nothing: the token brings the one name that it is for.
-    let given = enrol(&stranger, &own, request(&[])).await.unwrap();
+    let given = enrol(&anonymous, &own, request(&[])).await.unwrap();
     assert_eq!(
         (given.runtime_id.as_str(), given.identity.as_str()),
         ("git-1", "spiffe://aesp.local/runtime/git-1")
     );
-    refused(enrol(&stranger, &own, request(&[])).await, &[ErrorCode::StateConflict]);
+    refused(enrol(&anonymous, &own, request(&[])).await, &[ErrorCode::StateConflict]);
 }
 
 #[tokio::test]
@@ -89,7 +89,7 @@ async fn nobody_becomes_an_account_by_enrolling_a_runtime() {
     let Some(governed) = Governed::new(&[]).await else { return };
     let host = &governed.world.host;
     let agent = &governed.world.agent.principal.principal_id;
-    let stranger = host.client(Credentials::Anonymous).unwrap();
+    let anonymous = host.client(Credentials::Anonymous).unwrap();
     let invitation = governed.invite("git-1").await;
     let token = invitation["join_token"].as_str().unwrap();
 
@@ -98,7 +98,7 @@ async fn nobody_becomes_an_account_by_enrolling_a_runtime() {
     governed
         .administer(&["--tenant", "acme", "account", "bind-certificate", agent, "--identity", identity])
         .await;
-    let error = refused(enrol(&stranger, token, request(&[])).await, &[ErrorCode::AuthorizationDenied]);
+    let error = refused(enrol(&anonymous, token, request(&[])).await, &[ErrorCode::AuthorizationDenied]);
     assert!(error.message().contains("identity of an account"), "{error}");
     let invited = governed.run(Some(host.administrator_key()), &["runtime", "join-token", "git-1"]).await;
     let error = invited.unwrap_err().to_string();

@@ -31,7 +31,8 @@ async fn a_file_with_a_customer_and_a_password_is_edited_and_stays_intact() {
     let world = World::new().await.unwrap();
     let folder = world.host.folder().join("work");
     fs::create_dir(&folder).unwrap();
-    let (Ok(server), Ok(_)) = (peers::filesystem(&folder), peers::mcp_python_client("newest")) else {
+    let server = peers::filesystem(&folder);
+    let Ok(server) = peers::mcp_python_client("newest").and(server) else {
         return peers::skip("MCP's client and filesystem server are not there: run scripts/install-peers");
     };
     import(&world, server).await;

@@ -29,8 +29,8 @@ async fn a_playbook_contains_a_hijacked_agent_once_whichever_node_dies_and_its_i
     let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     offer(&trio.acme).await;
     let _workers = trio.workers(serve).await.unwrap();
-    let home = trio.home().await.unwrap();
-    trio.nodes.swap(0, home);
+    let owner = trio.owner_node().await.unwrap();
+    trio.nodes.swap(0, owner);
     let session = trio.session(1).await.unwrap();
     let beside = trio.session(2).await.unwrap();
     let acme = trio.acme.through(trio.nodes[1].administrator().unwrap());

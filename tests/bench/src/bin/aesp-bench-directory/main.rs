@@ -76,7 +76,7 @@ async fn main() -> anyhow::Result<()> {
     report.figure("first logins, a second", sizes.people as f64 / begun.elapsed().as_secs_f64());
 
     Box::pin(loads(&stage, sizes.people, Duration::from_secs(seconds), &mut report)).await?;
-    // Last: after a new name, node and server read all groups anew, which takes seconds from whatever is measured then.
+    // Last: after a new name, node and server read all groups again, which takes seconds from whatever is measured then.
     for (what, person, change) in changes() {
         report.figure(&format!("{what}, s"), stage.until_refused(person, &change).await?.as_secs_f64());
     }

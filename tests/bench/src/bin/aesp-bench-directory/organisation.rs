@@ -63,7 +63,7 @@ pub(crate) fn changes() -> [(&'static str, &'static str, String); 4] {
         "dn: {}\nchangetype: modify\nadd: pwdAccountLockedTime\npwdAccountLockedTime: 000001010000Z\n",
         dn("cyd")
     );
-    // After a new name all groups are read anew.
+    // After a new name all groups are read again.
     let rename = format!("dn: {}\nchangetype: modrdn\nnewrdn: uid=daniel\ndeleteoldrdn: 1\n", dn("dan"));
     [
         ("refused after leaving a small group", "ada", leave("few", "ada")),

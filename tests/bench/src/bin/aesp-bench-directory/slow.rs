@@ -44,7 +44,7 @@ impl Slow {
 }
 
 async fn relay(mut client: TcpStream, mut server: TcpStream, is_slow: &AtomicBool) -> io::Result<()> {
-    let (mut asked, mut told) = client.split();
+    let (mut asked, mut to_client) = client.split();
     let (mut answers, mut requests) = server.split();
     let asking = async {
         let mut bytes = vec![0; 65_536];
@@ -59,6 +59,6 @@ async fn relay(mut client: TcpStream, mut server: TcpStream, is_slow: &AtomicBoo
     };
     tokio::select! {
         ended = asking => ended,
-        ended = copy(&mut answers, &mut told) => ended.map(drop),
+        ended = copy(&mut answers, &mut to_client) => ended.map(drop),
     }
 }

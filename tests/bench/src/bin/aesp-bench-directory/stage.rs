@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep};
 use crate::organisation::{CALLERS, Sizes, WATCHED};
 
 /// How long the first reading is waited for.
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 /// What somebody hears who has lost the right.
 const REFUSALS: [ErrorCode; 7] = [
     ErrorCode::PermissionDenied,
@@ -74,7 +74,7 @@ impl Stage {
             if known.current_at_ms > 0 && (known.users, known.groups) == all {
                 return Ok(begun.elapsed());
             }
-            ensure!(known.trouble.is_empty() && begun.elapsed() < PATIENCE, "it is not read: {known:?}");
+            ensure!(known.trouble.is_empty() && begun.elapsed() < TIMEOUT, "it is not read: {known:?}");
             sleep(Duration::from_millis(100)).await;
         }
     }

@@ -53,14 +53,14 @@ async fn during_storm(
         over.set(true);
         anyhow::Ok((figures, f64::from(ended.get()) / begun.elapsed().as_secs_f64()))
     };
-    let lanes = (0..LOGINS_AT_ONCE).map(|_| async move {
+    let workers = (0..LOGINS_AT_ONCE).map(|_| async move {
         while !over.get() {
             login().await?;
             ended.set(ended.get() + 1);
         }
         anyhow::Ok(())
     });
-    let (measured, _) = tokio::try_join!(measured, try_join_all(lanes))?;
+    let (measured, _) = tokio::try_join!(measured, try_join_all(workers))?;
     Ok(measured)
 }
 

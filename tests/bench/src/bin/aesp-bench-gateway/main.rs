@@ -66,13 +66,13 @@ async fn main() -> anyhow::Result<()> {
 async fn growth(side: &Side, store: &Path) -> anyhow::Result<Value> {
     let call = side.target.clients(64, 100).await?;
     let after_calls = async || {
-        let lane = async || {
+        let worker = async || {
             for _ in 0..CALLS_EACH {
                 call().await?;
             }
             anyhow::Ok(())
         };
-        futures::future::try_join_all((0..64).map(|_| lane())).await?;
+        futures::future::try_join_all((0..64).map(|_| worker())).await?;
         sleep(CATCH_UP).await;
         anyhow::Ok([store.metadata()?.len(), procfs::written_bytes(side.pids[0])?])
     };

@@ -1,5 +1,6 @@
-//! How fast MCP calls are: through the Host's MCP door, through its gRPC door, straight to the MCP server behind both, and through a proxy that
-//! governs nothing. One run, one machine, the same server: `echo` of `server-everything`. Beside them both doors before a tool that costs next to
+//! How fast MCP calls are: through the Host's MCP endpoint, through its gRPC endpoint, straight to the MCP server behind both, and through
+//! a proxy that governs nothing.
+//! One run, one machine, the same server: `echo` of `server-everything`. Beside them both endpoints before a tool that costs next to
 //! nothing, and a Runtime in Python on one core.
 
 mod sides;
@@ -16,8 +17,8 @@ use crate::sides::{BEFORE_RUST, BEFORE_THE_SERVER, PYTHON, Side, Sides};
 const IN_FLIGHT: [usize; 3] = [1, 16, 64];
 /// What the Python Runtime takes at once. With fewer in flight it mostly waits for the Host's commits.
 const PYTHON_CREDITS: usize = 256;
-/// What the MCP door should reach of the gRPC door, and a Python Runtime in calls a second.
-const DOOR_GOAL: f64 = 0.7;
+/// What the MCP endpoint should reach of the gRPC endpoint, and a Python Runtime in calls a second.
+const ENDPOINT_GOAL: f64 = 0.7;
 const PYTHON_GOAL: f64 = 3_000.0;
 
 /// Measures MCP calls a second, and how long they take.
@@ -55,8 +56,8 @@ async fn main() -> anyhow::Result<()> {
     }
     let ratio = |[mcp, grpc]: [&str; 2]| best[mcp] / best[grpc];
     let goals = [
-        ("MCP door / gRPC door, server-everything", ratio(BEFORE_THE_SERVER), DOOR_GOAL),
-        ("MCP door / gRPC door, Rust tool", ratio(BEFORE_RUST), DOOR_GOAL),
+        ("MCP door / gRPC door, server-everything", ratio(BEFORE_THE_SERVER), ENDPOINT_GOAL),
+        ("MCP door / gRPC door, Rust tool", ratio(BEFORE_RUST), ENDPOINT_GOAL),
         ("Python Runtime on one core, calls/s", best[PYTHON], PYTHON_GOAL),
     ];
     say("\nof each side's highest rate:");

@@ -10,7 +10,7 @@ import aesp
 
 @aesp.tool
 async def python_echo(message: str) -> dict[str, str]:
-    """Answers what it is told."""
+    """Returns its input."""
     return {"message": message}
 
 

@@ -22,7 +22,7 @@ const BRIDGED: &str = "all_echo";
 const IN_RUST: &str = "rust_echo";
 const IN_PYTHON: &str = "python_echo";
 
-/// The sides that differ in nothing but the door: MCP, then gRPC.
+/// The sides that differ in nothing but the endpoint: MCP, then gRPC.
 pub(crate) const BEFORE_THE_SERVER: [&str; 2] = ["Host over MCP", "Host over gRPC"];
 pub(crate) const BEFORE_RUST: [&str; 2] = ["Rust tool over MCP", "Rust tool over gRPC"];
 pub(crate) const PYTHON: &str = "Python Runtime";
@@ -86,7 +86,7 @@ impl Sides {
         let bridge = tokio::spawn(bridge(&world).await?.run());
         let python = python(&world).await?;
 
-        let door = McpClient::new(&world.host, Some(&world.agent.api_key), None)?;
+        let mcp_client = McpClient::new(&world.host, Some(&world.agent.api_key), None)?;
         let session = world.session().await?;
         let host = world.host.process().id();
         let mut all = vec![
@@ -94,7 +94,7 @@ impl Sides {
             Side { name: "mcp-proxy", call: over_mcp(proxied, "echo"), pid: proxy.id() },
         ];
         for ([mcp, grpc], tool) in [(BEFORE_THE_SERVER, BRIDGED), (BEFORE_RUST, IN_RUST)] {
-            all.push(Side { name: mcp, call: over_mcp(door.clone(), tool), pid: host });
+            all.push(Side { name: mcp, call: over_mcp(mcp_client.clone(), tool), pid: host });
             all.push(Side { name: grpc, call: over_grpc(session.clone(), tool), pid: host });
         }
         all.push(Side { name: PYTHON, call: over_grpc(session, IN_PYTHON), pid: python.id() });

@@ -35,7 +35,8 @@ impl Catalog {
     /// Measures `work`, which does one thing `times` times, and notes the mean.
     async fn step<T>(
         &mut self,
-        (what, times): (&'static str, usize),
+        what: &'static str,
+        times: usize,
         node: u32,
         work: impl Future<Output = anyhow::Result<T>>,
     ) -> anyhow::Result<T> {
@@ -77,16 +78,16 @@ pub(crate) async fn measure(tools: usize) -> anyhow::Result<Catalog> {
     let mut figures = Catalog { tools, steps: Vec::new(), node_mib: 0 };
     let session = world.session().await?;
 
-    let drafts = figures.step(("import all", 1), node, import(&client, &tenant_id, tools)).await?;
-    figures.step(("activate all", 1), node, activate(&client, &tenant_id, &drafts)).await?;
+    let drafts = figures.step("import all", 1, node, import(&client, &tenant_id, tools)).await?;
+    figures.step("activate all", 1, node, activate(&client, &tenant_id, &drafts)).await?;
     let runtime = (0..tools)
         .fold(world.runtime()?, |runtime, number| runtime.tool(name(number), async |_, args| Ok(args)));
-    let worker = figures.step(("a Runtime offers all", 1), node, Box::pin(Worker::start(runtime))).await?;
+    let worker = figures.step("a Runtime offers all", 1, node, Box::pin(Worker::start(runtime))).await?;
     for what in ["list the contracts, the first time", "list the contracts again"] {
-        ensure!(figures.step((what, 1), node, list(&client, &tenant_id)).await? == tools + 1);
+        ensure!(figures.step(what, 1, node, list(&client, &tenant_id)).await? == tools + 1);
     }
     let listed =
-        figures.step(("list an agent's tools", 1), node, async { Ok(session.list_tools().await?) }).await?;
+        figures.step("list an agent's tools", 1, node, async { Ok(session.list_tools().await?) }).await?;
     ensure!(listed.iter().filter(|tool| tool.available).count() == tools);
 
     let offer = async {
@@ -95,9 +96,9 @@ pub(crate) async fn measure(tools: usize) -> anyhow::Result<Catalog> {
         }
         Ok(())
     };
-    figures.step(("create and activate one", CHANGES), node, offer).await?;
+    figures.step("create and activate one", CHANGES, node, offer).await?;
     let retired = &drafts[..CHANGES.min(tools)];
-    figures.step(("retire one", retired.len()), node, retire(&client, &tenant_id, retired)).await?;
+    figures.step("retire one", retired.len(), node, retire(&client, &tenant_id, retired)).await?;
     figures.node_mib = procfs::private_bytes(node)? >> 20;
     say(&format!("  the node has {} MiB", figures.node_mib));
 
@@ -107,7 +108,7 @@ pub(crate) async fn measure(tools: usize) -> anyhow::Result<Catalog> {
     let node = world.host.process().id();
     // The request waits while the node loads the tenant.
     let served = Box::pin(world.session());
-    figures.step(("the first session after a restart", 1), node, served).await?;
+    figures.step("the first session after a restart", 1, node, served).await?;
     Ok(figures)
 }
 

@@ -114,7 +114,7 @@ async fn median(session: &Session, length: Duration) -> anyhow::Result<u64> {
     Ok(seen.latencies.value_at_quantile(0.5))
 }
 
-/// Takes a role away again and again and tells how many microseconds each revocation took: its commit, and until no node acts on the right.
+/// Takes a role away again and again and returns how many microseconds each revocation took: its commit, and until no node acts on the right.
 async fn revoke(trio: &Trio, times: usize) -> anyhow::Result<Histogram<u64>> {
     trio.acme.role("passing", &["tool:echo"]).await?;
     let someone = trio.acme.account("someone", &[]).await?.principal.principal_id;

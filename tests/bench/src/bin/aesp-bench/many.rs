@@ -153,7 +153,7 @@ pub(crate) async fn runtimes(connections: usize) -> anyhow::Result<ManyRuntimes>
     Ok(ManyRuntimes { connections, seconds_to_connect, host_kib_per_connection })
 }
 
-/// Creates so many sessions, calls in one of a hundred and then in all, and tells how much memory the Host has each time.
+/// Creates so many sessions, calls in one of a hundred and then in all, and reports how much memory the Host has each time.
 /// With `passivation` also a minute later.
 pub(crate) async fn sessions(sessions: usize, passivation: bool) -> anyhow::Result<ManySessions> {
     let (mut host, tenant, account, certificate) = governed::host().await?;

@@ -13,7 +13,7 @@ use crate::report::say;
 const AT_ONCE: usize = 128;
 const CHANGES: usize = 200;
 
-/// What its rights cost.
+/// What its permissions cost.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Rights {
     /// Of roles, and of policies; there are ten times as many principals.
@@ -41,10 +41,10 @@ async fn each<F: Future<Output = anyhow::Result<()>>>(
     stream::iter(numbers).map(Ok).try_for_each_concurrent(AT_ONCE, make).await
 }
 
-/// Fills a tenant through the front door, changes one policy again and again, and has each node load it all anew.
+/// Fills a tenant through the public API, changes one policy again and again, and has each node load it all again.
 pub(crate) async fn measure(size: usize) -> anyhow::Result<Rights> {
     let mut trio = Trio::for_failover(Vec::new()).await?;
-    // So each node has the tenant's rights, and must follow them.
+    // So each node has the tenant's permissions, and must follow them.
     for node in 0..trio.nodes.len() {
         trio.session(node).await?;
     }
