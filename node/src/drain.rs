@@ -47,7 +47,7 @@ impl Drain for NodeDrain {
     }
 
     async fn drain_runtimes(&self, grace: Duration) {
-        self.runtimes.go_away_all(grace).await;
+        self.runtimes.drain_all(grace).await;
     }
 
     async fn finish_calls(&self) {

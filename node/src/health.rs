@@ -78,7 +78,7 @@ fn poll_store(jobs: &Jobs, store: Store) -> Arc<ArcSwapOption<String>> {
         Schedule::new("store-health", INTERVAL),
         (store, Arc::clone(&trouble)),
         |(store, trouble)| async move {
-            let read = store.run(|tx| Box::pin(tx.glance_rights_position()));
+            let read = store.run(|tx| Box::pin(tx.peek_permissions_position()));
             let seen = match timeout(STORE_TIMEOUT, read).await {
                 Ok(read) => read.err().map(|error| error.to_string()),
                 Err(_) => Some(format!("no answer within {} s", STORE_TIMEOUT.as_secs())),
