@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// Members whose text clients interpret, so that a mask would break the entry.
-const STRUCTURE: [&str; 8] = ["type", "format", "pattern", "required", "$ref", "$id", "$schema", "mimeType"];
+const STRUCTURE: [&str; 7] = ["type", "format", "required", "$ref", "$id", "$schema", "mimeType"];
 
 impl Calls {
     /// Returns an entry as the caller may see it. Returns nothing for a template of URIs that can't be shown.

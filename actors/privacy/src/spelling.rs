@@ -44,16 +44,18 @@ impl Spelling {
             return is_percent_encoded.then_some(Self { text: decoded, encoding: Encoding::Percent });
         }
         let text = unescaped(written)?;
+        // In a piece of JSON, which is read as plain text, the value still has its escapes.
+        let is_undecoded = text.contains('\\') && has_member_name(&raw[..finding.span.start]);
         let encoding = Encoding::Json { depth: finding.depth };
-        (text != finding.value).then_some(Self { text, encoding })
+        (text != finding.value || is_undecoded).then_some(Self { text, encoding })
     }
 
     /// Returns the text to put in place of a token, if the token stands as the value did: in a whole file, or in a piece of one.
     pub(crate) fn at(&self, raw: &[u8], token: &Finding) -> Option<String> {
         match self.encoding {
             Encoding::Json { depth } => {
-                let is_in_piece = token.depth == 1 && follows_member_name(&raw[..token.span.start]);
-                (token.depth == depth || is_in_piece).then(|| escaped(&self.text, 1))
+                let is_in_piece = token.depth == 1 && has_member_name(&raw[..token.span.start]);
+                (depth == 1 || token.depth == depth || is_in_piece).then(|| escaped(&self.text, 1))
             }
             Encoding::Percent => {
                 let is_whole_argument = token.start == 0 && raw.get(token.span.end) == Some(&b'"');
@@ -67,10 +69,18 @@ fn unescaped(text: &str) -> Option<String> {
     serde_json::from_str(&format!("\"{text}\"")).ok()
 }
 
-/// Returns whether the text of a JSON string ends inside a member's value, as in `"name": "Dr. `.
-fn follows_member_name(before: &[u8]) -> bool {
+/// Returns whether the end of a JSON string's text has a member's name, as in `"name": "Dr. `.
+fn has_member_name(before: &[u8]) -> bool {
     let before = String::from_utf8_lossy(&before[before.len().saturating_sub(LOOK_BACK_BYTES)..]);
-    let Some((head, value)) = before.rsplit_once(QUOTE) else { return false };
-    let name = head.trim_end().strip_suffix(':');
-    !value.contains('"') && name.is_some_and(|name| name.trim_end().ends_with(QUOTE))
+    let mut after_quotes = before.rsplit(QUOTE).peekable();
+    while let Some(text) = after_quotes.next() {
+        if after_quotes.peek().is_some() && text.trim_start().starts_with(':') {
+            return true;
+        }
+        // A quote without a backslash began the string.
+        if text.contains('"') {
+            return false;
+        }
+    }
+    false
 }

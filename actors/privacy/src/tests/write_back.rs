@@ -53,6 +53,19 @@ async fn a_piece_of_a_json_file_gets_its_escapes_and_an_argument_the_plain_value
 }
 
 #[tokio::test]
+async fn escapes_survive_when_only_the_read_or_only_the_written_text_is_json() {
+    let fixture = Fixture::new().await;
+    for file in [r#"{"password": "Zx81\\k\u00fc!k9"}"#, r#"{"body": "{\"password\": \"q\\\"Zx81!kk\"}"}"#] {
+        let seen = fixture.read(&format!("app.json:\n{file}"), Action::Tokenize).await;
+        assert_eq!(fixture.write(seen.trim_start_matches("app.json:\n")).await, file);
+
+        let seen = fixture.read(file, Action::Tokenize).await;
+        assert!(!seen.contains("Zx81"), "{seen}");
+        assert_eq!(fixture.write(&format!("// comment\n{seen}")).await, format!("// comment\n{file}"));
+    }
+}
+
+#[tokio::test]
 async fn an_address_from_a_url_is_decoded_where_it_is_a_whole_argument() {
     let fixture = Fixture::new().await;
     let seen = fixture.read("mailto:marit%2Bnews%40post.example", Action::Tokenize).await;

@@ -9,8 +9,7 @@ use super::{Officer, assert_masked, import_stub};
 async fn lists_show_no_value_and_what_they_name_can_still_be_used() {
     let world = World::new().await.unwrap();
     let to = json!({ "type": "string", "default": "charles@example.org", "enum": ["charles@example.org"] });
-    let schema =
-        json!({ "type": "object", "properties": { "to": to, "last_name": { "title": "Last Name" } } });
+    let schema = json!({ "type": "object", "properties": { "to": to, "last_name": { "title": "Last Name", "pattern": "^ada@example.org$" } } });
     let uri = "crm://customers/ada@example.org";
     let icons = json!([{ "src": "https://crm.example/photo?of=ada@example.org" }]);
     let lists = json!({
