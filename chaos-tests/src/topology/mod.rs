@@ -232,8 +232,9 @@ impl Topology {
         for node in &mut self.nodes {
             block_in_place(|| node.mend())?;
         }
+        // Before any Runtime starts: one whose certificate is refused at its first connection exits.
         for clock in &self.clocks {
-            clock.step(0)?;
+            clock.reset().await?;
         }
         for node in &self.nodes {
             node.thaw();

@@ -4,6 +4,7 @@ use std::{
     fs, io,
     path::{Path, PathBuf},
     process::Command,
+    time::Duration,
 };
 
 use anyhow::{Context, ensure};
@@ -12,6 +13,9 @@ use anyhow::{Context, ensure};
 const EIO: u32 = 5;
 /// How long a process may take to hear that its disk fails.
 const TIMEOUT_SECONDS: &str = "5";
+
+/// How long a node may still use a clock's old offset: libfaketime caches it for a second, and counts whole seconds.
+const OFFSET_CACHED: Duration = Duration::from_secs(2);
 
 /// Variables of a node's environment.
 pub(crate) type Variables = Vec<(String, String)>;
@@ -40,9 +44,22 @@ impl FakeClock {
     /// When the file can't be written.
     pub(crate) fn step(&self, seconds: i64) -> io::Result<()> {
         let draft = self.file.with_extension("draft");
-        fs::write(&draft, format!("{seconds:+}s\n"))?;
+        fs::write(&draft, offset(seconds))?;
         // Whole or not at all: the library reads it at any moment.
         fs::rename(draft, &self.file)
+    }
+
+    /// Sets the clock to the true time, and waits until the node reads it.
+    ///
+    /// # Errors
+    /// When the file can't be read or written.
+    pub(crate) async fn reset(&self) -> io::Result<()> {
+        if fs::read_to_string(&self.file)? == offset(0) {
+            return Ok(());
+        }
+        self.step(0)?;
+        tokio::time::sleep(OFFSET_CACHED).await;
+        Ok(())
     }
 
     /// Only wall clocks lie: what waits must wait as long as ever.
@@ -56,6 +73,11 @@ impl FakeClock {
             ("DONT_FAKE_MONOTONIC".into(), "1".into()),
         ]
     }
+}
+
+/// Returns an offset in libfaketime's format.
+fn offset(seconds: i64) -> String {
+    format!("{seconds:+}s\n")
 }
 
 /// Finds libfaketime.

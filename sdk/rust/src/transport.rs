@@ -125,12 +125,16 @@ fn refused(refusal: &rustls::Error) -> Error {
         Tls::InvalidCertificate(_) => {
             (ErrorCode::CertificateInvalid, "check the address, and that the authority given is the node's")
         }
+        // TLS has one alert for a certificate that has expired and one that is not valid yet.
+        Tls::AlertReceived(Alert::CertificateExpired) => (
+            ErrorCode::CertificateInvalid,
+            "renew the client certificate; if it has not expired, check the node's clock",
+        ),
         Tls::AlertReceived(
             Alert::CertificateRequired
             | Alert::BadCertificate
             | Alert::UnsupportedCertificate
             | Alert::CertificateRevoked
-            | Alert::CertificateExpired
             | Alert::CertificateUnknown
             | Alert::UnknownCA
             | Alert::DecryptError
