@@ -140,9 +140,9 @@ pub(crate) async fn gather(
     let client = access.client(ground.credentials(), 0)?;
     let repeats = ask_again(&client, &history, *seed).await;
     let tenant = ground.tenant.id();
-    let roles = patiently("the roles", async || roles(&administrator, tenant).await).await?;
+    let roles = with_retries("the roles", async || roles(&administrator, tenant).await).await?;
     let export = folder.join("audit.jsonl");
-    patiently("the export", async || download(&administrator, tenant, &export).await).await?;
+    with_retries("the export", async || download(&administrator, tenant, &export).await).await?;
     let verified = verify(access, &export).await?;
     let wanted = |key: &CallKey| !history.unchecked.contains(&key.session);
     let (records, leaves) = audit_log::read(&export, wanted)?;
@@ -274,7 +274,7 @@ async fn verify(access: &Access, export: &Path) -> anyhow::Result<Verified> {
 }
 
 /// Asks until there is an answer.
-async fn patiently<T, F, Fut>(what: &str, ask: F) -> anyhow::Result<T>
+async fn with_retries<T, F, Fut>(what: &str, ask: F) -> anyhow::Result<T>
 where
     F: Fn() -> Fut,
     Fut: Future<Output = anyhow::Result<T>>,

@@ -58,8 +58,8 @@ impl Cluster {
         stream::once(async move { inner.hold(position).await }).boxed()
     }
 
-    /// Hears from another node about [`Topic::Changes`] or [`Topic::Handover`]: hints to look at the store now.
-    pub fn told(&self, from: Incarnation, topic: Topic, payload: Bytes) {
+    /// Handles a peer's message on [`Topic::Changes`] or [`Topic::Handover`], which is a hint to read the store now.
+    pub fn receive(&self, from: Incarnation, topic: Topic, payload: Bytes) {
         let wakes = &self.inner().wakes;
         tracing::trace!(%from, topic = topic.name(), bytes = payload.len(), "hint");
         match topic {

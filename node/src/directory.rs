@@ -56,8 +56,8 @@ impl Directory for ViewDirectory {
         aesp_catalog::difference(self.0.peek(tenant)?.catalog.find(name, version)?.contract(), definition)
     }
 
-    fn rights(&self, tenant: TenantId) -> Option<Revisions> {
-        self.0.peek(tenant).map(|view| view.rights())
+    fn revisions(&self, tenant: TenantId) -> Option<Revisions> {
+        self.0.peek(tenant).map(|view| view.revisions())
     }
 
     fn contracts(&self, tenant: TenantId) -> Vec<ContractReference> {

@@ -46,7 +46,7 @@ impl Drain for NodeDrain {
         }
     }
 
-    async fn send_runtimes_away(&self, grace: Duration) {
+    async fn drain_runtimes(&self, grace: Duration) {
         self.runtimes.drain_all(grace).await;
     }
 

@@ -53,7 +53,7 @@ pub trait Drain: Send + Sync {
     async fn hand_over(&self);
 
     /// Asks every connected Runtime to finish its calls within `grace` and to connect elsewhere.
-    async fn send_runtimes_away(&self, grace: Duration);
+    async fn drain_runtimes(&self, grace: Duration);
 
     /// Refuses new calls and returns when none runs any more.
     async fn finish_calls(&self);

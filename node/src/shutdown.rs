@@ -56,7 +56,7 @@ impl Shutdown {
         // Shard by shard: new calls wait at the successor while those that run here end, with the Runtimes that they run at.
         step("shards handed over", drain_for + HAND_OVER, self.drain.hand_over()).await;
         // Runtimes connect elsewhere before their calls here end.
-        step("runtimes drained", RUNTIME_DRAIN_TIMEOUT, self.drain.send_runtimes_away(drain_for)).await;
+        step("runtimes drained", RUNTIME_DRAIN_TIMEOUT, self.drain.drain_runtimes(drain_for)).await;
         // Open connections hear a GOAWAY: running calls and Runtime streams go on.
         self.accepting.cancel();
         let finish = async {

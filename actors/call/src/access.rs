@@ -380,7 +380,7 @@ pub(crate) fn event_of(
     let mut event = Event::new(entropy, tenant, kind, action, outcome);
     event.principal = Some(caller.principal.id);
     event.on_behalf_of = caller.on_behalf_of();
-    caller.source.tell(&mut event.details);
+    caller.source.fill_details(&mut event.details);
     event
 }
 

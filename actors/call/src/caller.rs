@@ -49,8 +49,8 @@ pub struct Source {
 }
 
 impl Source {
-    /// Says in a record where its request came from.
-    pub fn tell(&self, details: &mut Details) {
+    /// Copies the request's address, user agent, correlation id and trace id into an audit event's details.
+    pub fn fill_details(&self, details: &mut Details) {
         details.source_ip = self.ip.map(|ip| ip.to_string()).unwrap_or_default();
         details.user_agent.clone_from(&self.user_agent);
         details.correlation_id.clone_from(&self.correlation_id);

@@ -90,7 +90,7 @@ impl Running<'_> {
                 return (self.ended(error), None);
             }
             let order = self.order(enclosed);
-            let revisions = order.rights;
+            let revisions = order.revisions;
             let attempt = match self.calls.runtimes().dispatch(order) {
                 Ok(attempt) => attempt,
                 // The Runtimes of a node that has gone are on their way to another.
@@ -143,7 +143,7 @@ impl Running<'_> {
     async fn renew(&self, revisions: Revisions) -> Result<(), Error> {
         let views = self.calls.views();
         let tenant = self.permitted.validated.admitted.caller.tenant();
-        if views.get(tenant).await?.rights() == revisions {
+        if views.get(tenant).await?.revisions() == revisions {
             views.refresh(tenant).await?;
         }
         Ok(())
@@ -179,7 +179,7 @@ impl Running<'_> {
             depth: admitted.depth,
             priority: Priority::Normal,
             development: validated.contract.is_development(),
-            rights: admitted.view.rights(),
+            revisions: admitted.view.revisions(),
             enclosed: Enclosed {
                 traceparent: self.trace.map(|trace| trace.traceparent()).unwrap_or_default(),
                 ..enclosed

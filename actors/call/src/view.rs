@@ -161,7 +161,7 @@ impl View {
 
     /// Returns the revisions of what it was loaded from.
     #[must_use]
-    pub fn rights(&self) -> Revisions {
+    pub fn revisions(&self) -> Revisions {
         Revisions { tenant: self.revision, platform: self.platform_revision }
     }
 

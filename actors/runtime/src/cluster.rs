@@ -64,7 +64,7 @@ impl Cluster {
 
     fn send(&self, to: Incarnation, message: Tell) {
         if let Some(peers) = self.peers() {
-            peers.tell(to, encode(message));
+            peers.notify(to, encode(message));
         }
     }
 }

@@ -38,8 +38,8 @@ pub trait Directory: Send + Sync + 'static {
         None
     }
 
-    /// Returns which permissions of the tenant this node has applied; nothing while it knows none, and then nothing is sent.
-    fn rights(&self, tenant: TenantId) -> Option<Revisions>;
+    /// Returns the revisions of the tenant's permissions that this node has applied. While there are none, no call is sent.
+    fn revisions(&self, tenant: TenantId) -> Option<Revisions>;
 
     /// Returns the active contracts that `tenant` is offered.
     fn contracts(&self, tenant: TenantId) -> Vec<ContractReference>;

@@ -39,7 +39,7 @@ pub struct Dispatch {
     /// Whether the contract is one that a Runtime registered for this session in DEVELOPMENT mode.
     pub development: bool,
     /// The revisions that the call was permitted at.
-    pub rights: Revisions,
+    pub revisions: Revisions,
     /// What goes with it beside the arguments.
     pub enclosed: Enclosed,
 }

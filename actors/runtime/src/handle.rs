@@ -99,8 +99,8 @@ impl Runtimes {
         self.shared.cluster.count(&self.shared);
     }
 
-    /// Handles a message that a peer sent by [`Peers::tell`]. In the order of the link.
-    pub fn told(&self, from: Incarnation, payload: Bytes) {
+    /// Handles a message that a peer sent by [`Peers::notify`]. In the order of the link.
+    pub fn receive(&self, from: Incarnation, payload: Bytes) {
         cluster::receive(&self.shared, from, payload);
     }
 

@@ -14,8 +14,8 @@ pub trait Peers: Send + Sync + 'static {
     /// [`LinkError::NotSent`]. What happens later comes with the answer.
     fn request(&self, to: Incarnation, payload: Bytes) -> Result<PeerAnswer, LinkError>;
 
-    /// Sends something for [`crate::Runtimes::told`] of the peer: at most once, in order if at all.
-    fn tell(&self, to: Incarnation, payload: Bytes);
+    /// Sends a one-way message to [`crate::Runtimes::receive`] of the peer: at most once, in order if at all.
+    fn notify(&self, to: Incarnation, payload: Bytes);
 
     /// Sends the same to every connected peer.
     fn notify_all(&self, payload: Bytes);

@@ -91,7 +91,7 @@ impl Directory for FakeDirectory {
         })
     }
 
-    fn rights(&self, _: TenantId) -> Option<Revisions> {
+    fn revisions(&self, _: TenantId) -> Option<Revisions> {
         Some(self.0.lock().expect("nobody panics while it is held").revisions)
     }
 
@@ -153,7 +153,7 @@ pub(crate) fn dispatch(n: u64, of: u8) -> Dispatch {
         depth: 0,
         priority: Priority::Normal,
         development: false,
-        rights: Revisions::default(),
+        revisions: Revisions::default(),
         enclosed: Enclosed::default(),
     }
 }

@@ -29,8 +29,8 @@ struct QuotaMessage {
 }
 
 impl Tenants {
-    /// Hears from another node about credits.
-    pub fn told(&self, from: Incarnation, payload: Bytes) {
+    /// Handles a peer's message about credits.
+    pub fn receive(&self, from: Incarnation, payload: Bytes) {
         match wire::decode(&payload) {
             Some((tenant, message)) => {
                 self.deliver(&self.known(tenant), QuotaMessage { from, to: self.own(), message });
@@ -66,7 +66,7 @@ impl Tenants {
         while let Some(QuotaMessage { from, to, message }) = envelopes.pop_front() {
             if to != own {
                 if let Some(peers) = self.0.peers.get() {
-                    peers.tell(to, wire::encode(tenant.id, &message));
+                    peers.notify(to, wire::encode(tenant.id, &message));
                 }
                 continue;
             }

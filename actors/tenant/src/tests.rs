@@ -262,7 +262,7 @@ async fn quotas_hold_and_take_effect_at_once() {
     let usage = tenants.usage(id).await.unwrap();
     assert_eq!((usage.calls_in_flight, usage.sessions, usage.runtimes), (1, 1, 1));
     assert_eq!(usage.quotas.calls_in_flight, 4);
-    assert!(usage.nodes.len() == 1 && usage.nodes[0].home && usage.nodes[0].calls_held == 4, "{usage:?}");
+    assert!(usage.nodes.len() == 1 && usage.nodes[0].is_owner && usage.nodes[0].calls_held == 4, "{usage:?}");
     drop(fourth);
 
     let narrow = Quotas { calls_in_flight: 1, ..old.quotas() };

@@ -39,8 +39,8 @@ pub struct NodeUsage {
     pub node: Incarnation,
     /// Whether it answered; if not, all numbers are 0.
     pub answered: bool,
-    /// Whether it hands out the tenant's credits.
-    pub home: bool,
+    /// Whether it is the tenant's owner node, which hands out the credits.
+    pub is_owner: bool,
     /// Calls that run there.
     pub calls_in_flight: u32,
     /// Calls that may run there.
@@ -119,7 +119,7 @@ fn read(node: Incarnation, usage: Option<v1::CreditUsage>) -> NodeUsage {
     NodeUsage {
         node,
         answered,
-        home: usage.home,
+        is_owner: usage.home,
         calls_in_flight: used[Limit::Calls],
         calls_held: limits[Limit::Calls],
         runtimes: used[Limit::Runtimes],
@@ -135,7 +135,7 @@ impl From<Usage> for v1::TenantUsage {
             node: node.node.0,
             name: String::new(),
             answered: node.answered,
-            home: node.home,
+            home: node.is_owner,
             calls_in_flight: node.calls_in_flight,
             calls_held: node.calls_held,
             runtimes: node.runtimes,

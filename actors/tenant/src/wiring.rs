@@ -30,8 +30,8 @@ pub type Living = Arc<dyn Fn() -> BTreeSet<Incarnation> + Send + Sync>;
 
 /// Carries messages to the limits of other nodes. Nothing here waits, and nothing comes back on the caller's own stack.
 pub trait Peers: Send + Sync + 'static {
-    /// Sends something for [`crate::Tenants::told`] of the peer: at most once.
-    fn tell(&self, to: Incarnation, payload: Bytes);
+    /// Sends a one-way message to [`crate::Tenants::receive`] of the peer: at most once.
+    fn notify(&self, to: Incarnation, payload: Bytes);
 
     /// Asks [`crate::Tenants::asked`] of the peer; none if it can't be reached.
     fn ask(&self, to: Incarnation, payload: Bytes) -> BoxFuture<'static, Option<Bytes>>;

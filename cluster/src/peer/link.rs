@@ -97,8 +97,8 @@ impl Link {
         Ok(Answer::new(self.clone(), id, window, events))
     }
 
-    pub(super) fn tell(&self, topic: Topic, payload: Bytes) -> Result<(), NotSent> {
-        self.lock().tell(topic, payload)?;
+    pub(super) fn notify(&self, topic: Topic, payload: Bytes) -> Result<(), NotSent> {
+        self.lock().notify(topic, payload)?;
         self.transport.wake();
         Ok(())
     }
@@ -172,7 +172,7 @@ impl Link {
                 Received::Request { id, topic, payload, window } => {
                     self.serve(id, topic, payload, window, service)
                 }
-                Received::Message(topic, payload) => service.told(self.peer, topic, payload),
+                Received::Message(topic, payload) => service.receive(self.peer, topic, payload),
                 Received::Cancelled(server) => server.stop.abort(),
                 Received::Credit(id, bytes) => self.credited(id, bytes),
                 Received::Violation(what) => return Err(what),

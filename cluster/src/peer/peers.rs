@@ -117,12 +117,12 @@ impl Peers {
         Ok(answer?)
     }
 
-    /// Sends something that needs no answer: at most once, in order with the requests over the same link.
+    /// Sends a one-way message: at most once, in order with the requests over the same link.
     ///
     /// # Errors
     /// [`PeerError::NotSent`]; without an error it may still be lost with the link.
-    pub fn tell(&self, to: Incarnation, topic: Topic, payload: Bytes) -> Result<(), PeerError> {
-        let sent = self.link(to).and_then(|link| link.tell(topic, payload));
+    pub fn notify(&self, to: Incarnation, topic: Topic, payload: Bytes) -> Result<(), PeerError> {
+        let sent = self.link(to).and_then(|link| link.notify(topic, payload));
         self.count(topic, sent.as_ref().err());
         Ok(sent?)
     }
@@ -130,7 +130,7 @@ impl Peers {
     /// Sends a one-way message to every peer that is connected and not overloaded.
     pub fn notify_all(&self, topic: Topic, payload: Bytes) {
         for link in self.0.registry.all() {
-            let sent = link.tell(topic, payload.clone());
+            let sent = link.notify(topic, payload.clone());
             self.count(topic, sent.as_ref().err());
         }
     }

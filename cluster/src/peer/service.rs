@@ -15,12 +15,12 @@ pub trait PeerService: Send + Sync + 'static {
         payload: Bytes,
     ) -> BoxStream<'static, Result<Bytes, aesp_proto::Error>>;
 
-    /// Takes something that needs no answer.
-    fn told(&self, from: Incarnation, topic: Topic, payload: Bytes);
+    /// Handles a one-way message.
+    fn receive(&self, from: Incarnation, topic: Topic, payload: Bytes);
 
-    /// Hears that a link is there; before anything that comes over it.
+    /// Called when a link opens, before any of its messages.
     fn up(&self, peer: Incarnation);
 
-    /// Hears that the link is gone; after everything that came over it.
+    /// Called when a link closes, after all of its messages.
     fn down(&self, peer: Incarnation);
 }

@@ -106,8 +106,8 @@ impl<C: Clone, S> State<C, S> {
         Ok((id, window))
     }
 
-    /// Queues something that needs no answer.
-    pub(super) fn tell(&mut self, topic: Topic, payload: Bytes) -> Result<(), NotSent> {
+    /// Queues a one-way message.
+    pub(super) fn notify(&mut self, topic: Topic, payload: Bytes) -> Result<(), NotSent> {
         self.admit(payload.len())?;
         self.push(Frame::Tell(PeerTell { topic: topic.number(), payload }));
         Ok(())

@@ -94,8 +94,8 @@ impl SimWire {
         }
         match body {
             Body::Tell { topic, payload } => match TOPICS[topic] {
-                Topic::Quotas => tenants.told(from, payload.into()),
-                topic => cluster.told(from, topic, payload.into()),
+                Topic::Quotas => tenants.receive(from, payload.into()),
+                topic => cluster.receive(from, topic, payload.into()),
             },
             Body::Ask { id, topic, payload } => {
                 let wire = self.clone();
@@ -183,7 +183,7 @@ impl Wire for SimWire {
 }
 
 impl aesp_tenant::Peers for SimWire {
-    fn tell(&self, to: Incarnation, payload: Bytes) {
+    fn notify(&self, to: Incarnation, payload: Bytes) {
         self.send(to, Body::Tell { topic: index(Topic::Quotas), payload: payload.into() });
     }
 

@@ -10,9 +10,9 @@ use super::Others;
 pub(crate) struct QuotaLinks(pub(crate) Others);
 
 impl aesp_tenant::Peers for QuotaLinks {
-    fn tell(&self, to: Incarnation, payload: Bytes) {
+    fn notify(&self, to: Incarnation, payload: Bytes) {
         if let Some(peers) = self.0.peers()
-            && let Err(error) = peers.tell(to, Topic::Quotas, payload)
+            && let Err(error) = peers.notify(to, Topic::Quotas, payload)
         {
             debug!(%to, %error, "failed to send tenant credits to a peer");
         }

@@ -52,11 +52,11 @@ impl PeerService for Router {
         }
     }
 
-    fn told(&self, from: Incarnation, topic: Topic, payload: Bytes) {
+    fn receive(&self, from: Incarnation, topic: Topic, payload: Bytes) {
         match topic {
-            Topic::Changes | Topic::Handover => self.cluster.told(from, topic, payload),
-            Topic::Runtimes => self.runtimes.told(from, payload),
-            Topic::Quotas => self.tenants.told(from, payload),
+            Topic::Changes | Topic::Handover => self.cluster.receive(from, topic, payload),
+            Topic::Runtimes => self.runtimes.receive(from, payload),
+            Topic::Quotas => self.tenants.receive(from, payload),
             Topic::Forward | Topic::Dispatch | Topic::Budgets => {
                 debug!(%from, topic = topic.name(), "no handler for a message from a peer");
             }

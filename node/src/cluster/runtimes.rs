@@ -23,9 +23,9 @@ impl aesp_runtime::Peers for RuntimeLinks {
         Ok(answer.map(|part| part.map_err(link_error)).boxed())
     }
 
-    fn tell(&self, to: Incarnation, payload: Bytes) {
+    fn notify(&self, to: Incarnation, payload: Bytes) {
         if let Some(peers) = self.others.peers()
-            && let Err(error) = peers.tell(to, Topic::Runtimes, payload)
+            && let Err(error) = peers.notify(to, Topic::Runtimes, payload)
         {
             debug!(%to, %error, "failed to announce Runtimes to a peer");
         }

@@ -51,7 +51,7 @@ impl Drain for Recording {
         self.0.lock().unwrap().push("cluster left");
     }
 
-    async fn send_runtimes_away(&self, _grace: Duration) {
+    async fn drain_runtimes(&self, _grace: Duration) {
         self.0.lock().unwrap().push("runtimes drained");
     }
 

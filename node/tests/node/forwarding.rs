@@ -37,7 +37,7 @@ impl Deciding {
         let views = world.node.base.views.clone();
         let decided = Arc::clone(&by);
         let services = Router::new().fallback(move || async move {
-            decided.lock().unwrap().push(views.peek(tenant).unwrap().rights().tenant);
+            decided.lock().unwrap().push(views.peek(tenant).unwrap().revisions().tenant);
         });
         let metrics = Metrics::register(&Registry::new()).unwrap();
         let owner = Owner::new(
@@ -84,7 +84,7 @@ impl Deciding {
 async fn what_is_passed_on_is_decided_by_permissions_as_new_as_the_gateways() {
     let deciding = Deciding::new().await;
     let changed = deciding.change_elsewhere().await;
-    let old = deciding.world.node.base.views.peek(deciding.tenant).unwrap().rights().tenant;
+    let old = deciding.world.node.base.views.peek(deciding.tenant).unwrap().revisions().tenant;
     assert!(old < changed, "the node has heard of it: the test shows nothing");
     // A gateway that has not heard of it either asks for nothing new.
     assert!(deciding.forward(old).await[0].is_ok());

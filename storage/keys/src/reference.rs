@@ -142,8 +142,8 @@ pub struct Unresolved {
     pub reference: SecretRef,
     /// Why.
     pub why: String,
-    /// Whether it may come back by itself.
-    pub away: bool,
+    /// Whether the source is unavailable, so that a retry may succeed.
+    pub is_transient: bool,
 }
 
 /// No secret is longer.
@@ -175,7 +175,7 @@ impl SecretRef {
     }
 
     pub(crate) fn unresolved(&self, why: String) -> Unresolved {
-        Unresolved { reference: self.clone(), why, away: false }
+        Unresolved { reference: self.clone(), why, is_transient: false }
     }
 
     /// Returns whether it lies on this machine.

@@ -109,11 +109,11 @@ impl OidcProvider {
         format!("http://127.0.0.1:{}", self.port)
     }
 
-    /// Has it do something that providers don't: `/__rotate`, `/__people` with claims by person, `/__lie?what=…`.
+    /// Posts to a test control route: `/__rotate`, `/__people` with each user's claims, or `/__lie?what=…`.
     ///
     /// # Errors
-    /// When it does not.
-    pub async fn tell(&self, path: &str, body: &Value) -> anyhow::Result<()> {
+    /// When the request fails or is refused.
+    pub async fn control(&self, path: &str, body: &Value) -> anyhow::Result<()> {
         let answer = self.http.post(format!("{}{path}", self.issuer())).body(body.to_string()).send().await?;
         ensure!(answer.status() == StatusCode::OK, "{}: {}", answer.status(), self.log());
         Ok(())

@@ -57,7 +57,7 @@ async fn trust(
         ..Default::default()
     };
     administrator.authorization().assign_group_role(request).await?;
-    idp.tell("/__people", &json!({ "ann": { "groups": ["eng"] }, "bob": { "groups": [] } })).await
+    idp.control("/__people", &json!({ "ann": { "groups": ["eng"] }, "bob": { "groups": [] } })).await
 }
 
 /// Returns whether the provider is there; a test without it shows nothing.
@@ -177,7 +177,7 @@ async fn who_is_in_a_group_there_may_do_what_the_group_may_here() {
     revoke("idp:eng", true).await.unwrap();
 
     // A lost group is a lost right, as soon as the next login shows it.
-    idp.tell("/__people", &json!({ "ann": { "groups": [] } })).await.unwrap();
+    idp.control("/__people", &json!({ "ann": { "groups": [] } })).await.unwrap();
     log_in(&world.host, &idp, "ann").await.unwrap();
     let lost = session.call("echo", json!({ "text": "x" })).await;
     refused(lost, &[ErrorCode::InsufficientPermissions]);
@@ -217,14 +217,14 @@ async fn whom_a_group_there_brings_two_separated_roles_has_neither_until_it_is_l
     let calls = async || session.call("echo", json!({ "text": "x" })).await;
     calls().await.unwrap();
 
-    idp.tell("/__people", &json!({ "bob": { "groups": ["eng"] } })).await.unwrap();
+    idp.control("/__people", &json!({ "bob": { "groups": ["eng"] } })).await.unwrap();
     let said = log_in(&world.host, &idp, "bob").await.unwrap_err().to_string();
     assert!(said.contains("two people move money"), "{said}");
     refused(calls().await, &[ErrorCode::InsufficientPermissions]);
     let listed = json_of(aesp_for(&world, &["role", "separations"])).await.unwrap();
     assert_eq!(listed["conflicts"][0]["principal_name"], "bob", "{listed}");
 
-    idp.tell("/__people", &json!({ "bob": { "groups": [] } })).await.unwrap();
+    idp.control("/__people", &json!({ "bob": { "groups": [] } })).await.unwrap();
     log_in(&world.host, &idp, "bob").await.unwrap();
     calls().await.unwrap();
 }

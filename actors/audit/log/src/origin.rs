@@ -26,8 +26,8 @@ const AT_ONCE: usize = 256;
 pub struct Origin {
     /// The log epoch that the store was raised to: later than that of any event in it.
     pub log_epoch: u32,
-    /// What is known of where the store came from, as names and values; stands sealed in each tenant's first event.
-    pub told: Vec<(String, String)>,
+    /// Where the store came from, as names and values. Each tenant's first event records them.
+    pub details: Vec<(String, String)>,
 }
 
 /// Opens the log of every tenant of a store in which no node serves: its next event, `store.restored`, is the first of a new
@@ -113,7 +113,7 @@ async fn open(
     let mut event = Event::new(entropy, tenant, EventType::SystemEvent, ACTION, Outcome::Success);
     if keys {
         event.details.resource = "store".into();
-        event.details.fields = origin.told.clone();
+        event.details.fields = origin.details.clone();
         let mut add_field = |name: &str, value: String| event.details.fields.push((name.to_owned(), value));
         add_field("log_epoch", origin.log_epoch.to_string());
         if let Some((commit, head)) = end {

@@ -75,7 +75,7 @@ pub async fn import_tenant(
         ("restored_to_ms".to_owned(), exported.header.exported_at.0.to_string()),
     ];
     details.extend(header.checkpoint.map(|note| ("last_checkpoint".to_owned(), note)));
-    open_origin(store, clock, entropy, &Origin { log_epoch, told: details }, tenant).await?;
+    open_origin(store, clock, entropy, &Origin { log_epoch, details }, tenant).await?;
     store.run(|tx| Box::pin(Arrival::done(tx))).await?;
     Ok((exported, Arrived { tenant, log_epoch }))
 }

@@ -90,7 +90,7 @@ pub async fn begin_epoch(
         ("restored_version".to_owned(), descent.version.to_string()),
         ("restored_to_ms".to_owned(), descent.time.0.to_string()),
     ];
-    let origin = Origin { log_epoch: life.log_epoch, told: details };
+    let origin = Origin { log_epoch: life.log_epoch, details };
     new_epoch.origins = open_origins(store, clock, entropy, &origin).await?;
     let done = RestoreEpoch { stage: Stage::Done, ..life };
     store.run_borrowing(|tx| Box::pin(done.keep(tx))).await?;

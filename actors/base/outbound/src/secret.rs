@@ -26,7 +26,7 @@ impl LateSecret {
         let Some(reference) = &self.reference else { return Ok(None) };
         let followed = self.followed.get_or_try_init(|| self.secrets.follow(reference)).await;
         let secret = followed.map_err(|error| {
-            let cause = if error.away { Cause::Unreachable } else { Cause::Refused };
+            let cause = if error.is_transient { Cause::Unreachable } else { Cause::Refused };
             Failure::new(cause, error.to_string())
         })?;
         Ok(Some(secret.newest().await))

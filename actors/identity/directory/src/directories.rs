@@ -75,7 +75,7 @@ impl Directories {
     /// Has the directory that a name leads to say who somebody is. Wrong passwords count against the address that they are `from`.
     ///
     /// # Errors
-    /// [`Error::Refused`]; [`Error::Busy`] and [`Error::Away`] if it can't be asked; the store's.
+    /// [`Error::Refused`]; [`Error::Busy`] and [`Error::Unavailable`] if it can't be asked; the store's.
     pub async fn log_in(
         &self,
         tenant: TenantId,
@@ -123,7 +123,7 @@ impl Directories {
     /// Tries each server of a directory as the Host's own account, and looks somebody up as a login would, without a password.
     ///
     /// # Errors
-    /// [`Error::NotFound`]; [`Error::Invalid`] for a name that can't be one; [`Error::Away`]; the store's.
+    /// [`Error::NotFound`]; [`Error::Invalid`] for a name that can't be one; [`Error::Unavailable`]; the store's.
     pub async fn test(&self, tenant: TenantId, name: &SourceName, username: &str) -> Result<Report, Error> {
         let named = name.clone();
         let found = self.0.wiring.store.run(move |tx| {

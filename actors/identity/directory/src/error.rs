@@ -65,7 +65,7 @@ pub enum Error {
     Busy,
     /// No server of it can be asked.
     #[error("the directory can't be asked: {0}")]
-    Away(Failure),
+    Unavailable(Failure),
     /// The protocol refuses it, in its own words.
     #[error(transparent)]
     Scim(#[from] aesp_scim::Error),
@@ -91,7 +91,7 @@ impl Error {
             Self::Refused(Refusal::Disabled) => ErrorCode::AccountLocked,
             Self::Refused(Refusal::PasswordExpired) => ErrorCode::PasswordExpired,
             Self::Refused(_) => ErrorCode::InvalidCredentials,
-            Self::Busy | Self::Away(_) => ErrorCode::ResourceUnavailable,
+            Self::Busy | Self::Unavailable(_) => ErrorCode::ResourceUnavailable,
             Self::Scim(error) => match error.status() {
                 404 => ErrorCode::NotFound,
                 409 | 412 => ErrorCode::StateConflict,
@@ -107,7 +107,7 @@ impl Error {
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {
-            Self::Busy | Self::Away(_) => true,
+            Self::Busy | Self::Unavailable(_) => true,
             Self::Identity(error) => error.is_retryable(),
             Self::Audit(error) => error.is_retryable(),
             Self::Store(error) => error.is_retryable(),
@@ -128,7 +128,7 @@ impl Error {
 
 impl From<Failure> for Error {
     fn from(failure: Failure) -> Self {
-        Self::Away(failure)
+        Self::Unavailable(failure)
     }
 }
 
@@ -157,7 +157,7 @@ impl From<Error> for aesp_proto::Error {
                 .remedy("write name, name@domain or DOMAIN\\name as at other systems; after several failures a directory may lock an account for some time")
                 .because(error),
             // Server addresses are not disclosed to unauthenticated clients.
-            Error::Busy | Error::Away(_) => Self::new(code, "the directory can't be asked at the moment")
+            Error::Busy | Error::Unavailable(_) => Self::new(code, "the directory can't be asked at the moment")
                 .retry_after(AGAIN)
                 .remedy("try again soon; aesp directory test shows an administrator what is wrong")
                 .because(error),

@@ -78,10 +78,12 @@ impl Guesses {
             }
             let verdict = check.await;
             account().settle(source, verdict.as_ref().ok());
-            verdict.map(Some).map_err(|error| if let Error::Away(why) = error { Some(why) } else { None })
+            verdict
+                .map(Some)
+                .map_err(|error| if let Error::Unavailable(why) = error { Some(why) } else { None })
         };
         let answer = guess.answer.get_or_init(|| ask).await.clone();
-        answer.map_err(|failure| failure.map_or(Error::Busy, Error::Away))
+        answer.map_err(|failure| failure.map_or(Error::Busy, Error::Unavailable))
     }
 }
 

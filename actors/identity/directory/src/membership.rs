@@ -43,7 +43,7 @@ async fn confirmed(pool: &Pool, expected: &Expected) -> Result<Option<BTreeSet<G
     match matching(pool, Filter::Encoded(&expected.filter)).await {
         Ok((groups, is_cut)) => Ok(if is_cut { None } else { expected.confirm(groups) }),
         // It may take simple filters only.
-        Err(Error::Away(failure)) if failure.cause == Cause::Refused => Ok(None),
+        Err(Error::Unavailable(failure)) if failure.cause == Cause::Refused => Ok(None),
         Err(error) => Err(error),
     }
 }

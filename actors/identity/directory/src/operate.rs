@@ -114,8 +114,8 @@ pub async fn remove(tx: &Transaction, tenant: TenantId, name: &SourceName) -> Re
 pub struct ShutOut {
     /// Whether anybody lost anything.
     pub changed: bool,
-    /// Who is not let in any more.
-    pub turned_away: Vec<PrincipalId>,
+    /// The principals that can no longer log in.
+    pub lost_access: Vec<PrincipalId>,
     /// Where the next step begins; empty after the last.
     pub next_cursor: String,
 }
@@ -134,13 +134,13 @@ pub async fn shut_out(
 ) -> Result<ShutOut, Error> {
     tx.use_reserve();
     let page = aesp_identity::list(tx, tenant, None, cursor, PEOPLE_A_STEP).await?;
-    let mut done = ShutOut { changed: false, turned_away: Vec::new(), next_cursor: page.next_cursor };
+    let mut done = ShutOut { changed: false, lost_access: Vec::new(), next_cursor: page.next_cursor };
     for principal in page.principals {
         let Some(person) = principal.disowned_by(source) else { continue };
         let change = provision(tx, tenant, &person, OnTakenName::Refuse, entropy, now).await?.change();
         done.changed |= change != Change::None;
         if change == Change::Disabled {
-            done.turned_away.push(principal.id);
+            done.lost_access.push(principal.id);
         }
     }
     Ok(done)

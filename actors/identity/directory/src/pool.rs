@@ -125,7 +125,7 @@ impl Pool {
     /// Looks for entries as the Host's own account.
     ///
     /// # Errors
-    /// [`Error::Busy`], [`Error::Away`].
+    /// [`Error::Busy`], [`Error::Unavailable`].
     pub(crate) async fn search(&self, search: &Search<'_>) -> Result<Found, Error> {
         let _place = self.place().await?;
         if let Some(mut connection) = usable(&self.readers).await
@@ -142,13 +142,13 @@ impl Pool {
             Err(failure) if failure.cause == Cause::Refused => {}
             Err(_) => self.rest(&connection.server),
         }
-        found.map_err(Error::Away)
+        found.map_err(Error::Unavailable)
     }
 
     /// Asks whether a password is right.
     ///
     /// # Errors
-    /// [`Error::Busy`], [`Error::Away`].
+    /// [`Error::Busy`], [`Error::Unavailable`].
     pub(crate) async fn check(&self, name: &str, password: &str) -> Result<Verdict, Error> {
         let _place = self.place().await?;
         let kept = usable(&self.checkers).await;
@@ -164,7 +164,7 @@ impl Pool {
             Ok(Verdict::None(_)) if self.settings.servers.len() > 1 => self.rest(&connection.server),
             Ok(_) => keep(&self.checkers, connection),
         }
-        verdict.map_err(Error::Away)
+        verdict.map_err(Error::Unavailable)
     }
 
     /// Waits for a place, if not too many do: what a slow directory holds up is logins, and few of them.

@@ -189,7 +189,7 @@ pub async fn write(
     entropy: &Entropy,
     now: Timestamp,
 ) -> Result<Written, Error> {
-    let mut change = Change { tx, tenant, entropy, now, request, turned_away: Vec::new() };
+    let mut change = Change { tx, tenant, entropy, now, request, lost_access: Vec::new() };
     let place = place(&request.path, &request.base)?;
     let (schema, id, status) = match (request.method.as_str(), place) {
         ("POST", Collection::All(schema)) => {
@@ -218,14 +218,14 @@ pub async fn write(
                 change.remove_group(id).await?
             }
             let answer = Answer { status: 204, ..Answer::default() };
-            return Ok(Written { answer, turned_away: change.turned_away });
+            return Ok(Written { answer, lost_access: change.lost_access });
         }
         _ => return Err(Refusal::Method.into()),
     };
     let projection = request.projection(&schema)?;
     let answer = Answer::of(status, listing::one(tx, tenant, &schema, &id.to_string(), &request.base).await?);
     let answer = Answer { body: answer.body.map(|body| projection.apply(&body)), ..answer };
-    Ok(Written { answer, turned_away: change.turned_away })
+    Ok(Written { answer, lost_access: change.lost_access })
 }
 
 /// What a change led to.
@@ -234,8 +234,8 @@ pub async fn write(
 pub struct Written {
     /// For the client.
     pub answer: Answer,
-    /// Who is not let in any more.
-    pub turned_away: Vec<PrincipalId>,
+    /// The principals that can no longer log in.
+    pub lost_access: Vec<PrincipalId>,
 }
 
 /// A change that is under way.
@@ -245,7 +245,7 @@ struct Change<'a> {
     entropy: &'a Entropy,
     now: Timestamp,
     request: &'a Request,
-    turned_away: Vec<PrincipalId>,
+    lost_access: Vec<PrincipalId>,
 }
 
 impl Change<'_> {

@@ -78,13 +78,13 @@ impl Client {
     }
 
     pub(crate) fn unavailable(&self, failure: Failure) -> Error {
-        Error::Away { provider: self.provider.name.to_string(), failure }
+        Error::Unavailable { provider: self.provider.name.to_string(), failure }
     }
 
     /// Returns the provider's metadata and keys. Nobody waits for the provider while there are some that may still be used.
     ///
     /// # Errors
-    /// [`Error::NotOffered`] if it speaks SAML; [`Error::Away`].
+    /// [`Error::NotOffered`] if it speaks SAML; [`Error::Unavailable`].
     #[expect(clippy::disallowed_methods, reason = "one refresh of metadata; the next login tries again")]
     pub(crate) async fn known(self: &Arc<Self>) -> Result<Arc<Known>, Error> {
         if self.party.is_some() {
@@ -186,7 +186,7 @@ impl Client {
     /// Has the token endpoint give tokens.
     ///
     /// # Errors
-    /// [`Error::Declined`] with the provider's word; [`Error::Away`] if it does not know this client, or can't be used.
+    /// [`Error::Declined`] with the provider's word; [`Error::Unavailable`] if it does not know this client, or can't be used.
     pub(crate) async fn tokens(&self, known: &Known, fields: &[(&str, &str)]) -> Result<Given, Error> {
         let endpoint = known.metadata.token_endpoint.as_deref().ok_or(Error::NotOffered("tokens"))?;
         let answer = self.form(known, endpoint, fields).await?;

@@ -31,7 +31,7 @@ pub enum Error {
     Declined(String),
     /// The provider can't be reached, or its answers can't be used. New logins wait until it is back.
     #[error("the identity provider {provider} can't be used now")]
-    Away {
+    Unavailable {
         /// Its name.
         provider: String,
         /// What was seen, for the operator.
@@ -61,7 +61,7 @@ impl Error {
             Self::TooMany => ErrorCode::QuotaExceeded,
             Self::Refused(_) => ErrorCode::InvalidCredentials,
             Self::Declined(_) => ErrorCode::AuthenticationFailed,
-            Self::Away { .. } => ErrorCode::ServiceUnavailable,
+            Self::Unavailable { .. } => ErrorCode::ServiceUnavailable,
             Self::Identity(error) => error.code(),
             Self::Storage(error) => error.code(),
         }
@@ -71,7 +71,7 @@ impl Error {
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {
-            Self::Away { failure, .. } => {
+            Self::Unavailable { failure, .. } => {
                 matches!(failure.cause, Cause::Unreachable | Cause::Slow | Cause::Busy)
             }
             Self::Identity(error) => error.is_retryable(),
@@ -109,7 +109,7 @@ impl From<Error> for aesp_proto::Error {
                 "log in at the identity provider again; the tenant's audit log has the cause, and aesp identity provider test --token explains a token"
             }
             Error::Declined(_) => "log in again, or ask the administrators of the identity provider",
-            Error::Away { .. } => "try again in a moment; existing logins are not affected",
+            Error::Unavailable { .. } => "try again in a moment; existing logins are not affected",
         };
         // An unauthenticated client learns that the token is not good, not what a better one would be like.
         let text = match &error {
@@ -124,7 +124,7 @@ impl From<Error> for aesp_proto::Error {
             out = out.retry_after(Duration::from_secs(2));
         }
         match error {
-            Error::Away { failure, .. } => out.because(failure),
+            Error::Unavailable { failure, .. } => out.because(failure),
             error => out.because(error),
         }
     }

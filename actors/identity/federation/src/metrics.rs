@@ -27,7 +27,7 @@ impl Metrics {
         let outcome = match error {
             None => "accepted",
             Some(Error::Refused(refusal)) => refusal.name(),
-            Some(Error::Away { failure, .. }) => failure.cause.name(),
+            Some(Error::Unavailable { failure, .. }) => failure.cause.name(),
             Some(Error::Declined(_)) => "declined",
             Some(_) => "other",
         };

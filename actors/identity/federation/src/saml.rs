@@ -48,7 +48,7 @@ impl Federation {
     /// Returns what this Host says of itself to a SAML provider (XML).
     ///
     /// # Errors
-    /// [`Error::Unknown`]; [`Error::NotOffered`] if the provider speaks no SAML; [`Error::Away`] if the Host's keys can't be read.
+    /// [`Error::Unknown`]; [`Error::NotOffered`] if the provider speaks no SAML; [`Error::Unavailable`] if the Host's keys can't be read.
     pub async fn saml_metadata(&self, tenant: TenantId, named: &SourceName) -> Result<String, Error> {
         let (client, _) = self.choose(tenant, Some(named)).await?;
         let at = At::new(tenant, &client)?;

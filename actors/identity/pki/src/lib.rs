@@ -41,5 +41,5 @@ pub use own::{Happening, OwnCertificate, Wanted};
 pub use renewal::{CertificateState, Renewal, Trouble, jitter};
 pub use request::{BadRequest, Request};
 pub use responders::Responders;
-pub use rows::{ask_for_renewal, asked_for_renewal, note_runtime, reports, runtime_certificates, tell};
+pub use rows::{ask_for_renewal, asked_for_renewal, note_runtime, put_report, reports, runtime_certificates};
 pub use vault::VaultIssuer;

@@ -68,7 +68,7 @@ fn decode<'de, M: Message + Default, D: Deserializer<'de>>(deserializer: D) -> R
 ///
 /// # Errors
 /// The store's.
-pub async fn tell(tx: &Transaction, shown: NodeCertificates, at: Timestamp) -> Result<(), Error> {
+pub async fn put_report(tx: &Transaction, shown: NodeCertificates, at: Timestamp) -> Result<(), Error> {
     let key = tx.blind(PLATFORM, Kind::NODE_CERTIFICATES, &shown.node).await?;
     tx.put(PLATFORM, &key, &NodeReport { at, shown }).await
 }

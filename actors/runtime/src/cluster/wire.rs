@@ -36,8 +36,8 @@ pub(super) fn to_wire(dispatch: &Dispatch, now: Instant) -> RemoteDispatch {
         depth: dispatch.depth,
         priority: priority.into(),
         development: dispatch.development,
-        tenant_revision: dispatch.rights.tenant.0,
-        platform_revision: dispatch.rights.platform.0,
+        tenant_revision: dispatch.revisions.tenant.0,
+        platform_revision: dispatch.revisions.platform.0,
         enclosed: dispatch.enclosed.to_wire(),
     }
 }
@@ -69,7 +69,7 @@ pub(super) fn from_wire(message: RemoteDispatch, now: Instant) -> Result<Dispatc
         depth: message.depth,
         priority,
         development: message.development,
-        rights: Revisions {
+        revisions: Revisions {
             tenant: Revision(message.tenant_revision),
             platform: Revision(message.platform_revision),
         },

@@ -230,8 +230,8 @@ impl<R> State<R> {
         if (self.lease)().is_zero() {
             return Some(LostReason::NoLease);
         }
-        let applied = self.directory.rights(dispatch.tenant);
-        let is_current = applied.is_some_and(|applied| dispatch.rights.cover(&applied));
+        let applied = self.directory.revisions(dispatch.tenant);
+        let is_current = applied.is_some_and(|applied| dispatch.revisions.cover(&applied));
         (!is_current).then_some(LostReason::Stale)
     }
 

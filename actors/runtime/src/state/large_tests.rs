@@ -73,7 +73,7 @@ impl Directory for Catalog {
         Ok(reference(name.to_owned()))
     }
 
-    fn rights(&self, _: TenantId) -> Option<Revisions> {
+    fn revisions(&self, _: TenantId) -> Option<Revisions> {
         Some(Revisions::default())
     }
 

@@ -447,7 +447,7 @@ fn nothing_is_sent_on_an_old_permit_or_without_a_lease() {
     let waited = (dispatch_id(2), lost(false, LostReason::Stale));
     assert!(ends(done).contains(&waited), "what waited is looked at when its turn comes");
     let mut renewed = dispatch(4, 1);
-    renewed.rights.tenant.0 = 2;
+    renewed.revisions.tenant.0 = 2;
     let sent = frames(state.step(now, Event::Dispatch(Box::new(renewed), 4)));
     assert!(matches!(sent[..], [Host::Call(_)]), "a permit may be newer than what this node knows");
 

@@ -258,7 +258,7 @@ async fn the_last_hop_refuses_what_is_older_than_its_permissions() {
     let mut old = a.runtimes.dispatch(a.call()).unwrap();
     assert_eq!(next(&mut old).await, lost(false, LostReason::Stale));
     let mut renewed = a.call();
-    renewed.rights.tenant = Revision(5);
+    renewed.revisions.tenant = Revision(5);
     let _attempt = a.runtimes.dispatch(renewed.clone()).expect("a refusal of this kind spares nobody");
     assert_eq!(runtime.called().await.dispatch_id, renewed.id.as_bytes());
 }

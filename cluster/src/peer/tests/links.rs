@@ -122,7 +122,7 @@ async fn parts_above_the_window_pass_one_by_one() {
 async fn one_way_messages_keep_their_order_with_requests_and_reach_everybody() {
     let nodes = cluster(&Authority::new(), 3).await;
     for number in 0..100_u8 {
-        nodes[0].peers.tell(incarnation(2), Topic::Runtimes, Bytes::from(vec![number])).unwrap();
+        nodes[0].peers.notify(incarnation(2), Topic::Runtimes, Bytes::from(vec![number])).unwrap();
     }
     // Its answer comes after everything that was sent before it.
     nodes[0].peers.request(incarnation(2), Topic::Runtimes, "echo".into()).unwrap().one().await.unwrap();

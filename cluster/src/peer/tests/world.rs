@@ -168,7 +168,7 @@ impl PeerService for Scripted {
             .boxed()
     }
 
-    fn told(&self, _: Incarnation, _: Topic, payload: Bytes) {
+    fn receive(&self, _: Incarnation, _: Topic, payload: Bytes) {
         self.messages.lock().unwrap().push(payload);
     }
 

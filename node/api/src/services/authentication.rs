@@ -63,7 +63,7 @@ impl Authentication {
         outcome: Outcome,
     ) -> Event {
         let mut event = Event::new(&self.base.entropy, tenant, kind, action, outcome);
-        source.tell(&mut event.details);
+        source.fill_details(&mut event.details);
         event
     }
 

@@ -349,7 +349,7 @@ impl Certificates {
         let kind = EventType::Authentication;
         let mut event = Event::new(&self.base.entropy, TenantId::PLATFORM, kind, action, Outcome::Success);
         event.details.resource = format!("runtime:{runtime_id}");
-        source.tell(&mut event.details);
+        source.fill_details(&mut event.details);
         event.details.fields = vec![("serial".into(), issued.certificate.serial.clone())];
         event
     }

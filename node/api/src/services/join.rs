@@ -212,7 +212,7 @@ impl Nodes {
         let kind = EventType::Authentication;
         let mut event = Event::new(&self.base.entropy, TenantId::PLATFORM, kind, ACTION, Outcome::Success);
         event.details.resource = format!("node:{node}");
-        source.tell(&mut event.details);
+        source.fill_details(&mut event.details);
         event.details.fields =
             vec![("token".into(), token.id().to_string()), ("serial".into(), serial.clone())];
         let used = self.base.recorder.record(move |tx| {

@@ -56,7 +56,7 @@ fn cause(error: &Error) -> Option<&'static str> {
         (Some(Federation::Refused(refusal)), ..) => refusal.name(),
         (Some(Federation::Declined(_)), ..) => "declined",
         (_, Some(Directory::Refused(refusal)), _) => refusal.name(),
-        (_, Some(Directory::Away(_)), _) => "directory_unavailable",
+        (_, Some(Directory::Unavailable(_)), _) => "directory_unavailable",
         (.., Some(Identity::NameOfAnother)) => "name_taken",
         (.., Some(Identity::InvalidPerson(_))) => "beyond_limits",
         (.., Some(Identity::CodeNeeded)) => "code_needed",

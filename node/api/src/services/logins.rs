@@ -77,7 +77,7 @@ impl Base {
             let step = step.await?;
             if step.changed {
                 changed = true;
-                self.settle_people(tenant, &step.turned_away, why, super::origin(granted)).await?;
+                self.settle_people(tenant, &step.lost_access, why, super::origin(granted)).await?;
             }
             cursor = step.next_cursor;
             // Until a pass finds nobody: a login that was on its way may have come in behind the cursor.
@@ -141,7 +141,7 @@ fn provider(named: &str) -> Result<Option<SourceName>, Error> {
 /// Returns what audit events record of a request's source.
 fn details(source: &Source) -> Details {
     let mut details = Details::default();
-    source.tell(&mut details);
+    source.fill_details(&mut details);
     details
 }
 

@@ -181,7 +181,7 @@ impl identity_provider_service_server::IdentityProviderService for Providers {
                 steps: Vec::new(),
             },
             // A caller who may run the test gets the details of the failure.
-            Err(FederationError::Away { failure, .. }) => {
+            Err(FederationError::Unavailable { failure, .. }) => {
                 TestIdentityProviderResponse { problem: failure.to_string(), ..Default::default() }
             }
             Err(error) => return Err(Error::from(error).into()),

@@ -116,7 +116,7 @@ impl Owner {
         };
         let views = &self.0.handles.views;
         // A view that is not there is loaded as it is now.
-        if views.peek(tenant).is_some_and(|view| !view.rights().cover(&asked)) {
+        if views.peek(tenant).is_some_and(|view| !view.revisions().cover(&asked)) {
             views.refresh(tenant).await?;
         }
         Ok(())

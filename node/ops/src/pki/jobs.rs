@@ -151,7 +151,7 @@ impl Work {
             let to_store = to_store.clone();
             Box::pin(async move {
                 if let Some(report) = to_store {
-                    aesp_pki::tell(tx, report, now).await?;
+                    aesp_pki::put_report(tx, report, now).await?;
                 }
                 Ok::<_, Error>(aesp_pki::asked_for_renewal(tx, &node).await?)
             })

@@ -86,7 +86,7 @@ impl Pki {
         }
         let mut lists = Lists::new(&section, &folder, &config.tls.client_ca, metrics.clone())
             .map_err(|error| anyhow::anyhow!("pki.crls can't be used: {error}"))?;
-        let fetched = patiently(async || lists.complete(clock.now()).await).await;
+        let fetched = retry_at_startup(async || lists.complete(clock.now()).await).await;
         fetched.map_err(|failure| anyhow::anyhow!("{failure}; without it no certificate can be checked"))?;
 
         let trust_domain = config.cluster.clone().unwrap_or_default().trust_domain;
@@ -109,7 +109,7 @@ impl Pki {
                     )
                     .await
                 };
-                let opened = patiently(open).await;
+                let opened = retry_at_startup(open).await;
                 Some(opened.map_err(|failure| {
                     anyhow::anyhow!("the node gets no certificate from {}: {failure}; docs/operations/pki.md has what the issuer needs", of_the_node.name())
                 })?)
@@ -195,7 +195,7 @@ pub fn configured_issuer(config: &Config, folder: &Path) -> anyhow::Result<Optio
 }
 
 /// Retries while the other side is unavailable, until the startup timeout.
-pub async fn patiently<T>(mut what: impl AsyncFnMut() -> Result<T, Failure>) -> Result<T, Failure> {
+pub async fn retry_at_startup<T>(mut what: impl AsyncFnMut() -> Result<T, Failure>) -> Result<T, Failure> {
     let until = Instant::now() + STARTUP_TIMEOUT;
     loop {
         match what().await {

@@ -35,13 +35,13 @@ impl SecretSource for AzureSecrets {
             None => format!("secrets/{name}"),
         };
         let answer = self.client.ask(Method::GET, &path, None).await.map_err(|failure| {
-            let (why, away) = match failure {
+            let (why, is_transient) = match failure {
                 Failure::Unavailable(why) => (why, true),
                 Failure::NotFound(why) => (format!("there is no such secret ({why})"), false),
                 Failure::Denied(why) | Failure::Gone(why) | Failure::Refused(why) => (why, false),
             };
             Unresolved {
-                away,
+                is_transient,
                 ..reference
                     .unresolved(format!("{}: {why}", aesp_proto::redact_url(&self.client.config.address)))
             }

@@ -17,8 +17,8 @@ pub struct VaultEngine {
 pub struct Unanswered {
     /// What it said, with its address.
     pub why: String,
-    /// Whether it may come back by itself.
-    pub away: bool,
+    /// Whether the source is unavailable, so that a retry may succeed.
+    pub is_transient: bool,
 }
 
 impl VaultEngine {
@@ -37,7 +37,7 @@ impl VaultEngine {
     pub async fn write(&self, path: &str, body: &Value) -> Result<Value, Unanswered> {
         let answer = self.client.ask(Method::POST, path, Some(body)).await;
         let mut answer = answer.map_err(|failure| {
-            let (why, away) = match failure {
+            let (why, is_transient) = match failure {
                 Failure::Unavailable(why) => (why, true),
                 Failure::NotFound(why) => (format!("{path} is not there ({why})"), false),
                 Failure::Denied(why) | Failure::Refused(why) => (why, false),
@@ -45,7 +45,7 @@ impl VaultEngine {
             };
             Unanswered {
                 why: format!("{}: {why}", aesp_proto::redact_url(&self.client.config.address)),
-                away,
+                is_transient,
             }
         })?;
         Ok(answer["data"].take())

@@ -34,7 +34,7 @@ impl SecretSource for VaultSecrets {
         };
         let answer = self.client.ask(Method::GET, &format!("{mount}/data/{path}"), None).await;
         let answer = answer.map_err(|failure| {
-            let (why, away) = match failure {
+            let (why, is_transient) = match failure {
                 Failure::Unavailable(why) => (why, true),
                 Failure::Denied(why) => (why, false),
                 Failure::NotFound(why) => (format!("there is no such secret ({why})"), false),
@@ -42,7 +42,7 @@ impl SecretSource for VaultSecrets {
                 Failure::Setup(error) => (error.to_string(), false),
             };
             let why = format!("{}: {why}", aesp_proto::redact_url(&self.client.config.address));
-            Unresolved { away, ..reference.unresolved(why) }
+            Unresolved { is_transient, ..reference.unresolved(why) }
         })?;
         match answer["data"]["data"][field].as_str() {
             Some("") => Err(reference.unresolved("it is empty".into())),

@@ -240,11 +240,11 @@ async fn secrets_of_the_key_value_store_are_followed() {
         ("vault:secret/other#password", "permission denied"),
     ] {
         let error = secrets.read(&reference.parse().unwrap()).await.unwrap_err();
-        assert!(error.to_string().contains(part) && !error.away, "{error}");
+        assert!(error.to_string().contains(part) && !error.is_transient, "{error}");
     }
     bao.kill().await.unwrap();
     let error = secrets.read(&reference).await.unwrap_err();
-    assert!(error.away, "{error}");
+    assert!(error.is_transient, "{error}");
     assert_eq!(secret.newest().await.expose(), "canary-two", "what was read goes on");
 }
 

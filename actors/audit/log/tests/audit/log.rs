@@ -402,7 +402,8 @@ async fn a_restored_store_goes_on_in_a_new_origin_that_verifies_with_the_old() {
             tx.raise_log_epoch(77).await
         })
     });
-    let origin = Origin { log_epoch: log_epoch.await.unwrap(), told: vec![("version".into(), "9".into())] };
+    let origin =
+        Origin { log_epoch: log_epoch.await.unwrap(), details: vec![("version".into(), "9".into())] };
     for opened in [3, 0] {
         let clock = Arc::clone(&world.clock) as Arc<dyn Clock>;
         let count = open_origins(&world.store, clock, &world.entropy, &origin).await.unwrap();

@@ -241,7 +241,7 @@ async fn a_restored_store_begins_another_log_that_names_the_old_ones_end() {
     world.record(tenant, 3).await;
     let log_epoch = world.store.run(|tx| Box::pin(async move { tx.raise_log_epoch(2).await })).await.unwrap();
     let clock = Arc::clone(&world.clock);
-    let origin = Origin { log_epoch, told: Vec::new() };
+    let origin = Origin { log_epoch, details: Vec::new() };
     open_origins(&world.store, clock, &world.entropy, &origin).await.unwrap();
     world.clock.advance(Duration::from_secs(2));
     world.seal(&sealer, tenant, fence).await;

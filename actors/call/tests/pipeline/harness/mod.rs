@@ -572,8 +572,8 @@ impl Directory for Everything {
         Ok(view.catalog.find(name, version).ok_or("no contract")?.contract().reference())
     }
 
-    fn rights(&self, tenant: TenantId) -> Option<Revisions> {
-        let mut revisions = self.0.peek(tenant)?.rights();
+    fn revisions(&self, tenant: TenantId) -> Option<Revisions> {
+        let mut revisions = self.0.peek(tenant)?.revisions();
         revisions.tenant.0 += self.1.load(Ordering::SeqCst);
         Some(revisions)
     }

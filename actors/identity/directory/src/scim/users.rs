@@ -88,7 +88,7 @@ impl Change<'_> {
         match provision(self.tx, self.tenant, &person, joined, self.entropy, self.now).await {
             Ok(provided) => {
                 if provided.change() == Provided::Disabled {
-                    self.turned_away.push(provided.principal().id);
+                    self.lost_access.push(provided.principal().id);
                 }
                 Ok(())
             }

@@ -188,10 +188,10 @@ async fn servers_are_reached_in_each_way_and_stand_in_for_each_other() {
     world.add("corp", &other, "").await;
     world.apply("corp", &other, &usual).await;
     let error = world.vouch("alice", PASSWORD).await.unwrap_err();
-    assert!(matches!(&error, Error::Away(why) if why.why.contains("certificate")), "{error:?}");
+    assert!(matches!(&error, Error::Unavailable(why) if why.why.contains("certificate")), "{error:?}");
     world.apply("corp", &ldap, &usual.replace("cn=admin", "cn=other")).await;
     let error = world.vouch("alice", PASSWORD).await.unwrap_err();
-    assert!(matches!(&error, Error::Away(why) if why.why.contains("own account")), "{error:?}");
+    assert!(matches!(&error, Error::Unavailable(why) if why.why.contains("own account")), "{error:?}");
     let heard = aesp_proto::Error::from(error);
     assert!(!heard.message().contains("account") && heard.is_retryable(), "{heard:?}");
 }
@@ -208,7 +208,7 @@ async fn a_directory_that_hangs_holds_up_few_and_not_for_long() {
     ldap.freeze();
     let began = Instant::now();
     let storm = join_all((0..200).map(|_| world.vouch("alice", PASSWORD))).await;
-    assert!(storm.iter().all(|one| matches!(one, Err(Error::Busy | Error::Away(_)))), "{storm:?}");
+    assert!(storm.iter().all(|one| matches!(one, Err(Error::Busy | Error::Unavailable(_)))), "{storm:?}");
     assert!(storm.iter().any(|one| matches!(one, Err(Error::Busy))));
     assert!(began.elapsed() < Duration::from_secs(10), "{:?}", began.elapsed());
     ldap.thaw();

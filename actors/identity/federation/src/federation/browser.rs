@@ -37,7 +37,7 @@ impl Federation {
     /// Begins a login in a browser that ends at `redirect_uri`, by the hand of whoever has the secret of `code_challenge`.
     ///
     /// # Errors
-    /// [`Error::Unknown`], [`Error::Several`], [`Error::NotOffered`], [`Error::Away`]; the store's.
+    /// [`Error::Unknown`], [`Error::Several`], [`Error::NotOffered`], [`Error::Unavailable`]; the store's.
     ///
     /// Source: RFC 6749 §4.1.1, RFC 7636, OpenID Connect Core §3.1.2.1.
     pub async fn begin(

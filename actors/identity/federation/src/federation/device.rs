@@ -70,7 +70,7 @@ impl Federation {
         let begun: DeviceLogin = serde_json::from_value(begun.into()).map_err(garbled)?;
         if url(&begun.verification_uri).is_none() {
             let failure = Failure::new(Cause::Garbled, "it sends people to an address that may not be used");
-            return Err(Error::Away { provider: client.provider.name.to_string(), failure });
+            return Err(Error::Unavailable { provider: client.provider.name.to_string(), failure });
         }
         Ok((client.provider.name.clone(), begun))
     }

@@ -17,7 +17,7 @@ impl Federation {
     /// Returns the steps of a login by this token, and who it would be. Nobody is logged in.
     ///
     /// # Errors
-    /// [`Error::Unknown`]; [`Error::NotOffered`] for a SAML provider; [`Error::Away`]; the store's.
+    /// [`Error::Unknown`]; [`Error::NotOffered`] for a SAML provider; [`Error::Unavailable`]; the store's.
     pub async fn explain(
         &self,
         tenant: TenantId,

@@ -23,7 +23,7 @@ impl Federation {
     /// Asks a provider for what it says of itself, whatever is known of it already.
     ///
     /// # Errors
-    /// [`Error::Unknown`]; [`Error::Away`] with what was seen; the store's.
+    /// [`Error::Unknown`]; [`Error::Unavailable`] with what was seen; the store's.
     pub async fn test(&self, tenant: TenantId, named: &SourceName) -> Result<Tested, Error> {
         let (client, _) = self.choose(tenant, Some(named)).await?;
         let fresh = Client::new(client.provider.clone(), &self.0.wiring.secrets)?;

@@ -20,7 +20,7 @@ impl Federation {
     /// bound to. The login lasts no longer than the token would be taken.
     ///
     /// # Errors
-    /// [`Error::Refused`]; [`Error::Unknown`], the same for a tenant that does not exist; [`Error::Away`]; the store's.
+    /// [`Error::Refused`]; [`Error::Unknown`], the same for a tenant that does not exist; [`Error::Unavailable`]; the store's.
     pub async fn token(
         &self,
         tenant: TenantId,

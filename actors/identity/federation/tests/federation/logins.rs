@@ -34,7 +34,7 @@ impl World {
 async fn a_person_logs_in_with_a_browser() {
     let Some(world) = World::new().await else { return };
     let claims = json!({ "ann": { "groups": ["eng", "staff"], "name": "Ann Lee" } });
-    world.idp.tell("/__people", &claims).await.unwrap();
+    world.idp.control("/__people", &claims).await.unwrap();
     let answer = world.answer(&world.begin().await, "ann").await;
     let ann = world.finish(&answer).await.unwrap();
     assert_eq!((ann.person.external_id.as_str(), ann.person.name.as_str()), ("ann", "ann"));

@@ -76,7 +76,7 @@ impl Directory for Snapshots {
         Ok(ContractReference { name: name.to_owned(), version, ..ContractReference::default() })
     }
 
-    fn rights(&self, _: TenantId) -> Option<Revisions> {
+    fn revisions(&self, _: TenantId) -> Option<Revisions> {
         Some(Revisions { tenant: Revision(self.revision.load(Ordering::SeqCst)), ..Revisions::default() })
     }
 
@@ -265,7 +265,7 @@ impl Node {
             depth: 1,
             priority: Priority::Normal,
             development: false,
-            rights: Revisions::default(),
+            revisions: Revisions::default(),
             enclosed: Enclosed::default(),
         }
     }

@@ -116,10 +116,10 @@ impl Mesh {
                         0 if foul => {}
                         1 if foul => late.push(payload),
                         luck => {
-                            to.told(from, payload.clone());
-                            late.drain(..).for_each(|payload| to.told(from, payload));
+                            to.receive(from, payload.clone());
+                            late.drain(..).for_each(|payload| to.receive(from, payload));
                             if foul && luck == 2 {
-                                to.told(from, payload);
+                                to.receive(from, payload);
                             }
                         }
                     }
@@ -177,7 +177,7 @@ impl Peers for MeshPeers {
         Ok(answer.boxed())
     }
 
-    fn tell(&self, to: Incarnation, payload: Bytes) {
+    fn notify(&self, to: Incarnation, payload: Bytes) {
         let way = self.mesh.ways.lock().unwrap().get(&(self.own, to)).cloned();
         if let Some(way) = way {
             drop(way.queue.send(Item::Tell(payload)));

@@ -31,7 +31,7 @@ impl Drain for NoDrain {
 
     async fn leave(&self) {}
 
-    async fn send_runtimes_away(&self, _: Duration) {}
+    async fn drain_runtimes(&self, _: Duration) {}
     async fn finish_calls(&self) {}
     async fn close(&self) {}
 }
